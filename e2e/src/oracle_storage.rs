@@ -5,13 +5,17 @@
 //! kinds that an undamaged file gives is a fault. That this sees damage is itself checked, on damaged copies.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use client::{Client, ClientConfig, UpgradeType};
 
 use crate::batch;
-use crate::broker::{Broker, Kind, Volume};
+use crate::broker::{Broker, CLUSTER_ID, Kind, Volume};
 use crate::context::Context;
 use crate::kafka::Kafka;
+use crate::process;
 use crate::tally::{Checks, Tally};
 
 const TOPIC: &str = "orders";
@@ -30,7 +34,39 @@ pub fn run(context: &Context) -> Result<Tally> {
     check_damage(context, &mut checks, &volume)?;
     let volume = open_by_both(context, &mut checks, Kind::Kafka, ours)?;
     check_files(context.kafka()?, &mut checks, &format!("kafka then {ours}"), &volume)?;
+    if ours == Kind::Ottla {
+        checks.check("a cluster with a higher level is not joined", join_higher(context, volume));
+    }
     Ok(checks.tally())
+}
+
+/// Apache Kafka finalizes a level that we do not have; an empty broker of ours ends with its name instead of joining.
+fn join_higher(context: &Context, volume: Volume) -> Result<()> {
+    const LIMIT: Duration = Duration::from_secs(60);
+    const UNSUPPORTED_LEVEL: i32 = 14;
+    let kafka = volume.start(context, Kind::Kafka)?;
+    let config = ClientConfig { bootstrap: vec![kafka.bootstrap()], ..ClientConfig::default() };
+    let levels = [("group.version".to_owned(), (1, UpgradeType::Upgrade))].into();
+    env::machine::run(
+        1,
+        |machine| async move { Client::new(machine, config)?.update_features(&levels).await },
+    )??;
+    let ours = Volume::new(context, &[])?;
+    ours.configure(&[
+        ("process.roles", "broker"),
+        ("node.id", "2"),
+        ("listeners", &format!("PLAINTEXT://{}", ours.address())),
+        ("controller.quorum.bootstrap.servers", &kafka.controller()),
+    ])?;
+    let mut format = Command::new(context.cli()?);
+    format
+        .args(["storage", "format", "--no-initial-controllers", "-t", CLUSTER_ID, "-c"])
+        .arg(ours.properties());
+    process::run("storage format", &mut format, LIMIT)?.success("storage format")?;
+    let ended = process::run("ottla-broker", &mut ours.command(context, Kind::Ottla)?, LIMIT)?;
+    let is_named = ended.text().contains("group.version at level 1");
+    ensure!(ended.status.code() == Some(UNSUPPORTED_LEVEL) && is_named, "{}: {}", ended.status, ended.text());
+    kafka.kill().map(drop)
 }
 
 /// `first` formats and uses a volume, `second` opens it, serves the same and adds to it, and `first` opens it again.

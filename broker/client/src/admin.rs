@@ -6,6 +6,7 @@
 mod cluster;
 mod configs;
 mod elections;
+mod features;
 mod groups;
 mod offsets;
 mod quorum;
@@ -17,6 +18,7 @@ pub use configs::{
     AlterConfig, AlterConfigOp, ConfigEntry, ConfigResource, ConfigResourceType, ConfigSource,
 };
 pub use elections::ElectionType;
+pub use features::{Feature, UpgradeType};
 pub use groups::{DescribedGroup, DescribedMember, ListedGroup};
 pub(crate) use offsets::Committer;
 pub use offsets::{ListedOffset, OffsetCommit, OffsetSpec};

@@ -25,8 +25,8 @@ mod retry;
 pub use admin::{
     AlterConfig, AlterConfigOp, ConfigEntry, ConfigResource, ConfigResourceType, ConfigSource,
     ControllerListener, CreateTopic, CreatedTopic, DescribedCluster, DescribedGroup, DescribedMember,
-    DescribedPartition, DescribedTopic, ElectionType, ListedGroup, ListedOffset, LogDir, LogDirReplica,
-    NewPartitions, OffsetCommit, OffsetSpec, Quorum, QuorumReplica, Reassignment,
+    DescribedPartition, DescribedTopic, ElectionType, Feature, ListedGroup, ListedOffset, LogDir,
+    LogDirReplica, NewPartitions, OffsetCommit, OffsetSpec, Quorum, QuorumReplica, Reassignment, UpgradeType,
 };
 pub use client::{Client, Lane};
 pub use config::ClientConfig;

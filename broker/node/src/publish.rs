@@ -24,7 +24,7 @@ use crate::broker::Broker;
 use crate::groups::OFFSETS_TOPIC;
 use crate::log_config::log_config;
 use crate::partition::Partition;
-use crate::transactions::{TRANSACTIONS_TOPIC, open_transactions};
+use crate::transactions::{TRANSACTIONS_TOPIC, may_coordinate, open_transactions};
 
 /// A partition to open.
 struct Opening {
@@ -186,7 +186,10 @@ async fn open<E: Env>(broker: &Arc<Broker<E>>, opening: Opening) {
             broker.partitions.insert(Arc::clone(&partition));
             if at.topic == TRANSACTIONS_TOPIC {
                 match open_transactions(&partition).await {
-                    Ok(Some(reason)) => broker.fail(reason),
+                    Ok(Some(ids)) => broker.fail(format!(
+                        "{at} has open transactions, which this version cannot coordinate: end those of {ids} before \
+                         this volume leaves Apache Kafka (kafka-transactions.sh lists and aborts them)"
+                    )),
                     Ok(None) => {}
                     Err(error) => broker.failure.read_failed(&partition, &error),
                 }
@@ -292,6 +295,10 @@ async fn lead_or_follow<E: Env>(
     let registered = image.cluster.brokers.get(&broker.config.node_id);
     let is_registered = registered.is_some_and(|known| known.incarnation_id == broker.incarnation_id);
     if registration.leader == broker.config.node_id && is_registered {
+        let is_of_transactions = partition.at.topic == TRANSACTIONS_TOPIC;
+        if led_before.is_none() && is_of_transactions && !may_coordinate(broker, partition).await {
+            return;
+        }
         let isr_min = isr_min(broker, image, &partition.at.topic);
         partition.lead(broker.config.node_id, registration, isr_min, broker.env.now());
         if led_before.is_none() && is_of_groups {

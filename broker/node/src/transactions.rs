@@ -1,5 +1,5 @@
-//! Transactions: this version coordinates none, and refuses a volume of Apache Kafka that has open ones. Nobody could end
-//! them once this node led their partition.
+//! Transactions: this version coordinates none. It refuses a volume of Apache Kafka that has open ones, and the lead of a
+//! partition that it has copied them to: nobody could end them.
 
 use std::collections::BTreeSet;
 
@@ -8,6 +8,7 @@ use records::{DECOMPRESSED_BYTES_MAX, RecordIter};
 use storage::{LogAccess, ReadError};
 use wire::{TransactionRecordKey, TransactionRecordValue};
 
+use crate::broker::Broker;
 use crate::partition::Partition;
 
 /// The topic whose partitions' leaders coordinate transactions.
@@ -16,7 +17,24 @@ pub(crate) const TRANSACTIONS_TOPIC: &str = "__transaction_state";
 /// Ongoing, PrepareCommit, PrepareAbort and PrepareEpochFence, by Kafka's numbers.
 const OPEN: [i8; 4] = [1, 2, 3, 7];
 
-/// Why this node may not take the partition of [`TRANSACTIONS_TOPIC`] as it is on its disk; `None` when it may.
+/// Stops following a partition of [`TRANSACTIONS_TOPIC`], and says whether this node may lead it. One that may not goes on
+/// with all else: were it to stop, so would each next leader of its kind.
+pub(crate) async fn may_coordinate<E: Env>(broker: &Broker<E>, partition: &Partition<E>) -> bool {
+    partition.resign();
+    match open_transactions(partition).await {
+        Ok(None) => return true,
+        Ok(Some(transactional_ids)) => tracing::error!(
+            partition = %partition.at,
+            transactional_ids,
+            "refuse to lead open transactions, which this version cannot coordinate: have a node of Apache Kafka lead \
+             the partition, and end them there"
+        ),
+        Err(error) => broker.failure.read_failed(partition, &error),
+    }
+    false
+}
+
+/// The ids of the open transactions in a partition of [`TRANSACTIONS_TOPIC`], as one text; `None` when there are none.
 pub(crate) async fn open_transactions<E: Env>(partition: &Partition<E>) -> Result<Option<String>, ReadError> {
     let mut open = BTreeSet::new();
     let end = partition.with(|log| log.log_end_offset());
@@ -40,12 +58,5 @@ pub(crate) async fn open_transactions<E: Env>(partition: &Partition<E>) -> Resul
         })
         .await?;
     let ids: Vec<&str> = open.iter().map(String::as_str).collect();
-    Ok((!ids.is_empty()).then(|| {
-        format!(
-            "{} has open transactions, which this version cannot coordinate: end those of {} before this volume leaves \
-             Apache Kafka (kafka-transactions.sh lists and aborts them)",
-            partition.at,
-            ids.join(", ")
-        )
-    }))
+    Ok((!ids.is_empty()).then(|| ids.join(", ")))
 }

@@ -12,7 +12,7 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use env::{Conn, ConnReader, ConnWriter, Env, Net, Part};
 use libfuzzer_sys::fuzz_target;
 use model::NodeId;
-use node::{ListenerConfig, ListenerRole, Node, NodeConfig};
+use node::{ListenerConfig, ListenerRole, Node, NodeConfig, SecurityProtocol};
 use ottla_fuzz::{encode_request, seeds};
 use sim::{Host, SimEnv, World};
 use storage::{ControllerEndpoint, Format, InitialControllers};
@@ -94,6 +94,7 @@ fn config() -> NodeConfig {
     let listener = |name: &str, role, port| ListenerConfig {
         name: name.to_owned(),
         role,
+        security_protocol: SecurityProtocol::Plaintext,
         host: String::new(),
         port,
         advertised_host: HOST.to_owned(),

@@ -47,8 +47,10 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
  * name, api, versions (numbers; the newest when there are none), listener ("broker", or "controller"), body (fields that
  * are left out have their defaults), ignore (names of fields that may differ), differs (why the answers do), awaited
  * (whether it is sent again until neither answer has an error). In a body "{id:topic}" stands for a topic's id, "{dir}"
- * for the log directory, "{member}" for the member id that a broker gave last; records are written as a batch's values
- * and what else is not as usual, see {@link #batch}. For every line, one comes back: "same NAME" or "differs NAME: what".
+ * for the log directory, "{member}" for the member id that a broker gave last, "{epoch}" and "{quorumEpoch}" for the
+ * epochs of a broker and of the quorum that its controller told last; records are written as a batch's values
+ * and what else is not as usual, see {@link #batch}.
+ * For every line, one comes back: "same NAME" or "differs NAME: what".
  *
  * <p>What is each broker's own (ids of topics, its directory, ports) is replaced before answers are compared, lists of
  * objects are sorted, and of sentences only counts whether there is one. A request that changes nothing is sent again
@@ -245,6 +247,7 @@ public final class AnswersOracle {
         private final Map<String, Socket> sockets = new HashMap<>();
         private final Map<String, String> idsByTopic = new HashMap<>();
         private String dir;
+        private final Map<String, JsonNode> epochs = new HashMap<>();
         private String member = "";
         private int correlationId;
 
@@ -279,8 +282,13 @@ public final class AnswersOracle {
             return text.substring(0, start) + idsByTopic.get(topic) + text.substring(end + 1);
         }
 
-        /** Remembers the topic ids and the member id that an answer tells. */
+        /** Remembers the topic ids, the member id and the epochs that an answer tells. */
         private void remember(JsonNode answer) {
+            Map.of("{epoch}", "/brokerEpoch", "{quorumEpoch}", "/currentLeader/leaderEpoch").forEach((name, at) -> {
+                if (answer.at(at).asLong() > 0) {
+                    epochs.put(name, answer.at(at));
+                }
+            });
             if (answer.path("memberId").asText().matches(".+-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")) {
                 member = answer.get("memberId").asText();
             }
@@ -293,6 +301,9 @@ public final class AnswersOracle {
         }
 
         private JsonNode own(JsonNode node) throws Exception {
+            if (epochs.containsKey(node.asText())) {
+                return epochs.get(node.asText());
+            }
             if (node.isTextual()) {
                 return new TextNode(withOwn(node.asText()));
             }

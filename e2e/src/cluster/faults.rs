@@ -30,10 +30,7 @@ pub const FAULTS: &[(&str, Fault)] = &[
         let leader = cluster.leaders(TOPIC)?.into_iter().find(|leader| *leader != active);
         cluster.crash(&[leader.context("the active controller leads everything")?], context)
     }),
-    ("kill -9 of the active controller", |cluster, context| {
-        let active = cluster.active_controller()?;
-        cluster.crash(&[active], context)
-    }),
+    ("kill -9 of the active controller", crash_active_controller),
     ("kill -9 of all", |cluster, context| cluster.crash(&[1, 2, 3], context)),
     ("SIGTERM of one after the other", |cluster, context| {
         for number in 1..=COUNT {
@@ -128,10 +125,7 @@ pub const QUORUM_CHANGES: &[(&str, Fault)] = &[
     ("Apache Kafka joins by itself with an empty disk", |cluster, context| {
         cluster.join_with_empty_disk(3, context)
     }),
-    ("kill -9 of the active controller", |cluster, context| {
-        let active = cluster.active_controller()?;
-        cluster.crash(&[active], context)
-    }),
+    ("kill -9 of the active controller", crash_active_controller),
 ];
 
 /// Ottla takes the place of Apache Kafka on its own disks, one node after the other, and gives it back.
@@ -171,6 +165,7 @@ const TOGETHER: &[(&str, Fault)] = &[
         cluster.elect_preferred_leaders(TOPIC)
     }),
     ("Ottla leads the quorum", |cluster, _| cluster.let_lead(Kind::Ottla)),
+    ("kill -9 of the active controller", crash_active_controller),
     ("ReplicaVerificationTool finds both kinds' replicas the same", |cluster, context| {
         cluster.compare_replicas(context)
     }),
@@ -184,6 +179,11 @@ const FAULT_TIME: Duration = Duration::from_secs(6);
 
 /// How long a write takes at most on a slow disk.
 const SLOW_WRITE: Duration = Duration::from_millis(200);
+
+fn crash_active_controller(cluster: &mut Cluster, context: &Context) -> Result<()> {
+    let active = cluster.active_controller()?;
+    cluster.crash(&[active], context)
+}
 
 fn others(number: u8) -> Vec<u8> {
     (1..=COUNT).filter(|other| *other != number).collect()

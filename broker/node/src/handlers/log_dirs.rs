@@ -72,7 +72,7 @@ pub(crate) async fn describe<E: Env>(
             .collect(),
         total_bytes: usage.map_or(-1, |usage| usage.total_bytes as i64),
         usable_bytes: usage.map_or(-1, |usage| usage.usable_bytes as i64),
-        is_cordoned: false,
+        is_cordoned: broker.is_cordoned(),
     };
     DescribeLogDirsResponse { results: vec![result], ..DescribeLogDirsResponse::default() }
 }

@@ -1,14 +1,16 @@
 //! Joining the cluster and leaving it, as the active controller records it.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use controller::config::ConfigValue;
 use controller::{
     decide_broker_heartbeat, decide_register_broker, decide_register_controller, supported_features,
 };
 use env::Env;
-use model::{BrokerEpoch, ErrorCode};
+use model::{BrokerEpoch, ErrorCode, Uuid};
 use wire::broker_registration_request::Listener;
 use wire::{BrokerHeartbeatRequest, BrokerRegistrationRequest, ControllerRegistrationRequest};
 use wire::{broker_registration_request, controller_registration_request};
@@ -197,6 +199,7 @@ impl<E: Env> Broker<E> {
             // What was answered is acted on, and nothing was decided since that this node waits for.
             current_metadata_offset: self.metadata.committed_offset().plus(-1).0,
             want_shut_down: self.is_leaving.load(Ordering::Acquire),
+            cordoned_log_dirs: self.untold_cordon(),
             ..BrokerHeartbeatRequest::default()
         };
         let decide = |context: &controller::Context<'_>| {
@@ -204,6 +207,21 @@ impl<E: Env> Broker<E> {
         };
         let response = self.ask_controller(&request, i16::MAX, decide).await?;
         from_active(response.error_code, response)
+    }
+
+    /// Whether `cordoned.log.dirs` names this broker's directory: then no new partitions are placed on it (KIP-1066).
+    pub(crate) fn is_cordoned(&self) -> bool {
+        let named = self.configs(&self.image()).effective_broker("cordoned.log.dirs");
+        let Some(ConfigValue::List(named)) = named else { return false };
+        named.iter().any(|dir| dir == "*" || Path::new(dir) == self.log_dir.path())
+    }
+
+    /// The cordoned directories, as long as the registration says otherwise.
+    fn untold_cordon(&self) -> Option<Vec<Uuid>> {
+        let (image, is_cordoned) = (self.image(), self.is_cordoned());
+        let is_news = image.features.metadata_version()?.has_cordoned_log_dirs()
+            && image.cluster.brokers.get(&self.config.node_id)?.is_cordoned() != is_cordoned;
+        is_news.then(|| is_cordoned.then(|| self.log_dir.directory_id()).into_iter().collect())
     }
 
     fn check_registered(&self, error_code: i16) -> Result<(), StartError> {

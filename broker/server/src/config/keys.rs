@@ -55,7 +55,6 @@ const NOT_YET: &[&str] = &[
     "controlled.shutdown.enable",
     "controller.quorum.append.linger.ms",
     "controller.quorum.request.timeout.ms",
-    "cordoned.log.dirs",
     "group.consumer.assignment.interval.ms",
     "group.consumer.heartbeat.interval.ms",
     "group.consumer.session.timeout.ms",
@@ -118,8 +117,12 @@ pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
     }
 }
 
-const APPLIED_LIVE: [&str; 3] =
-    ["follower.replication.throttled.rate", "leader.replication.throttled.rate", "producer.id.expiration.ms"];
+const APPLIED_LIVE: [&str; 4] = [
+    "cordoned.log.dirs",
+    "follower.replication.throttled.rate",
+    "leader.replication.throttled.rate",
+    "producer.id.expiration.ms",
+];
 
 /// Whether a change of a broker's key at run time is acted on in this version: of those that are defaults of topics,
 /// and of [`APPLIED_LIVE`].

@@ -1,7 +1,7 @@
 //! What the active controller does for the nodes of a cluster.
 
 use bytes::{Bytes, BytesMut};
-use client::{AlterConfig, AlterConfigOp, ConfigResource, Connection, ConnectionConfig, Lane};
+use client::{AlterConfig, AlterConfigOp, ConfigResource, Connection, ConnectionConfig, Lane, UpgradeType};
 use model::ErrorCode;
 use wire::create_topics_request::CreatableTopic;
 use wire::fetch_snapshot_request::{PartitionSnapshot, TopicSnapshot};
@@ -227,4 +227,45 @@ fn clients_outlive_a_time_without_a_controller() {
             assert_eq!(ErrorCode::from_code(answer.topics[0].error_code), ErrorCode::UnknownTopicOrPartition);
         });
     }
+}
+
+/// Goal: a broker gets no new partitions while `cordoned.log.dirs` names its directory, and says so.
+#[test]
+fn a_cordoned_broker_gets_no_new_partitions() {
+    let (world, hosts) = new_world(1, 120);
+    world.block_on(async {
+        let client = start_all(&world, &hosts).await;
+        for (topic, dirs, is_cordoned) in [("while", "*", true), ("after", "", false)] {
+            let (name, value) = ("cordoned.log.dirs".to_owned(), Some(dirs.to_owned()));
+            let change = vec![AlterConfig { name, op: AlterConfigOp::Set, value }];
+            let changes = [(ConfigResource::broker(Some(NodeId(3))), change)].into();
+            client.incremental_alter_configs(&changes, false).await.remove(0).1.unwrap();
+            // The next heartbeat tells the controller.
+            world.sleep(Duration::from_secs(5)).await;
+            create(&client, topic, 2).await;
+            let topic = client.topic(topic).await.unwrap();
+            let is_spared = topic.partitions.iter().all(|partition| !partition.replicas.contains(&NodeId(3)));
+            let dirs = client.describe_log_dirs(&[NodeId(3)]).await.remove(0).1.unwrap();
+            assert_eq!((is_spared, dirs[0].is_cordoned), (is_cordoned, is_cordoned));
+        }
+    });
+}
+
+/// Goal: a level goes down and up again, but not down where metadata would be lost.
+#[test]
+fn feature_levels_change() {
+    const ELR: &str = "eligible.leader.replicas.version";
+    let (world, hosts) = new_world(1, 120);
+    world.block_on(async {
+        let client = start_all(&world, &hosts).await;
+        for (level, direction) in [(0, UpgradeType::SafeDowngrade), (1, UpgradeType::Upgrade)] {
+            client.update_features(&[(ELR.to_owned(), (level, direction))].into()).await.unwrap();
+            world.sleep(Duration::from_secs(1)).await;
+            let told = client.describe_features().await.unwrap()[ELR];
+            assert_eq!((told.finalized, told.supported_max), (level, 1));
+        }
+        let lossy = [("metadata.version".to_owned(), (29, UpgradeType::SafeDowngrade))].into();
+        let refused = client.update_features(&lossy).await.unwrap_err();
+        assert_eq!(refused.code(), Some(ErrorCode::InvalidUpdateVersion));
+    });
 }

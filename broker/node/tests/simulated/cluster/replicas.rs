@@ -151,3 +151,37 @@ fn who_is_cut_within_a_batch_of_the_leader_gets_in_sync() {
         }
     });
 }
+
+/// Goal: a follower does not take the lead of transactions that are open, but of those that have ended.
+#[test]
+fn open_transactions_that_were_copied_are_not_led() {
+    const TRANSACTIONS: &str = "__transaction_state";
+    const ONGOING: i8 = 1;
+    const COMPLETED: i8 = 4;
+    for transaction_status in [COMPLETED, ONGOING] {
+        let (world, hosts) = new_world(1, 300);
+        world.block_on(async {
+            let mut config = start_all(&world, &hosts).await.config().clone();
+            config.connection.client_id = "__admin_client".to_owned();
+            let client = Client::new(world.host("coordinator").boot(), config).unwrap();
+            create(&client, TRANSACTIONS, 1).await;
+            let at = TopicPartition::new(TRANSACTIONS, PartitionIndex(0));
+            reassign(&world, &client, &at, &[1]).await;
+            let key = wire::TransactionLogKey { transactional_id: "payments".to_owned() };
+            let value = wire::TransactionLogValue { transaction_status, ..Default::default() };
+            let record = ProducerRecord {
+                topic: TRANSACTIONS.to_owned(),
+                partition: Some(at.partition),
+                key: Some(wire::TransactionRecordKey::from(key).encode().unwrap()),
+                value: Some(wire::encode_versioned(&value, 0).unwrap()),
+                ..Default::default()
+            };
+            let producer = Producer::new(client.clone(), ProducerConfig::default());
+            producer.send(record).await.unwrap().wait().await.unwrap();
+            reassign(&world, &client, &at, &[2]).await;
+            let asked = [(at, OffsetSpec::Latest)].into();
+            let end = client.list_offsets(&asked, IsolationLevel::ReadUncommitted).await.remove(0).1;
+            assert_eq!(end.is_ok(), transaction_status == COMPLETED, "{end:?}");
+        });
+    }
+}
