@@ -1,9 +1,12 @@
-# Operator and brokers run from the same image.
+# Of the operator, and of new clusters that name none.
 image:
   repository: docker.io/library/ottla
   # The chart's appVersion when empty.
   tag: ""
   pullPolicy: IfNotPresent
+# Gives it to the clusters that run too, one after the other, unless they have spec.image. Else an upgrade of the operator
+# restarts none of their pods.
+upgradeClusters: false
 # For the operator's pod and the brokers': [{name: my-registry}]. The Secret must be in the namespaces of the clusters
 # too.
 imagePullSecrets: []

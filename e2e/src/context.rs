@@ -13,9 +13,9 @@ use crate::broker::Kind;
 use crate::kafka::Kafka;
 use crate::process;
 
-const BUILD_LIMIT: Duration = Duration::from_secs(3000);
+pub const BUILD_LIMIT: Duration = Duration::from_secs(3000);
 /// Our programs, each with its package.
-const PROGRAMS: [(&str, &str); 4] = [
+pub const PROGRAMS: [(&str, &str); 4] = [
     ("ottla", "ottla-cli"),
     ("ottla-agent", "ottla-agent"),
     ("ottla-broker", "ottla-server"),

@@ -2,6 +2,7 @@
 //! programs. The same content gives the same bytes.
 
 pub mod ottla;
+pub mod previous;
 mod tar;
 
 use std::fs;

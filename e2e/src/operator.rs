@@ -5,8 +5,11 @@ mod changes;
 mod clients;
 mod faults;
 mod lab;
+mod neighbours;
 mod replicated;
+mod upgrades;
 mod volumes;
+mod writer;
 
 use std::fs;
 use std::process::Command;
@@ -15,6 +18,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 
 use self::lab::{LIMIT, Lab, NAMESPACE, text};
+use self::neighbours::beside_quickstart;
 use crate::context::Context;
 use crate::image;
 use crate::kubernetes::{self, Kubernetes, Options};
@@ -60,9 +64,21 @@ const SCENARIOS: &[Scenario] = &[
     ),
     scenario(
         "a config that no broker starts with takes one pod; the right one restarts all, one by one",
-        replicated::rolled,
+        |lab| beside_quickstart(lab, replicated::rolled),
     ),
-    scenario("two more brokers get their share, and give it back before they go", replicated::scaled),
+    scenario("an operator of another image restarts no pod", upgrades::operator_upgraded),
+    scenario("a broken image takes one pod; a roll that is taken back spares the rest", upgrades::taken_back),
+    extra(
+        "all nodes go to the previous build and back; a feature's level is a step of its own",
+        upgrades::back_and_forth,
+    ),
+    scenario("a broker is fenced, and let go again", changes::fenced),
+    scenario("two more brokers get their share, and give it back before they go", |lab| {
+        beside_quickstart(lab, replicated::scaled)
+    }),
+    extra("a replica catches up though clients write more than may be copied", changes::outrun),
+    extra("an operator that is killed again and again restarts each pod once", faults::roll_interrupted),
+    extra("an operator that is killed again and again lets brokers come and go", faults::scale_interrupted),
     scenario("three controllers become one, three, five and three again", replicated::reformed),
     scenario("all nodes get new certificates; nobody notices", changes::renewed),
     extra("a pool of brokers comes and goes", changes::repooled),
@@ -77,6 +93,10 @@ const SCENARIOS: &[Scenario] = &[
         "a topic of another namespace waits until the cluster takes it, and outlives that one",
         topic_elsewhere,
     ),
+    scenario("namesakes in another namespace change nothing here", |lab| {
+        beside_quickstart(lab, neighbours::namesakes)
+    }),
+    scenario("the operator may list no Secret and enter no pod; brokers may do nothing", neighbours::rights),
     scenario("a cluster that was deleted finds its data when it is applied again", applied_again),
     scenario("another cluster's volume is refused and not written", volumes::foreign),
     scenario("a volume grows under its broker", volumes::grown),

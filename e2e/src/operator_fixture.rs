@@ -258,6 +258,7 @@ impl Fixture {
         let mut command = Command::new(&self.program);
         command.env("KUBECONFIG", &self.kubeconfig);
         command.args(["--namespaces", NAMESPACE, "--lease-namespace", NAMESPACE, "--image", self.image]);
+        command.arg("--upgrade-clusters");
         command.args(["--name", name, "--log-format", "text", "--http", &address.to_string()]);
         let process = Process::spawn(name, &mut command, &self.log())?;
         Ok(Operator { process, http })

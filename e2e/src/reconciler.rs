@@ -32,6 +32,7 @@ const SCENARIOS: &[Scenario] = &[
     ("nothing is written for half a minute, nor by an operator that starts anew", still),
     ("a config that brokers can take live restarts nothing", live_config),
     ("a value that brokers refuse is said with its key, and reaches no pod", refused_config),
+    ("a feature gets the level that is named; one that is refused is told, also to Prometheus", features),
     ("a restart is told before it happens", restart),
     ("what others delete or change comes back", mended),
     ("a field of somebody else is left to them, and named", conflict),
@@ -224,6 +225,30 @@ fn refused_config(lab: &mut Lab) -> Result<()> {
     lab.apply("")?;
     lab.fixture.wait_cluster("Ready")?;
     ensure!(lab.object("statefulset", "demo-nodes")?["spec"] == before, "it is not as it was");
+    Ok(())
+}
+
+fn features(lab: &mut Lab) -> Result<()> {
+    const ELR: &str = "eligible.leader.replicas.version";
+    let of_cluster = |name: &str, more: &str| {
+        let labels = format!(r#"cluster_namespace="{NAMESPACE}",cluster="{CLUSTER}"{more}"#);
+        metric(lab.fixture.operator_http()?, &format!("ottla_operator_{name}_timestamp_seconds{{{labels}}}"))
+    };
+    let blocked_since = || of_cluster("blocked_since", r#",condition="FeaturesReady""#);
+    lab.apply("  features: {metadata.version: 29}")?;
+    let (reason, message) = lab.fixture.wait_cluster("Stalled")?;
+    ensure!(reason == "FeatureRefused" && message.contains("could lose metadata"), "{reason}: {message}");
+    let days = (of_cluster("certificate_expiration", "")? - blocked_since()?) / 86_400.0;
+    ensure!((364.0..366.0).contains(&days), "certificates expire {days} days after it was refused");
+    for level in [0, 1] {
+        lab.apply(&format!("  features: {{{ELR}: {level}}}"))?;
+        lab.fixture.wait_cluster("Ready")?;
+        // Without the word of the spec it is what the broker says.
+        lab.apply("")?;
+        lab.fixture.wait_cluster("Ready")?;
+        lab.wait("kafkacluster", CLUSTER, |cluster| cluster["status"]["features"][ELR]["level"] == level)?;
+    }
+    ensure!(blocked_since()? == 0.0, "Prometheus is still told of it");
     Ok(())
 }
 

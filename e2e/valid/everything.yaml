@@ -8,7 +8,7 @@ spec:
   pools:
   - name: nodes
     roles: [controller, broker]
-    replicas: 1
+    replicas: 3
     firstNodeId: 100
     storage: {size: 1.5Ti, class: fast}
     resources:
@@ -22,6 +22,9 @@ spec:
     auto.create.topics.enable: "false"
     num.partitions: 3
     log.retention.ms: -1
+  image: registry.example.com:5000/ottla:0.1.0
+  features: {metadata.version: 30}
+  fencedBroker: 101
   changes:
     mode: Automatic
     allowUnavailable: true

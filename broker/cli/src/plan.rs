@@ -101,7 +101,7 @@ fn told(cluster: &KafkaCluster, preview: Option<&PreviewStatus>) -> String {
     match plan {
         None if problems.is_empty() => line("nothing", "what runs stays as it is"),
         None => {}
-        Some(PlanStatus { restarts, without_restart, moves, unavailable, .. }) => {
+        Some(PlanStatus { restarts, without_restart, moves, unavailable, clients, .. }) => {
             for restart in restarts {
                 line("restart", &format!("{}: {}", restart.pod, restart.reasons.join(", ")));
             }
@@ -115,8 +115,8 @@ fn told(cluster: &KafkaCluster, preview: Option<&PreviewStatus>) -> String {
             for partition in unavailable {
                 line("unavailable", &format!("{partition}, while a broker of it restarts"));
             }
-            if !restarts.is_empty() {
-                line("clients", "see leaders move before each restart, and go on after a moment");
+            for noticed in clients {
+                line("clients", noticed);
             }
         }
     }

@@ -130,6 +130,31 @@ spec:
                 - Retain
                 - Delete
                 type: string
+              features:
+                additionalProperties:
+                  maximum: 255
+                  minimum: 0
+                  type: integer
+                description: |-
+                  Levels of Kafka's features, as `metadata.version: 30`; those that are not named stay as they are. A level is
+                  raised once no node has to restart any more. After that an older image may not start.
+                maxProperties: 16
+                type: object
+              fencedBroker:
+                description: |-
+                  The id of a broker whose process shall not run. Its pod and its volume stay, to be looked into; restarts of others
+                  and moves of partitions wait meanwhile.
+                format: int32
+                maximum: 1001000
+                minimum: 0
+                type: integer
+              image:
+                description: |-
+                  The image of the nodes; another one restarts them, one after the other. Without it a new cluster gets the
+                  operator's own, and keeps the one that it has last served with (`status.image`).
+                maxLength: 512
+                minLength: 1
+                type: string
               listeners:
                 description: 'Where clients connect. One of type internal is needed: brokers use it among themselves.'
                 items:
@@ -369,7 +394,9 @@ spec:
                 properties:
                   bytesPerSecond:
                     default: 50Mi
-                    description: How many bytes a second each broker may send and receive for it.
+                    description: |-
+                      How many bytes a second each broker may send and receive for it, beside what clients write to the partitions that
+                      move. It is less while other replicas are not in sync.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -443,6 +470,18 @@ spec:
               message: 'settings of one listener (listener.name.…) are not built yet in this version of Ottla: remove them'
               reason: FieldValueForbidden
               rule: '!has(self.config) || self.config.all(key, !key.startsWith(''listener.name.''))'
+            - fieldPath: .image
+              message: 'this is not the name of an image: write it as in registry.example.com/ottla:0.1.0'
+              reason: FieldValueForbidden
+              rule: '!has(self.image) || self.image.matches(''^[A-Za-z0-9._/:@-]+$'')'
+            - fieldPath: .fencedBroker
+              message: 'no broker has this id: use the number that the name of its pod ends in'
+              reason: FieldValueForbidden
+              rule: '!has(self.fencedBroker) || self.pools.exists(pool, ''broker'' in pool.roles && pool.firstNodeId <= self.fencedBroker && self.fencedBroker < pool.firstNodeId + pool.replicas)'
+            - fieldPath: .fencedBroker
+              message: 'this broker is the only controller too, and no other can do without it: have three controllers first'
+              reason: FieldValueForbidden
+              rule: '!has(self.fencedBroker) || self.pools.exists(pool, ''controller'' in pool.roles && (pool.replicas > 1 || pool.firstNodeId != self.fencedBroker))'
             - fieldPath: .pools
               message: 'a pool has node ids of another one that was there before, whose volumes have data: give it another firstNodeId, or the old name'
               reason: FieldValueForbidden
@@ -511,6 +550,10 @@ spec:
               message: 'this key is set by Ottla: use spec.pools[].storage'
               reason: FieldValueForbidden
               rule: '!has(self.config) || !(''metadata.log.dir'' in self.config)'
+            - fieldPath: .config['cordoned.log.dirs']
+              message: 'this key is set by Ottla: use spec.pools[].replicas'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''cordoned.log.dirs'' in self.config)'
             - fieldPath: .config['broker.rack']
               message: 'this key is set by Ottla: use spec.rack'
               reason: FieldValueForbidden
@@ -561,6 +604,29 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              features:
+                additionalProperties:
+                  description: One of Kafka's features.
+                  properties:
+                    level:
+                      description: The level that the cluster uses.
+                      maximum: 32767
+                      minimum: -32768
+                      type: integer
+                    supported:
+                      description: The highest that `spec.features` can ask for with this image.
+                      maximum: 32767
+                      minimum: -32768
+                      type: integer
+                  required:
+                  - level
+                  - supported
+                  type: object
+                description: Kafka's features, by name.
+                type: object
+              image:
+                description: The image that all nodes have last served with.
+                type: string
               listeners:
                 description: Where clients connect.
                 items:
@@ -591,6 +657,12 @@ spec:
               plan:
                 description: What is still to be done to what runs.
                 properties:
+                  clients:
+                    description: What else clients will notice.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   hash:
                     description: 'Names what is wanted, for `changes.mode: Approve`.'
                     type: string
@@ -609,6 +681,10 @@ spec:
                         default: true
                         description: Whether brokers get or lose their share, and not only topics some replicas.
                         type: boolean
+                      seconds:
+                        description: How long that takes at least, as fast as brokers may copy now.
+                        minimum: 0
+                        type: integer
                     required:
                     - partitions
                     - bytes
@@ -686,6 +762,12 @@ spec:
                   plan:
                     description: What would be done to what runs; nothing when it would stay as it is.
                     properties:
+                      clients:
+                        description: What else clients will notice.
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
                       hash:
                         description: 'Names what is wanted, for `changes.mode: Approve`.'
                         type: string
@@ -704,6 +786,10 @@ spec:
                             default: true
                             description: Whether brokers get or lose their share, and not only topics some replicas.
                             type: boolean
+                          seconds:
+                            description: How long that takes at least, as fast as brokers may copy now.
+                            minimum: 0
+                            type: integer
                         required:
                         - partitions
                         - bytes
@@ -757,7 +843,7 @@ spec:
                 - of
                 type: object
               upgradingTo:
-                description: The new image that the cluster has not served with yet. Clusters get theirs one after the other.
+                description: The operator's new image that the cluster has not served with yet. Clusters that follow it get it one after the other.
                 type: string
             type: object
         required:

@@ -45,6 +45,7 @@ spec:
         {{- range . }}{{ $names = append $names .name }}{{ end }}
         - {name: OTTLA_IMAGE_PULL_SECRETS, value: {{ join "," $names | quote }}}
         {{- end }}
+        - {name: OTTLA_UPGRADE_CLUSTERS, value: {{ .Values.upgradeClusters | default false | quote }}}
         - {name: OTTLA_LOG, value: {{ .Values.log | quote }}}
         {{- with .Values.watchNamespaces }}
         - {name: OTTLA_NAMESPACES, value: {{ join "," . | quote }}}

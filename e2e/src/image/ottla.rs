@@ -22,16 +22,21 @@ pub fn reference() -> String {
 
 /// Writes the image to a file, its programs built when they are not.
 pub fn write(context: &Context, reference: &str, to: &Path) -> Result<Written> {
+    write_of(context, &context.programs()?, reference, to)
+}
+
+/// The same of the programs of any build.
+pub fn write_of(context: &Context, built: &[PathBuf], reference: &str, to: &Path) -> Result<Written> {
     let dir = context.scratch("image")?;
     let mut programs = Vec::new();
-    for program in context.programs()? {
+    for program in built {
         let stripped = dir.join(program.file_name().context("a program without a name")?);
         ensure!(
-            is_static(&std::fs::read(&program)?),
+            is_static(&std::fs::read(program)?),
             "{} needs a C library, which the image does not have: build it with -C target-feature=+crt-static",
             program.display()
         );
-        strip(&program, &stripped)?;
+        strip(program, &stripped)?;
         programs.push(stripped);
     }
     let image = Image {

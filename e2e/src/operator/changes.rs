@@ -4,9 +4,11 @@ use std::process::Command;
 use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
+use serde_json::json;
 
 use super::lab::{LIMIT, Lab, text};
-use super::replicated::{CLUSTER, pods, while_writing};
+use super::replicated::{CLUSTER, ROLL_LIMIT, change, pods, restarted, wait_reason};
+use super::writer::while_writing;
 use crate::process::{self, Output};
 
 /// `ottla` with the rights of the kubeconfig.
@@ -113,4 +115,72 @@ pub fn repooled(lab: &Lab) -> Result<()> {
     })?;
     ensure!(lab.find(&format!("pvc/data-{CLUSTER}-guests-200"))?.is_none(), "its claim is left");
     Ok(())
+}
+
+/// A broker's process ends and stays away while its files can be looked at; then it catches up. No other pod restarts.
+pub fn fenced(lab: &Lab) -> Result<()> {
+    let (before, name) = (pods(lab)?, format!("{CLUSTER}-brokers-101"));
+    while_writing(lab, || {
+        change(lab, json!({"fencedBroker": 101}))?;
+        wait_reason(lab, "Fenced")?;
+        process::wait_for_slowly("the agent to hold the broker back", LIMIT, || {
+            Ok(lab
+                .kubectl(&["logs", &name, "-c", "agent"])
+                .ok()
+                .filter(|log| log.contains("the broker is fenced")))
+        })?;
+        lab.kubectl(&[
+            "exec",
+            &name,
+            "-c",
+            "agent",
+            "--",
+            "ottla",
+            "storage",
+            "info",
+            "--log-dir",
+            "/var/lib/ottla/data",
+        ])?;
+        ensure!(lab.process(&lab.get(&format!("pod/{name}"))?, "broker").is_err(), "the broker runs");
+        change(lab, json!({"fencedBroker": null}))?;
+        wait_reason(lab, "Ready")
+    })?;
+    let restarted = restarted(lab, &before)?;
+    ensure!(restarted == [name], "restarted were {restarted:?}");
+    Ok(())
+}
+
+/// A partition gets a third replica while clients write twice as much to it as may be copied.
+pub fn outrun(lab: &Lab) -> Result<()> {
+    let topic = |replicas: u8| {
+        let topic = super::topic("busy", 1).replace(super::CLUSTER, CLUSTER);
+        lab.apply(&topic.replace("partitions: 1", &format!("partitions: 1, replicas: {replicas}")))
+    };
+    let write =
+        |mebibytes: u64| lab.produce(CLUSTER, "busy", &vec!["x".repeat(1 << 10); (mebibytes << 10) as usize]);
+    change(lab, json!({"rebalance": {"bytesPerSecond": "1Mi"}}))?;
+    topic(2)?;
+    lab.wait_ready("kafkatopic/busy")?;
+    write(10)?;
+    while_writing(lab, || {
+        topic(3)?;
+        let (started, mut written, mut foretold) = (Instant::now(), 0, None);
+        process::wait_for_slowly("the third replica", ROLL_LIMIT, || {
+            let due = started.elapsed().as_secs() * 2;
+            write(due - std::mem::replace(&mut written, due))?;
+            let status = lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].take();
+            foretold = foretold.max(status["plan"]["moves"]["seconds"].as_u64());
+            Ok((foretold.is_some() && status["plan"].is_null()).then_some(()))
+        })?;
+        lab.wait_ready("kafkatopic/busy")?;
+        let took = started.elapsed().as_secs();
+        println!(
+            "         it took {took} s; the most that the status foretold were {} s",
+            foretold.unwrap_or_default()
+        );
+        ensure!(took >= 10, "nothing was throttled");
+        Ok(())
+    })?;
+    change(lab, json!({"rebalance": {"bytesPerSecond": null}}))?;
+    lab.kubectl(&["delete", "kafkatopic/busy"]).map(drop)
 }

@@ -1,12 +1,15 @@
 //! What goes wrong while a cluster runs: pods, processes, nodes and the operator itself end.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::lab::{LIMIT, Lab, status, text};
+use super::replicated::{self, ROLL_LIMIT, pods};
+use super::writer::while_writing;
 use super::{CLUSTER, POD, difference, manifest, topic};
 use crate::{broker, process};
 
@@ -14,6 +17,8 @@ use crate::{broker, process};
 const KILLS: u32 = 8;
 const KILLS_FULL: u32 = 30;
 const LIFE_MAX_MS: u64 = 2500;
+/// Where it waits for two seconds before it ends a pod or deletes a claim.
+const LONGER_LIFE_MAX_MS: u64 = 5000;
 /// The cluster that lives meanwhile, and how many topics it has.
 const ROUND: &str = "round";
 const ROUND_TOPICS: u32 = 5;
@@ -95,11 +100,45 @@ pub fn operator_gone(lab: &Lab) -> Result<()> {
 /// A cluster and its topics are made, changed and deleted, again and again, while the operator is killed at random
 /// moments; every round ends as if it had not been.
 pub fn operator_killed(lab: &Lab) -> Result<()> {
+    while_killed(lab, LIFE_MAX_MS, round)?;
+    whole(lab)
+}
+
+/// The same while all pods of the larger cluster restart: each does once, and never two at a time.
+pub fn roll_interrupted(lab: &Lab) -> Result<()> {
+    let roll = |lab: &Lab, number: u32| {
+        let before = pods(lab)?;
+        let mut seen: BTreeSet<String> = before.values().map(|pod| pod.uid.clone()).collect();
+        replicated::change(lab, json!({"config": {"num.partitions": 10 + number}}))?;
+        process::wait_for_slowly("all pods to restart", ROLL_LIMIT, || {
+            let (is_over, now) = (replicated::says(lab, "Ready")?, pods(lab)?);
+            let away = before.len() - now.values().filter(|pod| pod.is_ready).count();
+            ensure!(away <= 1, "{away} pods are away at once");
+            seen.extend(now.into_values().map(|pod| pod.uid));
+            Ok(is_over.then_some(()))
+        })?;
+        let (restarts, restarted) = (seen.len() - before.len(), replicated::restarted(lab, &before)?);
+        ensure!(
+            restarts == before.len() && restarted.len() == restarts,
+            "{restarts} restarts, of {restarted:?}"
+        );
+        Ok(())
+    };
+    while_writing(lab, || while_killed(lab, LONGER_LIFE_MAX_MS, roll))
+}
+
+/// And while its brokers come and go.
+pub fn scale_interrupted(lab: &Lab) -> Result<()> {
+    while_killed(lab, LONGER_LIFE_MAX_MS, |lab, _| replicated::scaled(lab))
+}
+
+/// Does rounds of something until the operator has been killed often enough.
+fn while_killed(lab: &Lab, life_max_ms: u64, round: fn(&Lab, u32) -> Result<()>) -> Result<()> {
     let seed = SystemTime::now().duration_since(UNIX_EPOCH)?.subsec_nanos();
     println!("         seed {seed}");
     let kills = AtomicU32::new(0);
     std::thread::scope(|scope| {
-        let killer = scope.spawn(|| kill_operator(lab, seed, &kills));
+        let killer = scope.spawn(|| kill_operator(lab, seed, life_max_ms, &kills));
         let mut rounds = 0;
         while !killer.is_finished() {
             rounds += 1;
@@ -109,11 +148,10 @@ pub fn operator_killed(lab: &Lab) -> Result<()> {
         }
         println!("         {rounds} rounds");
         killer.join().map_err(|_| anyhow::anyhow!("the killer has panicked"))?
-    })?;
-    whole(lab)
+    })
 }
 
-fn kill_operator(lab: &Lab, seed: u32, kills: &AtomicU32) -> Result<()> {
+fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, kills: &AtomicU32) -> Result<()> {
     let mut random = seed | 1;
     let wanted = if lab.context.full() { KILLS_FULL } else { KILLS };
     while kills.load(Ordering::Relaxed) < wanted {
@@ -125,7 +163,7 @@ fn kill_operator(lab: &Lab, seed: u32, kills: &AtomicU32) -> Result<()> {
         random ^= random >> 17;
         random ^= random << 5;
         // The moment is what is random here: nothing is waited for.
-        std::thread::sleep(Duration::from_millis(u64::from(random) % LIFE_MAX_MS));
+        std::thread::sleep(Duration::from_millis(u64::from(random) % life_max_ms));
         // One that has ended already is not killed, and does not count.
         if lab.kill(&pod, "operator").is_ok() {
             kills.fetch_add(1, Ordering::Relaxed);

@@ -3,28 +3,27 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::lab::{LIMIT, Lab, text};
+use super::writer::{wait_in_sync, while_writing};
 use crate::process;
 
 /// The cluster of `examples/separate-controllers.yaml`, its topic, and how many brokers it has, from which id on.
 pub const CLUSTER: &str = "large";
-const TOPIC: &str = "orders";
+pub const TOPIC: &str = "orders";
 const BROKERS: usize = 3;
 const FIRST_BROKER: usize = 100;
 /// The label that names a node's rack.
 const ROOM: &str = "example.com/room";
 /// How long the node is off: longer than any session.
 const ABSENCE: Duration = Duration::from_secs(8);
-const BATCH_LINES: usize = 100;
 /// How many pods there are, and how long they may take to restart one after the other.
 const PODS: usize = 6;
-const ROLL_LIMIT: Duration = Duration::from_secs(180);
+pub const ROLL_LIMIT: Duration = Duration::from_secs(180);
 
 /// Three brokers on three nodes, and three controllers beside them. The last node gets its label only when the cluster's
 /// status asks for it; its broker waits until then.
@@ -90,16 +89,14 @@ pub fn rolled(lab: &Lab) -> Result<()> {
     let cluster = format!("kafkacluster/{CLUSTER}");
     let before = pods(lab)?;
     while_writing(lab, || {
-        set_partitions(lab, "0")?;
-        process::wait_for_slowly("the roll to stop", LIMIT, || {
-            Ok(lab.get(&cluster)?["status"].to_string().contains("RollStopped").then_some(()))
-        })?;
+        change(lab, json!({"config": {"num.partitions": 0}}))?;
+        wait_reason(lab, "RollStopped")?;
         let broken = pods(lab)?;
         let restarted = broken.iter().filter(|(name, pod)| before[*name].uid != pod.uid).count();
         ensure!(restarted == 1, "{restarted} pods were restarted");
 
         let started = Instant::now();
-        set_partitions(lab, "7")?;
+        change(lab, json!({"config": {"num.partitions": 7}}))?;
         process::wait_for_slowly("all pods to restart", ROLL_LIMIT, || {
             let now = pods(lab)?;
             let away = now.values().filter(|pod| !pod.is_ready).count() + PODS - now.len();
@@ -135,6 +132,7 @@ pub fn scaled(lab: &Lab) -> Result<()> {
         })?;
         lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
         let came = started.elapsed();
+        cordoned(lab)?;
         let started = Instant::now();
         set_replicas(lab, "brokers", BROKERS)?;
         process::wait_for_slowly("their claims to go", LIMIT, || {
@@ -154,6 +152,22 @@ pub fn scaled(lab: &Lab) -> Result<()> {
     let is_same = now.len() == before.len() && now.iter().all(|(name, pod)| before[name].uid == pod.uid);
     ensure!(is_same, "other pods were restarted");
     Ok(())
+}
+
+/// A broker that is to go is cordoned while it still has partitions, and no more when it shall stay after all.
+fn cordoned(lab: &Lab) -> Result<()> {
+    let last = (FIRST_BROKER + BROKERS + 1).to_string();
+    change(lab, json!({"rebalance": {"mode": "Off"}}))?;
+    for (count, reason, is_cordoned) in [(BROKERS + 1, "BrokerInUse", true), (BROKERS + 2, "Ready", false)] {
+        set_replicas(lab, "brokers", count)?;
+        wait_reason(lab, reason)?;
+        process::wait_for_slowly("the cordon to follow", LIMIT, || {
+            let described = lab.ottla(CLUSTER, &["nodes", "describe", &last], "")?.stdout;
+            let is_said = described.split_whitespace().any(|word| word == "cordoned");
+            Ok((is_said == is_cordoned).then_some(()))
+        })?;
+    }
+    change(lab, json!({"rebalance": {"mode": "OnScale"}}))
 }
 
 /// Controllers come and go, and with them their votes on metadata; no broker restarts, and nobody is refused.
@@ -252,7 +266,7 @@ pub fn followed(lab: &Lab) -> Result<()> {
         println!("         {name}: {:.1} s", started.elapsed().as_secs_f64());
         count += 1;
     }
-    ensure!(count >= 11, "only {count} pages have commands");
+    ensure!(count >= 13, "only {count} pages have commands");
     Ok(())
 }
 
@@ -286,14 +300,36 @@ fn set_replicas(lab: &Lab, pool: &str, count: usize) -> Result<()> {
     lab.kubectl(&["patch", &format!("kafkacluster/{CLUSTER}"), "--type=json", "--patch", &patch]).map(drop)
 }
 
-fn set_partitions(lab: &Lab, count: &str) -> Result<()> {
-    let patch = format!(r#"{{"spec":{{"config":{{"num.partitions":"{count}"}}}}}}"#);
+/// Merges something into the cluster's spec.
+pub fn change(lab: &Lab, spec: Value) -> Result<()> {
+    let patch = json!({"spec": spec}).to_string();
     lab.kubectl(&["patch", &format!("kafkacluster/{CLUSTER}"), "--type=merge", "--patch", &patch]).map(drop)
+}
+
+/// Waits until the cluster's newest spec is ready, or is not, for this reason.
+pub fn wait_reason(lab: &Lab, reason: &str) -> Result<()> {
+    process::wait_for_slowly(&format!("the cluster to say {reason}"), ROLL_LIMIT, || {
+        Ok(says(lab, reason)?.then_some(()))
+    })
+}
+
+pub fn says(lab: &Lab, reason: &str) -> Result<bool> {
+    let cluster = lab.get(&format!("kafkacluster/{CLUSTER}"))?;
+    let status = &cluster["status"];
+    Ok(status["observedGeneration"] == cluster["metadata"]["generation"]
+        && status["conditions"][0]["reason"] == reason)
+}
+
+/// The pods that were there `before` and have ended since.
+pub fn restarted(lab: &Lab, before: &BTreeMap<String, Pod>) -> Result<Vec<String>> {
+    let now = pods(lab)?;
+    let ended = before.iter().filter(|(name, pod)| now.get(*name).is_none_or(|now| now.uid != pod.uid));
+    Ok(ended.map(|(name, _)| name.clone()).collect())
 }
 
 pub struct Pod {
     pub uid: String,
-    is_ready: bool,
+    pub is_ready: bool,
 }
 
 /// The cluster's pods by name.
@@ -309,52 +345,4 @@ pub fn pods(lab: &Lab) -> Result<BTreeMap<String, Pod>> {
         (text(pod, "/metadata/name").to_owned(), pod_now)
     });
     Ok(pods.collect())
-}
-
-/// Lets something happen while a client writes, and waits until all is in sync again. What was written is all there.
-pub fn while_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()> {
-    let there = lab.consume(CLUSTER, TOPIC)?.len();
-    let is_over = AtomicBool::new(false);
-    let (written, gap) = std::thread::scope(|scope| {
-        let writer = scope.spawn(|| write(lab, there, &is_over));
-        std::thread::sleep(Duration::from_secs(1));
-        let acted = act().and_then(|()| wait_in_sync(lab));
-        is_over.store(true, Ordering::Relaxed);
-        let written = writer.join().map_err(|_| anyhow::anyhow!("the writer has panicked"))?;
-        acted.and(written).with_context(|| lab.describe())
-    })?;
-    let read = lab.consume(CLUSTER, TOPIC)?;
-    let is_same = read.len() == written && read.iter().enumerate().all(|(n, line)| *line == line_of(n));
-    ensure!(is_same, "{written} lines were written, {} are there", read.len());
-    println!(
-        "         {} lines were written meanwhile, {BATCH_LINES} at a time within {:.1} s",
-        written - there,
-        gap.as_secs_f64()
-    );
-    Ok(())
-}
-
-fn line_of(number: usize) -> String {
-    format!("{number:06}")
-}
-
-/// Writes lines from number `next` on until told to end. Says how many there are then, and how long the slowest batch
-/// took.
-fn write(lab: &Lab, mut next: usize, is_over: &AtomicBool) -> Result<(usize, Duration)> {
-    let mut slowest = Duration::ZERO;
-    while !is_over.load(Ordering::Relaxed) {
-        let lines: Vec<String> = (next..next + BATCH_LINES).map(line_of).collect();
-        let started = Instant::now();
-        lab.produce(CLUSTER, TOPIC, &lines)?;
-        slowest = slowest.max(started.elapsed());
-        next += lines.len();
-    }
-    Ok((next, slowest))
-}
-
-fn wait_in_sync(lab: &Lab) -> Result<()> {
-    process::wait_for_slowly("all replicas to be in sync", LIMIT, || {
-        // It ends with an error while there are such partitions.
-        Ok(lab.ottla(CLUSTER, &["topics", "describe", "--under-replicated"], "").ok().map(drop))
-    })
 }

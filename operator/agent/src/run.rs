@@ -31,6 +31,9 @@ pub const PORT_DEFAULT: u16 = 9405;
 /// as the pod has its address they are refused at once, and ask again; after that they would wait for seconds.
 const LINGER: Duration = Duration::from_secs(1);
 
+const FENCED: &str =
+    "the broker is fenced by spec.fencedBroker: it does not start, and its volume is left as it is";
+
 /// Check the volume, render server.properties, then answer probes until SIGTERM.
 ///
 /// Exit codes: 0 ended as asked; 2 wrong command line; 10 the pod's annotations cannot be followed; 11 port in use; 12
@@ -138,6 +141,10 @@ impl Run {
         };
         let mut configuration = Configuration::read(&self.node_spec, &self.placement, &pod)?;
         let Configuration { placement, facts, .. } = &configuration;
+        if placement.fenced_node == Some(facts.node_id.0) {
+            tracing::info!("{FENCED}");
+            return self.hold_back(FENCED.to_owned(), std::future::pending()).await;
+        }
         let volume = Volume::new(&self.data_dir)?;
         let tenant = Tenant {
             pod_name: &self.pod_name,
@@ -154,7 +161,7 @@ impl Run {
             patience: if self.properties.exists() { Duration::ZERO } else { rack::PATIENCE },
         });
         let rack = match &racks {
-            Some(racks) => Some(self.wait(racks).await?),
+            Some(racks) => Some(self.hold_back(racks.reason(), racks.wait()).await?),
             None => None,
         };
         let listener = self.bind().await?;
@@ -206,14 +213,13 @@ impl Run {
         Ok(machine)
     }
 
-    /// The broker's rack, once there is one; probes are told of it meanwhile.
-    async fn wait(&self, racks: &Racks) -> Result<String, Failure> {
+    /// Keeps the broker from starting until something is there; probes are told the reason meanwhile.
+    async fn hold_back<T>(&self, reason: String, until: impl Future<Output = T>) -> Result<T, Failure> {
         let listener = self.bind().await?;
-        let reason = racks.reason();
         let respond = move |_, _| std::future::ready(probe(Some(reason.clone())));
         tokio::select! {
             biased;
-            rack = racks.wait() => Ok(rack),
+            awaited = until => Ok(awaited),
             () = process::http::serve(listener, respond) => {
                 Err(Failure::new(ExitCode::Other, "the endpoint has ended"))
             }

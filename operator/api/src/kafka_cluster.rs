@@ -32,6 +32,21 @@ pub struct KafkaClusterSpec {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 200))]
     pub config: BTreeMap<String, ConfigValue>,
+    /// The image of the nodes; another one restarts them, one after the other. Without it a new cluster gets the
+    /// operator's own, and keeps the one that it has last served with (`status.image`).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 512))]
+    pub image: Option<String>,
+    /// Levels of Kafka's features, as `metadata.version: 30`; those that are not named stay as they are. A level is
+    /// raised once no node has to restart any more. After that an older image may not start.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 16))]
+    pub features: BTreeMap<String, u8>,
+    /// The id of a broker whose process shall not run. Its pod and its volume stay, to be looked into; restarts of others
+    /// and moves of partitions wait meanwhile.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 1_001_000))]
+    pub fenced_broker: Option<i32>,
     /// Other namespaces whose `KafkaTopic` resources may belong to this cluster; `*` stands for all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
@@ -250,7 +265,8 @@ pub enum ChangesMode {
 pub struct Rebalance {
     /// What makes partitions move.
     pub mode: RebalanceMode,
-    /// How many bytes a second each broker may send and receive for it.
+    /// How many bytes a second each broker may send and receive for it, beside what clients write to the partitions that
+    /// move. It is less while other replicas are not in sync.
     pub bytes_per_second: Quantity,
 }
 

@@ -26,8 +26,8 @@ pub use kafka_topic::{Drift, DriftMode, KafkaTopicSpec};
 pub use quantity::{InvalidQuantity, Quantity};
 pub use resource::{API_VERSION, AnyResource, ConfigValue, KafkaCluster, KafkaTopic, ObjectMeta, Resource};
 pub use status::{
-    Condition, KafkaClusterStatus, KafkaTopicStatus, ListenerStatus, MovesStatus, PlanStatus, PoolStatus,
-    PreviewStatus, RestartStatus,
+    Condition, FeatureStatus, KafkaClusterStatus, KafkaTopicStatus, ListenerStatus, MovesStatus, PlanStatus,
+    PoolStatus, PreviewStatus, RestartStatus,
 };
 pub use unbuilt::Unbuilt;
 pub use violation::Violation;

@@ -1,5 +1,7 @@
 //! What the operator says of a resource. Shaped so that generic tools (kstatus, `kubectl wait`) see its health.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -48,13 +50,19 @@ pub struct KafkaClusterStatus {
     /// Ready nodes of all, as `1/1`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nodes: Option<String>,
+    /// The image that all nodes have last served with.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub image: Option<String>,
+    /// Kafka's features, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub features: BTreeMap<String, FeatureStatus>,
     /// What is still to be done to what runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<PlanStatus>,
     /// What another spec would change, for whoever asks by the annotation `ottla.dev/preview`, as `ottla plan` does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preview: Option<PreviewStatus>,
-    /// The new image that the cluster has not served with yet. Clusters get theirs one after the other.
+    /// The operator's new image that the cluster has not served with yet. Clusters that follow it get it one after the other.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub upgrading_to: Option<String>,
 }
@@ -67,6 +75,16 @@ pub struct ListenerStatus {
     pub name: String,
     /// `host:port`, several separated by commas.
     pub bootstrap: String,
+}
+
+/// One of Kafka's features.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct FeatureStatus {
+    /// The level that the cluster uses.
+    pub level: i16,
+    /// The highest that `spec.features` can ask for with this image.
+    pub supported: i16,
 }
 
 /// A pool's nodes.
@@ -103,6 +121,10 @@ pub struct PlanStatus {
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub unavailable: Vec<String>,
+    /// What else clients will notice.
+    #[serde(default)]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub clients: Vec<String>,
 }
 
 /// What another spec would change.
@@ -132,13 +154,16 @@ pub struct RestartStatus {
 }
 
 /// Partitions that are to move between brokers.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct MovesStatus {
     /// How many have not arrived yet.
     pub partitions: u64,
     /// What is left to copy for them.
     pub bytes: u64,
+    /// How long that takes at least, as fast as brokers may copy now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seconds: Option<u64>,
     /// Whether brokers get or lose their share, and not only topics some replicas.
     #[serde(default = "yes")]
     pub rebalance: bool,

@@ -15,7 +15,7 @@ pub use lag::lagging;
 pub use leaders::return_leaders;
 pub use leave::{Forgotten, MayLeave, Standing, forget, may_leave, standing};
 pub use moves::{
-    Layout, Partition, RATES, end_moves, layout, limit_copies, replication_factor, start_moves,
+    Layout, Partition, RATES, cordon, end_moves, layout, limit_copies, replication_factor, start_moves,
     unlimit_copies,
 };
 pub use stop::{MayRest, MayStop, Obstacle, Refusal, Stop, may_begin_anew, may_rest, may_stop, unkept};

@@ -13,6 +13,7 @@ use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 pub const RATES: [&str; 2] = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
 const LEADERS: &str = "leader.replication.throttled.replicas";
 const FOLLOWERS: &str = "follower.replication.throttled.replicas";
+const CORDONED: &str = "cordoned.log.dirs";
 
 /// Where partitions are.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +24,15 @@ pub struct Layout {
     pub partitions: BTreeMap<TopicPartition, Partition>,
 }
 
+impl Layout {
+    /// Whether a broker that serves does not keep up with a replica that it had before anything moved.
+    pub fn is_strained(&self) -> bool {
+        self.partitions.values().any(|partition| {
+            partition.origin.iter().any(|id| self.brokers.contains_key(id) && !partition.in_sync.contains(id))
+        })
+    }
+}
+
 /// A partition in a [`Layout`].
 #[derive(Clone, Debug)]
 pub struct Partition {
@@ -30,6 +40,10 @@ pub struct Partition {
     pub replicas: Vec<NodeId>,
     /// Those that have its records already.
     pub origin: Vec<NodeId>,
+    /// Those that are in sync.
+    pub in_sync: Vec<NodeId>,
+    /// The one that the others copy from.
+    pub leader: NodeId,
     /// The size of its leader's log.
     pub bytes: u64,
     /// What is left to copy, if it moves.
@@ -61,6 +75,8 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
             let mut entry = Partition {
                 replicas: partition.replicas.clone(),
                 origin: partition.replicas.clone(),
+                in_sync: partition.isr.clone(),
+                leader: partition.leader,
                 bytes,
                 left_bytes: None,
             };
@@ -190,6 +206,28 @@ pub async fn unlimit_copies<E: Env>(
         alter(client, &deletions).await?;
     }
     Ok(!deletions.is_empty())
+}
+
+/// Has the controller place no new partitions on these brokers (KIP-1066), or, if that is not `wanted`, do so again.
+pub async fn cordon<E: Env>(
+    client: &Client<E>,
+    brokers: impl Iterator<Item = NodeId>,
+    wanted: bool,
+) -> Result<(), ClientError> {
+    let resources: Vec<ConfigResource> = brokers.map(|id| ConfigResource::broker(Some(id))).collect();
+    for (resource, entries) in client.describe_configs(&resources, Some(&[CORDONED.to_owned()]), false).await
+    {
+        let is_cordoned =
+            entries?.iter().any(|entry| entry.value.as_ref().is_some_and(|dirs| !dirs.is_empty()));
+        let (op, value) = match (is_cordoned, wanted) {
+            (false, true) => (AlterConfigOp::Set, Some("*".to_owned())),
+            (true, false) => (AlterConfigOp::Delete, None),
+            _ => continue,
+        };
+        alter(client, &[(resource, vec![AlterConfig { name: CORDONED.to_owned(), op, value }])].into())
+            .await?;
+    }
+    Ok(())
 }
 
 async fn alter<E: Env>(

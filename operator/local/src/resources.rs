@@ -138,6 +138,9 @@ impl Resources {
         }
         let spec = &self.cluster.spec;
         let of_cluster = [
+            ("image", spec.image.is_some()),
+            ("features", !spec.features.is_empty()),
+            ("fencedBroker", spec.fenced_broker.is_some()),
             ("topicNamespaces", !spec.topic_namespaces.is_empty()),
             ("changes", spec.changes != Changes::default()),
             ("rebalance", spec.rebalance != Rebalance::default()),

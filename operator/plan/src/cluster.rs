@@ -9,7 +9,10 @@ mod approval;
 mod certificates;
 mod claims;
 mod configuration;
+mod features;
+mod fence;
 mod identity;
+mod image;
 mod names;
 mod ownership;
 mod pods;
@@ -25,13 +28,14 @@ mod windows;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{AnyResource, KafkaCluster, KafkaClusterStatus, MovesStatus};
+use api::{AnyResource, FeatureStatus, KafkaCluster, KafkaClusterStatus, MovesStatus};
 use serde_json::{Value, json};
 
 use crate::{Kind, ObjectId, Objects};
 
 pub use certificates::{Certificates, Issued, Step};
 pub use configuration::{BrokerConfigs, ConfigChange};
+pub use features::FeatureChange;
 pub use identity::{Identity, renewed};
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
 pub use ownership::{Owner, owner};
@@ -62,8 +66,10 @@ pub struct Facts {
     pub generation: i64,
     /// What was said last.
     pub status: KafkaClusterStatus,
-    /// The image of the pods.
-    pub image: String,
+    /// The operator's own image, which new clusters get; see [`Facts::image`].
+    pub operator_image: String,
+    /// Whether clusters that run get it too, unless they name one.
+    pub upgrades_clusters: bool,
     /// The Secrets of the cluster's namespace with which the image is pulled, beside those of its ServiceAccount.
     pub image_pull_secrets: Vec<String>,
     /// The live ones of [`object_ids`], and the Services, claims and StatefulSets that have the cluster's label.
@@ -76,6 +82,8 @@ pub struct Facts {
     pub certificates: Option<Certificates>,
     /// What a broker says about its configuration; `None` when none can be asked.
     pub configs: Option<BrokerConfigs>,
+    /// What a broker says about Kafka's features; `None` when none can be asked.
+    pub features: Option<BTreeMap<String, FeatureStatus>>,
     /// Whether every partition has a leader; `None` when no broker can be asked.
     pub have_leaders: Option<bool>,
     /// Partitions that are unavailable whenever one of their brokers restarts, or some of them.
@@ -109,11 +117,13 @@ pub enum Concern {
     Restarts,
     /// Nodes that come and go, with their partitions and votes.
     Scale,
+    /// The levels of Kafka's features.
+    Features,
 }
 
 impl Concern {
     /// All of them.
-    pub const ALL: [Concern; 8] = [
+    pub const ALL: [Concern; 9] = [
         Concern::Spec,
         Concern::Identity,
         Concern::Certificates,
@@ -122,6 +132,7 @@ impl Concern {
         Concern::Configuration,
         Concern::Restarts,
         Concern::Scale,
+        Concern::Features,
     ];
 
     /// The type of its condition, which is true when nothing is in the way of it.
@@ -135,6 +146,7 @@ impl Concern {
             Concern::Configuration => "ConfigurationReady",
             Concern::Restarts => "RestartsReady",
             Concern::Scale => "ScaleReady",
+            Concern::Features => "FeaturesReady",
         }
     }
 
@@ -213,9 +225,11 @@ pub struct Plan {
     pub objects: Vec<(ObjectId, Value)>,
     /// Objects that are not needed any more.
     pub deletions: Vec<ObjectId>,
+    /// Levels of features that change now.
+    pub features: Vec<FeatureChange>,
     /// Pods that must start again.
     pub restarts: Vec<Restart>,
-    /// Whether nodes may end, and partitions and votes move, now.
+    /// Whether nodes may end, partitions and votes move, and features change, now.
     pub may_scale: bool,
     /// What is not done, since changes wait or are paused; pods do not restart meanwhile either.
     pub held: Option<Held>,
@@ -281,6 +295,8 @@ fn plan_all(facts: &Facts) -> Plan {
     let wanted: BTreeSet<ObjectId> = planned.iter().map(id_of).collect();
     // What pods run with, and what leads to them, changes as one: as long as some of it cannot, all that is there stays.
     let is_held = approval::withholds(facts, &planned, &mut plan) || is_stuck;
+    features::plan(facts, &mut plan);
+    plan.problems.extend(fence::problem(facts));
     if is_stuck {
         plan.restarts.clear();
     }

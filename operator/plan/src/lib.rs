@@ -6,6 +6,7 @@ pub mod balance;
 pub mod cluster;
 mod conditions;
 mod object;
+pub mod throttle;
 pub mod topics;
 
 pub use conditions::{Health, condition, conditions};

@@ -6,6 +6,7 @@
 
 mod brokers;
 mod certificates;
+mod features;
 mod observe;
 mod pass;
 mod preview;
@@ -26,6 +27,7 @@ use kube::runtime::watcher::{self, Event, watcher};
 use parking_lot::Mutex;
 use plan::Kind;
 use plan::cluster::Concern;
+use plan::throttle::Throttle;
 
 use crate::apply::Applied;
 use crate::clusters::Key;
@@ -51,6 +53,8 @@ struct Worker {
     brokers: Brokers,
     identities: Identities,
     told: Mutex<Told>,
+    /// Of the clusters whose partitions move.
+    throttles: Mutex<HashMap<Key, Throttle>>,
     /// The cluster whose pods get another image now; the others wait until it serves with it.
     upgraded: Mutex<Option<Key>>,
     /// What the statuses say, for metrics.
@@ -94,6 +98,7 @@ pub(crate) async fn run(context: Arc<Context>) {
         brokers: Brokers::default(),
         identities: Identities::default(),
         told: Mutex::default(),
+        throttles: Mutex::default(),
         upgraded: Mutex::default(),
         states: Mutex::default(),
     };

@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
+use plan::cluster::Concern;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::metrics::counter::Counter;
@@ -10,6 +11,8 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
+
+use crate::clusters::Key;
 
 /// What is counted.
 pub(crate) struct Metrics {
@@ -22,6 +25,24 @@ pub(crate) struct Metrics {
     clusters: Family<State, Gauge>,
     blocked: Family<Condition, Gauge>,
     topics: Family<State, Gauge>,
+    blocked_since: Family<Labels, Gauge>,
+    certificates_expire: Family<Labels, Gauge>,
+}
+
+/// Labels that begin with those of a cluster.
+type Labels = Vec<(&'static str, String)>;
+
+fn labels(key: &Key) -> Labels {
+    // Prometheus gives `namespace` the operator's own.
+    vec![("cluster_namespace", key.namespace.clone()), ("cluster", key.name.clone())]
+}
+
+/// Sets a series to a time in RFC 3339, as seconds since 1970; without one the series goes.
+fn set_time(family: &Family<Labels, Gauge>, labels: &Labels, time: Option<&str>) {
+    match time.and_then(|time| time.parse::<jiff::Timestamp>().ok()) {
+        Some(time) => drop(family.get_or_create(labels).set(time.as_second())),
+        None => drop(family.remove(labels)),
+    }
 }
 
 /// A condition of a cluster that is not true.
@@ -67,8 +88,24 @@ impl Default for Metrics {
         registry.register("blocked_clusters", help, blocked.clone());
         let topics = Family::<State, Gauge>::default();
         registry.register("topics", "KafkaTopic resources, by what their status says", topics.clone());
+        let (blocked_since, certificates_expire) = (Family::default(), Family::default());
+        let help = "Since when a condition of a cluster tells of something in the way";
+        registry.register("blocked_since_timestamp_seconds", help, blocked_since.clone());
+        let help = "When the certificates expire by which the nodes of a cluster know each other";
+        registry.register("certificate_expiration_timestamp_seconds", help, certificates_expire.clone());
         let is_started = AtomicBool::new(false);
-        Self { registry, is_started, leading, passes, pass_seconds, clusters, blocked, topics }
+        Self {
+            registry,
+            is_started,
+            leading,
+            passes,
+            pass_seconds,
+            clusters,
+            blocked,
+            topics,
+            blocked_since,
+            certificates_expire,
+        }
     }
 }
 
@@ -104,6 +141,26 @@ impl Metrics {
     /// Sets of how many clusters a condition is not true.
     pub(crate) fn blocked(&self, condition: &'static str, count: i64) {
         self.blocked.get_or_create(&Condition { condition }).set(count);
+    }
+
+    /// Sets since when each concern of a cluster has something in its way, as its conditions say.
+    pub(crate) fn blocked_since(&self, key: &Key, conditions: &[api::Condition]) {
+        for kind in Concern::ALL.map(Concern::condition) {
+            let blocked = conditions.iter().find(|one| one.kind == kind && one.status != "True");
+            let labels = [labels(key), vec![("condition", kind.to_owned())]].concat();
+            set_time(&self.blocked_since, &labels, blocked.map(|one| &*one.last_transition_time));
+        }
+    }
+
+    /// Sets until when, in RFC 3339, the certificates of a cluster are valid.
+    pub(crate) fn certificates_expire(&self, key: &Key, valid_until: Option<&str>) {
+        set_time(&self.certificates_expire, &labels(key), valid_until);
+    }
+
+    /// Removes the series of a cluster that is gone.
+    pub(crate) fn forget(&self, key: &Key) {
+        self.blocked_since(key, &[]);
+        self.certificates_expire(key, None);
     }
 
     /// Sets how many topics are in a state.

@@ -14,9 +14,12 @@ pub(crate) struct Options {
     /// The namespaces whose resources count, separated by commas; all when not given.
     #[arg(long, env = "OTTLA_NAMESPACES", value_delimiter = ',')]
     pub(crate) namespaces: Vec<String>,
-    /// The image of the brokers' pods.
+    /// The image of new clusters that name none.
     #[arg(long, env = "OTTLA_IMAGE")]
     pub(crate) image: String,
+    /// Give it to the clusters that run too, one after the other, unless they name one.
+    #[arg(long, env = "OTTLA_UPGRADE_CLUSTERS")]
+    pub(crate) upgrade_clusters: bool,
     /// The Secrets with which it is pulled, separated by commas; each is looked for in the cluster's namespace.
     #[arg(long, env = "OTTLA_IMAGE_PULL_SECRETS", value_delimiter = ',')]
     pub(crate) image_pull_secrets: Vec<String>,

@@ -26,6 +26,9 @@ pub struct Placement {
     /// The nodes that have served already: an empty volume of theirs has lost its data.
     #[serde(default)]
     pub formed_nodes: BTreeSet<i32>,
+    /// The node whose process shall not start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fenced_node: Option<i32>,
     /// What a pod's name becomes its host name with, as `demo-pods.ns.svc`.
     pub domain: String,
     /// The port of the metadata quorum.

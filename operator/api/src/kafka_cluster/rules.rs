@@ -1,6 +1,7 @@
 //! The rules of a `KafkaCluster`, in order of its fields. Bounds stand at the types.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::LazyLock;
 
 use serde_json::Value;
@@ -56,12 +57,9 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
         cel: "self.pools.all(one, self.pools.exists_one(other, other.firstNodeId < one.firstNodeId + one.replicas && \
               one.firstNodeId < other.firstNodeId + other.replicas))",
         holds: |spec| {
-            let ids = |pool: &Pool| {
-                i64::from(pool.first_node_id)..i64::from(pool.first_node_id) + i64::from(pool.replicas)
-            };
             spec.pools.iter().enumerate().all(|(index, one)| {
-                let (one, before) = (ids(one), &spec.pools[..index]);
-                !before.iter().map(ids).any(|other| other.start < one.end && one.start < other.end)
+                let (one, before) = (node_ids(one), &spec.pools[..index]);
+                !before.iter().map(node_ids).any(|other| other.start < one.end && one.start < other.end)
             })
         },
     },
@@ -86,7 +84,41 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
         cel: "!has(self.config) || self.config.all(key, !key.startsWith('listener.name.'))",
         holds: |spec| !spec.config.keys().any(|key| key.starts_with("listener.name.")),
     },
+    Rule {
+        field: "image",
+        message: "this is not the name of an image: write it as in registry.example.com/ottla:0.1.0",
+        cel: "!has(self.image) || self.image.matches('^[A-Za-z0-9._/:@-]+$')",
+        holds: |spec| {
+            let mut characters = spec.image.iter().flat_map(|image| image.chars());
+            characters.all(|c| c.is_ascii_alphanumeric() || "._/:@-".contains(c))
+        },
+    },
+    Rule {
+        field: "fencedBroker",
+        message: "no broker has this id: use the number that the name of its pod ends in",
+        cel: "!has(self.fencedBroker) || self.pools.exists(pool, 'broker' in pool.roles && \
+              pool.firstNodeId <= self.fencedBroker && self.fencedBroker < pool.firstNodeId + pool.replicas)",
+        holds: |spec| {
+            let mut brokers = spec.pools.iter().filter(|pool| pool.roles.contains(&Role::Broker));
+            spec.fenced_broker.is_none_or(|id| brokers.any(|pool| node_ids(pool).contains(&id.into())))
+        },
+    },
+    Rule {
+        field: "fencedBroker",
+        message: "this broker is the only controller too, and no other can do without it: have three controllers first",
+        cel: "!has(self.fencedBroker) || self.pools.exists(pool, 'controller' in pool.roles && \
+              (pool.replicas > 1 || pool.firstNodeId != self.fencedBroker))",
+        holds: |spec| {
+            let mut controllers = spec.pools.iter().filter(|pool| pool.roles.contains(&Role::Controller));
+            spec.fenced_broker
+                .is_none_or(|id| controllers.any(|pool| pool.replicas > 1 || pool.first_node_id != id))
+        },
+    },
 ];
+
+fn node_ids(pool: &Pool) -> Range<i64> {
+    i64::from(pool.first_node_id)..i64::from(pool.first_node_id) + i64::from(pool.replicas)
+}
 
 const SPEC_CHANGES: &[Transition] = &[Transition {
     field: "pools",
@@ -114,6 +146,7 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("log.dirs", "use spec.pools[].storage"),
     ("log.dir", "use spec.pools[].storage"),
     ("metadata.log.dir", "use spec.pools[].storage"),
+    ("cordoned.log.dirs", "use spec.pools[].replicas"),
     ("broker.rack", "use spec.rack"),
     ("ottla.http.listener", "remove it"),
 ];

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 
 use super::names::APPROVED;
 use super::{
-    ConfigChange, Facts, Held, ObjectChange, Plan, Problem, Restart, RestartReason, claims, id_of, restarts,
-    windows,
+    ConfigChange, Facts, Held, ObjectChange, Plan, Problem, Restart, RestartReason, claims, features, id_of,
+    restarts, windows,
 };
 use crate::object::text;
 
@@ -27,6 +27,7 @@ pub(super) fn withholds(facts: &Facts, planned: &[Value], plan: &mut Plan) -> bo
     };
     let changes_anything = !plan.restarts.is_empty()
         || held != Held::default()
+        || !features::changes(facts).is_empty()
         || super::is_moving(facts)
         || (facts.cluster.spec.paused && planned.iter().any(is_missing));
     plan.changes = marks;
@@ -60,13 +61,39 @@ pub(super) fn told(facts: &Facts, plan: &Plan) -> Option<PlanStatus> {
         reasons: restart.reasons.iter().map(ToString::to_string).collect(),
     });
     let restarts: Vec<RestartStatus> = restarts.collect();
-    let without_restart: Vec<String> = plan.held.iter().flat_map(without_restart).collect();
+    let features = features::changes(facts).into_iter().map(|change| change.to_string());
+    let without_restart: Vec<String> = plan.held.iter().flat_map(without_restart).chain(features).collect();
     let moves = facts.moves.clone();
     if restarts.is_empty() && without_restart.is_empty() && moves.is_none() {
         return None;
     }
     let unavailable = if restarts.is_empty() { Vec::new() } else { facts.unkept.clone() };
-    Some(PlanStatus { hash: hash(facts), restarts, without_restart, moves, unavailable })
+    Some(PlanStatus {
+        hash: hash(facts),
+        restarts,
+        without_restart,
+        moves,
+        unavailable,
+        clients: noticed(facts, plan),
+    })
+}
+
+/// What clients will notice, beside partitions that are unavailable.
+fn noticed(facts: &Facts, plan: &Plan) -> Vec<String> {
+    let brokers = || plan.restarts.iter().filter(|restart| restart.is_broker);
+    let all = [
+        (brokers().next().is_some(), "see leaders move before each restart, and go on after a moment"),
+        (
+            brokers().any(|restart| restart.reasons.contains(&RestartReason::Listeners)),
+            "need another address where their listener changes or goes: see status.listeners",
+        ),
+        (
+            facts.moves.is_some(),
+            "share disks and network with the copies, and follow partitions to other brokers",
+        ),
+        (plan.held.as_ref().is_some_and(|held| held.stops), "can neither read nor write"),
+    ];
+    all.into_iter().filter(|(is_so, _)| *is_so).map(|(_, words)| words.to_owned()).collect()
 }
 
 fn without_restart(held: &Held) -> impl Iterator<Item = String> {
@@ -117,6 +144,6 @@ fn hash(facts: &Facts) -> String {
         fields.remove("paused");
         fields.remove("topicNamespaces");
     }
-    let wanted = json!({"spec": spec, "image": facts.image}).to_string();
+    let wanted = json!({"spec": spec, "image": facts.image()}).to_string();
     format!("{:08x}", crc32c::crc32c(wanted.as_bytes()))
 }

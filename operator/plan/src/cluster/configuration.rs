@@ -33,7 +33,7 @@ pub(super) const LATE_KEYS: [&str; 15] = [
 ];
 
 /// What begins so can be changed of one broker only: it is no default of the whole cluster.
-const PER_BROKER: [&str; 4] = ["cordoned.log.dirs", "principal.builder.class", "sasl.", "ssl."];
+const PER_BROKER: [&str; 3] = ["principal.builder.class", "sasl.", "ssl."];
 
 /// What begins so is for plug-ins: a broker tells of such keys only when it has them.
 const OF_PLUGINS: [&str; 4] =

@@ -6,6 +6,7 @@ use render::Address;
 use serde_json::Value;
 
 use super::Facts;
+use super::fence::is_fenced;
 use super::names::{CONTROLLER_PORT, Names, REPLICATION_PORT, broker_pools, node_ids};
 use super::ownership::is_of_set;
 use crate::object::{list, text};
@@ -56,7 +57,9 @@ pub fn guarded_addresses(facts: &Facts) -> Vec<(i32, Option<Address>)> {
     let found = nodes.filter_map(|(pool, id)| {
         let is_broker = pool.roles.contains(&Role::Broker);
         let port = if is_broker { REPLICATION_PORT } else { CONTROLLER_PORT };
-        let pod = find(facts, &Names(cluster).pod(pool, id))?;
+        // One that is fenced never answers; the pod that takes its place has the newest files.
+        let pod =
+            find(facts, &Names(cluster).pod(pool, id)).filter(|pod| runs(pod) || !is_fenced(pod, id))?;
         // One without a place has no files yet either.
         (!text(pod, "/spec/nodeName").is_empty()).then(|| (id, address(pod, port)))
     });
@@ -128,12 +131,14 @@ pub(super) fn runs(pod: &Value) -> bool {
 
 /// Whether all nodes that stay are ready.
 pub fn are_all_ready(facts: &Facts) -> bool {
-    let names = Names(&facts.cluster);
-    let staying = |id: &i32| !facts.leaving.contains(id);
-    let mut pools = facts.cluster.spec.pools.iter();
-    pools.all(|pool| {
-        let mut pods = node_ids(pool).filter(staying).map(|id| names.pod(pool, id));
-        pods.all(|pod| find(facts, &pod).is_some_and(is_ready))
+    staying(facts).all(|pod| pod.is_some_and(is_ready))
+}
+
+/// The pod of each node that stays, where it has one.
+pub(super) fn staying(facts: &Facts) -> impl Iterator<Item = Option<&Value>> {
+    facts.cluster.spec.pools.iter().flat_map(move |pool| {
+        let ids = node_ids(pool).filter(|id| !facts.leaving.contains(id));
+        ids.map(move |id| find(facts, &Names(&facts.cluster).pod(pool, id)))
     })
 }
 

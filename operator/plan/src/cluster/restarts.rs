@@ -2,7 +2,7 @@
 //!
 //! Compared is what a pod was asked to be, which it carries in its annotations, with what is asked now: what admission
 //! has made of it besides is nobody's reason. The rest of a new template waits for the next restart, so that a new
-//! operator restarts pods for a new image alone.
+//! operator restarts no pod.
 
 use std::fmt;
 
@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::Facts;
 use super::configuration::{is_live, running_spec};
+use super::fence::is_fenced;
 use super::names::{BROKER, NODE_SPEC, Names, PLACEMENT, RESTART, node_ids};
 use super::pods::{PodState, find, is_ready, runs, state};
 use crate::object::{annotation, list, text};
@@ -23,6 +24,10 @@ const SECRETS: &str = "/spec/imagePullSecrets";
 /// Why a pod must start again, most urgent first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RestartReason {
+    /// Its broker shall not run.
+    Fence,
+    /// Its broker shall run again.
+    Unfence,
     /// Its volume is a new one.
     Volume,
     /// Another image.
@@ -52,6 +57,8 @@ pub enum RestartReason {
 impl fmt::Display for RestartReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            RestartReason::Fence => f.write_str("its broker is fenced"),
+            RestartReason::Unfence => f.write_str("its broker is fenced no more"),
             RestartReason::Volume => f.write_str("a new volume"),
             RestartReason::Image { to } => write!(f, "image {to}"),
             RestartReason::ImagePullSecrets => f.write_str("imagePullSecrets"),
@@ -183,6 +190,13 @@ fn reasons(facts: &Facts, node_id: i32, name: &str, pod: &Value, template: &Valu
     let is_asked = !wanted["restart"].is_null() && running["restart"] != wanted["restart"];
     if is_asked || annotation(pod, RESTART).is_some() {
         reasons.push(RestartReason::Asked);
+    }
+    match (is_fenced(pod, node_id), is_fenced(template, node_id)) {
+        (false, true) => reasons.push(RestartReason::Fence),
+        (true, false) => reasons.push(RestartReason::Unfence),
+        // It restarts anyway before it serves again.
+        (true, true) if !runs(pod) => return Vec::new(),
+        _ => {}
     }
     let placed = |object| annotation(object, PLACEMENT).and_then(|text| Placement::from_json(text).ok());
     let spec = annotation(template, NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());

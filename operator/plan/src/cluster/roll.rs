@@ -10,7 +10,7 @@ use api::Role;
 
 use super::names::{Names, RACK, node_ids};
 use super::pods::{PodState, find, is_ready, state};
-use super::{Facts, Problem, Restart};
+use super::{Facts, Problem, Restart, RestartReason};
 use crate::object::annotation;
 
 /// The pods of which any may go next, best first; or what they wait for. `active_controller` is the node that leads the
@@ -32,8 +32,9 @@ pub fn turn<'a>(
         None => {}
     }
     let rank = |restart: &Restart| match restart.is_controller {
-        true => u8::from(Some(restart.node_id) == active_controller),
-        false => 2,
+        _ if restart.reasons.contains(&RestartReason::Fence) => 0,
+        true => 1 + u8::from(Some(restart.node_id) == active_controller),
+        false => 3,
     };
     let first = restarts.iter().map(rank).min();
     Ok(restarts.iter().filter(|restart| Some(rank(restart)) == first).collect())

@@ -23,12 +23,15 @@ const USER: u32 = 10001;
 /// and again is started later and later.
 const START_SECONDS_MAX: u32 = 120;
 const RACK_SECONDS_MAX: u32 = 3600;
+/// One that holds a fenced broker back is never given up.
+const FENCE_SECONDS_MAX: u32 = i32::MAX.cast_unsigned();
 /// How long a broker may take to close its logs.
 const STOP_SECONDS_MAX: u32 = 60;
 
 /// The StatefulSet of a pool; `None` until the API server has drawn all node ports.
 pub(super) fn stateful_set(facts: &Facts, pool: &Pool, identity: &Identity) -> Option<Value> {
-    let Facts { cluster, image, objects, .. } = facts;
+    let Facts { cluster, objects, .. } = facts;
+    let image = &facts.image();
     let names = Names(cluster);
     let name = names.stateful_set(pool);
     let labels = pool_labels(cluster, pool);
@@ -165,6 +168,7 @@ fn placement(
         version: PLACEMENT_VERSION,
         cluster_id: identity.cluster_id.clone(),
         formed_nodes: identity.formed_nodes.clone(),
+        fenced_node: fenced_node(cluster, pool),
         domain: names.domain(),
         controller_port: CONTROLLER_PORT,
         replication_port: REPLICATION_PORT,
@@ -176,6 +180,10 @@ fn placement(
         },
         controllers: controllers.into_iter().map(|(_, address)| address.to_string()).collect(),
     })
+}
+
+fn fenced_node(cluster: &KafkaCluster, pool: &Pool) -> Option<i32> {
+    node_ids(pool).find(|id| cluster.spec.fenced_broker == Some(*id))
 }
 
 fn has(pool: &Pool, role: Role) -> bool {
@@ -235,6 +243,9 @@ fn pod(cluster: &KafkaCluster, pool: &Pool, image: &str) -> Value {
     if NodeSpec::of_pool(cluster, pool).rack.is_some() {
         told.push(file("rack", RACK));
         start_seconds_max = RACK_SECONDS_MAX;
+    }
+    if fenced_node(cluster, pool).is_some() {
+        start_seconds_max = FENCE_SECONDS_MAX;
     }
     json!({
         "serviceAccountName": cluster.metadata.name,

@@ -59,6 +59,8 @@ pub fn status(facts: &Facts, plan: &Plan, problems: &[Problem]) -> KafkaClusterS
         listeners: spec.listeners.iter().filter_map(|listener| bootstrap(facts, listener)).collect(),
         nodes: Some(format!("{ready}/{all}")),
         pools,
+        image: super::image::last_served(facts),
+        features: facts.features.as_ref().unwrap_or(&facts.status.features).clone(),
         plan: super::approval::told(facts, plan),
         // Whoever can ask the brokers answers it.
         preview: None,

@@ -4,6 +4,8 @@ mod configs;
 mod interleavings;
 mod rolls;
 mod scaling;
+mod texts;
+mod upgrades;
 
 use std::collections::BTreeSet;
 
@@ -55,7 +57,9 @@ impl World {
             uid: "uid-1".to_owned(),
             generation: 1,
             status: KafkaClusterStatus::default(),
-            image: "ottla:1".to_owned(),
+            operator_image: "ottla:1".to_owned(),
+            upgrades_clusters: true,
+            features: None,
             image_pull_secrets: Vec::new(),
             node_labels: BTreeMap::new(),
             objects: Objects::new(),

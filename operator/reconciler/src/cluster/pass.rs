@@ -10,12 +10,12 @@ use env::machine::Machine;
 use kube::api::{DeleteParams, Patch, PatchParams, Preconditions};
 use model::Uuid;
 use plan::Kind;
-use plan::cluster::{Concern, Facts, ObjectChange, Plan, Problem, Restart, is_whole};
+use plan::cluster::{Certificates, Concern, Facts, ObjectChange, Plan, Problem, Restart, is_whole};
 use serde_json::json;
 
 use super::observe::{self, Resource};
 use super::scale::{self, Scaled};
-use super::{STATES, State, Worker, brokers, certificates, preview, roll, volumes};
+use super::{STATES, State, Worker, brokers, certificates, features, preview, roll, volumes};
 use crate::apply::{FIELD_MANAGER, objects, replacing, to_value};
 use crate::clusters::{Cluster, Key};
 use crate::resources::{kafka_clusters, of_kind};
@@ -94,12 +94,14 @@ pub(super) async fn run(worker: &Worker, key: &Key) -> kube::Result<Next> {
         uid: resource.metadata().uid.clone().unwrap_or_default(),
         generation: resource.generation(),
         status: resource.status.clone(),
-        image: context.options.image.clone(),
+        operator_image: context.options.image.clone(),
+        upgrades_clusters: context.options.upgrade_clusters,
         image_pull_secrets: context.options.image_pull_secrets.clone(),
         node_labels: Default::default(),
         drawn_cluster_id: Uuid::from_random(|| context.env.random_u64()).to_string(),
         certificates: None,
         configs: None,
+        features: None,
         have_leaders: None,
         unkept: Vec::new(),
         replication_factors: context.clusters.replication_factors(key),
@@ -133,7 +135,9 @@ pub(super) async fn run(worker: &Worker, key: &Key) -> kube::Result<Next> {
     let client = worker.brokers.client(&env, key, ready);
     if let (Some(client), Some(node_id)) = (&client, first) {
         match brokers::configs(client, node_id).await {
-            Ok(configs) => facts.configs = Some(configs),
+            Ok(configs) => {
+                (facts.configs, facts.features) = (Some(configs), features::describe(client).await)
+            }
             Err(error) => tracing::info!(cluster = key.name, %error, "ask a broker for its configuration"),
         }
     }
@@ -152,6 +156,14 @@ pub(super) async fn run(worker: &Worker, key: &Key) -> kube::Result<Next> {
     // Plan and apply, until there is nothing left to write.
     let (plan, mut problems) = apply(worker, key, &mut facts, client.as_ref()).await;
     problems.extend(unread.into_iter().chain(lost).chain(renewing));
+    context
+        .metrics
+        .certificates_expire(key, Certificates::kept(&facts).as_ref().map(|kept| &*kept.valid_until));
+
+    // Before restarts: an older image may need a lower level.
+    if let Some(client) = client.as_ref().filter(|_| !plan.features.is_empty()) {
+        problems.extend(features::change(client, &mut facts, &plan.features).await.err());
+    }
 
     if let Some(client) = client.as_ref().filter(|_| !plan.restarts.is_empty()) {
         facts.unkept = roll::unkept(client, &plan).await;
@@ -175,9 +187,12 @@ pub(super) async fn run(worker: &Worker, key: &Key) -> kube::Result<Next> {
     let has_old_image = plan.held.is_none() && plan.restarts.iter().any(Restart::has_new_image);
     let runs = facts.cluster.spec.state == ClusterState::Running;
     // One that waits or does not run holds up no other.
-    let upgrades = rolled.upgrades && runs && (rolled.has_ended || has_old_image || !is_whole(&status));
+    let upgrades = rolled.upgrades
+        && facts.follows_operator()
+        && runs
+        && (rolled.has_ended || has_old_image || !is_whole(&status));
     status.preview = preview::preview(&facts, client.as_ref()).await;
-    status.upgrading_to = upgrades.then(|| facts.image.clone());
+    status.upgrading_to = upgrades.then(|| facts.image());
     if let Some(client) = client.as_ref().filter(|_| is_whole(&status) && !is_whole(&resource.status))
         && let Err(error) = gate::return_leaders(client).await
     {
@@ -362,6 +377,7 @@ async fn write_status(
     };
     let blocked = Concern::ALL.into_iter().filter(|concern| !is(status, concern.condition())).collect();
     worker.note_state(key, Some(State { health: state, blocked }));
+    worker.context.metrics.blocked_since(key, &status.conditions);
     let before = &resource.status;
     if status == before {
         return Ok(());
@@ -429,6 +445,8 @@ fn publish(
 
 fn forget(worker: &Worker, key: &Key) {
     worker.note_state(key, None);
+    worker.context.metrics.forget(key);
+    worker.throttles.lock().remove(key);
     worker.end_turn(key);
     worker.applied.forget(key);
     worker.told.lock().remove(key);

@@ -76,7 +76,7 @@ pub(super) async fn roll(
     };
 
     // Whose broker does not run has nothing to lose, and must not keep other clusters waiting.
-    let needs_turn = first.has_new_image() && first.runs;
+    let needs_turn = facts.follows_operator() && first.has_new_image() && first.runs;
     match if needs_turn { worker.take_turn(key, first) } else { Ok(Turn::Old) } {
         // The status tells before the pod ends: the next operator has to know.
         Ok(Turn::New) if !upgrades => return Rolled { upgrades: true, ..rolled },

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::{MovesStatus, RebalanceMode};
 use client::{Client, ClientError, ControllerListener};
+use env::Env;
 use env::machine::Machine;
 use gate::{Forgotten, Layout, MayLeave, MayRest, Standing, Vote};
 use kube::api::{DeleteParams, Patch, Preconditions};
@@ -12,6 +13,7 @@ use model::{NodeId, TopicPartition};
 use plan::ObjectId;
 use plan::balance::{Moves, Placed};
 use plan::cluster::{Facts, ObjectChange, Plan, Problem, Retired, Shrink};
+use plan::throttle::{Transfer, Transfers};
 use render::{Address, CONTROLLER_LISTENER};
 
 use super::Worker;
@@ -95,14 +97,22 @@ pub(super) async fn scale(
             break;
         }
     }
+    // Who stays may have been about to leave, or have the id of one that has left.
+    if facts.configs.is_some() && plan::cluster::are_all_ready(facts) && !facts.cluster.spec.paused {
+        scaled.problems.extend(cordon(facts, client, false).await.err());
+    }
     let has_moved = match plan::cluster::may_have_to_move(facts) {
-        true => move_partitions(facts, plan.may_scale, client, &mut scaled).await,
+        true => move_partitions(worker, key, facts, plan.may_scale, client, &mut scaled).await,
         false => Ok(true),
     };
     // A pod that is not ready says why by itself, and votes wait for it.
     if plan.may_scale && plan::cluster::are_all_ready(facts) {
         let changed = change_votes(facts, client, &mut scaled).await;
         scaled.problems.extend(changed.err());
+        // Brokers that cannot leave, since too few would be left, are needed for new topics too.
+        if has_moved.is_ok() {
+            scaled.problems.extend(cordon(facts, client, true).await.err());
+        }
     }
     match has_moved {
         Ok(true) if !facts.leaving.is_empty() && plan.may_scale => {
@@ -111,11 +121,18 @@ pub(super) async fn scale(
         Ok(_) => {}
         Err(problem) => {
             // What was looked for is still to be found.
-            scaled.moves.get_or_insert(MovesStatus { partitions: 0, bytes: 0, rebalance: false });
+            scaled.moves.get_or_insert_default();
             scaled.problems.push(problem);
         }
     }
     scaled
+}
+
+/// Cordons the ready brokers that leave, or lifts the cordon of those that do not.
+async fn cordon(facts: &Facts, client: &Client<Machine>, is_leaving: bool) -> Result<(), Problem> {
+    let ids = plan::cluster::ready_brokers(facts).into_iter().map(|broker| broker.node_id);
+    let ids = ids.filter(|id| facts.leaving.contains(id) == is_leaving).map(NodeId);
+    gate::cordon(client, ids, is_leaving).await.map_err(|error| unreachable(&error))
 }
 
 /// Gives a vote to a controller that shall have one, or takes one from a node that leaves and has no partitions any more.
@@ -166,6 +183,8 @@ pub(super) fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition,
 
 /// Moves some partitions, if any have to; whether all are where they shall be.
 async fn move_partitions(
+    worker: &Worker,
+    key: &Key,
     facts: &Facts,
     may_start: bool,
     client: &Client<Machine>,
@@ -187,12 +206,20 @@ async fn move_partitions(
         if is_told {
             gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
         }
+        worker.throttles.lock().remove(key);
         scaled.moves = None;
         return Ok(true);
     }
     let (partitions, bytes) = (rounded(count as u64), rounded(moves.bytes + under_way.values().sum::<u64>()));
     let rebalance = plan::cluster::rebalances(facts, &placed);
-    scaled.moves = Some(MovesStatus { partitions, bytes, rebalance });
+    let limit = facts.cluster.spec.rebalance.bytes_per_second.bytes();
+    let (bytes_per_second, seconds) = {
+        let (mut throttles, transfers) = (worker.throttles.lock(), transfers(&layout, &moves));
+        let throttle = throttles.entry(key.clone()).or_default();
+        throttle.adapt(worker.context.env.now(), &transfers, layout.is_strained());
+        (throttle.bytes_per_second(limit), rounded(throttle.seconds_left(limit, &transfers)))
+    };
+    scaled.moves = Some(MovesStatus { partitions, bytes, seconds: Some(seconds), rebalance });
     let left = rounded(bytes.div_ceil(1 << 20));
     let message = format!("{partitions} partition(s) move between brokers, {left} MiB are left to copy");
     scaled.problems.push(Problem::passing("Rebalancing", message));
@@ -200,14 +227,18 @@ async fn move_partitions(
         scaled.next = Next::AtOnce;
     }
     // The status tells before anything moves: the next operator has to know.
-    if is_told && may_start {
-        let bytes_per_second = facts.cluster.spec.rebalance.bytes_per_second.bytes();
-        let batch = batch(facts, &layout, moves, bytes_per_second * BATCH_SECONDS);
+    if is_told && (may_start || !under_way.is_empty()) {
+        let batch = match may_start {
+            true => batch(facts, &layout, moves, limit.saturating_mul(BATCH_SECONDS)),
+            // What is under way has to arrive in any case.
+            false => BTreeMap::new(),
+        };
         let rate = facts.configs.as_ref().and_then(|configs| configs.defaults.get(gate::RATES[0]));
         if !batch.is_empty() || rate.is_some_and(|rate| *rate != bytes_per_second.to_string()) {
             tracing::info!(
                 cluster = facts.cluster.metadata.name,
                 partitions = batch.len(),
+                bytes_per_second,
                 "move partitions"
             );
             let started = gate::start_moves(client, &layout, batch, bytes_per_second).await;
@@ -215,6 +246,17 @@ async fn move_partitions(
         }
     }
     Ok(false)
+}
+
+/// What is copied now, and what will be.
+fn transfers(layout: &Layout, moves: &Moves) -> Transfers {
+    let transfers = layout.partitions.iter().filter_map(|(at, partition)| {
+        let gate::Partition { replicas, origin, in_sync, leader, bytes, left_bytes } = partition;
+        let target = if left_bytes.is_some() { replicas } else { moves.targets.get(at)? };
+        let to = target.iter().filter(|id| !origin.contains(id) && !in_sync.contains(id)).copied().collect();
+        Some((at.clone(), Transfer { from: *leader, to, bytes: *bytes, left_bytes: *left_bytes }))
+    });
+    transfers.collect()
 }
 
 /// The partitions to begin with beside those that move already, so that no more than `bytes_max` are to be copied; at least

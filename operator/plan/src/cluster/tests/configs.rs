@@ -28,7 +28,7 @@ fn a_config_is_changed_live_or_by_a_restart_that_is_told_first() {
     assert!(!plan.restarts[0].has_new_image());
 
     // Another change: told again first.
-    world.facts.image = "ottla:2".to_owned();
+    world.facts.operator_image = "ottla:2".to_owned();
     let plan = world.apply();
     assert!(!may_restart(&world.facts, &plan.restarts[0]));
     let plan = world.reconcile();

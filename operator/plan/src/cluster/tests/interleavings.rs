@@ -70,7 +70,9 @@ impl Life {
             Step::Change(Change::Config(number)) => {
                 spec.config.insert("num.partitions".to_owned(), api::ConfigValue::Number((*number).into()));
             }
-            Step::Change(Change::Image(number)) => self.world.facts.image = format!("ottla:{number}"),
+            Step::Change(Change::Image(number)) => {
+                self.world.facts.operator_image = format!("ottla:{number}")
+            }
             Step::Change(Change::Brokers(count)) => spec.pools[0].replicas = *count,
             Step::Change(Change::Controllers(count)) => spec.pools[1].replicas = *count,
             Step::Change(Change::Paused(is_paused)) => spec.paused = *is_paused,
@@ -175,7 +177,7 @@ proptest! {
         prop_assert_eq!(pods, life.wanted.spec.pools.iter().map(|pool| pool.replicas).sum::<u32>());
         for (id, pod) in life.world.facts.objects.iter().filter(|(id, _)| id.kind == Kind::Pod) {
             let broker = annotation(pod, names::BROKER).unwrap_or_default();
-            prop_assert!(broker.contains(&life.world.facts.image), "{id:?} runs {broker}");
+            prop_assert!(broker.contains(&life.world.facts.operator_image), "{id:?} runs {broker}");
         }
     }
 }

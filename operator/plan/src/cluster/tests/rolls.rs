@@ -3,7 +3,7 @@
 use super::*;
 
 /// A cluster of three nodes that serve.
-fn three_nodes() -> World {
+pub(super) fn three_nodes() -> World {
     let mut cluster = demo();
     cluster.spec.pools[0].replicas = 3;
     let mut world = World::new(cluster);
@@ -93,7 +93,7 @@ fn a_pod_that_fails_after_its_restart_stops_the_roll_until_it_is_mended() {
     let mut world = World::new(cluster);
     world.reconcile();
     (0..3).for_each(|id| world.start_node("demo", id));
-    world.facts.image = "ottla:broken".to_owned();
+    world.facts.operator_image = "ottla:broken".to_owned();
     world.reconcile();
     world.start_node("demo", 1);
     let waiting = json!({"waiting": {"reason": "ImagePullBackOff", "message": "no such image"}});
@@ -103,7 +103,7 @@ fn a_pod_that_fails_after_its_restart_stops_the_roll_until_it_is_mended() {
     assert_eq!(turns(&world, Some(0)), Err("RollStopped".to_owned()));
 
     // With the image that the others have there is one pod left to restart.
-    world.facts.image = "ottla:1".to_owned();
+    world.facts.operator_image = "ottla:1".to_owned();
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-1: image ottla:1"]);
     assert_eq!(turns(&world, Some(0)), Ok(vec![1]));
 }
@@ -128,7 +128,7 @@ fn fifty_brokers_in_five_racks_restart_in_some_ten_steps() {
     (0..50).for_each(|id| start(&mut world, id));
     world.start("demo-quorum", 100);
     world.reconcile();
-    world.facts.image = "ottla:2".to_owned();
+    world.facts.operator_image = "ottla:2".to_owned();
     let mut groups = Vec::new();
     loop {
         let plan = world.reconcile();
@@ -179,11 +179,11 @@ fn a_plan_waits_for_approval_and_a_paused_cluster_for_ever() {
     let approve = |world: &mut World, hash: &str| {
         world.facts.cluster.metadata.annotations = [(names::APPROVED.to_owned(), hash.to_owned())].into();
     };
-    world.facts.image = "ottla:2".to_owned();
+    world.facts.operator_image = "ottla:2".to_owned();
     approve(&mut world, &told.hash);
     world.reconcile();
     assert_eq!(world.health(), "False WaitingForApproval Reconciling");
-    world.facts.image = "ottla:1".to_owned();
+    world.facts.operator_image = "ottla:1".to_owned();
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-0: config num.partitions"]);
     assert_eq!(world.health(), "False Restarting Reconciling");
     world.start_pod("demo");
@@ -314,4 +314,30 @@ fn a_cluster_is_available_while_its_partitions_have_leaders() {
         assert_eq!(world.condition("Available").unwrap().status, expected);
         assert!(!is_whole(&world.facts.status));
     }
+}
+
+#[test]
+fn a_fenced_broker_goes_first_and_holds_other_restarts_but_no_certificates() {
+    let mut world = three_nodes();
+    world.facts.cluster.spec.fenced_broker = Some(2);
+    assert_eq!(restarts(&world.reconcile()), ["demo-nodes-2: its broker is fenced"]);
+    world.set_config("num.partitions", Some("4"));
+    assert_eq!(turns(&world, Some(2)), Ok(vec![2]));
+
+    // An agent that does not know of it lets the broker start.
+    world.start_node("demo", 2);
+    world.reconcile();
+    assert_eq!(world.health(), "False NotFenced Stalled");
+    world.get(Kind::Pod, "demo-nodes-2")["status"] = json!({"podIP": "10.0.0.7"});
+    world.reconcile();
+    assert_eq!(world.health(), "False Fenced Reconciling");
+    assert_eq!(turns(&world, None), Err("Restarting".to_owned()));
+    assert_eq!(guarded_addresses(&world.facts).iter().map(|(id, _)| *id).collect::<Vec<_>>(), [0, 1]);
+
+    // The next one waits until this one serves.
+    world.facts.cluster.spec.fenced_broker = Some(1);
+    world.reconcile();
+    assert_eq!(turns(&world, None), Ok(vec![2]));
+    world.start_node("demo", 2);
+    assert_eq!(turns(&world, None), Ok(vec![1]));
 }

@@ -1,0 +1,33 @@
+//! A broker whose process shall not run while its pod does.
+//!
+//! To fence one is a restart like any other, for which the brokers are asked; the agent of the next pod then holds the
+//! broker back. To let it go is a restart again.
+
+use render::Placement;
+use serde_json::Value;
+
+use super::names::{Names, PLACEMENT, broker_pools, node_ids};
+use super::{Facts, Problem, pods};
+use crate::object::annotation;
+
+/// Whether a pod, or the template of one, says that this node is fenced.
+pub(super) fn is_fenced(pod: &Value, node_id: i32) -> bool {
+    let placement = annotation(pod, PLACEMENT).and_then(|text| Placement::from_json(text).ok());
+    placement.is_some_and(|placement| placement.fenced_node == Some(node_id))
+}
+
+/// Tells of the broker that is fenced, once it is.
+pub(super) fn problem(facts: &Facts) -> Option<Problem> {
+    let id = facts.cluster.spec.fenced_broker?;
+    let pool = broker_pools(&facts.cluster).find(|pool| node_ids(pool).any(|one| one == id))?;
+    let name = Names(&facts.cluster).pod(pool, id);
+    let pod = pods::find(facts, &name).filter(|pod| is_fenced(pod, id))?;
+    if pods::runs(pod) {
+        let message = format!("the image of pod {name} is too old to hold its broker back: set spec.image");
+        return Some(Problem::stalled("NotFenced", message));
+    }
+    let message = format!(
+        "the broker of pod {name} does not run; restarts and moves wait until spec.fencedBroker is removed"
+    );
+    Some(Problem::passing("Fenced", message))
+}

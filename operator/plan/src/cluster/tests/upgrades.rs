@@ -1,0 +1,70 @@
+//! Other images, and other levels of features.
+
+use super::rolls::three_nodes;
+use super::*;
+
+const METADATA: &str = "metadata.version";
+
+/// Three nodes under an operator that leaves them their image.
+fn served() -> World {
+    let mut world = three_nodes();
+    world.facts.upgrades_clusters = false;
+    world.facts.features = Some([(METADATA.to_owned(), FeatureStatus { level: 28, supported: 30 })].into());
+    world
+}
+
+fn levels(plan: &Plan) -> Vec<i16> {
+    plan.features.iter().map(|change| change.to).collect()
+}
+
+#[test]
+fn a_new_operator_changes_nothing_even_where_the_status_is_lost() {
+    let mut world = served();
+    let before = world.facts.objects.clone();
+    world.facts.operator_image = "ottla:2".to_owned();
+    for status in [world.facts.status.clone(), KafkaClusterStatus::default()] {
+        world.facts.status = status;
+        assert_eq!(world.reconcile().restarts, []);
+        assert_eq!(world.facts.objects, before);
+    }
+}
+
+#[test]
+fn an_image_that_is_taken_back_goes_unless_all_have_served_with_it() {
+    for (restarted, expected) in [(1, vec!["demo-nodes-0: image ottla:1"]), (3, vec![])] {
+        let mut world = served();
+        world.facts.cluster.spec.image = Some("ottla:2".to_owned());
+        assert_eq!(world.reconcile().restarts.len(), 3);
+        (0..restarted).for_each(|id| world.start_node("demo", id));
+        assert_eq!(world.reconcile().features, []);
+        world.facts.cluster.spec.image = None;
+        assert_eq!(restarts(&world.reconcile()), expected);
+    }
+}
+
+#[test]
+fn a_level_goes_up_after_the_last_restart_and_down_before_the_first() {
+    let mut world = served();
+    world.facts.cluster.spec.image = Some("ottla:2".to_owned());
+    world.facts.cluster.spec.features = [(METADATA.to_owned(), 27)].into();
+    assert_eq!(levels(&world.reconcile()), [27]);
+    world.facts.cluster.spec.features = [(METADATA.to_owned(), 30)].into();
+    for id in 0..3 {
+        assert_eq!(world.reconcile().features, []);
+        world.start_node("demo", id);
+    }
+    assert_eq!(levels(&world.reconcile()), [30]);
+}
+
+#[test]
+fn a_level_waits_for_approval() {
+    let mut world = served();
+    world.facts.cluster.spec.changes.mode = api::ChangesMode::Approve;
+    world.facts.cluster.spec.features = [(METADATA.to_owned(), 30)].into();
+    assert_eq!(world.reconcile().features, []);
+    assert_eq!(world.health(), "False WaitingForApproval Reconciling");
+    let told = world.facts.status.plan.clone().unwrap();
+    assert_eq!(told.without_restart, ["feature metadata.version goes from level 28 to 30"]);
+    world.facts.cluster.metadata.annotations.insert(names::APPROVED.to_owned(), told.hash);
+    assert_eq!(levels(&world.reconcile()), [30]);
+}

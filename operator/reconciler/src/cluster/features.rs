@@ -1,0 +1,49 @@
+//! The levels of Kafka's features: asked for, and changed as planned.
+
+use std::collections::BTreeMap;
+
+use api::FeatureStatus;
+use client::{Client, ClientError, Feature, UpgradeType};
+use env::machine::Machine;
+use plan::cluster::{Concern, Facts, FeatureChange, Problem};
+
+/// What a broker says; `None` when none does.
+pub(super) async fn describe(client: &Client<Machine>) -> Option<BTreeMap<String, FeatureStatus>> {
+    let status =
+        |feature: Feature| FeatureStatus { level: feature.finalized, supported: feature.supported_max };
+    let features = client.describe_features().await.ok()?;
+    Some(features.into_iter().map(|(name, feature)| (name, status(feature))).collect())
+}
+
+/// Makes all changes or none, since one feature may need a level of another.
+pub(super) async fn change(
+    client: &Client<Machine>,
+    facts: &mut Facts,
+    changes: &[FeatureChange],
+) -> Result<(), Problem> {
+    let levels = changes.iter().map(|FeatureChange { name, from, to }| {
+        let direction = if to > from { UpgradeType::Upgrade } else { UpgradeType::SafeDowngrade };
+        (name.clone(), (*to, direction))
+    });
+    client.update_features(&levels.collect()).await.map_err(|error| problem(error).of(Concern::Features))?;
+    for change in changes {
+        tracing::info!(cluster = facts.cluster.metadata.name, "{change}");
+        if let Some(feature) = facts.features.as_mut().and_then(|features| features.get_mut(&change.name)) {
+            feature.level = change.to;
+        }
+    }
+    Ok(())
+}
+
+fn problem(error: ClientError) -> Problem {
+    match error {
+        ClientError::Broker(answer) => {
+            let words = answer.message.unwrap_or_else(|| answer.code.to_string());
+            Problem::stalled(
+                "FeatureRefused",
+                format!("spec.features: {words}; status.features has the levels that there are"),
+            )
+        }
+        error => Problem::passing("BrokerUnreachable", format!("spec.features: {error}")),
+    }
+}
