@@ -404,11 +404,11 @@ spec:
                     description: |-
                       What makes partitions move.
                       Off: Nothing: new brokers stay empty until partitions are created on them or moved by hand, and a broker that is to go
-                      stays until it is empty.
+                      stays until it is empty. In YAML it needs quotes, or kubectl takes it for false.
                       OnScale: Brokers that come and go.
                       Always: Any difference between the brokers that is worth it.
                     enum:
-                    - Off
+                    - "Off"
                     - OnScale
                     - Always
                     type: string

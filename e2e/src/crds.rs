@@ -75,6 +75,12 @@ const CHANGES: &[Change] = &[
         patch: r#"[{"op": "remove", "path": "/spec/pools/0/storage/class"}]"#,
         refusal: "spec.pools[0].storage.class: Forbidden: a volume cannot change its storage class",
     },
+    // A word that kubectl reads as false, unless the definition has it in quotes.
+    Change {
+        resource: "okc/everything",
+        patch: r#"[{"op": "replace", "path": "/spec/rebalance/mode", "value": "Off"}]"#,
+        refusal: "",
+    },
     // A wrong cluster can be mended while there is no topic.
     Change {
         resource: "okt/orders",

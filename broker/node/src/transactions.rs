@@ -22,16 +22,20 @@ const OPEN: [i8; 4] = [1, 2, 3, 7];
 pub(crate) async fn may_coordinate<E: Env>(broker: &Broker<E>, partition: &Partition<E>) -> bool {
     partition.resign();
     match open_transactions(partition).await {
-        Ok(None) => return true,
-        Ok(Some(transactional_ids)) => tracing::error!(
-            partition = %partition.at,
-            transactional_ids,
-            "refuse to lead open transactions, which this version cannot coordinate: have a node of Apache Kafka lead \
-             the partition, and end them there"
-        ),
+        Ok(None) => {}
+        Ok(Some(transactional_ids)) => {
+            tracing::error!(
+                partition = %partition.at,
+                transactional_ids,
+                "refuse to lead open transactions, which this version cannot coordinate: reassign the partition with a \
+                 node of Apache Kafka first, elect that, and end them there before this node restarts"
+            );
+            return false;
+        }
+        // Nobody would look again, and the partition would stay without a leader for nothing.
         Err(error) => broker.failure.read_failed(partition, &error),
     }
-    false
+    true
 }
 
 /// The ids of the open transactions in a partition of [`TRANSACTIONS_TOPIC`], as one text; `None` when there are none.

@@ -123,24 +123,8 @@ pub fn fenced(lab: &Lab) -> Result<()> {
     while_writing(lab, || {
         change(lab, json!({"fencedBroker": 101}))?;
         wait_reason(lab, "Fenced")?;
-        process::wait_for_slowly("the agent to hold the broker back", LIMIT, || {
-            Ok(lab
-                .kubectl(&["logs", &name, "-c", "agent"])
-                .ok()
-                .filter(|log| log.contains("the broker is fenced")))
-        })?;
-        lab.kubectl(&[
-            "exec",
-            &name,
-            "-c",
-            "agent",
-            "--",
-            "ottla",
-            "storage",
-            "info",
-            "--log-dir",
-            "/var/lib/ottla/data",
-        ])?;
+        let look = format!("exec {name} -c agent -- ottla storage info --log-dir /var/lib/ottla/data");
+        lab.kubectl(&look.split(' ').collect::<Vec<_>>())?;
         ensure!(lab.process(&lab.get(&format!("pod/{name}"))?, "broker").is_err(), "the broker runs");
         change(lab, json!({"fencedBroker": null}))?;
         wait_reason(lab, "Ready")

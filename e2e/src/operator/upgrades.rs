@@ -22,8 +22,11 @@ pub fn operator_upgraded(lab: &Lab) -> Result<()> {
     load(lab, &lab.context.programs()?, NEXT)?;
     let before = lab.versions()?;
     lab.install(&["--set", "image.tag=next"])?;
-    let image = text(&lab.operator()?, "/spec/containers/0/image").to_owned();
-    ensure!(image == NEXT, "the operator runs {image}");
+    process::wait_for_slowly("the new operator to lead", ROLL_LIMIT, || {
+        let (pod, lease) = (lab.operator()?, lab.find("lease/ottla-operator")?);
+        let is_new = text(&pod, "/spec/containers/0/image") == NEXT;
+        Ok(lease.filter(|lease| is_new && lease["spec"]["holderIdentity"] == pod["metadata"]["name"]))
+    })?;
     // It has looked at the cluster once it has made a topic there.
     lab.apply(&super::topic("marker", 1).replace(super::CLUSTER, CLUSTER))?;
     lab.wait_ready("kafkatopic/marker")?;

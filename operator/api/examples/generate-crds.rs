@@ -9,7 +9,8 @@ fn main() -> anyhow::Result<()> {
         let name = crd["metadata"]["name"].as_str().unwrap_or_default();
         let text = format!(
             "# Made from the types in operator/api: cargo run -p ottla-api --example generate-crds\n{}",
-            serde_yaml::to_string(&crd)?
+            // kubectl and Helm read YAML 1.1, where this word alone is false.
+            serde_yaml::to_string(&crd)?.replace("- Off\n", "- \"Off\"\n")
         );
         std::fs::write(dir.join(format!("{name}.yaml")), text)?;
     }

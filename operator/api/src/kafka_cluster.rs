@@ -282,7 +282,7 @@ impl Default for Rebalance {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum RebalanceMode {
     /// Nothing: new brokers stay empty until partitions are created on them or moved by hand, and a broker that is to go
-    /// stays until it is empty.
+    /// stays until it is empty. In YAML it needs quotes, or kubectl takes it for false.
     Off,
     /// Brokers that come and go.
     #[default]

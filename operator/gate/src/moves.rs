@@ -24,15 +24,6 @@ pub struct Layout {
     pub partitions: BTreeMap<TopicPartition, Partition>,
 }
 
-impl Layout {
-    /// Whether a broker that serves does not keep up with a replica that it had before anything moved.
-    pub fn is_strained(&self) -> bool {
-        self.partitions.values().any(|partition| {
-            partition.origin.iter().any(|id| self.brokers.contains_key(id) && !partition.in_sync.contains(id))
-        })
-    }
-}
-
 /// A partition in a [`Layout`].
 #[derive(Clone, Debug)]
 pub struct Partition {
@@ -209,12 +200,8 @@ pub async fn unlimit_copies<E: Env>(
 }
 
 /// Has the controller place no new partitions on these brokers (KIP-1066), or, if that is not `wanted`, do so again.
-pub async fn cordon<E: Env>(
-    client: &Client<E>,
-    brokers: impl Iterator<Item = NodeId>,
-    wanted: bool,
-) -> Result<(), ClientError> {
-    let resources: Vec<ConfigResource> = brokers.map(|id| ConfigResource::broker(Some(id))).collect();
+pub async fn cordon<E: Env>(client: &Client<E>, brokers: &[NodeId], wanted: bool) -> Result<(), ClientError> {
+    let resources: Vec<ConfigResource> = brokers.iter().map(|id| ConfigResource::broker(Some(*id))).collect();
     for (resource, entries) in client.describe_configs(&resources, Some(&[CORDONED.to_owned()]), false).await
     {
         let is_cordoned =

@@ -45,8 +45,8 @@ pub use racks::nodes_of_rackless_pods;
 pub use restarts::{Restart, RestartReason, may_restart};
 pub use roll::{together, turn};
 pub use scale::{
-    Retired, Shrink, controllers, ends, given_up, is_moving, may_have_to_move, moves, rebalances, retired,
-    running_brokers, shrinks,
+    Retired, Shrink, are_enough_left, controllers, ends, given_up, is_moving, may_have_to_move, moves,
+    rebalances, retired, running_brokers, shrinks,
 };
 pub use stateful_set::ends_pods;
 pub use status::{is_whole, status, unreadable};
@@ -294,7 +294,8 @@ fn plan_all(facts: &Facts) -> Plan {
     let planned = objects(facts, identity.as_ref());
     let wanted: BTreeSet<ObjectId> = planned.iter().map(id_of).collect();
     // What pods run with, and what leads to them, changes as one: as long as some of it cannot, all that is there stays.
-    let is_held = approval::withholds(facts, &planned, &mut plan) || is_stuck;
+    let is_held =
+        approval::withholds(facts, &planned, &mut plan) || is_stuck || features::hold_image(facts, &plan);
     features::plan(facts, &mut plan);
     plan.problems.extend(fence::problem(facts));
     if is_stuck {

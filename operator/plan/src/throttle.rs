@@ -2,10 +2,10 @@
 //!
 //! Kafka's throttle (KIP-73) counts all that a new replica gets, also what clients write meanwhile: under a fixed rate a busy
 //! partition never arrives. So the rate is what clients write to the partitions that move, and on top of that a share of the
-//! limit that the resource names. The share halves while replicas that were there before are not in sync, and grows back step
+//! limit that the resource names. The share halves while replicas of other partitions are not in sync, and grows back step
 //! by step once they are.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use model::{Instant, NodeId, TopicPartition};
@@ -38,25 +38,28 @@ pub struct Throttle {
     steps: u64,
     /// What the busiest broker sends or receives of the clients' writes.
     written_bytes_per_second: u64,
+    /// The partitions that are under way, or have been.
+    throttled: BTreeSet<TopicPartition>,
     /// The sizes of logs when they were last looked at.
     measured: Option<(Instant, BTreeMap<TopicPartition, u64>)>,
 }
 
 impl Default for Throttle {
     fn default() -> Self {
-        Self { steps: STEPS, written_bytes_per_second: 0, measured: None }
+        Self { steps: STEPS, written_bytes_per_second: 0, throttled: BTreeSet::new(), measured: None }
     }
 }
 
 impl Throttle {
-    /// Takes note of the load; `is_strained` says that replicas which are not new lag behind.
+    /// Takes note of the load; `is_strained` says that replicas lag behind which the rate does not hold for.
     pub fn adapt(&mut self, now: Instant, transfers: &Transfers, is_strained: bool) {
+        let under_way = transfers.iter().filter(|(_, transfer)| transfer.left_bytes.is_some());
+        self.throttled.extend(under_way.clone().map(|(at, _)| at.clone()));
         if let Some((then, sizes)) = &self.measured {
             let passed = now.saturating_since(*then);
             if passed < INTERVAL {
                 return;
             }
-            let under_way = transfers.iter().filter(|(_, transfer)| transfer.left_bytes.is_some());
             let grown = under_way
                 .filter_map(|(at, transfer)| Some((transfer, transfer.bytes.checked_sub(*sizes.get(at)?)?)));
             self.written_bytes_per_second = of_busiest(grown) / passed.as_secs();
@@ -64,6 +67,11 @@ impl Throttle {
         }
         self.measured =
             Some((now, transfers.iter().map(|(at, transfer)| (at.clone(), transfer.bytes)).collect()));
+    }
+
+    /// Whether the rate holds for any replica of a partition that lags: it does until the last of all moves has ended.
+    pub fn holds_for(&self, at: &TopicPartition) -> bool {
+        self.throttled.contains(at)
     }
 
     /// The rate of every broker, where the resource allows `limit` bytes a second.

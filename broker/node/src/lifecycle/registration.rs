@@ -209,18 +209,20 @@ impl<E: Env> Broker<E> {
         from_active(response.error_code, response)
     }
 
-    /// Whether `cordoned.log.dirs` names this broker's directory: then no new partitions are placed on it (KIP-1066).
+    /// Whether `cordoned.log.dirs` names this broker's directory, and the metadata can say so: then no new partitions are
+    /// placed on it (KIP-1066).
     pub(crate) fn is_cordoned(&self) -> bool {
-        let named = self.configs(&self.image()).effective_broker("cordoned.log.dirs");
+        let image = self.image();
+        let named = self.configs(&image).effective_broker("cordoned.log.dirs");
         let Some(ConfigValue::List(named)) = named else { return false };
         named.iter().any(|dir| dir == "*" || Path::new(dir) == self.log_dir.path())
+            && image.features.metadata_version().is_some_and(|version| version.has_cordoned_log_dirs())
     }
 
     /// The cordoned directories, as long as the registration says otherwise.
     fn untold_cordon(&self) -> Option<Vec<Uuid>> {
-        let (image, is_cordoned) = (self.image(), self.is_cordoned());
-        let is_news = image.features.metadata_version()?.has_cordoned_log_dirs()
-            && image.cluster.brokers.get(&self.config.node_id)?.is_cordoned() != is_cordoned;
+        let is_cordoned = self.is_cordoned();
+        let is_news = self.image().cluster.brokers.get(&self.config.node_id)?.is_cordoned() != is_cordoned;
         is_news.then(|| is_cordoned.then(|| self.log_dir.directory_id()).into_iter().collect())
     }
 

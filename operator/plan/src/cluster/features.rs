@@ -7,7 +7,7 @@ use std::fmt;
 
 use api::ClusterState;
 
-use super::{Concern, Facts, Plan, Problem, pods};
+use super::{Concern, Facts, Plan, Problem, Restart, pods};
 
 /// A feature that gets another level.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,18 +38,28 @@ pub(super) fn changes(facts: &Facts) -> Vec<FeatureChange> {
     wanted.filter(|change| runs && change.from != change.to).collect()
 }
 
-/// Adds the changes that can be made now to a plan that has its restarts.
+/// Whether another image has to wait for a level to go down: it may not start with the one that there is.
+pub(super) fn hold_image(facts: &Facts, plan: &Plan) -> bool {
+    plan.restarts.iter().any(Restart::has_new_image)
+        && changes(facts).iter().any(|change| change.to < change.from)
+}
+
+/// Adds the changes that can be made now to a plan that has its restarts. The status tells of them first.
 pub(super) fn plan(facts: &Facts, plan: &mut Plan) {
-    if !plan.may_scale {
+    let is_settled = plan.restarts.is_empty() && facts.leaving.is_empty() && pods::are_all_ready(facts);
+    let mut due = changes(facts);
+    due.retain(|change| is_settled || change.to < change.from);
+    if due.is_empty() || !plan.may_scale {
         return;
     }
-    let is_settled = plan.restarts.is_empty() && facts.leaving.is_empty() && pods::are_all_ready(facts);
-    plan.features = changes(facts);
-    plan.features.retain(|change| is_settled || change.to < change.from);
+    let words: Vec<String> = due.iter().map(ToString::to_string).collect();
+    let told = facts.status.plan.as_ref().map_or(&[][..], |plan| &plan.without_restart);
     if facts.features.is_none() {
-        let untold = plan.features.drain(..).map(|change| format!("{change} once a broker answers"));
-        plan.problems.extend(
-            untold.map(|message| Problem::passing("BrokerUnreachable", message).of(Concern::Features)),
-        );
+        let message = format!("{} once a broker answers", words.join(", "));
+        plan.problems.push(Problem::passing("BrokerUnreachable", message).of(Concern::Features));
+    } else if words.iter().all(|change| told.contains(change)) {
+        plan.features = due;
+    } else {
+        plan.problems.push(Problem::passing("FeaturesChange", words.join(", ")).of(Concern::Features));
     }
 }

@@ -3,12 +3,16 @@
 //! To fence one is a restart like any other, for which the brokers are asked; the agent of the next pod then holds the
 //! broker back. To let it go is a restart again.
 
+use jiff::{SignedDuration, Timestamp};
 use render::Placement;
 use serde_json::Value;
 
 use super::names::{Names, PLACEMENT, broker_pools, node_ids};
 use super::{Facts, Problem, pods};
-use crate::object::annotation;
+use crate::object::{annotation, text};
+
+/// An agent that knows nothing of fences has let its broker start by then.
+const HELD_MIN: SignedDuration = SignedDuration::from_secs(5);
 
 /// Whether a pod, or the template of one, says that this node is fenced.
 pub(super) fn is_fenced(pod: &Value, node_id: i32) -> bool {
@@ -29,5 +33,9 @@ pub(super) fn problem(facts: &Facts) -> Option<Problem> {
     let message = format!(
         "the broker of pod {name} does not run; restarts and moves wait until spec.fencedBroker is removed"
     );
-    Some(Problem::passing("Fenced", message))
+    let agent = &pod["status"]["initContainerStatuses"][0];
+    let since: Timestamp = text(agent, "/state/running/startedAt").parse().ok()?;
+    let holds =
+        agent["started"] != true && facts.now.parse::<Timestamp>().ok()?.duration_since(since) >= HELD_MIN;
+    holds.then(|| Problem::passing("Fenced", message))
 }

@@ -1,9 +1,10 @@
 //! Which image a cluster's pods have (docs/decisions/0012).
 
+use render::Placement;
 use serde_json::Value;
 
-use super::names::BROKER;
-use super::{Facts, pods};
+use super::names::{BROKER, PLACEMENT};
+use super::{Facts, Owner, owner, pods};
 use crate::object::annotation;
 
 impl Facts {
@@ -11,29 +12,44 @@ impl Facts {
     /// so that neither a new operator nor a name that is taken back brings one that was never tried. A cluster that has
     /// not served yet, or that [follows the operator](Self::follows_operator), gets the operator's.
     pub fn image(&self) -> String {
-        let served = || self.status.image.clone().or_else(|| serving(self).next());
+        let served = || self.status.image.clone().or_else(|| serving(self).next()).or_else(|| rested(self));
         let kept = || served().filter(|_| !self.follows_operator());
         self.cluster.spec.image.clone().or_else(kept).unwrap_or_else(|| self.operator_image.clone())
     }
 
-    /// Whether a new operator gives the cluster its image.
+    /// Whether a new operator gives the cluster its image. One with a fenced broker would keep all others waiting.
     pub fn follows_operator(&self) -> bool {
-        self.upgrades_clusters && self.cluster.spec.image.is_none()
+        self.upgrades_clusters
+            && self.cluster.spec.image.is_none()
+            && self.cluster.spec.fenced_broker.is_none()
     }
 }
 
-/// The image that all nodes serve with, or else that they last did.
+/// The image that all nodes serve with, or else that they last did. One that was taken back meanwhile does not count.
 pub(super) fn last_served(facts: &Facts) -> Option<String> {
-    let mut images = serving(facts);
-    let common =
-        images.next().filter(|first| pods::are_all_ready(facts) && images.all(|image| image == *first));
-    common.or_else(|| facts.status.image.clone())
+    let wanted = facts.image();
+    match pods::are_all_ready(facts) && serving(facts).all(|image| image == wanted) {
+        true => Some(wanted),
+        false => facts.status.image.clone().or_else(|| serving(facts).next()),
+    }
 }
 
-/// The images of the ready pods that stay, as they were asked for: admission may have made others of them.
+/// The images of the ready pods that stay.
 fn serving(facts: &Facts) -> impl Iterator<Item = String> {
-    pods::staying(facts).flatten().filter(|pod| pods::is_ready(pod)).filter_map(|pod| {
-        let asked: Value = serde_json::from_str(annotation(pod, BROKER)?).ok()?;
-        asked["image"].as_str().map(str::to_owned)
+    pods::staying(facts).flatten().filter(|pod| pods::is_ready(pod)).filter_map(asked)
+}
+
+/// The image of a StatefulSet of a cluster that has served once.
+fn rested(facts: &Facts) -> Option<String> {
+    facts.objects.values().filter(|object| owner(facts, object) == Owner::Us).find_map(|set| {
+        let template = set.pointer("/spec/template")?;
+        let placement = Placement::from_json(annotation(template, PLACEMENT)?).ok()?;
+        asked(template).filter(|_| !placement.formed_nodes.is_empty())
     })
+}
+
+/// The image that a pod was asked to have: admission may have made another of it.
+fn asked(pod: &Value) -> Option<String> {
+    let asked: Value = serde_json::from_str(annotation(pod, BROKER)?).ok()?;
+    asked["image"].as_str().map(str::to_owned)
 }

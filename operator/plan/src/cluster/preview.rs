@@ -59,7 +59,7 @@ pub fn preview(
     super::scale::staying(imagined).for_each(|id| {
         all.entry(id).or_default();
     });
-    plan.problems.retain(|problem| problem.reason != "Paused");
+    plan.problems.retain(|problem| !["Paused", "Fenced"].contains(&problem.reason.as_str()));
     imagined.moves = None;
     if super::scale::rebalances(imagined, partitions) {
         match super::scale::moves(imagined, &all, partitions) {

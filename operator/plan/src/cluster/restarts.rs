@@ -153,7 +153,8 @@ pub(super) fn restarts(facts: &Facts, planned: &[Value]) -> Vec<Restart> {
                     is_controller: pool.roles.contains(&Role::Controller),
                     runs: runs(pod),
                     is_ready: is_ready(pod),
-                    fails: matches!(state(pod), PodState::Failing { .. }),
+                    fails: matches!(state(pod), PodState::Failing { .. })
+                        || reasons.contains(&RestartReason::Unfence),
                     was_alone: running_spec(facts, &name).is_some_and(|spec| spec.broker_count <= 1),
                     has_template,
                     reasons,
@@ -195,7 +196,7 @@ fn reasons(facts: &Facts, node_id: i32, name: &str, pod: &Value, template: &Valu
         (false, true) => reasons.push(RestartReason::Fence),
         (true, false) => reasons.push(RestartReason::Unfence),
         // It restarts anyway before it serves again.
-        (true, true) if !runs(pod) => return Vec::new(),
+        (true, true) if !runs(pod) && !matches!(state(pod), PodState::Failing { .. }) => return Vec::new(),
         _ => {}
     }
     let placed = |object| annotation(object, PLACEMENT).and_then(|text| Placement::from_json(text).ok());

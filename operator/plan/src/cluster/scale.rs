@@ -268,10 +268,10 @@ pub fn ends(facts: &Facts) -> Vec<(ObjectId, Value)> {
     ends.collect()
 }
 
-/// The brokers whose StatefulSets still have pods.
+/// The brokers whose StatefulSets still have pods, but for one that is fenced.
 pub fn running_brokers(facts: &Facts) -> BTreeSet<NodeId> {
     let pools = broker_pools(&facts.cluster).filter(|pool| facts.running(pool).is_some_and(|size| size > 0));
-    pools.flat_map(node_ids).map(NodeId).collect()
+    pools.flat_map(node_ids).filter(|id| facts.cluster.spec.fenced_broker != Some(*id)).map(NodeId).collect()
 }
 
 /// Whether partitions may have to move: worth a look at where they are.
@@ -306,6 +306,12 @@ pub fn controllers(facts: &Facts) -> BTreeMap<NodeId, Address> {
 pub(super) fn staying(facts: &Facts) -> impl Iterator<Item = NodeId> {
     let ids = broker_pools(&facts.cluster).flat_map(node_ids);
     ids.filter(|id| !facts.leaving.contains(id)).map(NodeId)
+}
+
+/// Whether the brokers that stay are enough for the replicas of every partition.
+pub fn are_enough_left(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) -> bool {
+    let count = staying(facts).count();
+    partitions.values().all(|placed| placed.replication_factor <= count)
 }
 
 /// Whether brokers shall have equal shares now, and not only topics the replicas that they ask for.

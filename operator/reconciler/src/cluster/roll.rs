@@ -133,14 +133,15 @@ async fn may_stop(
     client: Option<&Client<Machine>>,
 ) -> Result<MayStop, Problem> {
     let changes = &facts.cluster.spec.changes;
+    // A broker that was alone has records that no other has, however many there are by now.
+    let is_alone = facts.cluster.broker_count() == 1 || group[0].was_alone;
+    let comes_back = facts.cluster.spec.fenced_broker != Some(group[0].node_id);
     let stop = Stop {
         nodes: group.iter().map(|restart| NodeId(restart.node_id)).collect(),
         keep_records: group.iter().any(|restart| restart.is_broker),
         run: group.iter().any(|restart| restart.runs),
         is_any_ready: client.is_some(),
-        // A broker that was alone has records that no other has, however many there are by now.
-        allows_unavailable: group.len() == 1
-            && changes.allow_unavailable.unwrap_or(facts.cluster.broker_count() == 1 || group[0].was_alone),
+        allows_unavailable: group.len() == 1 && changes.allow_unavailable.unwrap_or(is_alone && comes_back),
     };
     let unready = match client {
         Some(_) => None,

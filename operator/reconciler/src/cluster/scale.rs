@@ -13,7 +13,7 @@ use model::{NodeId, TopicPartition};
 use plan::ObjectId;
 use plan::balance::{Moves, Placed};
 use plan::cluster::{Facts, ObjectChange, Plan, Problem, Retired, Shrink};
-use plan::throttle::{Transfer, Transfers};
+use plan::throttle::{Throttle, Transfer, Transfers};
 use render::{Address, CONTROLLER_LISTENER};
 
 use super::Worker;
@@ -97,9 +97,8 @@ pub(super) async fn scale(
             break;
         }
     }
-    // Who stays may have been about to leave, or have the id of one that has left.
-    if facts.configs.is_some() && plan::cluster::are_all_ready(facts) && !facts.cluster.spec.paused {
-        scaled.problems.extend(cordon(facts, client, false).await.err());
+    if facts.configs.is_some() && !facts.cluster.spec.paused {
+        scaled.problems.extend(cordon(facts, plan, client).await.err().map(|error| unreachable(&error)));
     }
     let has_moved = match plan::cluster::may_have_to_move(facts) {
         true => move_partitions(worker, key, facts, plan.may_scale, client, &mut scaled).await,
@@ -109,10 +108,6 @@ pub(super) async fn scale(
     if plan.may_scale && plan::cluster::are_all_ready(facts) {
         let changed = change_votes(facts, client, &mut scaled).await;
         scaled.problems.extend(changed.err());
-        // Brokers that cannot leave, since too few would be left, are needed for new topics too.
-        if has_moved.is_ok() {
-            scaled.problems.extend(cordon(facts, client, true).await.err());
-        }
     }
     match has_moved {
         Ok(true) if !facts.leaving.is_empty() && plan.may_scale => {
@@ -128,11 +123,17 @@ pub(super) async fn scale(
     scaled
 }
 
-/// Cordons the ready brokers that leave, or lifts the cordon of those that do not.
-async fn cordon(facts: &Facts, client: &Client<Machine>, is_leaving: bool) -> Result<(), Problem> {
-    let ids = plan::cluster::ready_brokers(facts).into_iter().map(|broker| broker.node_id);
-    let ids = ids.filter(|id| facts.leaving.contains(id) == is_leaving).map(NodeId);
-    gate::cordon(client, ids, is_leaving).await.map_err(|error| unreachable(&error))
+/// Cordons the ready brokers that leave, unless too few would be left: then new topics need them too.
+async fn cordon(facts: &Facts, plan: &Plan, client: &Client<Machine>) -> Result<(), ClientError> {
+    let ready = plan::cluster::ready_brokers(facts).into_iter().map(|broker| NodeId(broker.node_id));
+    let (leaving, staying): (Vec<NodeId>, Vec<NodeId>) = ready.partition(|id| facts.leaving.contains(&id.0));
+    // Who stays may have been about to leave, or have the id of one that has left.
+    gate::cordon(client, &staying, false).await?;
+    if plan.may_scale && !leaving.is_empty() {
+        let can_leave = plan::cluster::are_enough_left(facts, &placed(facts, &gate::layout(client).await?));
+        gate::cordon(client, &leaving, can_leave).await?;
+    }
+    Ok(())
 }
 
 /// Gives a vote to a controller that shall have one, or takes one from a node that leaves and has no partitions any more.
@@ -214,9 +215,10 @@ async fn move_partitions(
     let rebalance = plan::cluster::rebalances(facts, &placed);
     let limit = facts.cluster.spec.rebalance.bytes_per_second.bytes();
     let (bytes_per_second, seconds) = {
-        let (mut throttles, transfers) = (worker.throttles.lock(), transfers(&layout, &moves));
+        let mut throttles = worker.throttles.lock();
         let throttle = throttles.entry(key.clone()).or_default();
-        throttle.adapt(worker.context.env.now(), &transfers, layout.is_strained());
+        let (transfers, is_strained) = load(&layout, &moves, throttle);
+        throttle.adapt(worker.context.env.now(), &transfers, is_strained);
         (throttle.bytes_per_second(limit), rounded(throttle.seconds_left(limit, &transfers)))
     };
     scaled.moves = Some(MovesStatus { partitions, bytes, seconds: Some(seconds), rebalance });
@@ -227,9 +229,9 @@ async fn move_partitions(
         scaled.next = Next::AtOnce;
     }
     // The status tells before anything moves: the next operator has to know.
-    if is_told && (may_start || !under_way.is_empty()) {
+    if is_told && !facts.cluster.spec.paused && (may_start || !under_way.is_empty()) {
         let batch = match may_start {
-            true => batch(facts, &layout, moves, limit.saturating_mul(BATCH_SECONDS)),
+            true => batch(facts, &layout, moves, limit.min(bytes_per_second).saturating_mul(BATCH_SECONDS)),
             // What is under way has to arrive in any case.
             false => BTreeMap::new(),
         };
@@ -248,15 +250,23 @@ async fn move_partitions(
     Ok(false)
 }
 
-/// What is copied now, and what will be.
-fn transfers(layout: &Layout, moves: &Moves) -> Transfers {
-    let transfers = layout.partitions.iter().filter_map(|(at, partition)| {
-        let gate::Partition { replicas, origin, in_sync, leader, bytes, left_bytes } = partition;
-        let target = if left_bytes.is_some() { replicas } else { moves.targets.get(at)? };
-        let to = target.iter().filter(|id| !origin.contains(id) && !in_sync.contains(id)).copied().collect();
-        Some((at.clone(), Transfer { from: *leader, to, bytes: *bytes, left_bytes: *left_bytes }))
-    });
-    transfers.collect()
+/// What is copied now, and what will be; and whether a broker lags behind where no throttle holds it back.
+fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool) {
+    let (mut transfers, mut is_strained) = (Transfers::new(), false);
+    for (at, gate::Partition { replicas, in_sync, leader, bytes, left_bytes, .. }) in &layout.partitions {
+        let lacks = |id: &&NodeId| layout.brokers.contains_key(id) && !in_sync.contains(id);
+        let (target, left_bytes) = match (left_bytes, moves.targets.get(at)) {
+            (Some(_), _) => (Some(replicas), *left_bytes),
+            (None, None) if throttle.holds_for(at) => (Some(replicas), Some(0)),
+            (None, target) => (target, None),
+        };
+        is_strained |= left_bytes.is_none() && replicas.iter().any(|id| lacks(&id));
+        if let Some(target) = target {
+            let to = target.iter().filter(lacks).copied().collect();
+            transfers.insert(at.clone(), Transfer { from: *leader, to, bytes: *bytes, left_bytes });
+        }
+    }
+    (transfers, is_strained)
 }
 
 /// The partitions to begin with beside those that move already, so that no more than `bytes_max` are to be copied; at least

@@ -328,7 +328,11 @@ fn a_fenced_broker_goes_first_and_holds_other_restarts_but_no_certificates() {
     world.start_node("demo", 2);
     world.reconcile();
     assert_eq!(world.health(), "False NotFenced Stalled");
-    world.get(Kind::Pod, "demo-nodes-2")["status"] = json!({"podIP": "10.0.0.7"});
+    let agent = json!({"started": false, "state": {"running": {"startedAt": world.facts.now}}});
+    world.get(Kind::Pod, "demo-nodes-2")["status"] = json!({"initContainerStatuses": [agent]});
+    world.reconcile();
+    assert_eq!(world.health(), "False Restarting Reconciling");
+    world.second += 5;
     world.reconcile();
     assert_eq!(world.health(), "False Fenced Reconciling");
     assert_eq!(turns(&world, None), Err("Restarting".to_owned()));

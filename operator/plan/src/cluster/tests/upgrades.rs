@@ -27,6 +27,9 @@ fn a_new_operator_changes_nothing_even_where_the_status_is_lost() {
         assert_eq!(world.reconcile().restarts, []);
         assert_eq!(world.facts.objects, before);
     }
+    world.facts.status = KafkaClusterStatus::default();
+    world.facts.objects.retain(|id, _| id.kind != Kind::Pod);
+    assert_eq!(world.facts.image(), "ottla:1");
 }
 
 #[test]
@@ -43,11 +46,25 @@ fn an_image_that_is_taken_back_goes_unless_all_have_served_with_it() {
 }
 
 #[test]
+fn an_image_stays_taken_back_when_its_last_pod_gets_ready() {
+    let mut world = served();
+    world.facts.cluster.spec.image = Some("ottla:2".to_owned());
+    world.reconcile();
+    world.facts.cluster.spec.image = None;
+    (0..3).for_each(|id| world.start_node("demo", id));
+    world.reconcile();
+    assert_eq!(world.reconcile().restarts.len(), 3);
+}
+
+#[test]
 fn a_level_goes_up_after_the_last_restart_and_down_before_the_first() {
     let mut world = served();
     world.facts.cluster.spec.image = Some("ottla:2".to_owned());
     world.facts.cluster.spec.features = [(METADATA.to_owned(), 27)].into();
-    assert_eq!(levels(&world.reconcile()), [27]);
+    assert_eq!(world.reconcile().features, [], "it is told first");
+    let plan = world.reconcile();
+    assert_eq!(levels(&plan), [27]);
+    assert!(!plan.restarts.iter().any(|restart| may_restart(&world.facts, restart)));
     world.facts.cluster.spec.features = [(METADATA.to_owned(), 30)].into();
     for id in 0..3 {
         assert_eq!(world.reconcile().features, []);
