@@ -14,8 +14,10 @@ use super::lab::{LIMIT, Lab};
 use super::replicated::{CLUSTER, TOPIC};
 use crate::process;
 
-/// How long a record may wait for its acknowledgement.
-const GAP_MAX: Duration = Duration::from_secs(5);
+/// How long a record may wait for its acknowledgement: with `--full` what is promised. The gate runs on machines that have other
+/// work, and looks only for a cluster that stands still.
+const GAP_MAX_FULL: Duration = Duration::from_secs(5);
+const GAP_MAX: Duration = Duration::from_secs(10);
 /// How long the producer waits for a broker before it asks who leads now. A machine that is switched off says nothing, so that
 /// with the usual 30 s it would be this number that is measured.
 const PATIENCE: Duration = Duration::from_millis(500);
@@ -42,7 +44,8 @@ pub fn while_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()> 
         written - there,
         gap.as_secs_f64()
     );
-    ensure!(gap <= GAP_MAX, "a record has waited for {gap:?}{}", lab.describe());
+    let gap_max = if lab.context.full() { GAP_MAX_FULL } else { GAP_MAX };
+    ensure!(gap <= gap_max, "a record has waited for {gap:?}{}", lab.describe());
     Ok(())
 }
 
