@@ -102,7 +102,8 @@ pub fn command(command: Command, context: impl FnOnce() -> Result<Context>) -> R
         Command::Up { nodes, control_plane_only, name } => {
             let nodes = if control_plane_only { 0 } else { nodes };
             let started = Instant::now();
-            let kubernetes = Kubernetes::up(&context()?, Options { name: Some(name), nodes, keep: true })?;
+            let kubernetes =
+                Kubernetes::up(&context()?, Options { name: Some(name), nodes, keep: true, is_bare: false })?;
             println!("up after {:.1} s with {nodes} nodes", started.elapsed().as_secs_f64());
             println!("kubectl is {}", kubernetes.kubectl_path().display());
             println!("export KUBECONFIG={}", kubernetes.kubeconfig().display());
@@ -145,6 +146,8 @@ pub struct Options {
     pub nodes: u8,
     /// Let it outlive this process.
     pub keep: bool,
+    /// An API server without controllers, and so without nodes: nothing happens but what it is asked.
+    pub is_bare: bool,
 }
 
 /// A Kubernetes that runs; without [`Options::keep`] it is removed when this is dropped, and when this process dies.
@@ -165,7 +168,7 @@ impl Kubernetes {
 
         let registry = Registry::lock()?;
         registry.sweep()?;
-        let mut instance = registry.add(options.name, options.nodes, options.keep, tools, pause)?;
+        let mut instance = registry.add(options.clone(), tools, pause)?;
         let log = instance.log();
         // This very file, also when a build has replaced it since.
         let mut command = std::process::Command::new("/proc/self/exe");
@@ -201,6 +204,14 @@ impl Kubernetes {
     /// `kubectl apply` of a manifest's text.
     pub fn apply(&self, manifest: &str) -> Result<()> {
         self.instance.apply(manifest)
+    }
+
+    /// Gives it the definitions of our resources, and waits until they count.
+    pub fn define(&self, context: &Context) -> Result<()> {
+        let crds = context.root().join("crds").display().to_string();
+        self.kubectl(&["apply", "-f", &crds])?.success("kubectl apply")?;
+        let established = ["wait", "--for=condition=Established", "crd", "--all", "--timeout=30s"];
+        self.kubectl(&established)?.success("kubectl wait").map(drop)
     }
 
     /// What `kubectl get` shows of one object, as JSON; `None` when it is not there.

@@ -19,6 +19,7 @@ mod fleet;
 mod fuzz;
 mod hostile;
 mod image;
+mod interleavings;
 mod kafka;
 mod kubernetes;
 mod layering;

@@ -71,10 +71,7 @@ impl Fixture {
         let certificates = Certificates::issue()?;
         certificates.write(&dir)?;
         let broker = Guarded::start(context, &dir)?;
-        let crds = context.root().join("crds").display().to_string();
-        kubernetes.kubectl(&["apply", "-f", &crds])?.success("kubectl apply")?;
-        let established = ["wait", "--for=condition=Established", "crd", "--all", "--timeout=30s"];
-        kubernetes.kubectl(&established)?.success("kubectl wait")?;
+        kubernetes.define(context)?;
         let rules = std::fs::read_to_string(context.root().join("operator/reconciler/rbac.yaml"))?;
         kubernetes.apply(&account(&serde_yaml::from_str(&rules)?)?)?;
         let kubeconfig = kubeconfig(&kubernetes, &dir)?;

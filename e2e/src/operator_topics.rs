@@ -59,7 +59,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         checks.check(name, scenario(&mut lab));
         println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
     }
-    checks.check("nothing unexpected in the operator's log", lab.fixture.check_log(&["watch KafkaTopics"]));
+    checks.check("nothing unexpected in the operator's log", lab.fixture.check_log(&["/kafkatopics\""]));
     Ok(checks.tally())
 }
 

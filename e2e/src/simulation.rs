@@ -142,7 +142,7 @@ fn simulate(context: &Context, seeds_count: u64, arguments: &[&str]) -> Result<O
 }
 
 /// What was wrong with each seed that failed: `seed 7 FAILED: lost: …`.
-fn verdicts(output: &Output) -> BTreeMap<u64, String> {
+pub fn verdicts(output: &Output) -> BTreeMap<u64, String> {
     let parse = |line: &str| -> Option<(u64, String)> {
         let (seed, verdict) = line.strip_prefix("seed ")?.split_once(" FAILED: ")?;
         Some((seed.parse().ok()?, verdict.to_owned()))
@@ -151,7 +151,7 @@ fn verdicts(output: &Output) -> BTreeMap<u64, String> {
 }
 
 /// The hash of each seed's trace: `seed 7 hash 0123…: …`.
-fn hashes(output: &Output) -> BTreeMap<u64, String> {
+pub fn hashes(output: &Output) -> BTreeMap<u64, String> {
     let parse = |line: &str| -> Option<(u64, String)> {
         let (seed, rest) = line.strip_prefix("seed ")?.split_once(" hash ")?;
         Some((seed.parse().ok()?, rest.split(':').next()?.to_owned()))

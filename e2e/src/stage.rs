@@ -7,8 +7,8 @@ use anyhow::{Result, bail};
 use crate::context::Context;
 use crate::tally::{self, Checks, Tally};
 use crate::{
-    agent, bench, cli, cluster, compat, crds, demo, fuzz, hostile, kubernetes, layering, node, operator,
-    operator_topics, oracle_answers, oracle_codec, oracle_storage, oracle_tools, reconciler, rust,
+    agent, bench, cli, cluster, compat, crds, demo, fuzz, hostile, interleavings, kubernetes, layering, node,
+    operator, operator_topics, oracle_answers, oracle_codec, oracle_storage, oracle_tools, reconciler, rust,
     simulation, up,
 };
 
@@ -32,7 +32,7 @@ pub const STAGES: &[Stage] = &[
     Stage {
         name: "layering",
         about: "crates against docs/ARCHITECTURE.md",
-        budget: seconds(10),
+        budget: seconds(5),
         run: layering::run,
     },
     Stage { name: "clippy", about: "lints, no warnings", budget: seconds(60), run: rust::clippy },
@@ -94,13 +94,13 @@ pub const STAGES: &[Stage] = &[
     Stage {
         name: "agent",
         about: "the sidecar of broker pods: volumes, configuration, probes",
-        budget: seconds(20),
+        budget: seconds(10),
         run: agent::run,
     },
     Stage {
         name: "crds",
         about: "custom resources: what an API server takes, defaults, and refuses",
-        budget: seconds(30),
+        budget: seconds(25),
         run: crds::run,
     },
     Stage {
@@ -110,9 +110,15 @@ pub const STAGES: &[Stage] = &[
         run: reconciler::run,
     },
     Stage {
+        name: "interleavings",
+        about: "the operator, cut off between any two calls, on a model of Kubernetes; that against a real API server",
+        budget: seconds(100),
+        run: interleavings::run,
+    },
+    Stage {
         name: "cluster",
         about: "three nodes under kills, partitions, power cuts and bad disks, with Kafka's own clients",
-        budget: seconds(400),
+        budget: seconds(380),
         run: cluster::run,
     },
     Stage { name: "hostile", about: "malformed and greedy clients", budget: seconds(60), run: hostile::run },
@@ -131,25 +137,25 @@ pub const STAGES: &[Stage] = &[
     Stage {
         name: "compat-kafka-python",
         about: "kafka-python's own tests",
-        budget: seconds(35),
+        budget: seconds(20),
         run: |context| compat::stage(context, "kafka-python"),
     },
     Stage {
         name: "compat-kafka-tools",
         about: "Apache Kafka's command line tools",
-        budget: seconds(45),
+        budget: seconds(30),
         run: |context| compat::stage(context, "kafka-tools"),
     },
     Stage {
         name: "demo",
         about: "cargo demo, with and without --kubernetes",
-        budget: seconds(50),
+        budget: seconds(40),
         run: demo::stage,
     },
     Stage {
         name: "kubernetes",
         about: "a Kubernetes on this machine: volumes, addresses, failing nodes, clean ends",
-        budget: seconds(90),
+        budget: seconds(75),
         run: kubernetes::stage,
     },
     Stage {

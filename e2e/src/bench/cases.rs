@@ -68,7 +68,7 @@ pub const CASES: &[Case] = &[
     Case { number: "19", about: "start and idle", run: start_and_idle },
     Case {
         number: "20",
-        about: "three brokers: a topic of 10,000 partitions with 3 replicas",
+        about: "three brokers: 10,000 partitions with 3 replicas, of which 1,000 have records",
         run: cluster::many_partitions,
     },
     Case {

@@ -5,8 +5,8 @@ use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use client::CreateTopic;
-use model::NodeId;
+use client::{CreateTopic, ProducerConfig, ProducerRecord};
+use model::{NodeId, PartitionIndex};
 
 use super::cases::{self, RECORD_BYTES, TOPIC, mebibytes, reading};
 use super::load::{self, Load};
@@ -15,7 +15,7 @@ use crate::batch;
 use crate::broker::Kind;
 use crate::cluster::nodes::{COUNT, Cluster, Plan, Voters};
 use crate::cluster::now_ms;
-use crate::cluster::workload::Producer;
+use crate::cluster::workload::{self, Producer};
 use crate::compat::librdkafka::Librdkafka;
 use crate::context::Context;
 use crate::probe::Probe;
@@ -68,11 +68,13 @@ fn fill(context: &Context, cluster: &Cluster, topic: &str, records: u64) -> Resu
     cases::measure_by(cpu, &load, || load.start_by(|program| cluster.network.command(program)))
 }
 
-/// A leader, the active controller and a node that stops in order, under a steady load on many partitions.
+/// A leader, the active controller and a node that stops in order, under a steady load on many partitions. An error
+/// when a record is lost or repeated.
 pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> Result<Vec<Reading>> {
     let observed = Duration::from_secs(20) / scale.divisor.min(10) as u32;
     let mut cluster = start(context, kind, settings)?;
-    cluster.create_topic(TOPIC, (1000 / scale.divisor).max(3) as i32)?;
+    let partition_count = (1000 / scale.divisor).max(3) as i32;
+    cluster.create_topic(TOPIC, partition_count)?;
     fill(context, &cluster, TOPIC, 1_000_000 / scale.divisor)?;
     cluster.wait_until_in_sync()?;
     cluster.elect_preferred_leaders(TOPIC)?;
@@ -93,32 +95,39 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
         })?;
         Ok(took)
     };
-    let observe = || -> Result<Range<i64>> {
-        let since = now_ms()?;
+    // From before a fault on: most of the waiting is over when a process has ended.
+    let observe = |since: i64| -> Result<Range<i64>> {
         std::thread::sleep(observed);
         Ok(since..now_ms()?)
     };
 
     let active = cluster.active_controller()?;
     let leader = (1..=COUNT).find(|number| *number != active).context("there is one node")?;
+    let since = now_ms()?;
     cluster.member(leader).kill()?;
-    let after_leader = observe()?;
+    let after_leader = observe(since)?;
     let in_sync_after = restart(&mut cluster, leader)?;
 
     let active = cluster.active_controller()?;
+    let since = now_ms()?;
     cluster.member(active).kill()?;
     let killed = Instant::now();
     while cluster.active_controller()? == active {
         ensure!(killed.elapsed() < Duration::from_secs(60), "no other controller is active");
     }
     let controller_after = killed.elapsed();
-    let after_controller = observe()?;
+    let after_controller = observe(since)?;
     restart(&mut cluster, active)?;
 
+    let since = now_ms()?;
     let stopped_after = cluster.member(leader).stop()?;
-    let after_stop = observe()?;
+    let after_stop = observe(since)?;
 
     let acknowledged = producer.finish()?;
+    let survivor = cluster.member(leader % COUNT + 1);
+    for partition in 0..partition_count {
+        workload::check_log(&acknowledged, partition, &survivor.partition_log(TOPIC, partition)?)?;
+    }
     let waits = [
         ("longest wait for an ack after kill -9 of a leader", after_leader),
         ("the same of the active controller", after_controller),
@@ -133,7 +142,7 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
     Ok(readings)
 }
 
-/// Thousands of partitions, in several topics: one request makes fewer than ten thousand.
+/// Thousands of partitions, in several topics: one request makes fewer than ten thousand. A tenth of them have records.
 pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     const LONE: &str = "lone";
     const TOPICS: u64 = 10;
@@ -166,6 +175,7 @@ pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
     }
     cluster.wait_until_in_sync()?;
     let created_after = started.elapsed();
+    write_to_each(&cluster, format!("{TOPIC}-0"), (count / TOPICS) as i32)?;
     let grown = mebibytes(resident(&cluster)?.saturating_sub(before)) * 1024.0;
 
     cluster.member(1).stop()?;
@@ -189,4 +199,20 @@ pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
         reading("VmRSS a replica", "KiB", grown / (count * u64::from(COUNT)) as f64),
         reading("restart of a node until its first ack", "s", started.elapsed().as_secs_f64()),
     ])
+}
+
+/// Gives each partition of a topic a record.
+fn write_to_each(cluster: &Cluster, topic: String, partition_count: i32) -> Result<()> {
+    cluster.ask(|client| async move {
+        let producer = client::Producer::new(client, ProducerConfig::default());
+        let mut deliveries = Vec::new();
+        for partition in (0..partition_count).map(PartitionIndex).map(Some) {
+            let record = ProducerRecord { topic: topic.clone(), partition, ..ProducerRecord::default() };
+            deliveries.push(producer.send(record).await?);
+        }
+        for delivery in deliveries {
+            delivery.wait().await?;
+        }
+        Ok(())
+    })
 }

@@ -149,7 +149,7 @@ impl Report {
             machine()?
         );
         text.push_str(&self.table());
-        text.push_str("\nA **no** is off by more than twice.\n\nThe cases:\n\n");
+        text.push_str("\nA no in bold is off by more than twice.\n\nThe cases:\n\n");
         let mut told: Vec<&str> = Vec::new();
         for row in &self.rows {
             if !told.contains(&row.case) {

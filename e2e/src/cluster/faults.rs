@@ -62,6 +62,9 @@ pub const FAULTS: &[(&str, Fault)] = &[
     ("two that do not reach each other, but the third", |cluster, _| {
         cluster.part(&[(1, vec![2]), (2, vec![1])])
     }),
+    ("nobody reaches anybody, so that there is no majority", |cluster, _| {
+        cluster.part(&[1, 2, 3].map(|number| (number, others(number))))
+    }),
     ("a power cut", |cluster, context| {
         let leader = cluster.leaders(TOPIC)?[0];
         let member = cluster.member(leader);

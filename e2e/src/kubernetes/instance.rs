@@ -12,6 +12,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use rustix::process::{Pid, Signal};
 use serde::{Deserialize, Serialize};
 
+use super::Options;
 use super::tools::Tools;
 use super::{network, removal};
 use crate::cache;
@@ -131,6 +132,9 @@ pub struct Record {
     pub nodes: u8,
     /// It outlives its owner once it is up.
     pub keep: bool,
+    /// It has no controllers.
+    #[serde(default)]
+    pub is_bare: bool,
     /// Who asked for it.
     pub owner: ProcessId,
     pub supervisor: Option<ProcessId>,
@@ -296,14 +300,8 @@ impl Registry {
     }
 
     /// A new instance in a free slot.
-    pub fn add(
-        &self,
-        name: Option<String>,
-        nodes: u8,
-        keep: bool,
-        tools: Tools,
-        pause: PathBuf,
-    ) -> Result<Instance> {
+    pub fn add(&self, options: Options, tools: Tools, pause: PathBuf) -> Result<Instance> {
+        let Options { name, nodes, keep, is_bare } = options;
         let name = name.unwrap_or_else(own_name);
         let dir = self.root.join(checked(&name)?);
         if dir.exists() {
@@ -317,7 +315,7 @@ impl Registry {
         let slot = (0..Slot::COUNT).map(Slot).find(is_free).context("no range of addresses is free")?;
         fs::create_dir(&dir).with_context(|| dir.display().to_string())?;
         let owner = ProcessId::of(std::process::id())?;
-        let record = Record { slot, nodes, keep, owner, supervisor: None, tools, pause };
+        let record = Record { slot, nodes, keep, is_bare, owner, supervisor: None, tools, pause };
         let instance = Instance { dir, record };
         instance.save()?;
         Ok(instance)
@@ -387,7 +385,16 @@ mod tests {
     fn nodes_are_known_by_their_own_names_only() {
         let owner = ProcessId::of(std::process::id()).unwrap();
         let (tools, pause) = (Tools::default(), PathBuf::new());
-        let record = Record { slot: Slot(0), nodes: 2, keep: false, owner, supervisor: None, tools, pause };
+        let record = Record {
+            is_bare: false,
+            slot: Slot(0),
+            nodes: 2,
+            keep: false,
+            owner,
+            supervisor: None,
+            tools,
+            pause,
+        };
         assert_eq!(record.node_number("node-2").unwrap(), 2);
         for bad in ["node-3", "node-0", "node-02", "node-", "other"] {
             assert!(record.node_number(bad).is_err(), "{bad}");

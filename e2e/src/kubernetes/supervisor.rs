@@ -156,6 +156,9 @@ impl Supervisor {
             all_run(processes)
         })?;
         self.tell("API server ready");
+        if self.instance.record.is_bare {
+            return Ok(std::fs::write(self.instance.ready(), "")?);
+        }
         self.processes.push(plane.controllers()?);
         if !self.nodes.is_empty() {
             for node in &mut self.nodes {

@@ -65,6 +65,9 @@ pub struct KafkaClusterStatus {
     /// The operator's new image that the cluster has not served with yet. Clusters that follow it get it one after the other.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub upgrading_to: Option<String>,
+    /// The brokers that have got their share of the partitions. Others get theirs once all nodes are ready.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub balanced_brokers: Vec<i32>,
 }
 
 /// Where clients connect.

@@ -3,10 +3,14 @@
 //! Objects are written by server-side apply, which never takes a field from somebody else: a conflict is an error that
 //! names both. What was written and what came of it is remembered, so that an object that is still the same is not
 //! written again, whatever the API server has added to it.
+//!
+//! A write names the version that was looked at. One that arrives late, from an operator that is dead by then, cannot take
+//! back what its successor has written: a cluster's id, or how many pods there are.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use env::Env;
 use kube::Api;
 use kube::api::{ApiResource, DynamicObject, Patch, PatchParams, ValidationDirective};
 use parking_lot::Mutex;
@@ -19,6 +23,11 @@ use crate::resources::of_kind;
 
 /// The name under which Kubernetes remembers which fields are ours.
 pub(crate) const FIELD_MANAGER: &str = "ottla-operator";
+
+/// A version that no object has: an apply that names it makes an object, and changes none.
+const NO_VERSION: &str = "1";
+/// How often an object is written again whose status has changed meanwhile.
+const RETRY_COUNT_MAX: usize = 3;
 
 /// What was written, by cluster.
 #[derive(Default)]
@@ -34,9 +43,9 @@ struct Written {
 
 impl Applied {
     /// Writes an object of a cluster when it is not `live` already as it was left; returns what it has become.
-    pub(crate) async fn apply(
+    pub(crate) async fn apply<E: Env>(
         &self,
-        context: &Context,
+        context: &Context<E>,
         cluster: &Key,
         id: &ObjectId,
         wanted: &Value,
@@ -49,15 +58,8 @@ impl Applied {
         {
             return Ok(None);
         }
-        let mut patch = wanted.clone();
-        if let Some(live) = live {
-            // Only the object that was looked at is meant, not one that has taken its place.
-            patch["metadata"]["uid"] = live["metadata"]["uid"].clone();
-        }
-        let mut params = PatchParams::apply(FIELD_MANAGER);
-        params.field_validation = Some(ValidationDirective::Strict);
         let api = objects(context, &cluster.namespace, &of_kind(id.kind));
-        let written = to_value(&api.patch(&id.name, &params, &Patch::Apply(&patch)).await?)?;
+        let written = write(&api, &id.name, wanted.clone(), live).await?;
         let became = fingerprint(&written);
         let mut clusters = self.clusters.lock();
         clusters.entry(cluster.clone()).or_default().insert(id.clone(), Written { wanted: hash, became });
@@ -70,8 +72,45 @@ impl Applied {
     }
 }
 
+/// Applies an object unless more than its status has changed since it was `live`, or since there was none.
+async fn write(
+    api: &Api<DynamicObject>,
+    name: &str,
+    mut patch: Value,
+    live: Option<&Value>,
+) -> kube::Result<Value> {
+    let mut params = PatchParams::apply(FIELD_MANAGER);
+    params.field_validation = Some(ValidationDirective::Strict);
+    patch["metadata"]["resourceVersion"] = NO_VERSION.into();
+    if let Some(live) = live {
+        for field in ["uid", "resourceVersion"] {
+            patch["metadata"][field] = live["metadata"][field].clone();
+        }
+    }
+    let mut outcome = api.patch(name, &params, &Patch::Apply(&patch)).await;
+    for _ in 0..RETRY_COUNT_MAX {
+        if !matches!(&outcome, Err(kube::Error::Api(status)) if status.code == 409) {
+            break;
+        }
+        let now = to_value(&api.get(name).await?)?;
+        let version = &now["metadata"]["resourceVersion"];
+        if *version == patch["metadata"]["resourceVersion"]
+            || live.map(fingerprint) != Some(fingerprint(&now))
+        {
+            break;
+        }
+        patch["metadata"]["resourceVersion"] = version.clone();
+        outcome = api.patch(name, &params, &Patch::Apply(&patch)).await;
+    }
+    to_value(&outcome?)
+}
+
 /// The objects of a kind in a namespace.
-pub(crate) fn objects(context: &Context, namespace: &str, resource: &ApiResource) -> Api<DynamicObject> {
+pub(crate) fn objects<E: Env>(
+    context: &Context<E>,
+    namespace: &str,
+    resource: &ApiResource,
+) -> Api<DynamicObject> {
     context.namespaced(namespace, resource)
 }
 
@@ -96,7 +135,8 @@ pub(crate) fn replacing(before: &Value, mut after: Value) -> Value {
 fn fingerprint(live: &Value) -> u64 {
     let mut live = live.clone();
     if let Some(object) = live.as_object_mut() {
-        object.remove("status");
+        // The items of a list do not say their kind.
+        object.retain(|field, _| !["status", "kind", "apiVersion"].contains(&field.as_str()));
     }
     if let Some(metadata) = live.get_mut("metadata").and_then(Value::as_object_mut) {
         for field in ["resourceVersion", "generation", "managedFields"] {

@@ -21,9 +21,8 @@ use std::time::Duration;
 
 use env::Env;
 use futures::stream::{self, BoxStream, FuturesUnordered, StreamExt};
-use kube::api::{Api, PartialObjectMeta};
-use kube::runtime::WatchStreamExt;
-use kube::runtime::watcher::{self, Event, watcher};
+use kube::api::PartialObjectMeta;
+use kube::runtime::watcher::{self, Event};
 use parking_lot::Mutex;
 use plan::Kind;
 use plan::cluster::Concern;
@@ -39,18 +38,16 @@ use pass::Next;
 use queue::Queue;
 use roll::Told;
 
-/// Objects read at once when all are listed; bounds the memory that it takes.
-const PAGE_SIZE: u32 = 100;
 /// How long changes are gathered before a cluster is looked at: they come in swarms.
 const GATHER: Duration = Duration::from_millis(20);
 /// Clusters looked at side by side.
 const PASS_COUNT_MAX: usize = 8;
 
 /// What the passes share.
-struct Worker {
-    context: Arc<Context>,
+struct Worker<E: Env> {
+    context: Arc<Context<E>>,
     applied: Applied,
-    brokers: Brokers,
+    brokers: Brokers<E>,
     identities: Identities,
     told: Mutex<Told>,
     /// Of the clusters whose partitions move.
@@ -71,7 +68,7 @@ struct State {
 /// What a status can say.
 const STATES: [&str; 3] = ["ready", "reconciling", "stalled"];
 
-impl Worker {
+impl<E: Env> Worker<E> {
     /// Notes what a cluster's status says; nothing when it is gone.
     fn note_state(&self, key: &Key, state: Option<State>) {
         let mut states = self.states.lock();
@@ -91,11 +88,11 @@ impl Worker {
 }
 
 /// Keeps all clusters as their resources say, for ever. May be dropped at any moment.
-pub(crate) async fn run(context: Arc<Context>) {
+pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     let worker = Worker {
         context: Arc::clone(&context),
         applied: Applied::default(),
-        brokers: Brokers::default(),
+        brokers: Brokers::new(),
         identities: Identities::default(),
         told: Mutex::default(),
         throttles: Mutex::default(),
@@ -120,14 +117,13 @@ pub(crate) async fn run(context: Arc<Context>) {
             Some((key, next)) = passes.next() => queue.finish(&key, next.pause().map(|pause| env.now() + pause)),
             Some(sign) = signs.next() => match sign {
                 Sign::Look(key) => queue.add(key, env.now() + GATHER),
-                Sign::Listed => {
-                    unlisted = unlisted.saturating_sub(1);
+                Sign::Listed { are_clusters } => {
+                    unlisted = unlisted.saturating_sub(are_clusters.into());
                     if unlisted == 0 {
                         queue.end_listing();
                     }
-                    // A cluster may have gone while nobody watched.
-                    let known: Vec<Key> = context.clusters.watch().borrow().clusters.keys().cloned().collect();
-                    known.into_iter().for_each(|key| queue.add(key, env.now()));
+                    // Anything may have changed or gone while nobody watched.
+                    queue.add_all(env.now() + GATHER);
                 }
             },
             Ok(()) = clusters.changed() => {
@@ -144,7 +140,7 @@ pub(crate) async fn run(context: Arc<Context>) {
     }
 }
 
-async fn look(worker: &Worker, key: Key) -> (Key, Next) {
+async fn look<E: Env>(worker: &Worker<E>, key: Key) -> (Key, Next) {
     let env = &worker.context.env;
     let started = env.now();
     let outcome = pass::run(worker, &key).await;
@@ -165,18 +161,21 @@ async fn look(worker: &Worker, key: Key) -> (Key, Next) {
 enum Sign {
     /// About this cluster.
     Look(Key),
-    /// All clusters of one watch were named.
-    Listed,
+    /// A watch has listed all that there is: at its start, or since it has missed changes.
+    Listed { are_clusters: bool },
 }
 
 /// Signs from the resources themselves and from everything that is made of them. Of both only metadata is read.
-fn signs(context: &Context) -> stream::SelectAll<BoxStream<'static, Sign>> {
+fn signs<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static, Sign>> {
+    let watch = |api, config, sign: fn(Event<PartialObjectMeta>) -> Option<Sign>| {
+        context.watch(api, config).filter_map(move |event| std::future::ready(sign(event))).boxed()
+    };
     let of_clusters = context.watched(&kafka_clusters()).into_iter().map(|api| {
         watch(api, watcher::Config::default(), |event| match event {
             Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) => {
                 Some(Sign::Look(Key { namespace: object.metadata.namespace?, name: object.metadata.name? }))
             }
-            Event::InitDone => Some(Sign::Listed),
+            Event::InitDone => Some(Sign::Listed { are_clusters: true }),
             Event::Init => None,
         })
     });
@@ -196,27 +195,9 @@ fn signs(context: &Context) -> stream::SelectAll<BoxStream<'static, Sign>> {
                 let name = object.metadata.labels?.remove(plan::cluster::CLUSTER)?;
                 Some(Sign::Look(Key { namespace: object.metadata.namespace?, name }))
             }
-            // The first pass looks at them anyway.
-            Event::Init | Event::InitApply(_) | Event::InitDone => None,
+            Event::InitDone => Some(Sign::Listed { are_clusters: false }),
+            Event::Init | Event::InitApply(_) => None,
         })
     });
     stream::select_all(of_clusters.chain(of_objects))
-}
-
-fn watch(
-    api: Api<PartialObjectMeta>,
-    config: watcher::Config,
-    sign: fn(Event<PartialObjectMeta>) -> Option<Sign>,
-) -> BoxStream<'static, Sign> {
-    let events = watcher(api, config.page_size(PAGE_SIZE)).default_backoff();
-    let signs = events.filter_map(move |event| {
-        std::future::ready(match event {
-            Ok(event) => sign(event),
-            Err(error) => {
-                tracing::warn!(%error, "watch");
-                None
-            }
-        })
-    });
-    signs.boxed()
 }

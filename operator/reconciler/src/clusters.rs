@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use client::Client;
-use env::machine::Machine;
+use env::Env;
 use tokio::sync::watch;
 
 /// A resource's namespace and name.
@@ -18,7 +18,7 @@ pub(crate) struct Key {
 
 /// A `KafkaCluster` that exists.
 #[derive(Clone)]
-pub(crate) struct Cluster {
+pub(crate) struct Cluster<E: Env> {
     /// Kafka's id of the cluster, once it is drawn.
     pub(crate) cluster_id: Option<String>,
     /// Whether the resource is being deleted: then its topics go with it.
@@ -26,10 +26,10 @@ pub(crate) struct Cluster {
     /// The other namespaces whose topics it takes; `*` stands for all.
     pub(crate) topic_namespaces: Vec<String>,
     /// Its brokers; none while no broker can be asked. A new one comes when their addresses have changed.
-    pub(crate) client: Option<Client<Machine>>,
+    pub(crate) client: Option<Client<E>>,
 }
 
-impl Cluster {
+impl<E: Env> Cluster<E> {
     /// Whether topics of a namespace may belong to the cluster, which has this key.
     pub(crate) fn takes_topics_of(&self, key: &Key, namespace: &str) -> bool {
         key.namespace == namespace
@@ -38,25 +38,35 @@ impl Cluster {
 }
 
 /// All clusters at one moment.
-#[derive(Clone, Default)]
-pub(crate) struct Known {
+#[derive(Clone)]
+pub(crate) struct Known<E: Env> {
     /// Whether all are there: before that, one that is missing may exist.
     pub(crate) is_complete: bool,
     /// The clusters.
-    pub(crate) clusters: BTreeMap<Key, Arc<Cluster>>,
+    pub(crate) clusters: BTreeMap<Key, Arc<Cluster<E>>>,
     /// How many replicas topics of a cluster shall have, of those that have others.
     pub(crate) replication_factors: BTreeMap<Key, BTreeMap<String, usize>>,
 }
 
-/// The clusters that there are, now and from now on.
-#[derive(Default)]
-pub(crate) struct Clusters {
-    known: watch::Sender<Known>,
+impl<E: Env> Default for Known<E> {
+    fn default() -> Self {
+        Self { is_complete: false, clusters: BTreeMap::new(), replication_factors: BTreeMap::new() }
+    }
 }
 
-impl Clusters {
+/// The clusters that there are, now and from now on.
+pub(crate) struct Clusters<E: Env> {
+    known: watch::Sender<Known<E>>,
+}
+
+impl<E: Env> Clusters<E> {
+    /// None is known yet.
+    pub(crate) fn new() -> Self {
+        Self { known: watch::Sender::default() }
+    }
+
     /// The clusters, and word of each change.
-    pub(crate) fn watch(&self) -> watch::Receiver<Known> {
+    pub(crate) fn watch(&self) -> watch::Receiver<Known<E>> {
         self.known.subscribe()
     }
 
@@ -85,7 +95,7 @@ impl Clusters {
     }
 
     /// Changes what is known.
-    pub(crate) fn update(&self, change: impl FnOnce(&mut Known)) {
+    pub(crate) fn update(&self, change: impl FnOnce(&mut Known<E>)) {
         self.known.send_modify(change);
     }
 }

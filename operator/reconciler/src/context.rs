@@ -1,13 +1,16 @@
 //! What all workers share.
 
+use std::fmt::Debug;
 use std::sync::Arc;
+use std::time::Duration;
 
-use anyhow::Context as _;
 use env::Env;
-use env::machine::Machine;
+use env::machine::Tls;
+use futures::stream::{self, BoxStream, StreamExt};
 use kube::Api;
 use kube::api::ApiResource;
 use kube::core::Resource;
+use kube::runtime::watcher::{self, Event, watcher};
 use model::Instant;
 use serde::de::DeserializeOwned;
 
@@ -16,10 +19,17 @@ use crate::events::Events;
 use crate::metrics::Metrics;
 use crate::options::Options;
 
+/// Objects read at once when all are listed; bounds the memory that it takes.
+const PAGE_SIZE: u32 = 100;
+/// How long a watch rests after its first failure, and after many in a row.
+const WATCH_PAUSE_MIN: Duration = Duration::from_millis(800);
+const WATCH_PAUSE_MAX: Duration = Duration::from_secs(30);
+
 /// What all workers share.
-pub(crate) struct Context {
+pub struct Context<E: Env> {
     /// The world, for the clock and for clients of brokers.
-    pub(crate) env: Machine,
+    pub(crate) env: E,
+    with_tls: fn(&E, Arc<Tls>) -> E,
     /// The API server.
     pub(crate) kube: kube::Client,
     /// The API server, asked once: `kube` asks again, for hours, where a disruption budget does not allow an eviction.
@@ -31,21 +41,28 @@ pub(crate) struct Context {
     /// What people are told beside the status.
     pub(crate) events: Events,
     /// What the workers tell each other.
-    pub(crate) clusters: Clusters,
+    pub(crate) clusters: Clusters<E>,
 }
 
-impl Context {
-    /// Finds the API server; connects when first used.
-    pub(crate) async fn new(env: Machine, options: Options) -> anyhow::Result<Arc<Self>> {
-        let config = kube::Config::infer().await.context("find Kubernetes")?;
-        let mut once = config.clone();
-        once.default_retry = false;
-        let kube = kube::Client::try_from(config).context("make a client of Kubernetes")?;
-        let kube_once = kube::Client::try_from(once).context("make a client of Kubernetes")?;
+impl<E: Env> Context<E> {
+    /// An operator's surroundings. `with_tls` gives the world in which connections are protected so; `kube_once` is a client
+    /// of the same API server as `kube` that repeats no request by itself.
+    pub fn new(
+        env: E,
+        with_tls: fn(&E, Arc<Tls>) -> E,
+        kube: kube::Client,
+        kube_once: kube::Client,
+        options: Options,
+    ) -> Arc<Self> {
         let name = options.name.clone();
         let events = Events::new(kube.clone(), name);
-        let (metrics, clusters) = (Metrics::default(), Clusters::default());
-        Ok(Arc::new(Self { env, kube, kube_once, options, metrics, events, clusters }))
+        let (metrics, clusters) = (Metrics::default(), Clusters::new());
+        Arc::new(Self { env, with_tls, kube, kube_once, options, metrics, events, clusters })
+    }
+
+    /// The world in which everything that connects does it by `tls`.
+    pub(crate) fn with_tls(&self, tls: Arc<Tls>) -> E {
+        (self.with_tls)(&self.env, tls)
     }
 
     /// The resources of a kind in one namespace.
@@ -66,6 +83,36 @@ impl Context {
             [] => vec![Api::all_with(self.kube.clone(), resource)],
             names => names.iter().map(|name| self.namespaced(name, resource)).collect(),
         }
+    }
+
+    /// What there is and all changes of it, for ever; all is listed again when changes were missed. Failures are logged, and
+    /// tried again later and later by this world's clock.
+    pub(crate) fn watch<K>(&self, api: Api<K>, config: watcher::Config) -> BoxStream<'static, Event<K>>
+    where
+        K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
+    {
+        let path = api.resource_url().to_owned();
+        let events = watcher(api, config.page_size(PAGE_SIZE)).boxed();
+        let state = (events, self.env.clone(), path, WATCH_PAUSE_MIN);
+        let patient = stream::unfold(state, |(mut events, env, path, mut pause)| async move {
+            loop {
+                let asked = env.now();
+                match events.next().await? {
+                    // It comes before each attempt to list.
+                    Ok(Event::Init) => return Some((Event::Init, (events, env, path, pause))),
+                    Ok(event) => return Some((event, (events, env, path, WATCH_PAUSE_MIN))),
+                    Err(error) => tracing::warn!(path, %error, "watch"),
+                }
+                if env.now().saturating_since(asked) > WATCH_PAUSE_MAX {
+                    // It has worked, and had nothing to tell.
+                    pause = WATCH_PAUSE_MIN;
+                }
+                // Watches that fail together do not come back together.
+                env.sleep(pause * (100 + (env.random_u64() % 50) as u32) / 100).await;
+                pause = WATCH_PAUSE_MAX.min(pause * 2);
+            }
+        });
+        patient.boxed()
     }
 
     /// Ends when something is due; never when nothing is.

@@ -4,13 +4,14 @@ use std::net::{Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use env::Env;
 use process::http::{Method, Response, StatusCode, bind_all, metrics, probe, text};
 use tokio::net::TcpListener;
 
 use crate::context::Context;
 
 /// Binds the endpoint; `[::]` is all addresses.
-pub(crate) async fn bind(address: SocketAddr) -> anyhow::Result<TcpListener> {
+pub async fn bind(address: SocketAddr) -> anyhow::Result<TcpListener> {
     let listener = match address.ip() == Ipv6Addr::UNSPECIFIED {
         true => bind_all(address.port()).await,
         false => TcpListener::bind(address).await,
@@ -21,14 +22,14 @@ pub(crate) async fn bind(address: SocketAddr) -> anyhow::Result<TcpListener> {
 }
 
 /// Serves until the process ends.
-pub(crate) async fn serve(listener: TcpListener, context: Arc<Context>) {
+pub async fn serve<E: Env>(listener: TcpListener, context: Arc<Context<E>>) {
     let respond = move |request: process::http::Request, _| {
         std::future::ready(respond(request.method(), request.uri().path(), &context))
     };
     process::http::serve(listener, respond).await;
 }
 
-fn respond(method: &Method, path: &str, context: &Context) -> Response {
+fn respond<E: Env>(method: &Method, path: &str, context: &Context<E>) -> Response {
     if method != Method::GET {
         return text(StatusCode::METHOD_NOT_ALLOWED, "only GET\n");
     }

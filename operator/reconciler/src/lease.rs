@@ -34,8 +34,8 @@ const REQUEST_LIMIT: Duration = Duration::from_secs(3);
 const RELEASE_LIMIT: Duration = Duration::from_secs(1);
 
 /// This process' part in the lease.
-pub(crate) struct Lease {
-    context: Arc<Context>,
+pub(crate) struct Lease<E: Env> {
+    context: Arc<Context<E>>,
     api: Api<coordination::Lease>,
     holder: String,
     /// The lease as written last; none while others hold it.
@@ -48,9 +48,9 @@ struct Seen {
     since: Instant,
 }
 
-impl Lease {
+impl<E: Env> Lease<E> {
     /// A lease that is not held yet.
-    pub(crate) fn new(context: &Arc<Context>) -> Self {
+    pub(crate) fn new(context: &Arc<Context<E>>) -> Self {
         let api = Api::namespaced(context.kube.clone(), &context.options.lease_namespace);
         let drawn = || format!("{NAME}-{:016x}", context.env.random_u64());
         let holder = context.options.name.clone().unwrap_or_else(drawn);
@@ -67,7 +67,7 @@ impl Lease {
         let mut seen = None;
         let mut told = None;
         loop {
-            match within(REQUEST_LIMIT, self.try_acquire(&mut seen)).await {
+            match self.within(REQUEST_LIMIT, self.try_acquire(&mut seen)).await {
                 Ok(None) => return,
                 Ok(Some(other)) => {
                     self.context.metrics.has_started();
@@ -132,7 +132,7 @@ impl Lease {
                 let held = self.held.lock().clone().unwrap_or_default();
                 let limit = RENEW_LIMIT.saturating_sub(tried.saturating_since(renewed));
                 let renewal = async {
-                    within(REQUEST_LIMIT, async {
+                    self.within(REQUEST_LIMIT, async {
                         self.api.replace(NAME, &params(), &self.signed(held)).await
                     })
                     .await
@@ -150,7 +150,7 @@ impl Lease {
                     }
                     Err(error) if is_other(&error) => {
                         // Our own write may have come through although its answer did not.
-                        match within(REQUEST_LIMIT, self.api.get_opt(NAME)).await {
+                        match self.within(REQUEST_LIMIT, self.api.get_opt(NAME)).await {
                             Ok(Some(found)) if holder(&found) == Some(&self.holder) => {
                                 *self.held.lock() = Some(found);
                             }
@@ -181,9 +181,18 @@ impl Lease {
         let preconditions =
             Preconditions { uid: lease.metadata.uid, resource_version: lease.metadata.resource_version };
         let params = DeleteParams { preconditions: Some(preconditions), ..DeleteParams::default() };
-        if let Err(error) = within(RELEASE_LIMIT, self.api.delete(NAME, &params)).await {
+        if let Err(error) = self.within(RELEASE_LIMIT, self.api.delete(NAME, &params)).await {
             tracing::warn!(%error, "give up the lease");
         }
+    }
+
+    async fn within<T>(
+        &self,
+        limit: Duration,
+        request: impl Future<Output = kube::Result<T>>,
+    ) -> kube::Result<T> {
+        let outcome = env::timeout(&self.context.env, limit, request).await;
+        outcome.unwrap_or_else(|| Err(kube::Error::Service(format!("no answer within {limit:?}").into())))
     }
 
     fn signed(&self, mut lease: coordination::Lease) -> coordination::Lease {
@@ -225,11 +234,4 @@ fn params() -> PostParams {
 /// Whether a lease is not the one that was meant: somebody has written or deleted it.
 fn is_other(error: &kube::Error) -> bool {
     matches!(error, kube::Error::Api(status) if [404, 409].contains(&status.code))
-}
-
-async fn within<T>(limit: Duration, request: impl Future<Output = kube::Result<T>>) -> kube::Result<T> {
-    match tokio::time::timeout(limit, request).await {
-        Ok(outcome) => outcome,
-        Err(elapsed) => Err(kube::Error::Service(elapsed.into())),
-    }
 }

@@ -10,7 +10,7 @@ use process::LogOptions;
 /// Finds Kubernetes by its pod's service account, or else by KUBECONFIG. Stops on SIGTERM and SIGINT.
 #[derive(Clone, Debug, Parser)]
 #[command(version)]
-pub(crate) struct Options {
+pub struct Options {
     /// The namespaces whose resources count, separated by commas; all when not given.
     #[arg(long, env = "OTTLA_NAMESPACES", value_delimiter = ',')]
     pub(crate) namespaces: Vec<String>,
@@ -25,7 +25,7 @@ pub(crate) struct Options {
     pub(crate) image_pull_secrets: Vec<String>,
     /// Where metrics and health are served.
     #[arg(long, env = "OTTLA_HTTP", default_value = "[::]:8080")]
-    pub(crate) http: SocketAddr,
+    pub http: SocketAddr,
     /// The namespace of the lease by which one of several operators leads.
     #[arg(long, env = "POD_NAMESPACE", default_value = "default")]
     pub(crate) lease_namespace: String,
@@ -35,6 +35,7 @@ pub(crate) struct Options {
     /// The uid of its pod, if it runs in one: then the lease goes with the pod.
     #[arg(long, env = "POD_UID", requires = "name")]
     pub(crate) pod_uid: Option<String>,
+    /// What is logged, and how.
     #[command(flatten)]
-    pub(crate) log: LogOptions,
+    pub log: LogOptions,
 }

@@ -15,8 +15,7 @@ use std::sync::Arc;
 use env::Env;
 use futures::stream::{self, BoxStream, FuturesUnordered, SelectAll, StreamExt};
 use kube::core::DeserializeGuard;
-use kube::runtime::WatchStreamExt;
-use kube::runtime::watcher::{self, Event, watcher};
+use kube::runtime::watcher::{self, Event};
 use model::Instant;
 
 use crate::clusters::{Cluster, Key, Known};
@@ -25,11 +24,8 @@ use crate::resources::{KafkaTopic, kafka_topics};
 use resource::Resource;
 use table::{Item, Pace, Table};
 
-/// Resources read at once when all are listed; bounds the memory that it takes.
-const PAGE_SIZE: u32 = 100;
-
 /// Keeps all topics as their resources say, for ever. May be dropped at any moment.
-pub(crate) async fn run(context: Arc<Context>) {
+pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     let mut worker = Worker::new(&context);
     let mut events = watch(&context);
     let mut clusters = context.clusters.watch();
@@ -59,10 +55,10 @@ struct Done {
     outcomes: Vec<(Arc<Resource>, Pace)>,
 }
 
-async fn look(
-    context: &Context,
+async fn look<E: Env>(
+    context: &Context<E>,
     key: Key,
-    cluster: Option<Arc<Cluster>>,
+    cluster: Option<Arc<Cluster<E>>>,
     is_complete: bool,
     items: Vec<Item>,
 ) -> Done {
@@ -75,29 +71,28 @@ async fn look(
     Done { cluster: key, outcomes }
 }
 
-type Change = watcher::Result<Event<DeserializeGuard<KafkaTopic>>>;
+type Change = Event<DeserializeGuard<KafkaTopic>>;
 
 /// All changes of all resources, each with the number of the watch that it comes from.
-fn watch(context: &Context) -> SelectAll<BoxStream<'static, (usize, Change)>> {
+fn watch<E: Env>(context: &Context<E>) -> SelectAll<BoxStream<'static, (usize, Change)>> {
     let watches = context.watched(&kafka_topics()).into_iter().enumerate().map(|(source, api)| {
-        let config = watcher::Config::default().page_size(PAGE_SIZE);
-        watcher(api, config).default_backoff().map(move |change| (source, change)).boxed()
+        context.watch(api, watcher::Config::default()).map(move |change| (source, change)).boxed()
     });
     stream::select_all(watches)
 }
 
-struct Worker<'a> {
-    context: &'a Context,
+struct Worker<'a, E: Env> {
+    context: &'a Context<E>,
     table: Table,
-    known: Known,
+    known: Known<E>,
     /// How often each watch has begun to list its resources.
     listings: Vec<u32>,
     /// The watches that have not listed theirs once.
     unlisted: BTreeSet<usize>,
 }
 
-impl<'a> Worker<'a> {
-    fn new(context: &'a Context) -> Self {
+impl<'a, E: Env> Worker<'a, E> {
+    fn new(context: &'a Context<E>) -> Self {
         let listings = vec![0; context.options.namespaces.len().max(1)];
         let unlisted = (0..listings.len()).collect();
         Self { context, table: Table::default(), known: Known::default(), listings, unlisted }
@@ -116,8 +111,8 @@ impl<'a> Worker<'a> {
         let now = self.context.env.now();
         let listing = self.listings[source];
         match change {
-            Ok(Event::Init) => self.listings[source] += 1,
-            Ok(Event::Apply(object) | Event::InitApply(object)) => match object.0 {
+            Event::Init => self.listings[source] += 1,
+            Event::Apply(object) | Event::InitApply(object) => match object.0 {
                 Ok(object) => {
                     if let Some(resource) = Resource::of(object) {
                         self.table.put(resource, listing, now);
@@ -125,23 +120,22 @@ impl<'a> Worker<'a> {
                 }
                 Err(error) => tracing::warn!(name = error.metadata.name, %error, "read a KafkaTopic"),
             },
-            Ok(Event::Delete(object)) => {
+            Event::Delete(object) => {
                 let metadata = kube::Resource::meta(&object);
                 if let (Some(namespace), Some(name)) = (metadata.namespace.clone(), metadata.name.clone()) {
                     self.table.remove(&Key { namespace, name }, now);
                 }
             }
-            Ok(Event::InitDone) => {
+            Event::InitDone => {
                 self.unlisted.remove(&source);
                 let namespace = self.context.options.namespaces.get(source);
                 self.table.keep_listed(namespace.map(String::as_str), listing, now);
             }
-            Err(error) => tracing::warn!(%error, "watch KafkaTopics"),
         }
     }
 
     /// Topics that wait for their cluster go on when something about it changes.
-    fn hear_of_clusters(&mut self, known: Known) {
+    fn hear_of_clusters(&mut self, known: Known<E>) {
         let now = self.context.env.now();
         let before = std::mem::replace(&mut self.known, known);
         for cluster in self.table.clusters() {

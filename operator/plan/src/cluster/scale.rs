@@ -276,19 +276,34 @@ pub fn running_brokers(facts: &Facts) -> BTreeSet<NodeId> {
 
 /// Whether partitions may have to move: worth a look at where they are.
 pub fn may_have_to_move(facts: &Facts) -> bool {
-    let has_new_broker = || !is_whole(&facts.status) && pods::are_all_ready(facts);
+    let has_got_whole = || !is_whole(&facts.status) && pods::are_all_ready(facts);
     is_moving(facts)
         || !facts.replication_factors.is_empty()
         || match facts.cluster.spec.rebalance.mode {
             RebalanceMode::Off => false,
             RebalanceMode::Always => true,
-            RebalanceMode::OnScale => loses_brokers(facts) || has_new_broker(),
+            RebalanceMode::OnScale => loses_brokers(facts) || gains_brokers(facts) || has_got_whole(),
         }
 }
 
 /// Whether the last status has told of partitions that move.
 pub fn is_moving(facts: &Facts) -> bool {
     facts.status.plan.as_ref().is_some_and(|plan| plan.moves.is_some())
+}
+
+/// The brokers that have got their share; all that stay when partitions `have_arrived`. The status keeps them, so that nobody
+/// has to see a new broker start, and a new topic may find it first.
+pub fn balanced_brokers(facts: &Facts, have_arrived: bool) -> Vec<i32> {
+    let before = &facts.status.balanced_brokers;
+    match have_arrived || before.is_empty() || facts.cluster.spec.rebalance.mode == RebalanceMode::Off {
+        true => staying(facts).map(|id| id.0).collect(),
+        false => before.clone(),
+    }
+}
+
+fn gains_brokers(facts: &Facts) -> bool {
+    let balanced = balanced_brokers(facts, false);
+    staying(facts).any(|id| !balanced.contains(&id.0))
 }
 
 fn loses_brokers(facts: &Facts) -> bool {
@@ -323,7 +338,9 @@ pub fn rebalances(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) 
     let is_empty = |id: NodeId| !partitions.values().any(|placed| placed.replicas.contains(&id));
     match facts.cluster.spec.rebalance.mode {
         RebalanceMode::Off => false,
-        RebalanceMode::OnScale => is_told() || loses_brokers(facts) || staying(facts).any(is_empty),
+        RebalanceMode::OnScale => {
+            is_told() || loses_brokers(facts) || gains_brokers(facts) || staying(facts).any(is_empty)
+        }
         RebalanceMode::Always => true,
     }
 }

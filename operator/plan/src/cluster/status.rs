@@ -66,6 +66,8 @@ pub fn status(facts: &Facts, plan: &Plan, problems: &[Problem]) -> KafkaClusterS
         preview: None,
         // Who restarts pods knows whose turn it is.
         upgrading_to: None,
+        // Who moves partitions knows when they have arrived.
+        balanced_brokers: super::balanced_brokers(facts, false),
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use client::{AlterConfig, AlterConfigOp, Client, ClientConfig, ClientError, ConfigResource, ConfigSource};
-use env::machine::Machine;
+use env::Env;
 use model::NodeId;
 use parking_lot::Mutex;
 use plan::cluster::{Broker, BrokerConfigs, ConfigChange};
@@ -15,19 +15,22 @@ use crate::clusters::Key;
 const CALL_LIMIT: Duration = Duration::from_secs(10);
 
 /// A client for each cluster that has a ready broker.
-#[derive(Default)]
-pub(super) struct Brokers {
-    clients: Mutex<HashMap<Key, Connected>>,
+pub(super) struct Brokers<E: Env> {
+    clients: Mutex<HashMap<Key, Connected<E>>>,
 }
 
-struct Connected {
+struct Connected<E: Env> {
     brokers: Vec<Broker>,
-    client: Client<Machine>,
+    client: Client<E>,
 }
 
-impl Brokers {
+impl<E: Env> Brokers<E> {
+    pub(super) fn new() -> Self {
+        Self { clients: Mutex::default() }
+    }
+
     /// The client of a cluster whose `brokers` are ready; a new one when they are others than before.
-    pub(super) fn client(&self, env: &Machine, key: &Key, brokers: Vec<Broker>) -> Option<Client<Machine>> {
+    pub(super) fn client(&self, env: &E, key: &Key, brokers: Vec<Broker>) -> Option<Client<E>> {
         let mut clients = self.clients.lock();
         if brokers.is_empty() {
             clients.remove(key);
@@ -48,7 +51,7 @@ impl Brokers {
 }
 
 /// A client of these brokers; `None` when there are none.
-pub(super) fn connect(env: &Machine, brokers: &[Broker]) -> Option<Client<Machine>> {
+pub(super) fn connect<E: Env>(env: &E, brokers: &[Broker]) -> Option<Client<E>> {
     let mut config = ClientConfig {
         bootstrap: brokers.iter().map(|broker| broker.address.clone()).collect(),
         deadline: CALL_LIMIT,
@@ -64,14 +67,14 @@ pub(super) fn connect(env: &Machine, brokers: &[Broker]) -> Option<Client<Machin
 }
 
 /// Whether every partition has a leader; `None` when the brokers do not say.
-pub(super) async fn have_leaders(client: &Client<Machine>) -> Option<bool> {
+pub(super) async fn have_leaders<E: Env>(client: &Client<E>) -> Option<bool> {
     let metadata = client.all_topics().await.ok()?;
     let mut partitions = metadata.topics.values().flat_map(|topic| &topic.partitions);
     Some(partitions.all(|partition| partition.leader != NodeId::NONE))
 }
 
 /// What a broker says about its configuration.
-pub(super) async fn configs(client: &Client<Machine>, node_id: i32) -> Result<BrokerConfigs, ClientError> {
+pub(super) async fn configs<E: Env>(client: &Client<E>, node_id: i32) -> Result<BrokerConfigs, ClientError> {
     let resource = ConfigResource::broker(Some(NodeId(node_id)));
     let mut configs = BrokerConfigs::default();
     for (_, outcome) in client.describe_configs(&[resource], None, false).await {
@@ -92,7 +95,7 @@ pub(super) async fn configs(client: &Client<Machine>, node_id: i32) -> Result<Br
 }
 
 /// Changes a default of the whole cluster.
-pub(super) async fn alter(client: &Client<Machine>, change: &ConfigChange) -> Result<(), ClientError> {
+pub(super) async fn alter<E: Env>(client: &Client<E>, change: &ConfigChange) -> Result<(), ClientError> {
     let op = if change.value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
     let change = AlterConfig { name: change.key.clone(), op, value: change.value.clone() };
     let changes = [(ConfigResource::broker(None), vec![change])].into();

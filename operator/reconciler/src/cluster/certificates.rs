@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use client::{Connection, ConnectionConfig};
-use env::machine::{ClientAuth, Machine, Tls, TlsError, TlsIdentity, TlsPolicy};
+use env::Env;
+use env::machine::{ClientAuth, Tls, TlsError, TlsIdentity, TlsPolicy};
 use futures::future::join_all;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
@@ -20,6 +21,7 @@ use render::Address;
 
 use super::Worker;
 use crate::clusters::Key;
+use crate::context::Context;
 
 /// How long a certificate is valid.
 const VALID_DAYS: i64 = 365;
@@ -37,23 +39,23 @@ pub(super) struct Identities(Mutex<HashMap<Key, (Certificates, Arc<Tls>)>>);
 impl Identities {
     /// The world in which everything that connects does it as one of the cluster's nodes. Clients that there are go on with
     /// new certificates too.
-    pub(super) fn env(
+    pub(super) fn env<E: Env>(
         &self,
-        env: &Machine,
+        context: &Context<E>,
         key: &Key,
         certificates: &Certificates,
-    ) -> Result<Machine, TlsError> {
+    ) -> Result<E, TlsError> {
         let mut identities = self.0.lock();
         if let Some((known, tls)) = identities.get_mut(key) {
             if known != certificates {
                 tls.replace(identity(&certificates.keystore, &certificates.truststore()))?;
                 *known = certificates.clone();
             }
-            return Ok(env.with_tls(Arc::clone(tls)));
+            return Ok(context.with_tls(Arc::clone(tls)));
         }
         let tls = Arc::new(tls(&certificates.keystore, &certificates.truststore())?);
         identities.insert(key.clone(), (certificates.clone(), Arc::clone(&tls)));
-        Ok(env.with_tls(tls))
+        Ok(context.with_tls(tls))
     }
 
     /// Forgets a cluster that is gone.
@@ -72,14 +74,14 @@ fn tls(keystore: &str, truststore: &str) -> Result<Tls, TlsError> {
 
 /// Has a cluster's nodes get the certificates that they need: the first ones, or new ones step by step. Answers with the world
 /// in which this operator is known to them, and with what is under way.
-pub(super) async fn look(
-    worker: &Worker,
+pub(super) async fn look<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     facts: &mut Facts,
-) -> anyhow::Result<(Machine, Option<Problem>)> {
+) -> anyhow::Result<(E, Option<Problem>)> {
     let asked = facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES).cloned();
     let issue = || issue(key, &facts.now);
-    let known = |certificates: &Certificates| worker.identities.env(&worker.context.env, key, certificates);
+    let known = |certificates: &Certificates| worker.identities.env(&worker.context, key, certificates);
     let mut kept = Certificates::kept(facts);
     if let Some(Err(error)) = kept.as_ref().map(known) {
         tracing::warn!(cluster = key.name, namespace = key.namespace, %error, "replace certificates that cannot be used");
@@ -111,8 +113,8 @@ pub(super) async fn look(
 }
 
 /// A node that does not take a connection by `tls` yet, in words.
-async fn unaware(worker: &Worker, facts: &Facts, tls: Tls) -> Option<String> {
-    let env = worker.context.env.with_tls(Arc::new(tls));
+async fn unaware<E: Env>(worker: &Worker<E>, facts: &Facts, tls: Tls) -> Option<String> {
+    let env = worker.context.with_tls(Arc::new(tls));
     let config = ConnectionConfig {
         client_id: "ottla-operator".to_owned(),
         connect_timeout: ASK_LIMIT,

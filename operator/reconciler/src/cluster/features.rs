@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use api::FeatureStatus;
 use client::{Client, ClientError, Feature, UpgradeType};
-use env::machine::Machine;
+use env::Env;
 use plan::cluster::{Concern, Facts, FeatureChange, Problem};
 
 /// What a broker says; `None` when none does.
-pub(super) async fn describe(client: &Client<Machine>) -> Option<BTreeMap<String, FeatureStatus>> {
+pub(super) async fn describe<E: Env>(client: &Client<E>) -> Option<BTreeMap<String, FeatureStatus>> {
     let status =
         |feature: Feature| FeatureStatus { level: feature.finalized, supported: feature.supported_max };
     let features = client.describe_features().await.ok()?;
@@ -16,8 +16,8 @@ pub(super) async fn describe(client: &Client<Machine>) -> Option<BTreeMap<String
 }
 
 /// Makes all changes or none, since one feature may need a level of another.
-pub(super) async fn change(
-    client: &Client<Machine>,
+pub(super) async fn change<E: Env>(
+    client: &Client<E>,
     facts: &mut Facts,
     changes: &[FeatureChange],
 ) -> Result<(), Problem> {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{KafkaClusterSpec, KafkaClusterStatus};
+use env::Env;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use k8s_openapi::api::core::v1::Node;
 use kube::Api;
@@ -39,7 +40,7 @@ impl Resource {
 }
 
 /// The resource, unless it is gone.
-pub(super) async fn resource(context: &Context, key: &Key) -> kube::Result<Option<Resource>> {
+pub(super) async fn resource<E: Env>(context: &Context<E>, key: &Key) -> kube::Result<Option<Resource>> {
     let api = objects(context, &key.namespace, &kafka_clusters());
     let Some(mut object) = api.get_opt(&key.name).await? else { return Ok(None) };
     let spec = serde_json::from_value(object.data["spec"].take()).map_err(|error| error.to_string());
@@ -49,7 +50,11 @@ pub(super) async fn resource(context: &Context, key: &Key) -> kube::Result<Optio
 }
 
 /// Those objects that there are, and the Services, claims and StatefulSets with the cluster's label.
-pub(super) async fn live_objects(context: &Context, key: &Key, ids: Vec<ObjectId>) -> kube::Result<Objects> {
+pub(super) async fn live_objects<E: Env>(
+    context: &Context<E>,
+    key: &Key,
+    ids: Vec<ObjectId>,
+) -> kube::Result<Objects> {
     let labelled = ListParams::default().labels(&format!("{}={}", plan::cluster::CLUSTER, key.name));
     let mut live = Objects::new();
     for kind in [Kind::Service, Kind::PersistentVolumeClaim, Kind::StatefulSet] {
@@ -72,8 +77,8 @@ pub(super) async fn live_objects(context: &Context, key: &Key, ids: Vec<ObjectId
 }
 
 /// The labels of Kubernetes nodes, in the order of their names; `None` of one that is gone.
-pub(super) async fn node_labels(
-    context: &Context,
+pub(super) async fn node_labels<E: Env>(
+    context: &Context<E>,
     names: BTreeSet<String>,
 ) -> Vec<(String, kube::Result<Option<BTreeMap<String, String>>>)> {
     let nodes: Api<Node> = Api::all(context.kube.clone());

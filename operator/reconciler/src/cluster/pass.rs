@@ -6,7 +6,6 @@ use std::time::Duration;
 use api::{ClusterState, KafkaClusterStatus, ObjectMeta, PlanStatus};
 use client::{Client, ClientError};
 use env::Env;
-use env::machine::Machine;
 use kube::api::{DeleteParams, Patch, PatchParams, Preconditions};
 use model::Uuid;
 use plan::Kind;
@@ -48,7 +47,7 @@ impl Next {
 }
 
 /// Looks at a cluster and does what can be done now.
-pub(super) async fn run(worker: &Worker, key: &Key) -> kube::Result<Next> {
+pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<Next> {
     // Observe.
     let context = &worker.context;
     let Some(resource) = observe::resource(context, key).await? else {
@@ -192,6 +191,7 @@ pub(super) async fn run(worker: &Worker, key: &Key) -> kube::Result<Next> {
         && runs
         && (rolled.has_ended || has_old_image || !is_whole(&status));
     status.preview = preview::preview(&facts, client.as_ref()).await;
+    status.balanced_brokers = plan::cluster::balanced_brokers(&facts, scaled.have_arrived);
     status.upgrading_to = upgrades.then(|| facts.image());
     if let Some(client) = client.as_ref().filter(|_| is_whole(&status) && !is_whole(&resource.status))
         && let Err(error) = gate::return_leaders(client).await
@@ -216,11 +216,11 @@ fn is(status: &KafkaClusterStatus, condition: &str) -> bool {
 }
 
 /// Carries out what is planned, and plans again with what came of it. What fails keeps nothing else from being done.
-async fn apply(
-    worker: &Worker,
+async fn apply<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     facts: &mut Facts,
-    client: Option<&Client<Machine>>,
+    client: Option<&Client<E>>,
 ) -> (Plan, Vec<Problem>) {
     let mut plan = plan::cluster::plan(facts);
     for _ in 0..ROUND_COUNT_MAX {
@@ -236,25 +236,23 @@ async fn apply(
 }
 
 /// One round; says whether anything was written.
-async fn carry_out(
-    worker: &Worker,
+async fn carry_out<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     facts: &mut Facts,
     plan: &Plan,
-    client: Option<&Client<Machine>>,
+    client: Option<&Client<E>>,
 ) -> (bool, Vec<Problem>) {
     let context = &worker.context;
     let (mut has_written, mut problems) = (false, Vec::new());
-    for ObjectChange { id, patch } in &plan.changes {
-        let api = objects(context, &key.namespace, &of_kind(id.kind));
-        let written = api.patch(&id.name, &params(), &Patch::Merge(patch)).await;
-        match written.and_then(|object| to_value(&object)) {
+    for change @ ObjectChange { id, patch } in &plan.changes {
+        match merge(worker, key, facts, change).await {
             Ok(object) => {
                 tracing::info!(cluster = key.name, object = %id, %patch, "change");
                 facts.objects.insert(id.clone(), object);
                 has_written = true;
             }
-            // It is gone already, or another one has taken its place.
+            // It has changed or gone meanwhile, and the cluster is looked at again for that.
             Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
             Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(id.kind))),
         }
@@ -331,6 +329,21 @@ async fn carry_out(
     (has_written, problems)
 }
 
+/// Changes an object that is still as it was looked at; what it has become.
+pub(super) async fn merge<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    facts: &Facts,
+    change: &ObjectChange,
+) -> kube::Result<serde_json::Value> {
+    let ObjectChange { id, mut patch } = change.clone();
+    if let Some(live) = facts.objects.get(&id) {
+        patch["metadata"]["resourceVersion"] = live["metadata"]["resourceVersion"].clone();
+    }
+    let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
+    to_value(&api.patch(&id.name, &params(), &Patch::Merge(patch)).await?)
+}
+
 /// What the API server has against a write, in its own words: of a conflict they name the field and whose it is.
 pub(super) fn problem(what: &str, error: &kube::Error) -> Problem {
     match error {
@@ -361,8 +374,8 @@ fn unread_node(name: &str, error: &kube::Error) -> Problem {
 }
 
 /// Writes the status if it says something new, and tells of it as an event.
-async fn write_status(
-    worker: &Worker,
+async fn write_status<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     resource: &Resource,
     status: &KafkaClusterStatus,
@@ -384,13 +397,13 @@ async fn write_status(
     }
     let context = &worker.context;
     let patch = json!({
-        "metadata": {"uid": resource.metadata().uid},
+        "metadata": {"resourceVersion": resource.metadata().resource_version},
         "status": replacing(&to_value(before)?, to_value(status)?),
     });
     let api = objects(context, &key.namespace, &kafka_clusters());
     match api.patch_status(&key.name, &params(), &Patch::Merge(&patch)).await {
         Ok(_) => {}
-        // It has been deleted meanwhile.
+        // It has been changed or deleted meanwhile, and is looked at again for that.
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => return Ok(()),
         Err(error) => return Err(error),
     }
@@ -413,18 +426,18 @@ async fn write_status(
     Ok(())
 }
 
-pub(super) fn params() -> PatchParams {
+fn params() -> PatchParams {
     PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() }
 }
 
 /// Tells the topics' worker what it must know; only when it changes.
-fn publish(
-    worker: &Worker,
+fn publish<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     cluster_id: Option<String>,
     is_deleting: bool,
     topic_namespaces: Vec<String>,
-    client: Option<Client<Machine>>,
+    client: Option<Client<E>>,
 ) {
     let clusters = &worker.context.clusters;
     let is_same = clusters.watch().borrow().clusters.get(key).is_some_and(|known| {
@@ -443,7 +456,7 @@ fn publish(
     }
 }
 
-fn forget(worker: &Worker, key: &Key) {
+fn forget<E: Env>(worker: &Worker<E>, key: &Key) {
     worker.note_state(key, None);
     worker.context.metrics.forget(key);
     worker.throttles.lock().remove(key);

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use api::PreviewStatus;
 use client::Client;
-use env::machine::Machine;
+use env::Env;
 use plan::cluster::Facts;
 
 use super::{roll, scale};
 
 /// The answer, if somebody asks; the same as before for the same question. `client` is `None` when no broker can say where
 /// partitions are.
-pub(super) async fn preview(facts: &Facts, client: Option<&Client<Machine>>) -> Option<PreviewStatus> {
+pub(super) async fn preview<E: Env>(facts: &Facts, client: Option<&Client<E>>) -> Option<PreviewStatus> {
     let (of, imagined) = plan::cluster::asked_about(facts)?;
     let mut imagined = match imagined {
         Ok(imagined) => imagined,

@@ -33,10 +33,17 @@ impl Queue {
         *due = at.min(*due);
     }
 
-    /// A cluster that is due and that nobody looks at now.
+    /// The same for all clusters that there are: each is due at some time, or is looked at now.
+    pub(super) fn add_all(&mut self, at: Instant) {
+        let keys: Vec<Key> = self.due.keys().chain(&self.running).cloned().collect();
+        keys.into_iter().for_each(|key| self.add(key, at));
+    }
+
+    /// The cluster that has been due longest, of those that nobody looks at now.
     pub(super) fn take(&mut self, now: Instant) -> Option<Key> {
         let is_due = |key: &Key, due: &Instant| *due <= now && !self.running.contains(key);
-        let key = self.due.iter().find(|(key, due)| is_due(key, due)).map(|(key, _)| key.clone())?;
+        let key =
+            self.due.iter().filter(|(key, due)| is_due(key, due)).min_by_key(|(_, due)| **due)?.0.clone();
         self.due.remove(&key);
         self.running.insert(key.clone());
         Some(key)

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use client::Client;
 use env::Env;
-use env::machine::Machine;
 use gate::{MayStop, Obstacle, Refusal, Stop};
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
@@ -34,14 +33,14 @@ pub(super) struct Rolled {
 }
 
 /// Restarts the next pod if it may go now. `client` is of the ready brokers, `env` the world in which nodes know this operator.
-pub(super) async fn roll(
-    worker: &Worker,
+pub(super) async fn roll<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     resource: &Resource,
     facts: &Facts,
     plan: &Plan,
-    env: &Machine,
-    client: Option<&Client<Machine>>,
+    env: &E,
+    client: Option<&Client<E>>,
 ) -> Rolled {
     let upgrades = resource.status.upgrading_to.is_some();
     let mut rolled = Rolled { next: Next::Soon, problem: None, upgrades, has_ended: false };
@@ -77,11 +76,12 @@ pub(super) async fn roll(
 
     // Whose broker does not run has nothing to lose, and must not keep other clusters waiting.
     let needs_turn = facts.follows_operator() && first.has_new_image() && first.runs;
-    match if needs_turn { worker.take_turn(key, first) } else { Ok(Turn::Old) } {
+    if needs_turn && let Err(problem) = worker.take_turn(key, first) {
+        return Rolled { problem: Some(problem), next: Next::Soon, ..rolled };
+    }
+    if needs_turn && !upgrades {
         // The status tells before the pod ends: the next operator has to know.
-        Ok(Turn::New) if !upgrades => return Rolled { upgrades: true, ..rolled },
-        Ok(Turn::New | Turn::Old) => {}
-        Err(problem) => return Rolled { problem: Some(problem), next: Next::Soon, ..rolled },
+        return Rolled { upgrades: true, ..rolled };
     }
     let mut refusal = None;
     for restart in &told {
@@ -112,7 +112,7 @@ pub(super) async fn roll(
 }
 
 /// Partitions that restarts make unavailable, or some of them.
-pub(super) async fn unkept(client: &Client<Machine>, plan: &Plan) -> Vec<String> {
+pub(super) async fn unkept<E: Env>(client: &Client<E>, plan: &Plan) -> Vec<String> {
     /// As many as say which topics are meant.
     const COUNT_MAX: usize = 10;
     let nodes =
@@ -126,11 +126,11 @@ pub(super) async fn unkept(client: &Client<Machine>, plan: &Plan) -> Vec<String>
 }
 
 /// Asks the brokers whether pods may go together, of which there is at least one.
-async fn may_stop(
-    env: &Machine,
+async fn may_stop<E: Env>(
+    env: &E,
     facts: &Facts,
     group: &[&Restart],
-    client: Option<&Client<Machine>>,
+    client: Option<&Client<E>>,
 ) -> Result<MayStop, Problem> {
     let changes = &facts.cluster.spec.changes;
     // A broker that was alone has records that no other has, however many there are by now.
@@ -160,8 +160,8 @@ async fn may_stop(
 /// Ends pods, which their StatefulSets then make anew: the one place that does. The first one goes within the disruption
 /// budget if it serves; then there is no budget left for anybody else, and the others follow. A pod that does not serve
 /// would wait for others that do not either.
-async fn end(
-    worker: &Worker,
+async fn end<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     resource: &Resource,
     group: &[&Restart],
@@ -179,8 +179,8 @@ async fn end(
 }
 
 /// Whether it was still the pod that was looked at.
-async fn end_one(
-    worker: &Worker,
+async fn end_one<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     resource: &Resource,
     restart: &Restart,
@@ -217,27 +217,19 @@ async fn end_one(
     }
 }
 
-/// A cluster's turn to get another image.
-enum Turn {
-    /// It has it from now on.
-    New,
-    /// It had it already, or needs none.
-    Old,
-}
-
 /// Since when the statuses tell of pods that restart, by their unique ids.
 pub(super) type Told = HashMap<Key, HashMap<String, model::Instant>>;
 
-impl Worker {
+impl<E: Env> Worker<E> {
     /// Has one cluster at a time get another image: one that does not work stops a single cluster.
-    fn take_turn(&self, key: &Key, restart: &Restart) -> Result<Turn, Problem> {
+    fn take_turn(&self, key: &Key, restart: &Restart) -> Result<(), Problem> {
         let mut upgraded = self.upgraded.lock();
         let waits_for = match &*upgraded {
-            Some(first) if first == key => return Ok(Turn::Old),
+            Some(first) if first == key => return Ok(()),
             Some(first) => format!("cluster {} in namespace {} serves with it", first.name, first.namespace),
             None if self.context.clusters.watch().borrow().is_complete => {
                 *upgraded = Some(key.clone());
-                return Ok(Turn::New);
+                return Ok(());
             }
             None => "every cluster has been looked at".to_owned(),
         };

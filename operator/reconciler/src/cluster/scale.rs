@@ -6,18 +6,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::{MovesStatus, RebalanceMode};
 use client::{Client, ClientError, ControllerListener};
 use env::Env;
-use env::machine::Machine;
 use gate::{Forgotten, Layout, MayLeave, MayRest, Standing, Vote};
-use kube::api::{DeleteParams, Patch, Preconditions};
+use kube::api::{DeleteParams, Preconditions};
 use model::{NodeId, TopicPartition};
 use plan::ObjectId;
 use plan::balance::{Moves, Placed};
-use plan::cluster::{Facts, ObjectChange, Plan, Problem, Retired, Shrink};
+use plan::cluster::{Facts, Plan, Problem, Retired, Shrink};
 use plan::throttle::{Throttle, Transfer, Transfers};
 use render::{Address, CONTROLLER_LISTENER};
 
 use super::Worker;
-use super::pass::{Next, params, problem};
+use super::pass::{Next, merge, problem};
 use crate::apply::objects;
 use crate::clusters::Key;
 use crate::resources::of_kind;
@@ -33,18 +32,20 @@ pub(super) struct Scaled {
     pub(super) problems: Vec<Problem>,
     /// What is left to move.
     pub(super) moves: Option<MovesStatus>,
+    /// Whether all partitions were seen to be where they shall be.
+    pub(super) have_arrived: bool,
 }
 
 impl Scaled {
     /// Nothing was done. Until all has arrived the status says that partitions move: whoever reads it goes on.
     pub(super) fn untouched(facts: &Facts, next: Next) -> Self {
         let moves = facts.status.plan.as_ref().and_then(|plan| plan.moves.clone());
-        Scaled { next, problems: Vec::new(), moves }
+        Scaled { next, problems: Vec::new(), moves, have_arrived: false }
     }
 }
 
 /// Asks which of the nodes that have ended for good are not needed any more. Those that are come back.
-pub(super) async fn retired(client: &Client<Machine>, facts: &mut Facts) -> Vec<(Retired, MayLeave)> {
+pub(super) async fn retired<E: Env>(client: &Client<E>, facts: &mut Facts) -> Vec<(Retired, MayLeave)> {
     let Some(cluster_id) = &facts.status.cluster_id else { return Vec::new() };
     let mut retired = plan::cluster::retired(facts, cluster_id);
     if retired.is_empty() || facts.cluster.spec.paused {
@@ -74,12 +75,12 @@ pub(super) async fn retired(client: &Client<Machine>, facts: &mut Facts) -> Vec<
 }
 
 /// Does the next step. `gone` are nodes that have ended for good; `client` is `None` when no broker is ready.
-pub(super) async fn scale(
-    worker: &Worker,
+pub(super) async fn scale<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
     plan: &Plan,
-    client: Option<&Client<Machine>>,
+    client: Option<&Client<E>>,
     gone: Vec<(Retired, MayLeave)>,
 ) -> Scaled {
     // What waits is looked at when something changes, and now and then.
@@ -100,7 +101,7 @@ pub(super) async fn scale(
     if facts.configs.is_some() && !facts.cluster.spec.paused {
         scaled.problems.extend(cordon(facts, plan, client).await.err().map(|error| unreachable(&error)));
     }
-    let has_moved = match plan::cluster::may_have_to_move(facts) {
+    let has_moved = match plan::cluster::may_have_to_move(facts) || has_seen_moves(worker, key) {
         true => move_partitions(worker, key, facts, plan.may_scale, client, &mut scaled).await,
         false => Ok(true),
     };
@@ -123,8 +124,14 @@ pub(super) async fn scale(
     scaled
 }
 
+/// Whether this operator knows of moves that it has not ended. The last status of the one before it may arrive while it begins
+/// some, and say that there are none.
+fn has_seen_moves<E: Env>(worker: &Worker<E>, key: &Key) -> bool {
+    worker.throttles.lock().contains_key(key)
+}
+
 /// Cordons the ready brokers that leave, unless too few would be left: then new topics need them too.
-async fn cordon(facts: &Facts, plan: &Plan, client: &Client<Machine>) -> Result<(), ClientError> {
+async fn cordon<E: Env>(facts: &Facts, plan: &Plan, client: &Client<E>) -> Result<(), ClientError> {
     let ready = plan::cluster::ready_brokers(facts).into_iter().map(|broker| NodeId(broker.node_id));
     let (leaving, staying): (Vec<NodeId>, Vec<NodeId>) = ready.partition(|id| facts.leaving.contains(&id.0));
     // Who stays may have been about to leave, or have the id of one that has left.
@@ -137,7 +144,7 @@ async fn cordon(facts: &Facts, plan: &Plan, client: &Client<Machine>) -> Result<
 }
 
 /// Gives a vote to a controller that shall have one, or takes one from a node that leaves and has no partitions any more.
-async fn change_votes(facts: &Facts, client: &Client<Machine>, scaled: &mut Scaled) -> Result<(), Problem> {
+async fn change_votes<E: Env>(facts: &Facts, client: &Client<E>, scaled: &mut Scaled) -> Result<(), Problem> {
     let leaving = facts.leaving.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
     let held = match leaving.is_empty() {
         true => BTreeMap::new(),
@@ -183,12 +190,12 @@ pub(super) fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition,
 }
 
 /// Moves some partitions, if any have to; whether all are where they shall be.
-async fn move_partitions(
-    worker: &Worker,
+async fn move_partitions<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
     may_start: bool,
-    client: &Client<Machine>,
+    client: &Client<E>,
     scaled: &mut Scaled,
 ) -> Result<bool, Problem> {
     if !plan::cluster::are_all_ready(facts) {
@@ -204,11 +211,11 @@ async fn move_partitions(
     let count = under_way.len() + waiting;
     let is_told = plan::cluster::is_moving(facts);
     if count == 0 {
-        if is_told {
+        if is_told || has_seen_moves(worker, key) {
             gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
         }
         worker.throttles.lock().remove(key);
-        scaled.moves = None;
+        (scaled.moves, scaled.have_arrived) = (None, true);
         return Ok(true);
     }
     let (partitions, bytes) = (rounded(count as u64), rounded(moves.bytes + under_way.values().sum::<u64>()));
@@ -307,12 +314,12 @@ pub(super) fn rounded(number: u64) -> u64 {
 }
 
 /// Ends all pods of a cluster that shall not run, once every replica is in sync.
-pub(super) async fn stop(
-    worker: &Worker,
+pub(super) async fn stop<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
     plan: &Plan,
-    client: Option<&Client<Machine>>,
+    client: Option<&Client<E>>,
 ) -> Scaled {
     let ends = plan::cluster::ends(facts);
     let next = if plan.may_scale { Next::Soon } else { Next::Late };
@@ -343,8 +350,8 @@ impl MayEnd for MayRest {}
 impl MayEnd for Vec<MayLeave> {}
 
 /// Gives a StatefulSet fewer pods: the one place that does.
-async fn reduce(
-    worker: &Worker,
+async fn reduce<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
     id: &ObjectId,
@@ -357,7 +364,7 @@ async fn reduce(
 }
 
 /// Makes StatefulSets smaller by the nodes that leave, once these have nothing.
-async fn shrink(worker: &Worker, key: &Key, facts: &Facts, client: &Client<Machine>) -> Vec<Problem> {
+async fn shrink<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts, client: &Client<E>) -> Vec<Problem> {
     let mut problems = Vec::new();
     for Shrink { id, object, nodes } in plan::cluster::shrinks(facts) {
         let (free, held) = match gate::may_leave(client, &nodes).await {
@@ -397,11 +404,11 @@ fn occupied(facts: &Facts, held: &BTreeMap<NodeId, usize>) -> Problem {
 
 /// Removes what is left of a node that has ended for good: its registration, then its claim. Whoever comes in between finds
 /// the claim marked, and goes on. False while the node ends.
-async fn remove(
-    worker: &Worker,
+async fn remove<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
-    client: &Client<Machine>,
+    client: &Client<E>,
     retired: &Retired,
     proof: MayLeave,
 ) -> Result<bool, Problem> {
@@ -412,10 +419,8 @@ async fn remove(
             Standing::Unknown if retired.is_broker => return Ok(true),
             Standing::Unknown | Standing::Silent => {}
         }
-        let ObjectChange { id, patch } = plan::cluster::given_up(retired);
-        let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
-        let marked = api.patch(&id.name, &params(), &Patch::Merge(&patch)).await;
-        marked.map_err(|error| problem(&id.to_string(), &error))?;
+        let marked = merge(worker, key, facts, &plan::cluster::given_up(retired)).await;
+        marked.map_err(|error| problem(&retired.claim.to_string(), &error))?;
     }
     match gate::forget(client, proof).await {
         Ok(Some(forgotten)) => {
@@ -428,8 +433,8 @@ async fn remove(
 }
 
 /// Deletes the claim of a node that nobody remembers: the one place that does.
-async fn delete_claim(
-    worker: &Worker,
+async fn delete_claim<E: Env>(
+    worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
     claim: &ObjectId,

@@ -1,13 +1,13 @@
 //! Nodes whose volumes were lost.
 
 use client::Client;
-use env::machine::Machine;
+use env::Env;
 use model::NodeId;
 use plan::cluster::{Concern, Facts, Problem};
 
 /// Lets nodes begin anew that have served and whose claims are new, as far as others have all that they had. What is in the
 /// way of the first that cannot.
-pub(super) async fn renewed(client: Option<&Client<Machine>>, facts: &mut Facts) -> Option<Problem> {
+pub(super) async fn renewed<E: Env>(client: Option<&Client<E>>, facts: &mut Facts) -> Option<Problem> {
     let nodes = plan::cluster::renewed(facts);
     let mut problem = None;
     for node in nodes {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use api::KafkaTopicStatus;
 use client::{Client, ClientError};
-use env::machine::Machine;
+use env::Env;
 use futures::{StreamExt, stream};
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
@@ -55,9 +55,9 @@ struct Task {
 
 /// Looks at some resources of a cluster, of which nothing is known when it is `None`. Returns each in the newest
 /// version, and how soon it is to be looked at again.
-pub(super) async fn run(
-    context: &Context,
-    cluster: Option<&clusters::Cluster>,
+pub(super) async fn run<E: Env>(
+    context: &Context<E>,
+    cluster: Option<&clusters::Cluster<E>>,
     is_complete: bool,
     items: Vec<Item>,
 ) -> Vec<(Arc<Resource>, Pace)> {
@@ -136,7 +136,11 @@ pub(super) async fn run(
 /// Whether the resources go with their cluster, their whole namespace, or all of their kind: then their topics are not deleted
 /// for their sake. The API server itself is asked, since news of a cluster may come later than that of its topics; but only when
 /// one of them goes, or when the cluster seems to be missing.
-async fn surroundings_end(context: &Context, state: Cluster, items: &[Item]) -> kube::Result<bool> {
+async fn surroundings_end<E: Env>(
+    context: &Context<E>,
+    state: Cluster,
+    items: &[Item],
+) -> kube::Result<bool> {
     let leaves = |item: &&Item| item.resource.topic.is_deleting && item.resource.topic.is_owner;
     let item = if state == Cluster::Missing { items.first() } else { items.iter().find(leaves) };
     let Some(item) = item else { return Ok(false) };
@@ -168,7 +172,7 @@ fn visible<T>(found: kube::Result<Option<T>>) -> kube::Result<Option<T>> {
 }
 
 /// The namespaces beside the cluster's that are being deleted with resources of theirs.
-async fn ending_namespaces(context: &Context, items: &[Item]) -> kube::Result<BTreeSet<String>> {
+async fn ending_namespaces<E: Env>(context: &Context<E>, items: &[Item]) -> kube::Result<BTreeSet<String>> {
     let leaves = |item: &&Item| item.resource.topic.is_deleting && item.resource.topic.is_owner;
     let foreign = |item: &Item| {
         let namespace = &item.resource.key.namespace;
@@ -186,7 +190,7 @@ async fn ending_namespaces(context: &Context, items: &[Item]) -> kube::Result<BT
     Ok(ending)
 }
 
-async fn release(context: &Context, resource: Arc<Resource>) -> (Arc<Resource>, Pace) {
+async fn release<E: Env>(context: &Context<E>, resource: Arc<Resource>) -> (Arc<Resource>, Pace) {
     match write::set_owner(context, &resource, false).await {
         Ok(released) => (Arc::new(released), Pace::Settled),
         Err(error) => (Arc::clone(&resource), not_written(&resource, &error)),
@@ -205,9 +209,9 @@ fn not_written(resource: &Resource, error: &kube::Error) -> Pace {
 }
 
 /// Deletes topics; the resources of those that are gone are released.
-async fn delete(
-    context: &Context,
-    client: &Client<Machine>,
+async fn delete<E: Env>(
+    context: &Context<E>,
+    client: &Client<E>,
     resources: Vec<Arc<Resource>>,
     releases: &mut Vec<Arc<Resource>>,
     reports: &mut Vec<Report>,
@@ -232,9 +236,9 @@ async fn delete(
 }
 
 /// Looks at topics and makes them what their resources say.
-async fn bring_in_line(
-    context: &Context,
-    client: &Client<Machine>,
+async fn bring_in_line<E: Env>(
+    context: &Context<E>,
+    client: &Client<E>,
     resources: Vec<Arc<Resource>>,
     reports: &mut Vec<Report>,
 ) {
@@ -304,7 +308,7 @@ async fn bring_in_line(
 }
 
 /// Has the clusters' worker change the numbers of replicas as `tasks` say, and of the other topics of `resources` no more.
-fn resize(context: &Context, resources: &[Arc<Resource>], tasks: &[Task]) {
+fn resize<E: Env>(context: &Context<E>, resources: &[Arc<Resource>], tasks: &[Task]) {
     let Some(first) = resources.first() else { return };
     let mut sizes: BTreeMap<String, Option<usize>> =
         resources.iter().map(|resource| (resource.topic.topic_name().to_owned(), None)).collect();
@@ -316,8 +320,8 @@ fn resize(context: &Context, resources: &[Arc<Resource>], tasks: &[Task]) {
 }
 
 /// Asks Kafka about topics that nobody owns yet: what it refuses gets no finalizer. Nor are there more replicas than brokers.
-async fn refuse_impossible(
-    client: &Client<Machine>,
+async fn refuse_impossible<E: Env>(
+    client: &Client<E>,
     tasks: Vec<Task>,
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
@@ -338,7 +342,7 @@ async fn refuse_impossible(
 }
 
 /// Puts the finalizer on where it is missing.
-async fn own(context: &Context, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
+async fn own<E: Env>(context: &Context<E>, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
     let own = |mut task: Task| async move {
         if !task.resource.topic.is_owner {
             match write::set_owner(context, &task.resource, true).await {
@@ -363,7 +367,7 @@ async fn own(context: &Context, tasks: Vec<Task>, reports: &mut Vec<Report>) -> 
 }
 
 /// Creates and changes topics; returns those where it worked.
-async fn carry_out(client: &Client<Machine>, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
+async fn carry_out<E: Env>(client: &Client<E>, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
     let missing = tasks.iter().filter(|task| task.changes.is_none());
     let missing: Vec<kafka::Wanted<'_>> = missing.map(Task::wanted).collect();
     let mut failures = kafka::create(client, &missing, false).await;
@@ -460,7 +464,7 @@ impl Report {
     }
 
     /// Writes what has changed of the status, and tells what is new.
-    async fn publish(self, context: &Context) -> (Arc<Resource>, Pace) {
+    async fn publish<E: Env>(self, context: &Context<E>) -> (Arc<Resource>, Pace) {
         let Report { mut resource, verdict, live, news, mut pace } = self;
         if let Some(verdict) = verdict {
             let before = &resource.topic.status;
@@ -492,7 +496,7 @@ fn news_of(verdict: &Verdict, before: &KafkaTopicStatus) -> Option<News> {
     is_news.then(|| News { is_warning: true, reason: verdict.reason, note: verdict.message.clone() })
 }
 
-async fn tell(context: &Context, resource: &Resource, news: &News) {
+async fn tell<E: Env>(context: &Context<E>, resource: &Resource, news: &News) {
     let kind = kafka_topics();
     let mut about = DynamicObject::new(&resource.key.name, &kind).within(&resource.key.namespace);
     about.metadata.uid = Some(resource.uid.clone());

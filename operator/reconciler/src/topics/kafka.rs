@@ -8,7 +8,6 @@ use client::{
     AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, CreateTopic, NewPartitions, RetryClass,
 };
 use env::Env;
-use env::machine::Machine;
 use model::{ErrorCode, NodeId};
 use plan::topics::{Change, Live, Topic, refused_by_kafka};
 
@@ -41,8 +40,8 @@ pub(super) enum Failure {
 pub(super) type Wanted<'a> = (&'a str, &'a Topic);
 
 /// Fails when the brokers are not those of the cluster: an address can have passed on to another's pod.
-pub(super) async fn check_cluster(
-    client: &Client<Machine>,
+pub(super) async fn check_cluster<E: Env>(
+    client: &Client<E>,
     cluster_id: Option<&str>,
 ) -> Result<(), ClientError> {
     let metadata = client.refresh().await?;
@@ -55,8 +54,8 @@ pub(super) async fn check_cluster(
 }
 
 /// Those of the named topics that exist, with their own configs.
-pub(super) async fn look(
-    client: &Client<Machine>,
+pub(super) async fn look<E: Env>(
+    client: &Client<E>,
     names: &[String],
 ) -> Result<BTreeMap<String, Found>, ClientError> {
     let mut found = partitions(client, names).await?;
@@ -80,8 +79,8 @@ pub(super) async fn look(
 }
 
 /// Those of the named topics that exist, without their configs.
-async fn partitions(
-    client: &Client<Machine>,
+async fn partitions<E: Env>(
+    client: &Client<E>,
     names: &[String],
 ) -> Result<BTreeMap<String, Found>, ClientError> {
     let mut found = BTreeMap::new();
@@ -119,8 +118,8 @@ fn is_absence(error: &ClientError) -> bool {
 }
 
 /// The named topics once they have all these partitions and each has a leader; those that take too long are missing.
-pub(super) async fn wait_for_leaders(
-    client: &Client<Machine>,
+pub(super) async fn wait_for_leaders<E: Env>(
+    client: &Client<E>,
     wanted: &[Wanted<'_>],
 ) -> Result<BTreeMap<String, Found>, ClientError> {
     let env = client.env();
@@ -148,8 +147,8 @@ pub(super) async fn wait_for_leaders(
 }
 
 /// Creates topics, or with `validate_only` asks whether that would work. Returns what did not.
-pub(super) async fn create(
-    client: &Client<Machine>,
+pub(super) async fn create<E: Env>(
+    client: &Client<E>,
     wanted: &[Wanted<'_>],
     validate_only: bool,
 ) -> BTreeMap<String, Failure> {
@@ -179,8 +178,8 @@ pub(super) async fn create(
 }
 
 /// Makes changes of topics. Returns what did not work; of a topic's changes some may have been made then.
-pub(super) async fn change(
-    client: &Client<Machine>,
+pub(super) async fn change<E: Env>(
+    client: &Client<E>,
     wanted: &[(Wanted<'_>, &[Change])],
 ) -> BTreeMap<String, Failure> {
     let (mut growths, mut alterations) = (Vec::new(), BTreeMap::new());
@@ -221,7 +220,7 @@ pub(super) async fn change(
 }
 
 /// Deletes topics; one that is gone already is no failure. Returns what did not work.
-pub(super) async fn delete(client: &Client<Machine>, wanted: &[Wanted<'_>]) -> BTreeMap<String, Failure> {
+pub(super) async fn delete<E: Env>(client: &Client<E>, wanted: &[Wanted<'_>]) -> BTreeMap<String, Failure> {
     let names: BTreeSet<String> = wanted.iter().map(|(name, _)| (*name).to_owned()).collect();
     let names: Vec<String> = names.into_iter().collect();
     let outcomes = client.delete_topics(&names).await;

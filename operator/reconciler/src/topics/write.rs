@@ -1,6 +1,7 @@
 //! What is written of a `KafkaTopic`: its finalizer and its status. Every write names the version that it is about, so
 //! that nothing is decided on a resource that has changed since.
 
+use env::Env;
 use kube::api::{Patch, PatchParams};
 use plan::topics::FINALIZER;
 use serde_json::{Value, json};
@@ -11,8 +12,8 @@ use crate::context::Context;
 use crate::resources::{KafkaTopic, kafka_topics};
 
 /// Makes a resource the owner of its topic, or no longer.
-pub(super) async fn set_owner(
-    context: &Context,
+pub(super) async fn set_owner<E: Env>(
+    context: &Context<E>,
     resource: &Resource,
     is_owner: bool,
 ) -> kube::Result<Resource> {
@@ -25,8 +26,8 @@ pub(super) async fn set_owner(
 }
 
 /// Writes a status in place of the one that the resource has.
-pub(super) async fn set_status(
-    context: &Context,
+pub(super) async fn set_status<E: Env>(
+    context: &Context<E>,
     resource: &Resource,
     status: &api::KafkaTopicStatus,
 ) -> kube::Result<Resource> {
@@ -34,8 +35,8 @@ pub(super) async fn set_status(
     patch(context, resource, true, json!({"metadata": {}, "status": status})).await
 }
 
-async fn patch(
-    context: &Context,
+async fn patch<E: Env>(
+    context: &Context<E>,
     resource: &Resource,
     is_status: bool,
     mut patch: Value,

@@ -345,3 +345,21 @@ fn a_fenced_broker_goes_first_and_holds_other_restarts_but_no_certificates() {
     world.start_node("demo", 2);
     assert_eq!(turns(&world, None), Ok(vec![1]));
 }
+
+#[test]
+fn a_plan_says_what_clients_will_notice() {
+    let mut world = three_nodes();
+    world.facts.cluster.spec.paused = true;
+    let noticed = |world: &mut World| {
+        world.reconcile();
+        world.facts.status.plan.as_ref().unwrap().clients.join("; ")
+    };
+    world.set_config("num.io.threads", Some("5"));
+    assert_eq!(noticed(&mut world), "");
+    world.set_config("num.partitions", Some("4"));
+    assert_eq!(noticed(&mut world), "see leaders move before each restart, and go on after a moment");
+    world.facts.cluster.spec.listeners.pop();
+    assert!(noticed(&mut world).contains("need another address"));
+    world.facts.cluster.spec.state = api::ClusterState::Stopped;
+    assert_eq!(noticed(&mut world), "can neither read nor write");
+}

@@ -170,3 +170,38 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
     world.facts.keep_running();
     assert_eq!(crate::cluster::plan(&world.facts).deletions, [ending.id]);
 }
+
+#[test]
+fn brokers_get_their_share_though_nobody_saw_them_start_and_a_new_topic_came_first() {
+    let mut world = World::new(demo());
+    world.reconcile();
+    world.start_node("demo", 0);
+    world.reconcile();
+    assert!(!may_have_to_move(&world.facts));
+    // The operator dies before it writes a status; the next one finds all pods ready.
+    world.facts.cluster.spec.pools[0].replicas = 3;
+    world.apply();
+    (1..3).for_each(|id| world.start_node("demo", id));
+    let placed = partitions(&[&[0], &[0], &[0], &[0], &[1], &[2]]);
+    let serving = (0..3).map(|id| (NodeId(id), None)).collect();
+    for _ in 0..2 {
+        assert!(may_have_to_move(&world.facts));
+        assert_eq!(moves(&world.facts, &serving, &placed).unwrap().targets.len(), 2);
+        world.reconcile();
+    }
+    world.facts.status.balanced_brokers = balanced_brokers(&world.facts, true);
+    assert!(!may_have_to_move(&world.facts));
+}
+
+#[test]
+fn a_size_that_is_taken_back_before_anything_happened_moves_nothing() {
+    let mut world = super::rolls::three_nodes();
+    world.facts.cluster.spec.paused = true;
+    for count in [1, 3, 5, 3] {
+        world.facts.cluster.spec.pools[0].replicas = count;
+        world.facts.leaving.clear();
+        world.facts.keep_running();
+        world.reconcile();
+    }
+    assert!(!rebalances(&world.facts, &partitions(&[&[0], &[0], &[0], &[0], &[1], &[2]])));
+}

@@ -1,0 +1,138 @@
+//! What an API server is asked, and how that is said in HTTP.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use hyper::header::CONTENT_TYPE;
+use hyper::http::request::Parts;
+use hyper::{Method, Request};
+use serde_json::Value;
+
+/// A kind of objects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Kind {
+    pub plural: &'static str,
+    pub name: &'static str,
+    pub api_version: &'static str,
+}
+
+const fn kind(api_version: &'static str, name: &'static str, plural: &'static str) -> Kind {
+    Kind { plural, name, api_version }
+}
+
+pub const CLUSTER: Kind = kind(api::API_VERSION, "KafkaCluster", "kafkaclusters");
+pub const TOPIC: Kind = kind(api::API_VERSION, "KafkaTopic", "kafkatopics");
+pub const POD: Kind = kind("v1", "Pod", "pods");
+pub const CLAIM: Kind = kind("v1", "PersistentVolumeClaim", "persistentvolumeclaims");
+pub const SECRET: Kind = kind("v1", "Secret", "secrets");
+pub const SERVICE: Kind = kind("v1", "Service", "services");
+pub const SET: Kind = kind("apps/v1", "StatefulSet", "statefulsets");
+pub const BUDGET: Kind = kind("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
+pub const LEASE: Kind = kind("coordination.k8s.io/v1", "Lease", "leases");
+pub const ACCOUNT: Kind = kind("v1", "ServiceAccount", "serviceaccounts");
+const POLICY: Kind = kind("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies");
+pub const KINDS: [Kind; 11] =
+    [CLUSTER, TOPIC, POD, CLAIM, SECRET, SERVICE, SET, BUDGET, LEASE, ACCOUNT, POLICY];
+
+const APPLY: &str = "application/apply-patch+yaml";
+const MERGE: &str = "application/merge-patch+json";
+const JSON: &str = "application/json";
+
+/// What is to be done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verb {
+    Get,
+    List,
+    /// The changes after this version.
+    Watch(u64),
+    Create,
+    Replace,
+    Apply,
+    Merge,
+    MergeStatus,
+    Delete,
+    Evict,
+}
+
+/// One request.
+#[derive(Clone, Debug)]
+pub struct Call {
+    pub verb: Verb,
+    pub kind: Kind,
+    /// Of the object; for lists and watches a label selector, `key=value`, `key` or nothing.
+    pub name: String,
+    pub body: Value,
+}
+
+impl Call {
+    pub fn new(verb: Verb, kind: Kind, name: &str, body: Value) -> Self {
+        Self { verb, kind, name: name.to_owned(), body }
+    }
+
+    pub fn is_write(&self) -> bool {
+        !matches!(self.verb, Verb::Get | Verb::List | Verb::Watch(_))
+    }
+
+    /// What a request asks for; `None` when it is about none of [`KINDS`].
+    pub fn from_http(head: &Parts, body: &[u8]) -> Option<Call> {
+        let mut path = head.uri.path().split('/').skip_while(|part| *part != "namespaces").skip(2);
+        let (plural, name, below) = (path.next()?, path.next(), path.next());
+        let kind = KINDS.into_iter().find(|kind| kind.plural == plural)?;
+        let query: BTreeMap<_, _> =
+            form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).collect();
+        let body: Value = serde_json::from_slice(body).unwrap_or_default();
+        let content = head.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
+        let verb = match (head.method.as_str(), below, content) {
+            ("GET", None, _) if name.is_some() => Verb::Get,
+            ("GET", None, _) if query.contains_key("watch") => {
+                Verb::Watch(query["resourceVersion"].parse().ok()?)
+            }
+            ("GET", None, _) => Verb::List,
+            ("POST", None, _) => Verb::Create,
+            ("POST", Some("eviction"), _) => Verb::Evict,
+            ("PUT", None, _) => Verb::Replace,
+            ("PATCH", None, Some(APPLY)) => Verb::Apply,
+            ("PATCH", None, Some(MERGE)) => Verb::Merge,
+            ("PATCH", Some("status"), Some(MERGE)) => Verb::MergeStatus,
+            ("DELETE", None, _) => Verb::Delete,
+            _ => panic!("the model cannot do {} {}", head.method, head.uri),
+        };
+        let selector = query.get("labelSelector").map(AsRef::as_ref);
+        let name = name.or(selector).or(body["metadata"]["name"].as_str()).unwrap_or_default().to_owned();
+        Some(Call { verb, kind, name, body })
+    }
+
+    /// The request that asks for this.
+    pub fn to_http(&self, namespace: &str) -> Request<Vec<u8>> {
+        let Call { verb, kind: Kind { plural, api_version, .. }, name, body } = self;
+        let (method, rest, content) = match verb {
+            Verb::Get => (Method::GET, format!("/{name}"), JSON),
+            Verb::List => (Method::GET, format!("?labelSelector={name}"), JSON),
+            Verb::Watch(after) => {
+                (Method::GET, format!("?watch=true&resourceVersion={after}&labelSelector={name}"), JSON)
+            }
+            Verb::Create => (Method::POST, "?fieldManager=ottla-operator".to_owned(), JSON),
+            Verb::Evict => (Method::POST, format!("/{name}/eviction"), JSON),
+            Verb::Replace => (Method::PUT, format!("/{name}"), JSON),
+            Verb::Apply => (Method::PATCH, format!("/{name}?fieldManager=ottla-operator"), APPLY),
+            Verb::Merge => (Method::PATCH, format!("/{name}"), MERGE),
+            Verb::MergeStatus => (Method::PATCH, format!("/{name}/status"), MERGE),
+            Verb::Delete => (Method::DELETE, format!("/{name}"), JSON),
+        };
+        let root = if *api_version == "v1" { "api" } else { "apis" };
+        let uri = format!("/{root}/{api_version}/namespaces/{namespace}/{plural}{rest}");
+        let body = if body.is_null() { Vec::new() } else { body.to_string().into_bytes() };
+        Request::builder()
+            .method(method)
+            .uri(uri)
+            .header(CONTENT_TYPE, content)
+            .body(body)
+            .expect("a valid path")
+    }
+}
+
+impl fmt::Display for Call {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?} {} {}", self.verb, self.kind.name, self.name)
+    }
+}

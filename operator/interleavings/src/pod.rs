@@ -1,0 +1,208 @@
+//! A pod: what kubelet and agent do, around a real node with the configuration that the operator has had rendered.
+
+use std::net::{IpAddr, Ipv4Addr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::Client;
+use env::{Env, Listener, Net};
+use futures::FutureExt;
+use model::NodeId;
+use node::{Node, NodeConfig};
+use render::{Address, CertificateFiles, NodeRole, NodeSpec, Placement};
+use serde_json::{Value, json};
+use server::config::Settings;
+use sim::SimEnv;
+use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
+
+use crate::call::{POD, Verb};
+use crate::lab::{self, Lab};
+use crate::object::{is_going, name, number, text};
+
+/// An image that cannot be pulled.
+pub const BROKEN_IMAGE: &str = "ottla:broken";
+/// How long a stop waits for others to catch up, as `ottla-agent pre-stop` does.
+const PRE_STOP_LIMIT: Duration = Duration::from_secs(20);
+
+/// What a pod was told to be.
+pub fn node_spec(pod: &Value) -> NodeSpec {
+    NodeSpec::from_json(text(&pod["metadata"]["annotations"]["ottla.dev/node-spec"])).expect("a node spec")
+}
+
+pub fn image(pod: &Value) -> &str {
+    text(&pod["spec"]["containers"][0]["image"])
+}
+
+struct Pod {
+    lab: Arc<Lab>,
+    object: Arc<Value>,
+    placement: Placement,
+    config: NodeConfig,
+    is_broker: bool,
+    address: IpAddr,
+}
+
+/// A pod's whole life, on the volume of the claim with this uid.
+pub async fn run(lab: Arc<Lab>, object: Arc<Value>, volume: String) {
+    let placement = text(&object["metadata"]["annotations"]["ottla.dev/placement"]);
+    let (spec, placement) = (node_spec(&object), Placement::from_json(placement).expect("a placement"));
+    let host = lab.world.host(&format!("{}.{}", name(&object), placement.domain));
+    let agent = host.boot();
+    let address = agent.net().listen("", 0).await.and_then(|any| any.local_addr()).expect("a free port").ip();
+    let log_dir = format!("/{volume}");
+    let config = configure(name(&object), &spec, &placement, &log_dir);
+    let is_broker = spec.roles.contains(&NodeRole::Broker);
+    let pod = Arc::new(Pod { lab: Arc::clone(&lab), object, placement, config, is_broker, address });
+    lab.pause(100..2000).await;
+    if let Err(reason) = pod.prepare(&agent, &log_dir).await {
+        pod.report("Pending", json!({"waiting": {"reason": reason}}), false);
+        pod.deleted().await;
+    }
+    while !pod.is_deleted() {
+        pod.report_running(false);
+        host.start(|env| Arc::clone(&pod).serve(env)).ended().await;
+        pod.report("Running", json!({"terminated": {"exitCode": 0}}), false);
+        lab.pause(500..1500).await;
+    }
+    lab.write(Verb::Delete, POD, name(&pod.object), json!({"gracePeriodSeconds": 0}));
+}
+
+fn configure(name: &str, spec: &NodeSpec, placement: &Placement, log_dir: &str) -> NodeConfig {
+    let certificates = CertificateFiles::of_dir("/certificates");
+    let pod = render::Pod { name, host_ip: Ipv4Addr::LOCALHOST.into(), log_dir, certificates };
+    let facts = placement.local_facts(&pod).expect("a placement that fits");
+    let text = render::server_properties(spec, &facts).expect("a spec that fits");
+    let properties = server::properties::parse(text.as_bytes()).expect("properties");
+    Settings::from_properties(&properties).expect("a configuration that brokers take").node
+}
+
+impl Pod {
+    /// Formats a new volume. The error is what a kubelet says of a broker that will not start.
+    async fn prepare(&self, agent: &SimEnv, log_dir: &str) -> Result<(), &'static str> {
+        let (node_id, placement) = (self.config.node_id, &self.placement);
+        if image(&self.object) == BROKEN_IMAGE {
+            return Err("ImagePullBackOff");
+        }
+        if placement.fenced_node == Some(node_id.0) {
+            return Err("PodInitializing");
+        }
+        if self.lab.judge.lock().is_formatted(log_dir) {
+            return Ok(());
+        }
+        if placement.formed_nodes.contains(&node_id.0) {
+            return Err("CrashLoopBackOff");
+        }
+        let voters = placement.initial_controllers.iter().map(|text| voter(text).expect("a voter"));
+        let voters: Vec<InitialController> = voters.collect();
+        let levels = [("metadata.version", 30), ("eligible.leader.replicas.version", 1)];
+        let format = Format {
+            cluster_id: placement.cluster_id.clone(),
+            node_id,
+            log_dirs: vec![log_dir.into()],
+            metadata_log_dir: log_dir.into(),
+            feature_levels: levels.map(|(name, level)| (name.to_owned(), level)).into(),
+            controllers: match voters.iter().any(|voter| voter.node_id == node_id) {
+                true => InitialControllers::Listed(voters),
+                false => InitialControllers::Elsewhere,
+            },
+            ignore_formatted: false,
+        };
+        self.lab.judge.lock().formats(log_dir, &format);
+        format.run(agent).await.expect("an empty volume");
+        Ok(())
+    }
+
+    /// The broker's process.
+    async fn serve(self: Arc<Self>, env: SimEnv) {
+        let id = self.config.node_id;
+        let client = lab::client(&env, vec![format!("127.0.0.1:{}", self.placement.replication_port)]);
+        let works = async {
+            let node = Node::start(env.clone(), self.config.clone()).await;
+            let node = match node {
+                Ok(node) => node,
+                Err(error) => return error.to_string(),
+            };
+            self.lab.nodes.lock().insert(id, node);
+            self.probe(&client).await
+        };
+        tokio::select! {
+            biased;
+            () = self.deleted() => drop(env::timeout(&env, PRE_STOP_LIMIT, self.pre_stop(&client)).await),
+            reason = works => tracing::info!(%id, reason, "a node gives up"),
+        }
+        let Some(node) = self.lab.nodes.lock().remove(&id) else { return };
+        let grace = Duration::from_secs(number(&self.object["spec"]["terminationGracePeriodSeconds"]) as u64);
+        env::timeout(&env, grace, node.stop()).await;
+    }
+
+    /// Says whether the pod is ready, until the node fails; then why.
+    async fn probe(&self, client: &Client<SimEnv>) -> String {
+        let id = self.config.node_id;
+        let (mut has_caught_up, mut is_ready, mut has_passed) = (!self.is_broker, false, false);
+        loop {
+            self.lab.pause(1500..2500).await;
+            if let Some(reason) = self.lab.nodes.lock()[&id].failed().now_or_never() {
+                return reason;
+            }
+            let serves = self.lab.nodes.lock()[&id].unready_because().is_none();
+            has_caught_up = has_caught_up || (serves && gate::lagging(client, id).await == Ok(None));
+            // It takes two failures in a row.
+            let had_passed = std::mem::replace(&mut has_passed, serves && has_caught_up);
+            if is_ready != (has_passed || had_passed) {
+                is_ready = !is_ready;
+                self.report_running(is_ready);
+            }
+        }
+    }
+
+    async fn pre_stop(&self, client: &Client<SimEnv>) {
+        let nodes = [self.config.node_id].into();
+        let stop =
+            gate::Stop { nodes, keep_records: true, run: true, is_any_ready: true, allows_unavailable: true };
+        while self.is_broker
+            && matches!(gate::may_stop(Some(client), &stop).await, Err(gate::Refusal::Obstacle(_)))
+        {
+            self.lab.pause(200..300).await;
+        }
+    }
+
+    fn is_deleted(&self) -> bool {
+        self.lab.get(POD, name(&self.object)).is_none_or(|pod| is_going(&pod))
+    }
+
+    /// Ends when the kubelet has heard that the pod is to go.
+    async fn deleted(&self) {
+        while !self.is_deleted() {
+            self.lab.change().await;
+        }
+        self.lab.pause(10..300).await;
+    }
+
+    fn report_running(&self, is_ready: bool) {
+        self.report("Running", json!({"running": {}}), is_ready);
+    }
+
+    fn report(&self, phase: &str, state: Value, is_ready: bool) {
+        let pod = name(&self.object);
+        tracing::info!(pod, %state, is_ready);
+        let status = json!({
+            "phase": phase,
+            "podIP": self.address,
+            "conditions": [{"type": "Ready", "status": if is_ready { "True" } else { "False" }}],
+            "containerStatuses": [{"name": "broker", "state": state}],
+        });
+        self.lab.write(Verb::MergeStatus, POD, pod, json!({"status": status}));
+    }
+}
+
+/// Reads `id@host:port:directory-id`.
+fn voter(text: &str) -> Option<InitialController> {
+    let (id, rest) = text.split_once('@')?;
+    let (address, directory_id) = rest.rsplit_once(':')?;
+    let Address { host, port } = Address::parse(address)?;
+    Some(InitialController {
+        node_id: NodeId(id.parse().ok()?),
+        directory_id: directory_id.parse().ok()?,
+        endpoint: ControllerEndpoint { listener: "CONTROLLER".to_owned(), host, port },
+    })
+}
