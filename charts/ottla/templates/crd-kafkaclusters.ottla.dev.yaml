@@ -566,6 +566,12 @@ spec:
             default: {}
             description: What the operator says of a `KafkaCluster`.
             properties:
+              balancedBrokers:
+                description: The brokers that have got their share of the partitions. Others get theirs once all nodes are ready.
+                items:
+                  format: int32
+                  type: integer
+                type: array
               clusterId:
                 description: Kafka's id of the cluster.
                 type: string
