@@ -15,7 +15,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let kubernetes = Kubernetes::up(context, Options::default())?;
     let api = Api(&kubernetes);
-    if !checks.check("the definitions are accepted", api.define(&context.root().join("crds"))) {
+    if !checks.check("the definitions are accepted", api.define(context)) {
         return Ok(checks.tally());
     }
     let invalid = manifests(&context.root().join("e2e/invalid"))?;
@@ -120,12 +120,8 @@ const CHANGES: &[Change] = &[
 struct Api<'a>(&'a Kubernetes);
 
 impl Api<'_> {
-    fn define(&self, dir: &Path) -> Result<()> {
-        let output =
-            self.0.kubectl(&["apply", "-f", &dir.display().to_string()])?.success("kubectl apply")?;
-        ensure!(!output.text().contains("Warning"), "{}", output.text());
-        let wait = ["wait", "--for=condition=Established", "crd", "--all", "--timeout=30s"];
-        self.0.kubectl(&wait)?.success("kubectl wait")?;
+    fn define(&self, context: &Context) -> Result<()> {
+        self.0.define(context)?;
         let all = self.0.get(&["crd"])?.context("no definition")?;
         for crd in all["items"].as_array().context("no list")? {
             for condition in crd["status"]["conditions"].as_array().context("no conditions")? {

@@ -206,10 +206,11 @@ impl Kubernetes {
         self.instance.apply(manifest)
     }
 
-    /// Gives it the definitions of our resources, and waits until they count.
+    /// Gives it the definitions of our resources, and waits until they count. A warning is an error.
     pub fn define(&self, context: &Context) -> Result<()> {
         let crds = context.root().join("crds").display().to_string();
-        self.kubectl(&["apply", "-f", &crds])?.success("kubectl apply")?;
+        let output = self.kubectl(&["apply", "-f", &crds])?.success("kubectl apply")?;
+        ensure!(!output.text().contains("Warning"), "{}", output.text());
         let established = ["wait", "--for=condition=Established", "crd", "--all", "--timeout=30s"];
         self.kubectl(&established)?.success("kubectl wait").map(drop)
     }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use client::{CreateTopic, ProducerConfig, ProducerRecord};
 use model::{NodeId, PartitionIndex};
+use records::Batches;
 
 use super::cases::{self, RECORD_BYTES, TOPIC, mebibytes, reading};
 use super::load::{self, Load};
@@ -126,7 +127,12 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
     let acknowledged = producer.finish()?;
     let survivor = cluster.member(leader % COUNT + 1);
     for partition in 0..partition_count {
-        workload::check_log(&acknowledged, partition, &survivor.partition_log(TOPIC, partition)?)?;
+        let log = survivor.partition_log(TOPIC, partition)?;
+        // What the topic was filled with has no producer id.
+        let filling =
+            Batches::new(&log).map_while(Result::ok).take_while(|batch| batch.header.producer_id.0 < 0);
+        let filled_bytes: usize = filling.map(|batch| batch.bytes.len()).sum();
+        workload::check_log(&acknowledged, partition, &log[filled_bytes..])?;
     }
     let waits = [
         ("longest wait for an ack after kill -9 of a leader", after_leader),

@@ -255,10 +255,6 @@ pub fn check_log(acknowledged: &Acknowledged, partition: i32, log: &[u8]) -> Res
     let mut found: BTreeMap<i64, i64> = BTreeMap::new();
     for batch in Batches::new(log) {
         let batch = batch.map_err(|error| anyhow::anyhow!("{error}"))?;
-        if found.is_empty() && batch.header.producer_id.0 < 0 {
-            // What the topic was filled with before.
-            continue;
-        }
         batch.verify_crc().map_err(|error| anyhow::anyhow!("{error}"))?;
         for record in RecordViews::new(&batch.header, batch.body()) {
             let record = record.map_err(|error| anyhow::anyhow!("{error}"))?;

@@ -97,6 +97,19 @@ mod tests {
     }
 
     #[test]
+    fn all_are_looked_at_again_but_first_who_has_waited_longest() {
+        let mut queue = Queue::default();
+        for (name, second) in [("a", 1), ("b", 300), ("c", 2)] {
+            queue.add(key(name), at(second));
+        }
+        assert_eq!(queue.take(at(2)), Some(key("a")));
+        queue.add_all(at(3));
+        queue.finish(&key("a"), Some(at(300)));
+        let order: Vec<Key> = std::iter::from_fn(|| queue.take(at(3))).collect();
+        assert_eq!(order, ["c", "a", "b"].map(key));
+    }
+
+    #[test]
     fn signs_of_a_running_one_wait_for_its_end() {
         let mut queue = Queue::default();
         queue.add(key("a"), at(5));
