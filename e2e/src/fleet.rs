@@ -1,7 +1,7 @@
 //! One operator with many clusters and topics: what it uses, and how soon things are ready. The API server is real, and so is
 //! the only broker of each cluster; Kubernetes nodes and pods are made up.
 
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -85,7 +85,9 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let started = Instant::now();
     fixture.start_operator()?;
     wait_metric(&fixture, "topics", size.topics + 1)?;
-    told("a new operator has looked at everything after", started.elapsed().as_secs_f64(), "s");
+    told("a new operator has read all topics after", started.elapsed().as_secs_f64(), "s");
+    wait_metric(&fixture, "clusters", size.clusters)?;
+    told("and has looked at all clusters after", started.elapsed().as_secs_f64(), "s");
     let memory = usage::memory(fixture.operator())?;
     told("its RSS", memory.resident as f64 / f64::from(1 << 20), "MiB");
     told("the highest since its start", memory.resident_peak as f64 / f64::from(1 << 20), "MiB");
@@ -124,6 +126,10 @@ fn wait_metric(fixture: &Fixture, what: &str, count: usize) -> Result<()> {
 fn edit(api: &Api, is_over: &AtomicBool) -> Result<Vec<Duration>> {
     let path = format!("{TOPICS}/{EDITED}");
     let mut took = Vec::new();
+    // To ask again and again would cost the API server about as much as the topics that are made.
+    let watch = api.send("GET", &format!("{TOPICS}?watch=true&fieldSelector=metadata.name={EDITED}"), "")?;
+    let mut changes =
+        BufReader::new(watch).lines().map_while(Result::ok).filter(|line| line.starts_with('{'));
     for retention_ms in 100_000.. {
         if is_over.load(Ordering::Relaxed) {
             break;
@@ -132,14 +138,14 @@ fn edit(api: &Api, is_over: &AtomicBool) -> Result<Vec<Duration>> {
         let patch = json!({"spec": {"config": {"retention.ms": retention_ms}}}).to_string();
         let generation = api.ask("PATCH", &path, &patch)?["metadata"]["generation"].clone();
         loop {
-            let status = api.ask("GET", &path, "")?["status"].take();
+            let change: Value =
+                serde_json::from_str(&changes.next().context("the watch of edits has ended")?)?;
+            let status = &change["object"]["status"];
             let conditions = status["conditions"].as_array().map(Vec::as_slice).unwrap_or_default();
             let is_ready = conditions.iter().any(|one| one["type"] == "Ready" && one["status"] == "True");
             if is_ready && status["observedGeneration"] == generation {
                 break;
             }
-            ensure!(started.elapsed() < LIMIT, "the edit does not get ready: {status}");
-            std::thread::sleep(Duration::from_millis(5));
         }
         took.push(started.elapsed());
         std::thread::sleep(Duration::from_millis(100));
@@ -182,9 +188,10 @@ impl Api {
         self.ask("POST", TOPICS, &topic.to_string()).map(drop)
     }
 
-    /// The body of an answer; HTTP/1.0 has it in one piece.
-    fn text(&self, method: &str, path: &str, body: &str) -> Result<String> {
+    /// Sends a request by HTTP/1.0, whose answers have no chunks.
+    fn send(&self, method: &str, path: &str, body: &str) -> Result<TcpStream> {
         let mut stream = TcpStream::connect(self.address)?;
+        stream.set_read_timeout(Some(LIMIT))?;
         let content = match body {
             "" => String::new(),
             _ => {
@@ -192,9 +199,15 @@ impl Api {
                 format!("Content-Type: application/{kind}\r\nContent-Length: {}\r\n", body.len())
             }
         };
-        write!(stream, "{method} {path} HTTP/1.0\r\nHost: localhost\r\n{content}\r\n{body}")?;
+        let request = format!("{method} {path} HTTP/1.0\r\nHost: localhost\r\n{content}\r\n{body}");
+        stream.write_all(request.as_bytes())?;
+        Ok(stream)
+    }
+
+    /// The body of an answer.
+    fn text(&self, method: &str, path: &str, body: &str) -> Result<String> {
         let mut answer = String::new();
-        stream.read_to_string(&mut answer)?;
+        self.send(method, path, body)?.read_to_string(&mut answer)?;
         let (head, body) = answer.split_once("\r\n\r\n").context("no HTTP answer")?;
         ensure!(
             head.split(' ').nth(1).is_some_and(|status| status.starts_with('2')),

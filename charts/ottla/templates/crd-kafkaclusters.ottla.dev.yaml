@@ -691,6 +691,9 @@ spec:
                         description: How long that takes at least, as fast as brokers may copy now.
                         minimum: 0
                         type: integer
+                      since:
+                        description: Since when the operator that wrote this looks after them, in RFC 3339.
+                        type: string
                     required:
                     - partitions
                     - bytes
@@ -796,6 +799,9 @@ spec:
                             description: How long that takes at least, as fast as brokers may copy now.
                             minimum: 0
                             type: integer
+                          since:
+                            description: Since when the operator that wrote this looks after them, in RFC 3339.
+                            type: string
                         required:
                         - partitions
                         - bytes

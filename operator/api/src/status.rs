@@ -170,6 +170,9 @@ pub struct MovesStatus {
     /// Whether brokers get or lose their share, and not only topics some replicas.
     #[serde(default = "yes")]
     pub rebalance: bool,
+    /// Since when the operator that wrote this looks after them, in RFC 3339.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<String>,
 }
 
 const fn yes() -> bool {

@@ -40,6 +40,8 @@ pub struct Lab {
     pub is_rough: AtomicBool,
     /// Whether the next change that a watch would tell ends it instead.
     pub expires: AtomicBool,
+    /// Which calls of operators are refused, as by an admission policy.
+    pub forbids: Mutex<fn(&Call) -> bool>,
     pub judge: Mutex<Judge>,
     pub counts: Mutex<Counts>,
 }
@@ -56,6 +58,7 @@ impl Lab {
             metadata: Mutex::default(),
             is_rough: AtomicBool::new(true),
             expires: AtomicBool::new(false),
+            forbids: Mutex::new(|_| false),
             judge: Mutex::default(),
             counts: Mutex::default(),
         })

@@ -11,6 +11,8 @@ mod operator;
 mod pod;
 mod replay;
 mod run;
+#[cfg(test)]
+mod tests;
 mod wish;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -24,6 +26,9 @@ use serde_json::json;
 
 use crate::lab::{Counts, Lab};
 use crate::operator::INTERLEAVINGS;
+
+/// Without optimisation the futures of operator and nodes are large.
+const STACK_BYTES: usize = 64 << 20;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -78,8 +83,7 @@ fn main() -> ExitCode {
     };
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
-            // Without optimisation the futures of operator and nodes are large.
-            std::thread::Builder::new().stack_size(64 << 20).spawn_scoped(scope, work).expect("a thread");
+            std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work).expect("a thread");
         }
     });
     let failed = failed.into_inner();

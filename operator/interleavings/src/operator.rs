@@ -27,10 +27,12 @@ type Response = hyper::Response<StreamBody<BoxStream<'static, Result<Frame<Bytes
 
 /// The name under which processes that were cut off are counted.
 pub const INTERLEAVINGS: &str = "interleavings";
+/// Where they run.
+pub const HOST: &str = "operator";
 
 /// Runs one operator after the other, for ever.
 pub async fn run(lab: &Arc<Lab>) -> Infallible {
-    let host = lab.world.host("operator");
+    let host = lab.world.host(HOST);
     let mut pod_count = 0;
     loop {
         // Mostly its container starts again; another pod has to wait for the lease.
@@ -130,6 +132,10 @@ impl Line {
         };
         self.lab.count("calls");
         self.spend(&self.calls_left);
+        if self.lab.forbids.lock()(&call) {
+            self.lab.count("forbidden calls");
+            return Ok(whole(Err(403)));
+        }
         if let Verb::Watch(after) = call.verb {
             return Ok(response(200, self.watch(call, after as usize)));
         }

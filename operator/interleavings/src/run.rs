@@ -39,18 +39,26 @@ type Acknowledged = Arc<Mutex<BTreeMap<(TopicPartition, Offset), Bytes>>>;
 /// With the first verdict.
 pub fn run(lab: &Arc<Lab>) {
     controllers::start(lab);
-    lab.world.block_on(async {
-        tokio::select! {
-            biased;
-            () = live(lab) => {}
-            never = operator::run(lab) => match never {},
-        }
-    });
+    lab.world.block_on(operated(lab, live(lab)));
+}
+
+/// Does something while operators run; the last of them is killed then.
+pub async fn operated(lab: &Arc<Lab>, work: impl Future<Output = ()>) {
+    tokio::select! {
+        biased;
+        () = work => lab.world.host(operator::HOST).kill(),
+        never = operator::run(lab) => match never {},
+    }
+}
+
+/// A client of the cluster.
+pub fn client(lab: &Lab) -> Client<SimEnv> {
+    let bootstrap = (0..3).map(|id| format!("{NAME}-nodes-{id}.{NAME}-pods.{NAMESPACE}.svc:9092"));
+    lab::client(&lab.env, bootstrap.collect())
 }
 
 async fn live(lab: &Arc<Lab>) {
-    let bootstrap = (0..3).map(|id| format!("{NAME}-nodes-{id}.{NAME}-pods.{NAMESPACE}.svc:9092"));
-    let client = lab::client(&lab.env, bootstrap.collect());
+    let client = client(lab);
     let (mut wish, acknowledged) = (Wish::draw(lab), Acknowledged::default());
     wish.apply(lab);
     if lab.one_in(3) {
@@ -124,7 +132,7 @@ fn lose_volume(lab: &Lab) {
 }
 
 /// Ends the faults sooner or later, and waits until the cluster is as wanted and the operator has nothing more to write.
-async fn settle(lab: &Lab, wish: &mut Wish, client: &Client<SimEnv>) {
+pub async fn settle(lab: &Lab, wish: &mut Wish, client: &Client<SimEnv>) {
     wish.relent();
     wish.apply(lab);
     for _ in 0..lab.draw(0..60) {

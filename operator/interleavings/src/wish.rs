@@ -30,13 +30,15 @@ pub struct Wish {
     brokers: i32,
     controllers: i32,
     /// Of a pool that comes and goes.
-    more_brokers: i32,
+    pub more_brokers: i32,
+    /// Of each volume.
+    pub size_gib: u64,
     pub image: String,
     pub static_value: u64,
     pub live_value: u64,
     /// The annotations that ask for a restart and for new certificates.
     pub restart: u64,
-    renewal: u64,
+    pub renewal: u64,
     /// The partitions and replicas of [`NOTES`].
     pub notes: Option<(usize, usize)>,
     is_broken: bool,
@@ -52,6 +54,7 @@ impl Wish {
             brokers: 3,
             controllers,
             image: "ottla:1".to_owned(),
+            size_gib: 1,
             static_value: 1,
             live_value: 1 << 30,
             ..Self::default()
@@ -91,8 +94,9 @@ impl Wish {
         let image = if self.is_broken { BROKEN_IMAGE } else { &self.image };
         let of_pods = json!([image, self.static_value, self.restart, self.fenced]);
         lab.judge.lock().wishes(of_pods, self.is_stopped);
+        let storage = json!({"size": format!("{}Gi", self.size_gib)});
         let pools = self.pools().map(|(name, roles, ids)| {
-            json!({"name": name, "roles": roles, "firstNodeId": ids.start, "replicas": ids.len(), "storage": {"size": "1Gi"}})
+            json!({"name": name, "roles": roles, "firstNodeId": ids.start, "replicas": ids.len(), "storage": storage})
         });
         let cluster = json!({
             "metadata": {"annotations": {

@@ -151,9 +151,10 @@ impl Concern {
     }
 
     /// Whose it is when an object cannot be written.
-    pub fn of_object(kind: Kind) -> Concern {
-        match kind {
+    pub fn of_object(facts: &Facts, id: &ObjectId) -> Concern {
+        match id.kind {
             Kind::PersistentVolumeClaim => Concern::Storage,
+            Kind::Secret if id.name == names::Names(&facts.cluster).certificates() => Concern::Certificates,
             Kind::Secret => Concern::Identity,
             _ => Concern::Objects,
         }
@@ -319,13 +320,13 @@ fn plan_all(facts: &Facts) -> Plan {
             Owner::Former => {
                 let message = format!("{id} of a former cluster of this name is still being deleted");
                 plan.problems
-                    .push(Problem::passing("WaitingForDeletion", message).of(Concern::of_object(id.kind)));
+                    .push(Problem::passing("WaitingForDeletion", message).of(Concern::of_object(facts, &id)));
             }
             Owner::Other => {
                 let message = format!(
                     "{id} is there already and belongs to somebody else: delete it, or give the cluster another name"
                 );
-                plan.problems.push(Problem::stalled("NameTaken", message).of(Concern::of_object(id.kind)));
+                plan.problems.push(Problem::stalled("NameTaken", message).of(Concern::of_object(facts, &id)));
             }
         }
     }

@@ -50,8 +50,8 @@ struct Worker<E: Env> {
     brokers: Brokers<E>,
     identities: Identities,
     told: Mutex<Told>,
-    /// Of the clusters whose partitions move.
-    throttles: Mutex<HashMap<Key, Throttle>>,
+    /// Of the clusters whose partitions move, each with the time since when this process knows of that.
+    throttles: Mutex<HashMap<Key, (String, Throttle)>>,
     /// The cluster whose pods get another image now; the others wait until it serves with it.
     upgraded: Mutex<Option<Key>>,
     /// What the statuses say, for metrics.

@@ -66,8 +66,12 @@ pub fn preview(
             Ok(moves) if moves.targets.is_empty() => {}
             Ok(moves) => {
                 let partitions = moves.targets.len() as u64;
-                imagined.moves =
-                    Some(MovesStatus { partitions, bytes: moves.bytes, seconds: None, rebalance: true });
+                imagined.moves = Some(MovesStatus {
+                    partitions,
+                    bytes: moves.bytes,
+                    rebalance: true,
+                    ..MovesStatus::default()
+                });
             }
             Err(problem) => plan.problems.push(problem),
         }

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use super::names::{
     BROKER, CLUSTER_ID, DRAINED, FORMED, NODE_SPEC, Names, POOL, broker_pools, controller_pools, node_ids,
 };
-use super::{Concern, Facts, ObjectChange, Owner, Problem, is_whole, owner, pods};
+use super::{Facts, ObjectChange, Owner, Problem, is_whole, owner, pods};
 use crate::balance::{Moves, Placed, TooFewBrokers, balance, resize};
 use crate::object::{annotation, text};
 use crate::{Kind, ObjectId};
@@ -161,13 +161,14 @@ pub(super) fn empty_sets(facts: &Facts) -> impl Iterator<Item = ObjectId> {
     sets.filter(is_empty).map(|(id, _)| id)
 }
 
-/// A pool that cannot be made yet, since nodes are still there that the resource had before.
+/// A pool that cannot be made yet, since nodes are still there that the resource had before. With two meanings of
+/// one name or id the spec as a whole cannot be followed.
 pub(super) fn taken(facts: &Facts) -> Option<Problem> {
     let (pools, names) = (&facts.cluster.spec.pools, Names(&facts.cluster));
     let set_of = |pool: &Pool| facts.objects.get(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
     // One that is removed has a StatefulSet, and all its nodes leave.
     let is_new = |pool: &&Pool| facts.wanted(pool) > 0 || set_of(pool).is_none();
-    let problem = |message| Some(Problem::stalled("PoolTaken", message).of(Concern::Scale));
+    let problem = |message| Some(Problem::stalled("PoolTaken", message));
     for pool in pools.iter().filter(is_new) {
         let before = set_of(pool).filter(|set| owner(facts, set) == Owner::Us).and_then(removed_pool);
         let is_other = |before: &Pool| {

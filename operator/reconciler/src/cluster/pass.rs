@@ -254,7 +254,7 @@ async fn carry_out<E: Env>(
             }
             // It has changed or gone meanwhile, and the cluster is looked at again for that.
             Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
-            Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(id.kind))),
+            Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(facts, id))),
         }
     }
     let mut is_refused = false;
@@ -307,7 +307,7 @@ async fn carry_out<E: Env>(
                 has_written |= has_changed;
                 facts.objects.insert(id.clone(), written);
             }
-            Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(id.kind))),
+            Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(facts, id))),
         }
     }
     for id in &plan.deletions {

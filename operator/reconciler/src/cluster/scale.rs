@@ -101,7 +101,7 @@ pub(super) async fn scale<E: Env>(
     if facts.configs.is_some() && !facts.cluster.spec.paused {
         scaled.problems.extend(cordon(facts, plan, client).await.err().map(|error| unreachable(&error)));
     }
-    let has_moved = match plan::cluster::may_have_to_move(facts) || has_seen_moves(worker, key) {
+    let has_moved = match plan::cluster::may_have_to_move(facts) {
         true => move_partitions(worker, key, facts, plan.may_scale, client, &mut scaled).await,
         false => Ok(true),
     };
@@ -122,12 +122,6 @@ pub(super) async fn scale<E: Env>(
         }
     }
     scaled
-}
-
-/// Whether this operator knows of moves that it has not ended. The last status of the one before it may arrive while it begins
-/// some, and say that there are none.
-fn has_seen_moves<E: Env>(worker: &Worker<E>, key: &Key) -> bool {
-    worker.throttles.lock().contains_key(key)
 }
 
 /// Cordons the ready brokers that leave, unless too few would be left: then new topics need them too.
@@ -209,9 +203,8 @@ async fn move_partitions<E: Env>(
         layout.partitions.iter().filter_map(|(at, partition)| Some((at, partition.left_bytes?))).collect();
     let waiting = moves.targets.keys().filter(|at| !under_way.contains_key(at)).count();
     let count = under_way.len() + waiting;
-    let is_told = plan::cluster::is_moving(facts);
     if count == 0 {
-        if is_told || has_seen_moves(worker, key) {
+        if plan::cluster::is_moving(facts) {
             gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
         }
         worker.throttles.lock().remove(key);
@@ -221,21 +214,33 @@ async fn move_partitions<E: Env>(
     let (partitions, bytes) = (rounded(count as u64), rounded(moves.bytes + under_way.values().sum::<u64>()));
     let rebalance = plan::cluster::rebalances(facts, &placed);
     let limit = facts.cluster.spec.rebalance.bytes_per_second.bytes();
-    let (bytes_per_second, seconds) = {
+    let (bytes_per_second, seconds, since) = {
         let mut throttles = worker.throttles.lock();
-        let throttle = throttles.entry(key.clone()).or_default();
+        let now = jiff::Timestamp::from_millisecond(worker.context.env.wall_clock().0).unwrap_or_default();
+        let (since, throttle) =
+            throttles.entry(key.clone()).or_insert_with(|| (now.to_string(), Throttle::default()));
         let (transfers, is_strained) = load(&layout, &moves, throttle);
         throttle.adapt(worker.context.env.now(), &transfers, is_strained);
-        (throttle.bytes_per_second(limit), rounded(throttle.seconds_left(limit, &transfers)))
+        (
+            throttle.bytes_per_second(limit),
+            rounded(throttle.seconds_left(limit, &transfers)),
+            Some(since.clone()),
+        )
     };
-    scaled.moves = Some(MovesStatus { partitions, bytes, seconds: Some(seconds), rebalance });
+    // The status tells before anything moves: the next operator has to know. It has to be one of this process: the last
+    // one of another, which says that all has arrived, may be on its way, and is refused only after a newer one.
+    let is_told = scaled.moves.as_ref().is_some_and(|told| match told.since {
+        Some(_) => told.since == since,
+        // An older definition of the resource drops the field.
+        None => told.seconds.is_some(),
+    });
+    scaled.moves = Some(MovesStatus { partitions, bytes, seconds: Some(seconds), rebalance, since });
     let left = rounded(bytes.div_ceil(1 << 20));
     let message = format!("{partitions} partition(s) move between brokers, {left} MiB are left to copy");
     scaled.problems.push(Problem::passing("Rebalancing", message));
     if may_start || !under_way.is_empty() {
         scaled.next = Next::AtOnce;
     }
-    // The status tells before anything moves: the next operator has to know.
     if is_told && !facts.cluster.spec.paused && (may_start || !under_way.is_empty()) {
         let batch = match may_start {
             true => batch(facts, &layout, moves, limit.min(bytes_per_second).saturating_mul(BATCH_SECONDS)),
