@@ -26,15 +26,16 @@ const SEEDS_PLANTED: u64 = 48;
 const PLANTED: &[(&str, &[&str])] = &[
     ("no-flush", &["lost: ", "order: "]),
     ("lost-records", &["lost: ", "changed: ", "order: "]),
-    ("lost-commits", &["committed offset: "]),
+    ("lost-commits", &["committed offset: ", "lost: __consumer_offsets"]),
     ("blind-retry", &["duplicate: "]),
 ];
-/// Mistakes that the shorter run looks for too, one an area: those that a few seeds show.
+/// Mistakes that the shorter run looks for too, of each area: those that a few seeds show.
 const MISTAKES: &[Mistake] = &[
     Mistake::ElectionIsWonOneVoteShort,
     Mistake::FastestReplicaCommits,
     Mistake::SequencesAreNotChecked,
     Mistake::GenerationDoesNotGrow,
+    Mistake::OneRecordOfEachBatchIsLoaded,
     Mistake::UncleanLeaderIsAlwaysAllowed,
 ];
 /// Seeds in which a mistake has to be noticed.

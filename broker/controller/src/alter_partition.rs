@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use image::{LEADER_RECOVERED, LEADER_RECOVERING, PartitionRegistration, TopicImage};
+use mistakes::Mistake;
 use model::{ErrorCode, NodeId, PartitionIndex};
 use wire::alter_partition_request::PartitionData as Asked;
 use wire::alter_partition_response::{PartitionData, TopicData};
@@ -99,7 +100,8 @@ fn alter(
     if partition.leader != leader {
         return Err(ErrorCode::InvalidRequest);
     }
-    if asked.partition_epoch < partition.partition_epoch {
+    let is_stale = asked.partition_epoch < partition.partition_epoch;
+    if is_stale && !mistakes::is_made(Mistake::StaleIsrChangeIsGranted) {
         return Err(ErrorCode::InvalidUpdateVersion);
     }
     let with_epochs = asked.new_isr_with_epochs.iter().map(|state| (state.broker_id, state.broker_epoch));
@@ -123,7 +125,7 @@ fn alter(
     let is_eligible = |(id, epoch): &(NodeId, i64)| {
         is_active(context, *id) && (*epoch < 0 || registered(context, *id, *epoch).is_some())
     };
-    if !wanted.iter().all(is_eligible) {
+    if !wanted.iter().all(is_eligible) && !mistakes::is_made(Mistake::GoneBrokerJoinsTheIsr) {
         return Err(ErrorCode::IneligibleReplica);
     }
     let recovery_state = asked.leader_recovery_state;

@@ -87,6 +87,7 @@ fn register_broker(
         None => {
             // A broker that was stopped in order remembers its epoch.
             let is_clean = existing.is_some_and(|existing| existing.epoch.0 == request.previous_broker_epoch);
+            let is_clean = is_clean || mistakes::is_made(Mistake::CrashedBrokerStaysEligible);
             let change = if is_clean { Change::Leaves(id) } else { Change::Lost(id) };
             records = partition_changes(context, change);
             (BrokerEpoch(context.next_offset.0), true, false)
@@ -262,7 +263,9 @@ pub fn decide_fence_stale_brokers(
             continue;
         };
         let fencing = fencing_records(&context, broker);
-        fencing.iter().for_each(|(record, _)| image.apply(record));
+        if !mistakes::is_made(Mistake::FencingsOverlookEachOther) {
+            fencing.iter().for_each(|(record, _)| image.apply(record));
+        }
         records.extend(fencing);
         fenced.push(id);
     }

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use image::{ConfigResource, ConfigResourceType};
+use mistakes::Mistake;
 use model::{ErrorCode, NodeId};
 use wire::{ClearElrRecord, ConfigRecord, PartitionChangeRecord};
 
@@ -64,6 +65,7 @@ pub(crate) fn isr_min_changed(
         ConfigResourceType::Broker if !new.contains_key(ISR_MIN) => {
             refuse("of all brokers cannot be removed")
         }
+        _ if mistakes::is_made(Mistake::EligibilityOutlivesItsMinIsr) => Ok(Vec::new()),
         ConfigResourceType::Topic => Ok(clear_elr(context, &resource.name)),
         _ => Ok(clear_elr(context, "")),
     }

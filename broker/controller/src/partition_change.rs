@@ -147,7 +147,8 @@ fn elect(
     election: Election,
     can_lead: impl Fn(NodeId) -> bool,
 ) -> Option<Elected> {
-    let candidates = if target.isr.is_empty() { elr } else { &target.isr };
+    let needs_elr = target.isr.is_empty() && !mistakes::is_made(Mistake::ElectionIgnoresEligibleReplicas);
+    let candidates = if needs_elr { elr } else { &target.isr };
     let has_all = |id: &NodeId| candidates.contains(id) && can_lead(*id);
     let preferred = target.replicas.first().copied().filter(|_| election == Election::Preferred);
     let clean = preferred

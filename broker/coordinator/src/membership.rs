@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use mistakes::Mistake;
 use model::ErrorCode;
 use wire::leave_group_request::MemberIdentity;
 use wire::leave_group_response::MemberResponse;
@@ -73,7 +74,8 @@ impl Transition<'_> {
         if self.group.pending_syncs.is_empty() {
             self.cancel_sync_deadline();
         }
-        if self.group.state == GroupState::Stable {
+        let is_early = mistakes::is_made(Mistake::SyncDoesNotAwaitTheLeader);
+        if self.group.state == GroupState::Stable || is_early && !self.group.is_leader(member_id) {
             let response = self.sync_response(member_id);
             self.reply(context.token, GroupResponse::SyncGroup(response));
             return;
@@ -93,6 +95,7 @@ impl Transition<'_> {
         let result = validate_heartbeat(&self.group, request).and_then(|()| {
             self.restart_session(&request.member_id);
             match self.group.state {
+                _ if mistakes::is_made(Mistake::HeartbeatHidesTheRebalance) => Ok(()),
                 GroupState::PreparingRebalance => Err(ErrorCode::RebalanceInProgress),
                 _ => Ok(()),
             }
@@ -113,6 +116,9 @@ impl Transition<'_> {
         }
         if responses.iter().any(|response| response.error_code == ErrorCode::None.code()) {
             match self.group.state {
+                GroupState::Stable
+                    if mistakes::is_made(Mistake::LeaveStartsNoRebalance)
+                        && self.group.member_count() > 0 => {}
                 GroupState::Stable | GroupState::CompletingRebalance => {
                     self.prepare_rebalance("a member left")
                 }

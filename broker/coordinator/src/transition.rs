@@ -233,7 +233,9 @@ impl<'a> Transition<'a> {
             self.group.edit(&member_id, |member| member.assignment = assigned);
         }
         self.group.enter(GroupState::Stable, self.now.wall);
-        self.record_group();
+        if !mistakes::is_made(Mistake::AssignmentIsNotRecorded) {
+            self.record_group();
+        }
         for member_id in self.group.member_ids() {
             let response = self.sync_response(&member_id);
             if self.answer_sync(&member_id, response) {

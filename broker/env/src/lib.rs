@@ -17,6 +17,7 @@ mod net;
 pub use disk::{DirEntry, Disk, DiskUsage, File, OpenMode, is_out_of_handles};
 pub use net::{Conn, ConnReader, ConnWriter, Listener, Net, Part};
 
+use std::any::Any;
 use std::time::Duration;
 
 use model::{Instant, TimestampMs};
@@ -64,6 +65,10 @@ pub trait Env: Clone + Send + Sync + 'static {
     fn buggify(&self, _one_in: u64) -> bool {
         false
     }
+
+    /// Shows a log, a quorum or metadata that has just changed to the simulator, which judges all nodes together at that very
+    /// moment. Nothing happens on a machine.
+    fn expose(&self, _state: &dyn Any) {}
 
     /// The same world, in which everything that listens and connects is protected as the listener of this name is
     /// (`listener.security.protocol.map`): by nothing, where nothing is known of it, as in the simulator.

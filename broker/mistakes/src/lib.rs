@@ -72,6 +72,22 @@ mistakes! {
         DecisionIsAnsweredBeforeItsCommit
         /// A node that starts leaves out the first record behind its metadata snapshot.
         RecordBehindTheSnapshotIsSkipped
+        /// A vote goes to a candidate whose log ends in an older epoch, as long as it is no shorter.
+        VoteIgnoresLastEpoch
+        /// A candidate counts late answers of an earlier ballot, such as its pre-vote, as votes.
+        LatePreVoteIsAVote
+        /// The end of a voter's log counts for the commit although that log differs from the leader's.
+        DivergingVoterCountsForTheCommit
+        /// A set of voters still counts after its record was cut off of the log.
+        CutOffVotersStillCount
+        /// A node without a vote goes on fetching from a silent leader, and asks nobody for the next one.
+        ObserverSticksToASilentLeader
+        /// A follower takes the metadata that it has fetched for being on disk, without an fsync.
+        FetchedMetadataIsNotFlushed
+        /// A metadata snapshot is made of the image at the log's end, not of the committed one.
+        SnapshotHoldsWhatIsNotCommitted
+        /// A deposed controller confirms its decision once the next leader has committed that offset.
+        AnotherLeadersCommitConfirms
     }
     Replication {
         /// A record is committed once the fastest in-sync replica has it, not the slowest.
@@ -92,6 +108,22 @@ mistakes! {
         LongerTailIsOverlooked
         /// Followers keep the records that DeleteRecords has deleted at the leader.
         DeletedRecordsStayAtFollowers
+        /// A batch that is sent again is acknowledged although its first copy is not committed yet.
+        RepeatedBatchIsAnsweredAtOnce
+        /// A change of the ISR that the controller may have made counts as refused.
+        UnansweredIsrChangeIsRefused
+        /// The high watermark moves on with fewer replicas in sync than min.insync.replicas.
+        TooSmallIsrCommits
+        /// A new leader tells consumers where the log ends before its high watermark has caught up.
+        NewLeaderTellsAnOldEnd
+        /// A follower joins the ISR at a new leader's high watermark, short of where its epoch began.
+        JoiningIgnoresTheEpochStart
+        /// A leader whose change of the ISR got no answer waits for one, and does not ask again.
+        IsrChangeIsNotAskedAgain
+        /// A follower whose log diverges cuts off all behind its own high watermark, which may lag.
+        FollowerCutsToItsHighWatermark
+        /// The leader does not see that a follower's last records are of an epoch that it never had.
+        OtherEpochIsOverlooked
     }
     Storage {
         /// Recovery takes a batch for intact whose checksum is wrong.
@@ -110,6 +142,22 @@ mistakes! {
         LogStartIsNotCheckpointed
         /// The log cleaner also drops the newest record of a key.
         CleanerDropsTheNewestRecord
+        /// A log that is cut still remembers the producers' batches that were cut off.
+        TruncationKeepsProducers
+        /// The mark of a clean shutdown stays at a start, so that a later crash counts as clean.
+        CleanShutdownMarkStays
+        /// A flush does not make the names of new segments durable.
+        FlushForgetsTheDirectory
+        /// A leader epoch that a follower learns from a batch is not noted for the next flush.
+        FetchedEpochsAreNotFlushed
+        /// A batch of an idempotent producer is appended although the one before it is missing.
+        SequenceGapIsAccepted
+        /// Batches that an earlier process wrote are passed on without a look at their checksums.
+        OldBatchesAreReadUnchecked
+        /// Recovery keeps the segments behind one that has lost its last batches.
+        RecoveryAcceptsHoles
+        /// Recovery does not write again what a failed fsync has left in memory alone.
+        RecoveryTrustsThePageCache
     }
     Coordinator {
         /// Offsets are committed for members of an old generation, and for those that were removed.
@@ -128,6 +176,22 @@ mistakes! {
         FormerCoordinatorGoesOn
         /// Committed offsets stay when their topic is deleted, for the next one of that name.
         OffsetsOutliveTheirTopic
+        /// A generation and its assignment are given to the members, but not written to the log.
+        AssignmentIsNotRecorded
+        /// A new coordinator starts no sessions, so that a member that it never hears of stays.
+        LoadedMembersHaveNoSession
+        /// A member that asks before the leader has assigned gets what it had in the last generation.
+        SyncDoesNotAwaitTheLeader
+        /// The answer to a heartbeat does not say that the group waits for its members to join again.
+        HeartbeatHidesTheRebalance
+        /// A stable group does not rebalance when a member leaves and others remain.
+        LeaveStartsNoRebalance
+        /// Who reads of a group is told of offsets that the followers do not have yet.
+        OffsetsAreReadBeforeTheirCommit
+        /// Members hear of success when the wait for followers times out or ends with the leadership.
+        FailedGroupWriteIsConfirmed
+        /// A new coordinator reads only the first record of each batch of its log.
+        OneRecordOfEachBatchIsLoaded
     }
     Controller {
         /// A replica that lacks records becomes leader although the topic does not allow that.
@@ -148,6 +212,22 @@ mistakes! {
         ConfigsOutliveTheirTopic
         /// A topic that was deleted and created again begins with the records of the old one.
         NewTopicTakesAnOldLog
+        /// A broker that was not stopped in order stays eligible to lead, whatever it has lost.
+        CrashedBrokerStaysEligible
+        /// Of brokers that are fenced at once, each leaves its partitions as if the others stayed.
+        FencingsOverlookEachOther
+        /// A change of the ISR is granted although the partition has changed since it was asked for.
+        StaleIsrChangeIsGranted
+        /// A broker is taken into the ISR although it was fenced or restarted since it caught up.
+        GoneBrokerJoinsTheIsr
+        /// A new controller never fences a broker that has not sent it a heartbeat.
+        NewControllerStartsNoSessions
+        /// With nobody in sync the last leader is waited for and elected, not an eligible replica.
+        ElectionIgnoresEligibleReplicas
+        /// Replicas stay eligible to lead when min.insync.replicas changes.
+        EligibilityOutlivesItsMinIsr
+        /// A metadata snapshot does not say which producer ids were handed out.
+        SnapshotForgetsProducerIds
     }
 }
 

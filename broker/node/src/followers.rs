@@ -12,6 +12,7 @@ use bytes::Bytes;
 use client::{ClientError, Connection, ConnectionConfig};
 use env::Env;
 use futures::FutureExt;
+use mistakes::Mistake;
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset};
 use parking_lot::Mutex;
 use records::Batches;
@@ -29,6 +30,9 @@ use crate::replication_throttle::ReplicationThrottle;
 
 /// How long a follower waits after a failure (`replica.fetch.backoff.ms`).
 const BACKOFF: Duration = Duration::from_secs(1);
+/// How long a partition rests after its first one, and twice as long each time up to that. Mostly its leader has only not
+/// heard yet that it leads, and writes wait meanwhile.
+const REST_MIN: Duration = Duration::from_millis(20);
 /// How long a leader may wait for news (`replica.fetch.wait.max.ms`).
 const WAIT_MAX: Duration = Duration::from_millis(500);
 /// How much is fetched of one partition, and in all (`replica.fetch.max.bytes`, `replica.fetch.response.max.bytes`).
@@ -104,7 +108,8 @@ struct Asked<E: Env> {
 
 impl<E: Env> Source<E> {
     async fn run(self: Arc<Self>, broker: Arc<Broker<E>>) {
-        let mut resting: HashMap<Key, Instant> = HashMap::new();
+        // The partitions that have failed lately: until when each rests, and for how long.
+        let mut resting: HashMap<Key, (Instant, Duration)> = HashMap::new();
         let mut connection = None;
         let (throttle, own_id) = (&broker.followers.throttle, broker.config.node_id);
         // Who got records last. The next round begins behind it, so that none starves when a response is full.
@@ -113,15 +118,16 @@ impl<E: Env> Source<E> {
         broker.registered().await;
         loop {
             let now = broker.env.now();
-            resting.retain(|_, until| *until > now);
+            resting.retain(|_, (until, _)| *until + BACKOFF > now);
+            let rested_at = resting.values().map(|(until, _)| *until).filter(|until| *until > now).min();
             let spent_until = throttle.spent_until(&broker);
             let rests = |key: &Key, partition: &Partition<E>| {
-                resting.contains_key(key)
+                resting.get(key).is_some_and(|(until, _)| *until > now)
                     || spent_until.is_some() && throttle.holds_for(&broker, partition, own_id)
             };
             let asked = self.asked(rests);
             if asked.is_empty() {
-                let next = resting.values().copied().chain(spent_until).min();
+                let next = rested_at.into_iter().chain(spent_until).min();
                 let wait = async {
                     match next {
                         Some(until) => broker.env.sleep_until(until).await,
@@ -135,9 +141,17 @@ impl<E: Env> Source<E> {
                 }
                 continue;
             }
-            match self.round(&broker, &mut connection, &asked, &mut last).await {
+            let wait_max =
+                rested_at.map_or(WAIT_MAX, |at| at.saturating_since(now).clamp(REST_MIN, WAIT_MAX));
+            match self.round(&broker, &mut connection, &asked, wait_max, &mut last).await {
                 Ok(_) if broker.env.buggify(200) => connection = None,
-                Ok(failed) => resting.extend(failed.into_iter().map(|key| (key, now + BACKOFF))),
+                Ok(_) if broker.env.buggify(50) => broker.env.sleep(BACKOFF / 8).await,
+                Ok(failed) => {
+                    for key in failed {
+                        let rest = resting.get(&key).map_or(REST_MIN, |(_, rest)| BACKOFF.min(*rest * 2));
+                        resting.insert(key, (broker.env.now() + rest, rest));
+                    }
+                }
                 Err(error) => {
                     tracing::debug!(leader = self.leader.0, %error, "fetch from a leader");
                     connection = None;
@@ -166,8 +180,13 @@ impl<E: Env> Source<E> {
         broker: &Arc<Broker<E>>,
         connection: &mut Option<(Connection<E>, FollowerSession)>,
         asked: &BTreeMap<Key, Asked<E>>,
+        wait_max: Duration,
         last: &mut Option<Key>,
     ) -> Result<Vec<Key>, ClientError> {
+        let unflushed = flush_due(broker, asked).await;
+        if !unflushed.is_empty() {
+            return Ok(unflushed);
+        }
         let (connection, session) = match connection {
             Some(connected) if !connected.0.is_closed() => connected,
             connection => {
@@ -198,7 +217,7 @@ impl<E: Env> Source<E> {
                 replica_id: broker.config.node_id.0,
                 replica_epoch: broker.epoch().0,
             },
-            max_wait_ms: WAIT_MAX.as_millis() as i32,
+            max_wait_ms: wait_max.as_millis() as i32,
             min_bytes: 1,
             max_bytes: RESPONSE_BYTES_MAX,
             ..FetchRequest::default()
@@ -258,6 +277,21 @@ impl<E: Env> Source<E> {
     }
 }
 
+/// Flushes where `flush.messages` asks for it and nobody has, as after this node has led: a leader takes all that a follower
+/// tells of for flushed. Returns the partitions that have failed.
+async fn flush_due<E: Env>(broker: &Broker<E>, asked: &BTreeMap<Key, Asked<E>>) -> Vec<Key> {
+    let mut failed = Vec::new();
+    for (key, Asked { partition, .. }) in asked {
+        if partition.with(|log| log.unflushed_count() >= log.config().flush_messages)
+            && let Err(error) = partition.flush_all(&broker.env).await
+        {
+            broker.log_failed(&partition.at, &error);
+            failed.push(*key);
+        }
+    }
+    failed
+}
+
 fn has_bytes(records: &Records) -> bool {
     records.as_bytes().is_some_and(|bytes| !bytes.is_empty())
 }
@@ -304,6 +338,9 @@ async fn take<E: Env>(
             let (epoch, end) =
                 (LeaderEpoch(data.diverging_epoch.epoch), Offset(data.diverging_epoch.end_offset));
             let common = partition.with(|log| match log.epoch_end_offset(epoch) {
+                Some((_, own_end)) if mistakes::is_made(Mistake::FollowerCutsToItsHighWatermark) => {
+                    own_end.min(end).min(log.high_watermark())
+                }
                 Some((own, own_end)) if own == epoch => own_end.min(end),
                 Some((_, own_end)) => own_end,
                 None => log.log_start_offset(),

@@ -158,6 +158,9 @@ impl<E: Env> Groups<E> {
             let coordinator = locked.as_ref().ok_or(ErrorCode::CoordinatorLoadInProgress)?;
             (read(coordinator), log_end(&host.partition)?)
         };
+        if mistakes::is_made(Mistake::OffsetsAreReadBeforeTheirCommit) {
+            return Ok(result);
+        }
         match self.committed(&host.partition, end).await {
             Ok(()) => Ok(result),
             Err(_) => Err(ErrorCode::NotCoordinator),
@@ -264,6 +267,7 @@ impl<E: Env> Groups<E> {
         self.env.spawn("group-answers", async move {
             let replies = match groups.committed(&partition, end).await {
                 Ok(()) => held.release(),
+                Err(_) if mistakes::is_made(Mistake::FailedGroupWriteIsConfirmed) => held.release(),
                 Err(_) => held.fail(ErrorCode::NotCoordinator),
             };
             groups.answer(replies);

@@ -8,8 +8,9 @@ use controller::decide_alter_partition;
 use env::Env;
 use image::MetadataImage;
 use model::{BrokerEpoch, ErrorCode, NodeId, Uuid};
+use replication::LeaderView;
 use wire::alter_partition_request::{BrokerState, PartitionData, TopicData};
-use wire::{AlterPartitionRequest, alter_partition_response};
+use wire::{AlterPartitionRequest, AlterPartitionResponse, alter_partition_response};
 
 use crate::broker::Broker;
 use crate::metadata_log::RecordError;
@@ -27,10 +28,7 @@ impl<E: Env> Broker<E> {
             if changes.is_empty() {
                 continue;
             }
-            let request = self.alter_partition_request(&changes);
-            let decide = |context: &controller::Context<'_>| decide_alter_partition(context, &request);
-            let answered = self.ask_controller(&request, i16::MAX, decide).await;
-            let answered = if self.env.buggify(20) { Err(RecordError::NotLeader) } else { answered };
+            let answered = self.alter_partition(self.alter_partition_request(&changes)).await;
             // What was changed comes with the metadata; for the rest a new request is made.
             let answers = answered.iter().filter(|response| response.error_code == 0);
             let answers = answers.flat_map(|response| &response.topics).flat_map(|topic| {
@@ -46,7 +44,7 @@ impl<E: Env> Broker<E> {
                 let answer = match answer {
                     // Apache Kafka's controllers write nothing where it was so already: there is no change to hear of.
                     Some((ErrorCode::None, epoch)) if epoch == *partition_epoch => {
-                        partition.isr_not_changed(true);
+                        partition.isr_not_changed(LeaderView::decided);
                         continue;
                     }
                     Some((ErrorCode::None, _)) => continue,
@@ -55,9 +53,42 @@ impl<E: Env> Broker<E> {
                 self.metrics.isr_updates_failed.add(1);
                 tracing::debug!(partition = %partition.at, ?answer, "the controller did not change the ISR");
                 // Other errors come from a controller that knows more, or less, than this leader.
-                partition.isr_not_changed(answer == Some(ErrorCode::IneligibleReplica));
+                partition.isr_not_changed(match answer {
+                    Some(ErrorCode::IneligibleReplica) => LeaderView::refused,
+                    _ => LeaderView::unanswered,
+                });
             }
         }
+    }
+
+    async fn alter_partition(
+        self: &Arc<Self>,
+        request: AlterPartitionRequest,
+    ) -> Result<AlterPartitionResponse, RecordError> {
+        if self.env.buggify(8) {
+            // It is given up, and arrives all the same: at once, or behind later ones.
+            self.alter_partition_late(request, 1 << (self.env.random_u64() % 12));
+            return Err(RecordError::NotLeader);
+        }
+        let response = self
+            .ask_controller(&request, i16::MAX, |context| decide_alter_partition(context, &request))
+            .await?;
+        let mut answers = response.topics.iter().flat_map(|topic| &topic.partitions);
+        if self.env.buggify(2) && response.error_code == 0 && answers.all(|answer| answer.error_code == 0) {
+            // What was granted arrives once more.
+            self.alter_partition_late(request, self.env.random_u64() % 16_000);
+        }
+        Ok(response)
+    }
+
+    fn alter_partition_late(self: &Arc<Self>, request: AlterPartitionRequest, delay_ms: u64) {
+        let broker = Arc::clone(self);
+        self.spawn("alter-partition", async move {
+            broker.env.sleep(Duration::from_millis(delay_ms)).await;
+            let _ = broker
+                .ask_controller(&request, i16::MAX, |context| decide_alter_partition(context, &request))
+                .await;
+        });
     }
 
     fn isr_changes(&self) -> Vec<Change<E>> {

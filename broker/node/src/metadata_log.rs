@@ -249,9 +249,10 @@ impl<E: Env> MetadataLog<E> {
     pub(crate) async fn committed(&self, Recorded { epoch, end }: Recorded) -> bool {
         let (mut committed, mut leader) = (self.committed.subscribe(), self.leader.subscribe());
         let end = if mistakes::is_made(Mistake::DecisionIsAnsweredBeforeItsCommit) { Offset(0) } else { end };
+        let minds_epoch = !mistakes::is_made(Mistake::AnotherLeadersCommitConfirms);
         tokio::select! {
             biased;
-            _ = leader.wait_for(|leader| leader.epoch != epoch) => false,
+            _ = leader.wait_for(|leader| minds_epoch && leader.epoch != epoch) => false,
             committed = committed.wait_for(|committed| *committed >= end) => committed.is_ok(),
         }
     }

@@ -224,13 +224,11 @@ impl<E: Env> Partition<E> {
         next
     }
 
-    /// The controller did not change the ISR, or, if not `is_certain`, may have.
-    pub(crate) fn isr_not_changed(&self, is_certain: bool) {
+    /// A question to the controller has ended so, and no other ISR is known to follow from it.
+    pub(crate) fn isr_not_changed(&self, outcome: fn(&mut LeaderView)) {
         let mut kept = self.kept.lock();
-        match &mut kept.role {
-            Role::Leader(view) if is_certain => view.refused(),
-            Role::Leader(view) => view.unanswered(),
-            _ => {}
+        if let Role::Leader(view) = &mut kept.role {
+            outcome(view);
         }
         self.commit(kept);
     }
@@ -432,8 +430,10 @@ impl<E: Env> Partition<E> {
     ) -> Written {
         let shown_from = kept.commit();
         let is_replicated = kept.is_replicated();
-        let awaits_followers = is_replicated
-            && kept.log.high_watermark() <= info.last_offset
+        // The lock may have been let go since the append.
+        let is_over = self.leader_epoch() != Some(epoch);
+        let awaits_followers = (is_over || is_replicated && kept.log.high_watermark() <= info.last_offset)
+            && !(info.is_duplicate && mistakes::is_made(Mistake::RepeatedBatchIsAnsweredAtOnce))
             && !mistakes::is_made(Mistake::AppendIsAnsweredBeforeItsCommit);
         drop(kept);
         if is_replicated {
@@ -680,6 +680,23 @@ mod tests {
             partition.follow(NodeId(2), LeaderEpoch(7));
             partition.lead(NodeId(1), &registration(&[1, 2], 8), 1, env.now());
             assert_eq!(committed().await, Err(ErrorCode::NotLeaderOrFollower), "it may have been cut off");
+        });
+    }
+
+    /// Another thread made the leader a follower right after an append, which then seemed to have nobody to wait for.
+    #[test]
+    fn who_leads_no_more_after_an_append_does_not_acknowledge_it() {
+        let world = World::new(1);
+        let host = world.host("node");
+        world.block_on(async {
+            let env = host.boot();
+            let config = Arc::new(LogConfig::default());
+            let (partition, batch) = (partition(&env, &config).await, batch(&config));
+            partition.lead(NodeId(1), &registration(&[1, 2], 5), 2, env.now());
+            let info =
+                storage::append_as_leader(&partition, &batch, || partition.leader_epoch()).await.unwrap();
+            partition.follow(NodeId(2), LeaderEpoch(6));
+            assert!(partition.appended(partition.kept.lock(), &batch, info, LeaderEpoch(5)).awaits_followers);
         });
     }
 

@@ -544,6 +544,11 @@ impl Quorum {
         self.committed
     }
 
+    /// Where the log ends, as far as the quorum was told.
+    pub fn log_end(&self) -> crate::LogEnd {
+        self.log.last()
+    }
+
     /// What DescribeQuorum answers, or `None` when this node does not lead. `now` is by both clocks.
     pub fn describe(&self, now: (Instant, TimestampMs)) -> Option<QuorumDescription> {
         let Role::Leader(leader) = &self.role else { return None };

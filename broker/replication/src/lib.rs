@@ -86,7 +86,7 @@ impl LeaderView {
         let known = |id: &NodeId, new: Follower| (*id, self.followers.get(id).copied().unwrap_or(new));
         self.followers = fresh.followers.iter().map(|(id, new)| known(id, *new)).collect();
         self.assignment = fresh.assignment;
-        self.refused();
+        self.decided();
     }
 
     /// Whether there is anybody to wait for.
@@ -97,7 +97,7 @@ impl LeaderView {
     /// Whether everything is committed again that an earlier leader may have committed: its followers know by how much only
     /// later.
     pub fn has_caught_up(&self, high_watermark: Offset) -> bool {
-        high_watermark >= self.epoch_start
+        high_watermark >= self.epoch_start || mistakes::is_made(Mistake::NewLeaderTellsAnOldEnd)
     }
 
     /// How many replicas are in sync.
@@ -149,6 +149,7 @@ impl LeaderView {
     /// Whether a follower has all that was committed, and all that was there when the epoch began.
     fn has_caught_up_with(&self, follower: &Follower, high_watermark: Offset) -> bool {
         follower.log_end >= high_watermark.max(self.epoch_start)
+            || follower.log_end >= high_watermark && mistakes::is_made(Mistake::JoiningIgnoresTheEpochStart)
     }
 
     /// The follower that a consumer may read from `offset` on, of these nodes: in sync, and with most of them (KIP-392).
@@ -169,7 +170,7 @@ impl LeaderView {
 
     /// Up to where the log is committed when the leader's own goes to `own_end`; `None` when nothing more may be.
     pub fn committed_end(&self, own_end: Offset, isr_min: usize) -> Option<Offset> {
-        if !self.has_enough(isr_min) {
+        if !self.has_enough(isr_min) && !mistakes::is_made(Mistake::TooSmallIsrCommits) {
             return None;
         }
         let joining = self.asked.iter().filter(|_| !mistakes::is_made(Mistake::JoiningReplicaIsNotAwaited));
@@ -221,22 +222,34 @@ impl LeaderView {
                 return None;
             }
         }
-        // What became of an earlier question is known once this one is answered, also when it asks for no change.
-        (self.is_asking, self.is_uncertain) = (true, false);
+        // What became of an earlier question is known once this one is granted, also when it asks for no change.
+        self.is_asking = true;
         self.asked.extend(&isr);
         let epoch = |id: &NodeId| self.followers.get(id).map_or(BrokerEpoch(-1), |follower| follower.epoch);
         Some((isr.iter().map(|id| (*id, epoch(id))).collect(), self.assignment.partition_epoch))
     }
 
-    /// The controller did not do what it was asked for.
+    /// The controller did not do what it was asked for last. An earlier question without an answer may still get to it.
     pub fn refused(&mut self) {
+        self.is_asking = false;
+        if !self.is_uncertain {
+            self.asked.clear();
+        }
+    }
+
+    /// The controller has decided that the ISR is the one that is known here.
+    pub fn decided(&mut self) {
         (self.is_asking, self.is_uncertain) = (false, false);
         self.asked.clear();
     }
 
     /// Nobody knows whether the controller did what it was asked for. Whom it was asked to take counts until it is heard of.
     pub fn unanswered(&mut self) {
-        (self.is_asking, self.is_uncertain) = (false, true);
+        if mistakes::is_made(Mistake::UnansweredIsrChangeIsRefused) {
+            return self.refused();
+        }
+        let waits_on = self.is_asking && mistakes::is_made(Mistake::IsrChangeIsNotAskedAgain);
+        (self.is_asking, self.is_uncertain) = (waits_on, true);
     }
 }
 
@@ -346,6 +359,19 @@ mod tests {
         assert_eq!(view.committed_end(Offset(20), 1), Some(Offset(20)));
     }
 
+    /// The first one may still arrive, and be granted.
+    #[test]
+    fn a_refusal_says_nothing_of_an_earlier_question() {
+        let mut view = leader(&[1]);
+        view.fetched(process(2), Offset(0)..Offset(12), Offset(12), at(1));
+        assert!(view.next_isr(Offset(12), Offset(12), LAG, at(1), anybody).is_some());
+        view.unanswered();
+        view.fetched(process(3), Offset(0)..Offset(12), Offset(12), at(2));
+        assert_eq!(view.next_isr(Offset(12), Offset(12), LAG, at(2), anybody), Some((isr(&[1, 2, 3]), 5)));
+        view.refused();
+        assert_eq!(view.committed_end(Offset(20), 1), Some(Offset(12)));
+    }
+
     #[test]
     fn who_lags_too_long_leaves_the_isr() {
         let mut view = leader(&[1, 2, 3]);
@@ -417,7 +443,7 @@ mod tests {
             "the same ISR: the answer says what became of the first question"
         );
         assert_eq!(view.committed_end(Offset(50), 1), Some(Offset(12)));
-        view.refused();
+        view.decided();
         assert_eq!(view.committed_end(Offset(50), 1), Some(Offset(50)));
         assert_eq!(view.next_isr(Offset(50), Offset(50), LAG, at(2), |_, _| false), None);
     }

@@ -10,6 +10,7 @@ use node::Belief;
 use parking_lot::Mutex;
 
 use crate::plan::Plan;
+use crate::witness::Witness;
 
 /// How many offsets are remembered with their metadata: more than nodes can be apart for long.
 const IMAGES_MAX: usize = 500;
@@ -28,6 +29,8 @@ pub(crate) struct Agreement {
     /// How many replicas each partition has at any time.
     replicas_count: usize,
     said: Arc<Mutex<Said>>,
+    /// What they were seen to do.
+    pub(crate) witness: Arc<Witness>,
 }
 
 #[derive(Default)]
@@ -41,7 +44,7 @@ struct Said {
 
 impl Agreement {
     pub(crate) fn new(plan: &Plan) -> Self {
-        Self { replicas_count: plan.replicas_count as usize, said: Arc::default() }
+        Self { replicas_count: plan.replicas_count as usize, said: Arc::default(), witness: Arc::default() }
     }
 
     /// A node says what it takes for true.

@@ -1,12 +1,12 @@
 //! The nodes of a run: formatted once, kept running by a supervisor each, as an operator would, and stopped in order when
 //! asked.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use env::Env;
+use env::{Disk, Env};
 use model::{NodeId, Uuid};
 use node::{Node, NodeConfig};
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
@@ -15,6 +15,7 @@ use crate::agreement::Agreement;
 use crate::history::History;
 use crate::plan::Plan;
 use crate::sim_env::SimEnv;
+use crate::witness::Witness;
 use crate::{Host, World};
 
 pub(crate) const PORT: u16 = 9092;
@@ -85,6 +86,7 @@ impl Cluster {
             }
             let formatted = format(plan, member.id).run(&member.host.boot()).await;
             formatted.unwrap_or_else(|error| panic!("a healthy disk cannot be formatted: {error}"));
+            agreement.witness.watch(member.id, &member.host);
             cluster.supervise(index, plan.node_config(world, member.id), history.clone());
         }
         cluster
@@ -92,6 +94,10 @@ impl Cluster {
 
     pub(crate) fn members(&self) -> &[Member] {
         &self.members
+    }
+
+    pub(crate) fn witness(&self) -> &Witness {
+        &self.agreement.witness
     }
 
     fn supervise(&self, index: usize, config: NodeConfig, history: History) {
@@ -125,13 +131,17 @@ impl Cluster {
                 return;
             }
         };
+        let mark = env.disk().read(&Path::new(LOG_DIR).join(".kafka_cleanshutdown")).await;
+        assert!(mark.is_err(), "marked as closed: the logs of {}, which runs", member.id);
         loop {
             if let Some(reason) = env::timeout(&env, LOOK, node.failed()).await {
                 tracing::info!(node = member.id.0, reason, "the node gives up");
                 return;
             }
-            self.agreement.hear(member.id, &node.belief());
+            let belief = node.belief();
+            self.agreement.hear(member.id, &belief);
             if member.stop.swap(false, Ordering::Relaxed) {
+                self.witness().partitions.lock().stops(member.id, belief.broker_epoch);
                 let is_closed = node.stop().await;
                 member.closed_count.fetch_add(u64::from(is_closed), Ordering::Relaxed);
                 member.stopped_count.fetch_add(1, Ordering::Relaxed);

@@ -7,11 +7,12 @@
 use std::path::Path;
 use std::time::Duration;
 
-use model::Instant;
+use model::{Instant, NodeId};
 
 use crate::cluster::{Cluster, LOG_DIR};
 use crate::plan::{Flush, Plan};
 use crate::rng::Rng;
+use crate::witness::Witness;
 use crate::{DiskFault, Host, World};
 
 /// What can go wrong.
@@ -29,11 +30,15 @@ pub(crate) enum Fault {
     Stop,
     /// Nothing of the process runs for a while.
     Pause,
+    /// The same while all else is well, until the others do without it.
+    Silence,
     ResetConnections,
     /// Cut off from all others and from clients.
     Isolated,
     /// Cut off from all others; clients get through.
     IsolatedFromNodes,
+    /// The same for the leader of the quorum, and then for whoever has just taken over instead.
+    Seesaw,
     /// Clients get through to none of the others.
     CutFromClients,
     /// Two nodes do not hear each other, others hear both.
@@ -55,7 +60,7 @@ pub(crate) enum Fault {
 }
 
 /// All of them, the important ones more often.
-pub(crate) const FAULTS: [Fault; 28] = [
+pub(crate) const FAULTS: [Fault; 31] = [
     Fault::Kill,
     Fault::Kill,
     Fault::KillAll,
@@ -67,10 +72,13 @@ pub(crate) const FAULTS: [Fault; 28] = [
     Fault::Stop,
     Fault::Pause,
     Fault::Pause,
+    Fault::Silence,
     Fault::ResetConnections,
     Fault::Isolated,
     Fault::Isolated,
     Fault::IsolatedFromNodes,
+    Fault::Seesaw,
+    Fault::Seesaw,
     Fault::CutFromClients,
     Fault::PairCut,
     Fault::OneWayCut,
@@ -88,6 +96,8 @@ pub(crate) const FAULTS: [Fault; 28] = [
 
 /// How long the cluster is left alone before the next fault begins.
 const QUIET: std::ops::Range<Duration> = Duration::from_millis(200)..Duration::from_secs(8);
+/// One time in four no longer than this: the next fault meets what the last one has set off.
+const QUIET_SHORT: std::ops::Range<Duration> = Duration::ZERO..Duration::from_millis(1500);
 
 /// How long a fault lasts: as often between one and two seconds as between four and eight.
 const LENGTH_MIN: Duration = Duration::from_millis(100);
@@ -109,6 +119,8 @@ impl Fault {
             self,
             Fault::KillAll
                 | Fault::PowerLossOfAll
+                | Fault::Silence
+                | Fault::Seesaw
                 | Fault::IsolatedFromNodes
                 | Fault::PairCut
                 | Fault::OneWayCut
@@ -125,13 +137,15 @@ const REST_AFTER_ALL: Duration = Duration::from_secs(5);
 /// What ends a fault, and when.
 type End = (Instant, Box<dyn FnOnce() + Send>);
 
-/// Makes faults. All is well when this ends, but for what the last ones broke for good.
+/// Makes faults. All is well when this ends, but for what the last ones broke for good. `read_damaged` sets a reader on a
+/// node with damaged records.
 pub(crate) async fn strike(
     world: &World,
     cluster: &Cluster,
     clients: &Host,
     plan: &Plan,
     duration: Duration,
+    read_damaged: impl Fn(NodeId),
 ) {
     let end = world.now() + duration;
     let mut rng = Rng::new(world.random(Rng::next_u64));
@@ -151,7 +165,8 @@ pub(crate) async fn strike(
             break;
         }
         let fault = *rng.choose(&plan.faults);
-        let mut quiet = rng.duration(QUIET);
+        let quiet = if rng.one_in(4) { QUIET_SHORT } else { QUIET };
+        let mut quiet = rng.duration(quiet);
         let loses_records = match fault {
             Fault::PowerLoss => plan.flush == Flush::ByTheSystem,
             Fault::DamagedRecords | Fault::EmptyDisk => true,
@@ -159,8 +174,15 @@ pub(crate) async fn strike(
         };
         if loses_records && plan.brokers_count > 1 {
             ends.drain(..).for_each(|(_, undo)| undo());
-            lose_one(world, cluster, fault, &mut rng).await;
+            lose_one(world, cluster, fault, &mut rng, &read_damaged).await;
+        } else if fault == Fault::Silence {
+            ends.drain(..).for_each(|(_, undo)| undo());
+            silence_one(world, cluster, &mut rng).await;
         } else {
+            if fault == Fault::Seesaw {
+                ends.drain(..).for_each(|(_, undo)| undo());
+                seesaw(world, cluster, &mut rng).await;
+            }
             let length = LENGTH_MIN * (1 << rng.below(DOUBLINGS_MAX)) as u32;
             let length = rng.duration(length..length * 2);
             tracing::info!(at = ?world.now().since_origin(), ?fault, ?length, "strike");
@@ -176,7 +198,13 @@ pub(crate) async fn strike(
 }
 
 /// Lets one node lose power while all is well, and perhaps some records or all partitions, and waits until all is well again.
-async fn lose_one(world: &World, cluster: &Cluster, fault: Fault, rng: &mut Rng) {
+async fn lose_one(
+    world: &World,
+    cluster: &Cluster,
+    fault: Fault,
+    rng: &mut Rng,
+    read_damaged: impl Fn(NodeId),
+) {
     if cluster.in_sync(RECOVERY_LIMIT).await.is_err() {
         return;
     }
@@ -184,8 +212,14 @@ async fn lose_one(world: &World, cluster: &Cluster, fault: Fault, rng: &mut Rng)
     world.sleep(CALM).await;
     if cluster.in_sync(RECOVERY_LIMIT).await.is_ok() {
         let member = rng.choose(cluster.members());
+        // The worst moment, if it comes soon.
+        let latest = world.now() + LOOK;
+        while world.now() < latest && !cluster.witness().partitions.lock().has_just_rolled(member.id) {
+            world.sleep(Duration::from_millis(1)).await;
+        }
         tracing::info!(at = ?world.now().since_origin(), node = member.id.0, ?fault, "lose power, alone");
         member.host.lose_power();
+        cluster.witness().partitions.lock().may_have_lost(member.id, fault == Fault::PowerLoss);
         if fault == Fault::EmptyDisk {
             let metadata = storage::metadata_partition_dir(Path::new(LOG_DIR));
             member.host.lose_dirs(Path::new(LOG_DIR), |name| !metadata.ends_with(name));
@@ -197,12 +231,63 @@ async fn lose_one(world: &World, cluster: &Cluster, fault: Fault, rng: &mut Rng)
         while member.host.is_damaged(are_records) {
             let waited = world.now().saturating_since(began);
             assert!(waited < RECOVERY_LIMIT, "damaged for {RECOVERY_LIMIT:?}: records of {}", member.id);
+            if rng.one_in(3) {
+                read_damaged(member.id);
+            }
             world.sleep(LOOK).await;
         }
         if let Err(missing) = cluster.in_sync(RECOVERY_LIMIT).await {
             panic!("not in sync {RECOVERY_LIMIT:?} after {} lost power: {missing}", member.id);
         }
     }
+}
+
+/// Pauses one node while all is well. The others have to get on without it: a fault need not end.
+async fn silence_one(world: &World, cluster: &Cluster, rng: &mut Rng) {
+    if cluster.in_sync(RECOVERY_LIMIT).await.is_err() {
+        return;
+    }
+    let (member, began) = (&cluster.members()[victim(cluster, rng)], world.now());
+    tracing::info!(at = ?began.since_origin(), node = member.id.0, "fall silent, alone");
+    member.host.pause();
+    let Witness { voters, partitions } = cluster.witness();
+    let is_replaced = || voters.lock().do_without(member.id) && partitions.lock().is_fenced(member.id);
+    while !is_replaced() && voters.lock().can_spare_one() {
+        assert!(world.now() < began + RECOVERY_LIMIT, "waited for: {}, which is silent", member.id);
+        world.sleep(LOOK).await;
+    }
+    member.host.resume();
+}
+
+/// Leaves two nodes with records that only they have, of two epochs, and the second one cut off.
+async fn seesaw(world: &World, cluster: &Cluster, rng: &mut Rng) {
+    let Witness { voters, partitions } = cluster.witness();
+    let isolate_leader = || {
+        let leader = voters.lock().leader()?;
+        let (own, others): (Vec<_>, Vec<_>) =
+            cluster.members().iter().partition(|member| member.id == leader);
+        world.heal();
+        others.iter().for_each(|other| world.partition(&own[0].host, &other.host));
+        Some(leader)
+    };
+    let Some(first) = isolate_leader() else { return };
+    let (with_partitions, deadline) = (rng.one_in(2), world.now() + QUIET.end);
+    let is_replaced =
+        || voters.lock().leader() != Some(first) && (!with_partitions || partitions.lock().is_fenced(first));
+    while !is_replaced() && voters.lock().can_spare_one() && world.now() < deadline {
+        world.sleep(LENGTH_MIN).await;
+    }
+    if with_partitions {
+        world.sleep(rng.duration(QUIET_SHORT)).await;
+    }
+    isolate_leader();
+}
+
+/// The index of a member; of the quorum's leader more often.
+fn victim(cluster: &Cluster, rng: &mut Rng) -> usize {
+    let leader = cluster.witness().voters.lock().leader().filter(|_| rng.one_in(4));
+    let index = cluster.members().iter().position(|member| Some(member.id) == leader);
+    index.unwrap_or_else(|| rng.below(cluster.members().len() as u64) as usize)
 }
 
 /// Whether a file has records of a partition that is there; the metadata log is none.
@@ -220,7 +305,7 @@ fn begin(
     fault: Fault,
     rng: &mut Rng,
 ) -> Box<dyn FnOnce() + Send> {
-    let index = rng.below(cluster.members().len() as u64) as usize;
+    let index = victim(cluster, rng);
     let member = &cluster.members()[index];
     let host = member.host.clone();
     let others = || {
@@ -264,6 +349,7 @@ fn begin(
             others().iter().for_each(|other| world.partition(&host, other));
             return heal;
         }
+        Fault::Seesaw => return heal,
         Fault::CutFromClients => {
             others().iter().for_each(|other| world.partition(other, clients));
             return heal;
@@ -300,7 +386,7 @@ fn begin(
         }
         Fault::BitRot => host.rot(|_, name| name.ends_with("index")),
         // Only without others; see `strike`.
-        Fault::DamagedRecords | Fault::EmptyDisk => {}
+        Fault::Silence | Fault::DamagedRecords | Fault::EmptyDisk => {}
         Fault::ClockJump => host.jump_clock(rng.range(0..7_200_000) as i64 - 3_600_000),
     }
     Box::new(|| {})

@@ -46,6 +46,8 @@ mod sim_env;
 mod trace;
 mod value;
 #[cfg(feature = "node")]
+mod witness;
+#[cfg(feature = "node")]
 mod workload;
 mod world;
 

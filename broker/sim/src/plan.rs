@@ -103,7 +103,12 @@ impl Plan {
             lone_controllers_count: if brokers_count > 2 && rng.one_in(4) { CONTROLLERS_COUNT } else { 0 },
             flush: if rng.one_in(2) { Flush::EveryRecord } else { Flush::ByTheSystem },
             replicas_count,
-            isr_min: if replicas_count > 2 && !rng.one_in(4) { 2 } else { 1 },
+            isr_min: match rng.below(5) {
+                0 => 1,
+                // Then every fault leaves too few.
+                1 => replicas_count,
+                _ => (replicas_count - 1).max(1),
+            },
             has_eligible_leaders: !rng.one_in(4),
             has_snapshots: !rng.one_in(3),
             faults,

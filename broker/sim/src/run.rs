@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::CreateTopic;
+use env::Env;
 use model::Instant;
 
 use crate::World;
@@ -20,9 +21,9 @@ use crate::planted::Planted;
 use crate::replicas;
 use crate::trace::TraceHash;
 use crate::workload::{
-    Desk, Moves, SharedTopic, Table, Topics, change_topics, change_voters, consume_in_group, drain,
-    group_offsets_are_kept, move_replicas, nobody_is_left, read_along, trim, watch_bounds, write_once,
-    write_plain,
+    Desk, Moves, SharedTopic, Table, Topics, change_topics, change_voters, commit_and_peek, consume_in_group,
+    drain, group_offsets_are_kept, hand_over, move_replicas, nobody_is_left, overtake, read_along,
+    read_replicas, relax_isr_min, trim, watch_bounds, write_once, write_plain,
 };
 
 /// How long faults strike.
@@ -47,6 +48,7 @@ const OPERATIONS_PER_SECOND_MIN: f64 = 100.0;
 const FAULTS_MIN: u64 = 5;
 
 const GROUP: &str = "readers";
+const QUIET_GROUP: &str = "pair";
 
 /// A topic that keeps the newest value of each key.
 pub(crate) const COMPACTED_TOPIC: &str = "table";
@@ -132,19 +134,31 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
 
         let began = world.now();
         let length = world.random(|rng| rng.duration(STRUCK));
-        strike(world, &cluster, &clients, &plan, length).await;
+        let read_damaged = |node| {
+            let read = read_replicas(desk.clone(), node, events.clone());
+            desk.env.spawn("read-replicas", async { read.await.unwrap_or_default() });
+        };
+        strike(world, &cluster, &clients, &plan, length, read_damaged).await;
         let healed = world.now();
         tracing::info!(at = ?healed.since_origin(), "all is well again");
         if let Err(missing) = cluster.in_sync(SYNC_LIMIT).await {
             panic!("not in sync {SYNC_LIMIT:?} after the last fault: {missing}");
         }
         demand_progress(world, &history, healed).await;
+        overtake(&desk, 30, &events).await;
+        let hands_over = world.random(|rng| rng.one_in(4));
+        if hands_over {
+            hand_over(&desk, QUIET_GROUP, &events).await;
+        }
         let rate = make_up(world, &history, began).await;
         desk.stop().await;
         tracing::info!(at = ?world.now().since_origin(), operations = ?history.operations(), "clients have stopped");
 
         read_everything(&desk, &shared, &kept).await;
         nobody_is_left(&desk, GROUP).await;
+        if hands_over {
+            nobody_is_left(&desk, QUIET_GROUP).await;
+        }
         if let Err(missing) = cluster.in_sync(SYNC_LIMIT).await {
             panic!("not in sync after the clients have stopped: {missing}");
         }
@@ -222,6 +236,10 @@ fn begin_work(desk: &Desk, kept: &Kept, events: &SharedTopic, trimmed: &SharedTo
         desk.begin("group-fetch", consume_in_group(desk.clone(), GROUP.to_owned(), events.clone()));
     }
     desk.history.expect("commit-offset");
+    if desk.replicas_count > 1 && desk.env.random_u64().is_multiple_of(3) {
+        desk.begin("commit-and-peek", commit_and_peek(desk.clone(), events.clone()));
+    }
+    desk.env.spawn("relax", relax_isr_min(desk.clone(), COMPACTED_TOPIC));
     desk.begin("change-topic", change_topics(desk.clone(), kept.topics.clone()));
     for table in &kept.tables {
         desk.begin("write-table", table.clone().keep(desk.clone()));

@@ -1,5 +1,6 @@
 //! The world as one process of a host sees it.
 
+use std::any::Any;
 use std::sync::Arc;
 
 use env::Env;
@@ -59,6 +60,13 @@ impl Env for SimEnv {
     fn buggify(&self, one_in: u64) -> bool {
         let mut state = self.disk.shared.lock();
         state.buggifies && state.rng.one_in(one_in)
+    }
+
+    fn expose(&self, state: &dyn Any) {
+        let onlooker = self.disk.shared.lock().hosts[self.disk.host].onlooker.clone();
+        if let Some(onlooker) = onlooker {
+            onlooker(self.disk.process, state);
+        }
     }
 
     async fn settle(&self) {

@@ -5,6 +5,7 @@
 
 mod balance;
 mod group;
+mod handover;
 mod read;
 mod table;
 mod topics;
@@ -17,15 +18,16 @@ use std::time::Duration;
 
 use client::{Client, ClientConfig, ConnectionConfig};
 use env::Env;
-use model::{Instant, LeaderEpoch, PartitionIndex, TopicPartition};
+use model::{Instant, LeaderEpoch, Offset, PartitionIndex, TopicPartition};
 
 pub(crate) use balance::{Moves, move_replicas};
-pub(crate) use group::{consume_in_group, group_offsets_are_kept, nobody_is_left};
-pub(crate) use read::{drain, read_along, watch_bounds};
+pub(crate) use group::{commit_and_peek, consume_in_group, group_offsets_are_kept, nobody_is_left};
+pub(crate) use handover::hand_over;
+pub(crate) use read::{drain, read_along, read_replicas, watch_bounds};
 pub(crate) use table::Table;
-pub(crate) use topics::{Topics, change_topics};
+pub(crate) use topics::{PASSING_PREFIX, Topics, change_topics, relax_isr_min};
 pub(crate) use voters::change_voters;
-pub(crate) use write::{trim, write_once, write_plain};
+pub(crate) use write::{overtake, trim, write_once, write_plain};
 
 use crate::agreement::{Agreement, InSync};
 use crate::cluster::{self, PORT, host_name};
@@ -34,6 +36,7 @@ use crate::plan::Plan;
 use crate::planted::Planted;
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
+use crate::value::Value;
 
 /// How long one request may take.
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
@@ -211,6 +214,21 @@ impl Desk {
                 env.sleep(cluster::LOOK).await;
             }
         });
+    }
+
+    /// A write was acknowledged for good, so it is committed; see [`History::acknowledged`].
+    fn acknowledged(&self, partition: &TopicPartition, base: Option<Offset>, values: &[Value]) {
+        self.history.acknowledged(partition, base, values);
+        let end = self.committed_count(|at| at == partition);
+        let is_alone = self.replicas_count == 1;
+        assert!(
+            is_alone || base < Some(Offset(end)),
+            "told too early: of {base:?} in {partition}, committed up to {end}"
+        );
+    }
+
+    fn committed_count(&self, is_chosen: impl Fn(&TopicPartition) -> bool) -> i64 {
+        self.agreement.witness.partitions.lock().committed_count(is_chosen)
     }
 
     fn is_running(&self) -> bool {

@@ -8,6 +8,7 @@
 //! drops its tasks and resets its sockets, and loses nothing that it wrote. Losing power does that to all processes of
 //! the host, without a word to the other side of its connections, and takes what the disk had not made durable.
 
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 use std::pin::Pin;
@@ -41,6 +42,8 @@ type TaskId = u64;
 pub(crate) type HostId = usize;
 pub(crate) type ProcessId = u64;
 type TaskFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
+/// Is shown what a process [exposes](env::Env::expose).
+type Onlooker = Arc<dyn Fn(ProcessId, &dyn Any) + Send + Sync>;
 
 /// A simulated world. Clones share it.
 #[derive(Clone)]
@@ -85,6 +88,7 @@ pub(crate) struct HostState {
     pub(crate) clock_ahead_ms: i64,
     /// How many nanoseconds its clocks count while a million pass.
     clock_rate: u64,
+    pub(crate) onlooker: Option<Onlooker>,
 }
 
 /// The rate of a clock that is right.
@@ -171,6 +175,7 @@ impl World {
                 powered: true,
                 clock_ahead_ms: 0,
                 clock_rate: CLOCK_RATE,
+                onlooker: None,
             });
             state.hosts.len() - 1
         });
@@ -339,6 +344,11 @@ impl Host {
     /// Its name.
     pub fn name(&self) -> String {
         self.shared.lock().hosts[self.id].name.clone()
+    }
+
+    /// Shows `onlooker` all that the host's processes [expose](env::Env::expose), each with a number of its own.
+    pub fn watch(&self, onlooker: impl Fn(u64, &dyn Any) + Send + Sync + 'static) {
+        self.shared.lock().hosts[self.id].onlooker = Some(Arc::new(onlooker));
     }
 
     /// Starts a process whose first task is `main`; it ends when that does.

@@ -4,6 +4,7 @@ use std::io;
 use std::path::Path;
 
 use env::{Disk, Env};
+use mistakes::Mistake;
 use model::BrokerEpoch;
 use serde::Deserialize;
 
@@ -31,7 +32,9 @@ impl CleanShutdown {
     pub async fn take<E: Env>(env: &E, dir: &Path) -> Result<Option<CleanShutdown>, StorageError> {
         let path = dir.join(FILE_NAME);
         let Some(bytes) = small_file::read(env, &path).await? else { return Ok(None) };
-        match env.disk().remove_file(&path).await {
+        let stays = mistakes::is_made(Mistake::CleanShutdownMarkStays);
+        let removed = if stays { Ok(()) } else { env.disk().remove_file(&path).await };
+        match removed {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
                 return Err(StorageError::new("remove", &path, error));
             }

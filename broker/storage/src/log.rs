@@ -212,6 +212,7 @@ impl<E: Env> Log<E> {
         if moves {
             self.high_watermark = bounded;
             self.producers.commit(bounded);
+            self.env.expose(self);
         }
         moves
     }
@@ -337,6 +338,7 @@ impl<E: Env> Log<E> {
         assert!(self.recovery_point <= self.log_end_offset, "the recovery point passed the log end");
         let mut last = self.segments.iter().rev().map(|segment| segment.base);
         assert!(last.next() > last.next(), "segments are in order");
+        self.env.expose(self);
     }
 }
 

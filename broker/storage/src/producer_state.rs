@@ -121,6 +121,9 @@ impl ProducerState {
         }
         let last_sequence = entry.last_sequence();
         let expected = if last_sequence == i32::MAX { 0 } else { last_sequence + 1 };
+        if batch.base_sequence > expected && mistakes::is_made(Mistake::SequenceGapIsAccepted) {
+            return Ok(None);
+        }
         if batch.base_sequence == expected { Ok(None) } else { Err(out_of_order(last_sequence)) }
     }
 

@@ -51,22 +51,28 @@ pub fn produce(context: &Context, kind: Kind, scale: Scale, is_guarded: bool) ->
     cluster.create_topic(TOPIC, 16)?;
     cluster.wait_until_in_sync()?;
     load::touch_memory(scale)?;
-    let measured = fill(context, &cluster, TOPIC, records)?;
+    let (measured, load) = fill(context, &cluster, TOPIC, records)?;
     let mut readings = measured.per_gigabyte(records * RECORD_BYTES, "produced");
     let gigabytes = (records * RECORD_BYTES) as f64 / 1e9;
     readings.push(reading("CPU of all brokers a GB", "s", measured.broker.total().as_secs_f64() / gigabytes));
+    let round_trip_ms = load.round_trip_p99()?.as_secs_f64() * 1e3;
+    readings.push(reading("p99 of a request's round trip, in the worst interval", "ms", round_trip_ms));
     Ok(readings)
 }
 
 /// Writes records, acknowledged by all in-sync replicas.
-fn fill(context: &Context, cluster: &Cluster, topic: &str, records: u64) -> Result<cases::Measured> {
+fn fill(context: &Context, cluster: &Cluster, topic: &str, records: u64) -> Result<(cases::Measured, Load)> {
     let log = context.scratch("load")?.join("log");
     let mut load = Load::produce_to(&cluster.bootstrap(), topic, records, RECORD_BYTES, log);
     load.options(&["-a", "-1", "-X", "linger.ms=10"]);
+    // Statistics each half second for a million records: a small load ends sooner.
+    load.options(&["-T", &(records / 2000).max(1).to_string()]);
     let cpu = || {
         cluster.members.iter().try_fold(Cpu::default(), |sum, member| Ok(sum.plus(usage::cpu(member.id()?)?)))
     };
-    cases::measure_by(cpu, &load, || load.start_by(|program| cluster.network.command(program)))
+    let measured =
+        cases::measure_by(cpu, &load, || load.start_by(|program| cluster.network.command(program)))?;
+    Ok((measured, load))
 }
 
 /// A leader, the active controller and a node that stops in order, under a steady load on many partitions. An error
@@ -82,7 +88,11 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
     let (bootstrap, keys) = (cluster.bootstrap(), ["--repeating-keys", "5000"]);
     let producer = Producer::start(context, &cluster.network, &bootstrap, TOPIC, 5000, &keys)?;
     producer.wait_for_progress()?;
-    std::thread::sleep(observed);
+    // The producer's own start is not counted.
+    std::thread::sleep(observed / 2);
+    let since = now_ms()?;
+    std::thread::sleep(observed / 2);
+    let undisturbed = since..now_ms()?;
 
     let mut readings = Vec::new();
     let restart = |cluster: &mut Cluster, number: u8| -> Result<Duration> {
@@ -138,6 +148,7 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
         ("longest wait for an ack after kill -9 of a leader", after_leader),
         ("the same of the active controller", after_controller),
         ("the same after SIGTERM of a leader", after_stop),
+        ("the same before any fault", undisturbed),
     ];
     for (name, when) in waits {
         readings.push(reading(name, "s", acknowledged.longest_wait(when).as_secs_f64()));

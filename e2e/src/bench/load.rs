@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
 
 use super::Scale;
 use crate::broker::Broker;
@@ -80,6 +81,17 @@ impl Load {
             process::tail(&log, 15)
         );
         Ok(())
+    }
+
+    /// The highest 99th percentile of a broker's round trips in the statistics that the program printed (`-T`). An
+    /// error if there are none.
+    pub fn round_trip_p99(&self) -> Result<Duration> {
+        let log = std::fs::read_to_string(&self.log)?;
+        let statistics = log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+        let highest_us = statistics.filter_map(|interval| {
+            interval["brokers"].as_object()?.values().filter_map(|broker| broker["rtt"]["p99"].as_u64()).max()
+        });
+        highest_us.max().map(Duration::from_micros).context("rdkafka_performance printed no statistics")
     }
 }
 

@@ -130,6 +130,9 @@ fn apply_batch<E: Env>(
                 break;
             }
         };
+        if record_count > 0 && mistakes::is_made(Mistake::OneRecordOfEachBatchIsLoaded) {
+            break;
+        }
         record_count += 1;
         let key = record.key.unwrap_or_default();
         if header.attributes.is_control() {

@@ -199,6 +199,7 @@ impl<E: Env> Driver<E> {
                     self.log.state.lock().quorum.persisted(persist)
                 }
             };
+            self.log.env.expose(&self.log.state.lock().quorum);
             self.log.leader.send_if_modified(|known| std::mem::replace(known, leader) != leader);
             for action in actions {
                 self.act(action, &mut events).await?;
@@ -246,6 +247,10 @@ impl<E: Env> Driver<E> {
     async fn flush(&mut self) -> Result<(), MetadataLogError> {
         while self.flushed < Some(self.log.with(|log| log.log_end_offset())) {
             let end = self.log.with(|log| log.log_end_offset());
+            if mistakes::is_made(Mistake::FetchedMetadataIsNotFlushed) && self.log.led.borrow().is_none() {
+                self.flushed = Some(end);
+                return self.take(Event::Flushed { end }).await;
+            }
             match storage::flush(&*self.log, end).await {
                 Ok(()) => {
                     let end = self.log.with(|log| log.recovery_point());
@@ -275,7 +280,10 @@ impl<E: Env> Driver<E> {
             }
             Action::Append(batch) => self.append(&batch).await?,
             Action::Commit(offset) => {
-                if log.state.lock().take_committed(offset) {
+                let mut state = log.state.lock();
+                if state.take_committed(offset) {
+                    log.env.expose(&state.committed);
+                    drop(state);
                     self.commits.send_replace(());
                 }
             }
@@ -283,6 +291,10 @@ impl<E: Env> Driver<E> {
                 let ((end, image), voters) = {
                     let state = log.state.lock();
                     (state.committed.clone(), state.quorum.committed_voters().clone())
+                };
+                let image = match mistakes::is_made(Mistake::SnapshotHoldsWhatIsNotCommitted) {
+                    true => Arc::new(log.state.lock().speculative.clone()),
+                    false => image,
                 };
                 if end == id.end_offset {
                     log.env.clone().spawn("metadata-snapshot", async move {
@@ -300,6 +312,13 @@ impl<E: Env> Driver<E> {
                         log.tell(Notice::Event(Event::ProcessEnded(to))).await;
                     }
                     log.tell(Notice::Answered { from: to, id, answer: answer.ok() }).await;
+                    // It arrives twice, and behind later ones. A fetch would wait, and hold these up.
+                    if !matches!(request, Request::Fetch { .. } | Request::ChangeVoters { .. })
+                        && log.env.buggify(4)
+                    {
+                        log.env.sleep(Duration::from_millis(log.env.random_u64() % 2000)).await;
+                        let _ = log.ask(to, &request).await;
+                    }
                 });
             }
             Action::Reply { id, reply } => {

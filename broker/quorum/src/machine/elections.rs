@@ -119,6 +119,9 @@ impl Quorum {
             Role::Follower(follower) if now >= follower.until => {
                 if self.may_campaign() {
                     self.campaign(now, actions)?;
+                } else if mistakes::is_made(Mistake::ObserverSticksToASilentLeader) {
+                    let again = Follower { until: now + self.config.timeouts.fetch, ..*follower };
+                    self.role = Role::Follower(again);
                 } else {
                     self.become_one(Role::Unattached { until: now }, actions);
                 }
@@ -240,6 +243,7 @@ impl Quorum {
         };
         let own_end = self.log.last();
         let has_all = log_end >= own_end
+            || log_end.offset >= own_end.offset && mistakes::is_made(Mistake::VoteIgnoresLastEpoch)
             || log_end.epoch == own_end.epoch && mistakes::is_made(Mistake::VoteIgnoresLength);
         let is_granted = may_vote && has_all;
         if is_granted && !is_pre_vote {

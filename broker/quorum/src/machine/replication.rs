@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 
+use mistakes::Mistake;
 use model::{ErrorCode, Instant, LeaderEpoch, Offset};
 
 use super::{Action, Call, Quorum, QuorumError};
@@ -60,6 +61,10 @@ impl Quorum {
         };
         if let Fetched::Diverging(_) | Fetched::Snapshot(_) = offered {
             leader.heard(voters, replica, now);
+            if mistakes::is_made(Mistake::DivergingVoterCountsForTheCommit) {
+                leader.fetched(voters, replica, fetch.log_end.offset, self.log.end(), now);
+                self.advance(now, actions);
+            }
             return Some(self.fetched(offered));
         }
         leader.fetched(voters, replica, fetch.log_end.offset, self.log.end(), now);
@@ -135,7 +140,9 @@ impl Quorum {
                     return Err(QuorumError::CommittedIsLost(end, committed));
                 }
                 self.log.truncate(end);
-                self.voters.truncate(end);
+                if !mistakes::is_made(Mistake::CutOffVotersStillCount) {
+                    self.voters.truncate(end);
+                }
                 actions.push(Action::Truncate(end));
             }
         }

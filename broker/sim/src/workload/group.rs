@@ -25,13 +25,7 @@ pub(crate) async fn consume_in_group(desk: Desk, group: String, topic: SharedTop
     while desk.is_running() {
         // Its own client: a broker works off the requests of a connection one by one, and joining waits.
         let client = desk.client();
-        let config = GroupConfig {
-            session_timeout: SESSION_TIMEOUT,
-            rebalance_timeout: SESSION_TIMEOUT,
-            heartbeat_interval: Duration::from_millis(300),
-            ..GroupConfig::new(group.clone(), vec![topic.name.clone()])
-        };
-        let mut member = GroupMember::new(client.clone(), config);
+        let mut member = member(&client, &group, &topic);
         while desk.is_running() && !rng.one_in(20) {
             let shift = Shift { desk: &desk, client: &client, group: &group };
             if shift.work(&mut member, &mut rng).await.is_err() {
@@ -45,6 +39,42 @@ pub(crate) async fn consume_in_group(desk: Desk, group: String, topic: SharedTop
         if desk.is_running() {
             desk.pause(&mut rng, Duration::from_secs(2)).await;
         }
+    }
+}
+
+pub(super) fn member(client: &Client<SimEnv>, group: &str, topic: &SharedTopic) -> GroupMember<SimEnv> {
+    let config = GroupConfig {
+        session_timeout: SESSION_TIMEOUT,
+        rebalance_timeout: SESSION_TIMEOUT,
+        heartbeat_interval: Duration::from_millis(300),
+        ..GroupConfig::new(group.to_owned(), vec![topic.name.clone()])
+    };
+    GroupMember::new(client.clone(), config)
+}
+
+/// Commits one offset after the other while somebody else asks for it. Neither may hear of one before the replicas have it.
+pub(crate) async fn commit_and_peek(desk: Desk, topic: SharedTopic) {
+    const GROUP: &str = "counter";
+    let (mut rng, committer, peeker) = (desk.rng(), desk.client(), desk.client());
+    let at = topic.any_partition(&mut rng);
+    let count = |desk: &Desk| desk.committed_count(|at| model::is_internal_topic(&at.topic));
+    for offset in (1..).map(Offset).take_while(|_| desk.is_running()) {
+        let before = count(&desk);
+        let told =
+            move |desk: &Desk| assert!(count(desk) > before, "told too early: of offset {offset} of {GROUP}");
+        let (other, peeker) = (desk.clone(), peeker.clone());
+        desk.env.spawn("peek", async move {
+            let offsets = peeker.fetch_offsets(GROUP, None).await.unwrap_or_default();
+            if offsets.values().any(|commit| commit.offset == offset) {
+                told(&other);
+            }
+        });
+        let outcomes = committer.commit_offsets(GROUP, &[(at.clone(), offset.into())].into()).await;
+        if outcomes.into_iter().all(|(_, outcome)| outcome.is_ok()) {
+            told(&desk);
+            desk.succeeded("commit-and-peek");
+        }
+        desk.pause(&mut rng, Duration::from_secs(2)).await;
     }
 }
 

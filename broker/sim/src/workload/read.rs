@@ -5,11 +5,14 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use client::{Client, FetchedPartition, Fetcher, FetcherConfig, IsolationLevel, OffsetSpec};
+use client::{Client, FetchedPartition, Fetcher, FetcherConfig, IsolationLevel, Lane, OffsetSpec};
 use env::Env;
-use model::{LeaderEpoch, Offset, TopicPartition};
+use model::{LeaderEpoch, NodeId, Offset, TopicPartition};
+use records::Batches;
+use wire::fetch_request::{FetchPartition, FetchTopic};
+use wire::{FetchRequest, Records};
 
-use super::{Desk, SharedTopic};
+use super::{Desk, REQUEST_TIMEOUT, SharedTopic};
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
 use crate::value::Value;
@@ -48,6 +51,32 @@ pub(crate) async fn read_along(desk: Desk, topics: Vec<SharedTopic>) {
             desk.pause(&mut rng, PAUSE_MAX).await;
         }
     }
+}
+
+/// Reads a topic from one node, be it leader or follower, as far as that gives it away: no batch may be damaged.
+pub(crate) async fn read_replicas(desk: Desk, node: NodeId, topic: SharedTopic) -> Option<()> {
+    let client = desk.client();
+    let topic_id = client.topic(&topic.name).await.ok()?.id;
+    let connection = client.broker(node, Lane::Produce).await.ok()?;
+    let from_start =
+        |partition| FetchPartition { partition, partition_max_bytes: i32::MAX, ..Default::default() };
+    let mut open: Vec<FetchPartition> = (0..topic.partitions_count).map(from_start).collect();
+    while let Some(mut wanted) = open.pop() {
+        let topics =
+            vec![FetchTopic { topic: topic.name.clone(), topic_id, partitions: vec![wanted.clone()] }];
+        let request = FetchRequest { topics, ..FetchRequest::default() };
+        let mut response = connection.request(&request, REQUEST_TIMEOUT).await.ok()?;
+        let Some(Records::Bytes(bytes)) = response.responses.pop()?.partitions.pop()?.records else {
+            continue;
+        };
+        for batch in Batches::new(&bytes) {
+            let next = batch.and_then(|batch| batch.verify_crc().map(|()| batch.header.next_offset()));
+            wanted.fetch_offset =
+                next.unwrap_or_else(|error| panic!("changed: {node} serves damage: {error}")).0;
+        }
+        open.extend((!bytes.is_empty()).then_some(wanted));
+    }
+    Some(())
 }
 
 /// Settings that hit the limits of single answers now and then.

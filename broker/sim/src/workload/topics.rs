@@ -23,6 +23,9 @@ use crate::rng::Rng;
 use crate::sim_env::SimEnv;
 use crate::value::Value;
 
+/// How the names of these topics begin.
+pub(crate) const PASSING_PREFIX: &str = "topic-";
+
 /// How many topics there are at a time.
 const TOPICS_MAX: usize = 4;
 
@@ -76,7 +79,7 @@ pub(crate) async fn change_topics(desk: Desk, topics: Topics) {
             let name = match gone.is_empty() {
                 true => {
                     names_count += 1;
-                    format!("topic-{names_count}")
+                    format!("{PASSING_PREFIX}{names_count}")
                 }
                 false => rng.choose(&gone).0.clone(),
             };
@@ -98,6 +101,16 @@ pub(crate) async fn change_topics(desk: Desk, topics: Topics) {
         }
         topics.learn(&desk, name, changed);
     }
+}
+
+/// Lets a topic do with one replica once too few are in sync, as people do in an outage.
+pub(crate) async fn relax_isr_min(desk: Desk, topic: &str) {
+    while !desk.agreement.witness.partitions.lock().has_eligible(topic) {
+        desk.env.sleep(Duration::from_millis(500)).await;
+    }
+    let (name, value) = ("min.insync.replicas".to_owned(), Some("1".to_owned()));
+    let changes = [(ConfigResource::topic(topic), vec![AlterConfig { name, op: AlterConfigOp::Set, value }])];
+    desk.client().incremental_alter_configs(&changes.into(), false).await;
 }
 
 /// Changes a topic in some way; what it is then, unless that is not known.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client::{Client, ClientError, Lane, Producer, ProducerConfig, ProducerRecord};
 use env::Env;
-use model::{ErrorCode, Offset, TimestampMs, TopicPartition};
+use model::{ErrorCode, Offset, ProducerEpoch, ProducerId, TimestampMs, TopicPartition};
 use records::{BatchBuilder, Compression};
 use wire::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 
@@ -55,7 +55,7 @@ pub(crate) async fn write_plain(desk: Desk, writer: u32, topic: SharedTopic) {
                 }
                 // What only the leader has may go with it.
                 if acks == -1 || desk.replicas_count == 1 {
-                    desk.history.acknowledged(&partition, Some(base), &values);
+                    desk.acknowledged(&partition, Some(base), &values);
                 }
                 desk.history.succeeded("produce", values.len() as u64, desk.env.now());
                 desk.pause(&mut rng, REST_MAX).await;
@@ -144,7 +144,7 @@ pub(crate) async fn write_once(desk: Desk, writer: u32, topic: SharedTopic) {
             for (value, delivery) in deliveries {
                 match delivery.wait().await {
                     Ok(delivered) => {
-                        desk.history.acknowledged(&delivered.partition, delivered.offset, &[value]);
+                        desk.acknowledged(&delivered.partition, delivered.offset, &[value]);
                         desk.succeeded("produce-once");
                     }
                     Err(_unknown) => {
@@ -161,6 +161,20 @@ pub(crate) async fn write_once(desk: Desk, writer: u32, topic: SharedTopic) {
             }
             desk.pause(&mut rng, REST_MAX).await;
         }
+    }
+}
+
+/// An idempotent producer's third batch comes before its second, and has to be refused.
+pub(crate) async fn overtake(desk: &Desk, writer: u32, topic: &SharedTopic) {
+    let (client, partition) = (desk.client(), topic.any_partition(&mut desk.rng()));
+    let send = |sequence: i32| {
+        let mut builder = BatchBuilder::new().producer(ProducerId(i64::MAX), ProducerEpoch(0), sequence);
+        let value = Value { writer, number: sequence as u32 };
+        builder.push(desk.env.wall_clock(), None, Some(&value.encode()), &[]);
+        produce(&client, &partition, builder.build(), -1)
+    };
+    if send(0).await.is_ok() {
+        assert!(send(2).await.is_err(), "order: {partition} takes a batch before the one that it follows");
     }
 }
 

@@ -4,6 +4,7 @@ use std::io::IoSlice;
 
 use bytes::Bytes;
 use env::{Disk, Env, File, OpenMode};
+use mistakes::Mistake;
 use model::{LeaderEpoch, Offset, TimestampMs};
 use records::{BATCH_HEADER_SIZE_BYTES, Batch, BatchError, BatchHeader};
 
@@ -216,7 +217,8 @@ impl<E: Env> Log<E> {
         if let Some(aborted) = self.producers.apply(header, body) {
             self.active().note_aborted(aborted);
         }
-        self.unsynced.epochs |= self.epochs.assign(header.leader_epoch, header.base_offset);
+        self.unsynced.epochs |= self.epochs.assign(header.leader_epoch, header.base_offset)
+            && !mistakes::is_made(Mistake::FetchedEpochsAreNotFlushed);
         self.assert_invariants();
     }
 

@@ -71,12 +71,13 @@ impl<E: Env> Log<E> {
         let dir = &self.place.dir;
         let parent = unsynced.parent.then(|| dir.parent().map(PathBuf::from)).flatten();
         let snapshots = self.snapshots.range(self.unsynced_base..).map(|offset| self.snapshot_path(*offset));
+        let syncs_dir = unsynced.dir && !mistakes::is_made(Mistake::FlushForgetsTheDirectory);
         let job = FlushJob {
             env: self.env.clone(),
             files,
             snapshots: snapshots.collect(),
             epochs: unsynced.epochs.then(|| (dir.join(LeaderEpochs::FILE_NAME), self.epochs.to_file())),
-            dirs: unsynced.dir.then(|| dir.clone()).into_iter().chain(parent).collect(),
+            dirs: syncs_dir.then(|| dir.clone()).into_iter().chain(parent).collect(),
             end_offset: self.log_end_offset,
             active_base,
             generation: self.generation,

@@ -116,6 +116,7 @@ impl<E: Env> OpenLog<E> {
         log.draw_jitter();
         if log.segments.is_empty() {
             log.begin_empty().await?;
+            log.env.expose(&log);
             return Ok(log);
         }
         log.load_epochs(&listing).await?;
@@ -386,7 +387,8 @@ impl<E: Env> Log<E> {
                 }
             })
             .await?;
-            if self.config.promises_flush() || has_failed_fsync {
+            let trusts_cache = mistakes::is_made(Mistake::RecoveryTrustsThePageCache);
+            if (self.config.promises_flush() || has_failed_fsync) && !trusts_cache {
                 self.write_again(segment, unflushed_position..scan.segment.size_bytes).await?;
             }
             next_offset = scan.next_offset;
@@ -425,7 +427,9 @@ impl<E: Env> Log<E> {
     /// says is clean; ours never does. A follower begins a segment behind a hole only where that is too large for one
     /// segment, and so for records that were not flushed.
     fn is_hole_of_compaction(&self, from: Offset, to: Offset) -> bool {
-        to <= self.first_dirty_offset || to.0 - from.0 > i64::from(i32::MAX / 2)
+        to <= self.first_dirty_offset
+            || to.0 - from.0 > i64::from(i32::MAX / 2)
+            || mistakes::is_made(Mistake::RecoveryAcceptsHoles)
     }
 
     /// Writes part of a segment again as it is. Once an fsync has failed, the system shows bytes that are not on disk as

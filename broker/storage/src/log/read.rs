@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use env::{Env, FileOf, Part};
+use mistakes::Mistake;
 use model::{Offset, TimestampMs};
 use records::BatchHeader;
 
@@ -133,7 +134,8 @@ impl<E: Env> Log<E> {
                 return Ok(slice);
             };
             let size_bytes = end.position - start;
-            if !segment.checked.contains(&(start..end.position)) {
+            let checks = !mistakes::is_made(Mistake::OldBatchesAreReadUnchecked);
+            if checks && !segment.checked.contains(&(start..end.position)) {
                 slice.unchecked = self.unchecked_to(index, pages, offset, end.position)?;
             }
             let file = segment.log_file(&self.place)?;

@@ -56,6 +56,7 @@ impl<E: Env> Log<E> {
         let truncation = self.begin_truncation(offset, kept)?;
         self.log_start_offset = self.log_start_offset.min(offset);
         self.unsynced.epochs |= self.epochs.truncate_to(offset);
+        self.env.expose(self);
         Ok(Some(truncation))
     }
 
@@ -69,6 +70,7 @@ impl<E: Env> Log<E> {
         self.unsynced_base = offset;
         self.unsynced.epochs |= self.epochs.truncate_to(Offset(0));
         self.producers = ProducerState::default();
+        self.env.expose(self);
         Ok(truncation)
     }
 
@@ -117,7 +119,9 @@ impl<E: Env> Log<E> {
                 }
                 None => *self.active() = Segment::create(&place, self.log_end_offset)?,
             }
-            self.producers = truncated.producers;
+            if !mistakes::is_made(Mistake::TruncationKeepsProducers) {
+                self.producers = truncated.producers;
+            }
             self.producers.commit(self.high_watermark);
             Ok(())
         });
@@ -126,6 +130,11 @@ impl<E: Env> Log<E> {
             self.condition = Condition::Good;
         }
         self.unsynced.dir = true;
+        let mut batches = self.producers.entries().flat_map(|(_, producer)| &producer.batches);
+        debug_assert!(
+            batches.all(|batch| batch.last_offset < self.log_end_offset),
+            "a cut off batch is remembered"
+        );
         self.assert_invariants();
         Ok(())
     }

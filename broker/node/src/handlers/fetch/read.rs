@@ -272,7 +272,8 @@ fn diverging_epoch(
     }
     let (epoch, end) = end_of(model::LeaderEpoch(fetch.last_fetched_epoch)).ok_or(UnknownEpoch)?;
     let is_longer = end.0 < fetch.fetch_offset && !mistakes::is_made(Mistake::LongerTailIsOverlooked);
-    let diverges = epoch.0 < fetch.last_fetched_epoch || is_longer;
+    let is_other = epoch.0 < fetch.last_fetched_epoch && !mistakes::is_made(Mistake::OtherEpochIsOverlooked);
+    let diverges = is_other || is_longer;
     Ok(diverges.then_some((epoch.0, end.0)))
 }
 

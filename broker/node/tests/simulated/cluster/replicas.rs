@@ -1,6 +1,6 @@
 //! What followers say of themselves, and what leaders make of it.
 
-use client::{Acks, Lane};
+use client::{Acks, AlterConfig, AlterConfigOp, ConfigResource, Lane};
 use storage::OffsetCheckpoint;
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::{FetchRequest, ProduceRequest};
@@ -184,4 +184,44 @@ fn open_transactions_that_were_copied_are_not_led() {
             assert_eq!(end.is_ok(), transaction_status == COMPLETED, "{end:?}");
         });
     }
+}
+
+/// A follower that heard of a leader before that one did was refused and rested for a second, and so did all writes.
+#[test]
+fn a_follower_that_comes_too_early_asks_again_soon() {
+    for seed in 0..10 {
+        let (world, hosts) = new_world(seed, 120);
+        world.block_on(async {
+            let client = start_all(&world, &hosts).await;
+            hosts[0].slow_disk(3);
+            let began = world.now();
+            create(&client, TOPIC, 3).await;
+            write(&client, TOPIC, 0..60).await;
+            let took = world.now().saturating_since(began);
+            assert!(took < Duration::from_millis(900), "seed {seed}: {took:?}");
+        });
+    }
+}
+
+/// Followers flushed only what they had just fetched. What they had from before counted as flushed all the same.
+#[test]
+fn a_follower_flushes_all_that_it_tells_of() {
+    let (world, hosts) = new_world(1, 300);
+    world.block_on(async {
+        let client = start_all(&world, &hosts).await;
+        create(&client, TOPIC, 3).await;
+        write(&client, TOPIC, 0..60).await;
+        let (name, value) = ("flush.messages".to_owned(), Some("1".to_owned()));
+        let changes =
+            [(ConfigResource::topic(TOPIC), vec![AlterConfig { name, op: AlterConfigOp::Set, value }])];
+        client.incremental_alter_configs(&changes.into(), false).await;
+        // How far a log is flushed is written down once a minute.
+        world.sleep(Duration::from_secs(70)).await;
+        let follower = &hosts[partitions(&client).await[0].leader.0 as usize % hosts.len()];
+        let flushed = OffsetCheckpoint::RecoveryPoint.read(&follower.boot(), Path::new(DIR)).await.unwrap();
+        assert!(
+            flushed.get(&TopicPartition::new(TOPIC, PartitionIndex(0))) > Some(&Offset(0)),
+            "{flushed:?}"
+        );
+    });
 }
