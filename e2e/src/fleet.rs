@@ -126,7 +126,7 @@ fn wait_metric(fixture: &Fixture, what: &str, count: usize) -> Result<()> {
 fn edit(api: &Api, is_over: &AtomicBool) -> Result<Vec<Duration>> {
     let path = format!("{TOPICS}/{EDITED}");
     let mut took = Vec::new();
-    // To ask again and again would cost the API server about as much as the topics that are made.
+    // To ask again and again would add to the load that is measured.
     let watch = api.send("GET", &format!("{TOPICS}?watch=true&fieldSelector=metadata.name={EDITED}"), "")?;
     let mut changes =
         BufReader::new(watch).lines().map_while(Result::ok).filter(|line| line.starts_with('{'));
@@ -146,6 +146,7 @@ fn edit(api: &Api, is_over: &AtomicBool) -> Result<Vec<Duration>> {
             if is_ready && status["observedGeneration"] == generation {
                 break;
             }
+            ensure!(started.elapsed() < LIMIT, "the edit does not get ready: {status}");
         }
         took.push(started.elapsed());
         std::thread::sleep(Duration::from_millis(100));

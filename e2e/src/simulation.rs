@@ -29,13 +29,12 @@ const PLANTED: &[(&str, &[&str])] = &[
     ("lost-commits", &["committed offset: ", "lost: __consumer_offsets"]),
     ("blind-retry", &["duplicate: "]),
 ];
-/// Mistakes that the shorter run looks for too, of each area: those that a few seeds show.
+/// Mistakes that the shorter run looks for too, one an area: those that a few seeds show.
 const MISTAKES: &[Mistake] = &[
     Mistake::ElectionIsWonOneVoteShort,
     Mistake::FastestReplicaCommits,
     Mistake::SequencesAreNotChecked,
     Mistake::GenerationDoesNotGrow,
-    Mistake::OneRecordOfEachBatchIsLoaded,
     Mistake::UncleanLeaderIsAlwaysAllowed,
 ];
 /// Seeds in which a mistake has to be noticed.
@@ -107,6 +106,11 @@ pub fn run(context: &Context) -> Result<Tally> {
         println!("  {bug} is found in {telling_count} of {SEEDS_PLANTED} seeds");
         checks.that("a planted bug is found", telling_count > 0, format_args!("{bug}: {verdicts:?}"));
     }
+    // The witness sees `lost-commits` before any client does; this loss only clients can see.
+    let arguments = ["--until-failure", "--mistake", &Mistake::OneRecordOfEachBatchIsLoaded.to_string()];
+    let found = verdicts(&simulate(context, SEEDS_PLANTED, &arguments)?);
+    let is_seen = found.values().any(|verdict| verdict.starts_with("committed offset: "));
+    checks.that("clients miss a committed offset that is lost", is_seen, format_args!("{found:?}"));
     let noticed = notice(context, if context.full() { Mistake::ALL } else { MISTAKES })?;
     let missed: Vec<_> = noticed.iter().filter(|(_, is_noticed)| !is_noticed).map(|(name, _)| name).collect();
     checks.that(

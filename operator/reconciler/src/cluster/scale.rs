@@ -101,7 +101,7 @@ pub(super) async fn scale<E: Env>(
     if facts.configs.is_some() && !facts.cluster.spec.paused {
         scaled.problems.extend(cordon(facts, plan, client).await.err().map(|error| unreachable(&error)));
     }
-    let has_moved = match plan::cluster::may_have_to_move(facts) {
+    let has_moved = match plan::cluster::may_have_to_move(facts) || has_seen_moves(worker, key) {
         true => move_partitions(worker, key, facts, plan.may_scale, client, &mut scaled).await,
         false => Ok(true),
     };
@@ -122,6 +122,12 @@ pub(super) async fn scale<E: Env>(
         }
     }
     scaled
+}
+
+/// Whether this operator knows of moves that it has not ended. Where a status has no `since`, the last one of the operator
+/// before may arrive while this one begins some, and say that there are none.
+fn has_seen_moves<E: Env>(worker: &Worker<E>, key: &Key) -> bool {
+    worker.throttles.lock().contains_key(key)
 }
 
 /// Cordons the ready brokers that leave, unless too few would be left: then new topics need them too.
@@ -204,7 +210,7 @@ async fn move_partitions<E: Env>(
     let waiting = moves.targets.keys().filter(|at| !under_way.contains_key(at)).count();
     let count = under_way.len() + waiting;
     if count == 0 {
-        if plan::cluster::is_moving(facts) {
+        if plan::cluster::is_moving(facts) || has_seen_moves(worker, key) {
             gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
         }
         worker.throttles.lock().remove(key);
