@@ -442,7 +442,8 @@ async fn read_until_broken<E: Env>(
     let mut has_answered = false;
     loop {
         let missing_bytes = match buffer.first_chunk() {
-            None => READ_BYTES_MIN,
+            // Small answers share a buffer.
+            None => READ_BYTES_MIN / 8,
             Some(prefix) => match frame::frame_size(*prefix, frame_bytes_max) {
                 Ok(size) if SIZE_PREFIX_BYTES + size <= buffer.len() => {
                     buffer.advance(SIZE_PREFIX_BYTES);
@@ -464,7 +465,9 @@ async fn read_until_broken<E: Env>(
                 Err(error) => return closed(error.to_string()),
             },
         };
-        buffer.reserve(missing_bytes.clamp(READ_BYTES_MIN, READ_AHEAD_BYTES_MAX));
+        if buffer.capacity() - buffer.len() < missing_bytes {
+            buffer.reserve(missing_bytes.clamp(READ_BYTES_MIN, READ_AHEAD_BYTES_MAX));
+        }
         match reader.read(&mut buffer).await {
             Ok(0) => return closed("closed by the other side".to_owned()),
             Ok(_) => {}

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use controller::config::NodeConfigs;
@@ -253,6 +254,16 @@ impl<E: Env> Broker<E> {
         request: &R,
         version: i16,
     ) -> Result<R::Response, RecordError> {
+        self.forward_with_grace(request, version, Duration::ZERO).await
+    }
+
+    /// As [`Broker::forward`], where the controller may answer for `grace` after it is known to be active no more.
+    pub(crate) async fn forward_with_grace<R: wire::Request>(
+        &self,
+        request: &R,
+        version: i16,
+        grace: Duration,
+    ) -> Result<R::Response, RecordError> {
         let mut leader = self.metadata.leader();
         let asked = *leader.borrow_and_update();
         let other = asked.node.filter(|node| *node != self.config.node_id).ok_or(RecordError::NotLeader)?;
@@ -261,11 +272,15 @@ impl<E: Env> Broker<E> {
             let version = connection.version_of::<R>(version)?;
             Ok(connection.request_at(request, version, self.config.request_timeout).await?)
         };
+        let replaced = async {
+            let _ = leader.wait_for(|leader| *leader != asked).await;
+            self.env.sleep(grace).await;
+        };
         tokio::select! {
             biased;
             answer = answer => answer,
             // Who leads no more may never answer.
-            _ = leader.wait_for(|leader| *leader != asked) => Err(RecordError::NotLeader),
+            () = replaced => Err(RecordError::NotLeader),
         }
     }
 

@@ -42,7 +42,7 @@ impl<E: Env> Broker<E> {
             for Change { partition, partition_epoch, .. } in &changes {
                 let answer = answers.get(&(partition.topic_id, partition.at.partition.0)).copied();
                 let answer = match answer {
-                    // Apache Kafka's controllers write nothing where it was so already: there is no change to hear of.
+                    // Apache Kafka's controllers write nothing where the leader was alone and stays so.
                     Some((ErrorCode::None, epoch)) if epoch == *partition_epoch => {
                         partition.isr_not_changed(LeaderView::decided);
                         continue;

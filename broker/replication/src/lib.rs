@@ -223,6 +223,10 @@ impl LeaderView {
             }
         }
         // What became of an earlier question is known once this one is granted, also when it asks for no change.
+        // Apache Kafka's controllers take another order for one, and begin the partition epoch that ends earlier questions.
+        if isr == self.assignment.isr {
+            isr.reverse();
+        }
         self.is_asking = true;
         self.asked.extend(&isr);
         let epoch = |id: &NodeId| self.followers.get(id).map_or(BrokerEpoch(-1), |follower| follower.epoch);
@@ -370,6 +374,22 @@ mod tests {
         assert_eq!(view.next_isr(Offset(12), Offset(12), LAG, at(2), anybody), Some((isr(&[1, 2, 3]), 5)));
         view.refused();
         assert_eq!(view.committed_end(Offset(20), 1), Some(Offset(12)));
+    }
+
+    /// Or Apache Kafka's controllers would begin no partition epoch, and could still grant the earlier question.
+    #[test]
+    fn the_same_isr_is_asked_for_in_another_order() {
+        for (known, asked) in [([1, 2], [2, 1]), ([2, 1], [1, 2])] {
+            let mut view = leader(&known);
+            view.fetched(process(2), Offset(0)..Offset(12), Offset(12), at(1));
+            view.fetched(process(3), Offset(0)..Offset(12), Offset(12), at(1));
+            assert!(view.next_isr(Offset(12), Offset(12), LAG, at(1), anybody).is_some());
+            view.unanswered();
+            assert_eq!(
+                view.next_isr(Offset(12), Offset(12), LAG, at(2), |_, _| false),
+                Some((isr(&asked), 5))
+            );
+        }
     }
 
     #[test]

@@ -13,7 +13,8 @@ use model::TimestampMs;
 
 use crate::file_system::{FileId, FileSystem, Lost};
 use crate::rng::Rng;
-use crate::world::{HostId, ProcessId, Shared, Sleep, State};
+use crate::timers::Sleep;
+use crate::world::{HostId, ProcessId, Shared, State};
 
 /// An inline call costs so much, and more by its bytes.
 const INLINE: Duration = Duration::from_micros(3);

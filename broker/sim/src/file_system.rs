@@ -11,15 +11,16 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::io::{self, IoSlice};
 use std::ops::Range;
 use std::path::{Component, Path};
 
 use env::{DirEntry, DiskUsage, OpenMode};
+use foldhash::{HashMap, HashSet};
 use model::TimestampMs;
 
-use crate::rng::Rng;
+use crate::rng::{Rng, sorted};
 
 /// What the disk writes as a whole.
 const SECTOR_BYTES: usize = 512;
@@ -37,7 +38,7 @@ const ROOT: FileId = 0;
 /// The files of one disk.
 #[derive(Debug)]
 pub(crate) struct FileSystem {
-    nodes: BTreeMap<FileId, Node>,
+    nodes: HashMap<FileId, Node>,
     nodes_next: FileId,
     /// Changes of names that are not durable, oldest first.
     changes: Vec<NameChange>,
@@ -63,8 +64,8 @@ enum Node {
 
 #[derive(Debug, Default)]
 struct Dir {
-    names: BTreeMap<String, FileId>,
-    durable: BTreeMap<String, FileId>,
+    names: HashMap<String, FileId>,
+    durable: HashMap<String, FileId>,
 }
 
 /// One change of names that happens as a whole: each name of a directory gets a new meaning.
@@ -120,7 +121,7 @@ impl FileSystem {
     /// An empty disk without a limit.
     pub(crate) fn new() -> Self {
         Self {
-            nodes: BTreeMap::from([(ROOT, Node::Dir(Dir::default()))]),
+            nodes: HashMap::from_iter([(ROOT, Node::Dir(Dir::default()))]),
             nodes_next: ROOT + 1,
             changes: Vec::new(),
             capacity_bytes: u64::MAX,
@@ -208,14 +209,14 @@ impl FileSystem {
 
     /// Forgets what no name means, now or after a loss of power, and nobody holds open.
     fn sweep(&mut self) {
-        let mut used = BTreeSet::from([ROOT]);
+        let mut used = HashSet::with_capacity_and_hasher(self.nodes.len(), Default::default());
         let mut open: Vec<FileId> = vec![ROOT];
         open.extend(self.changes.iter().flat_map(|change| change.names.iter().filter_map(|name| name.2)));
         while let Some(id) = open.pop() {
             used.insert(id);
             if let Some(dir) = self.dir(id) {
                 let inner = dir.names.values().chain(dir.durable.values());
-                open.extend(inner.filter(|id| !used.contains(id)));
+                open.extend(inner.filter(|id| !used.contains(*id)));
             }
         }
         self.nodes
@@ -226,9 +227,8 @@ impl FileSystem {
     pub(crate) fn list(&self, path: &Path) -> io::Result<Vec<DirEntry>> {
         let id = self.resolve(path)?;
         let dir = self.dir(id).ok_or_else(|| io::Error::from(io::ErrorKind::NotADirectory))?;
-        Ok(dir
-            .names
-            .iter()
+        Ok(sorted(&dir.names)
+            .into_iter()
             .map(|(name, id)| {
                 let size_bytes = self.file(*id).map_or(0, |file| file.bytes.len() as u64);
                 DirEntry { name: name.clone(), is_dir: self.dir(*id).is_some(), size_bytes }
@@ -296,7 +296,7 @@ impl FileSystem {
         let (parent, name) = self.resolve_parent(path)?;
         let dir = self.dir(id).ok_or_else(|| io::Error::from(io::ErrorKind::NotADirectory))?;
         // One by one, as the real thing does: part of it may survive a loss of power.
-        for (inner, inner_id) in dir.names.clone() {
+        for (inner, inner_id) in sorted(dir.names.clone()) {
             if self.dir(inner_id).is_some() {
                 self.remove_dir_all(&path.join(inner))?;
             } else {
@@ -522,8 +522,8 @@ impl FileSystem {
                 self.make_durable(change);
             }
         }
-        for node in self.nodes.values_mut() {
-            match node {
+        for id in sorted(self.nodes.keys().copied()) {
+            match self.nodes.get_mut(&id).expect("none is removed meanwhile") {
                 Node::Dir(dir) => dir.names = dir.durable.clone(),
                 Node::File(file) => {
                     lost.bytes += file.lose_power(rng);
@@ -573,12 +573,11 @@ impl FileSystem {
 
     /// The files with something in them that are chosen by the names of their directory and their own.
     fn chosen(&self, is_chosen: impl Fn(&str, &str) -> bool) -> Vec<FileId> {
-        let dirs = self.nodes.values().filter_map(|node| match node {
-            Node::Dir(dir) => Some(&dir.names),
-            Node::File(_) => None,
-        });
-        let dirs = dirs.flatten().filter_map(|(name, id)| Some((name, self.dir(*id)?)));
-        let files = dirs.flat_map(|(dir_name, dir)| dir.names.iter().map(move |file| (dir_name, file)));
+        let dirs = sorted(self.nodes.keys()).into_iter().filter_map(|id| self.dir(*id));
+        let dirs =
+            dirs.flat_map(|dir| sorted(&dir.names)).filter_map(|(name, id)| Some((name, self.dir(*id)?)));
+        let files =
+            dirs.flat_map(|(dir_name, dir)| sorted(&dir.names).into_iter().map(move |file| (dir_name, file)));
         let files = files.filter(|(dir_name, (name, _))| is_chosen(dir_name, name)).map(|(_, (_, id))| *id);
         files.filter(|id| self.file(*id).is_ok_and(|file| !file.bytes.is_empty())).collect()
     }

@@ -13,9 +13,11 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use foldhash::{HashMap, HashSet};
 use model::{Instant, Offset, TopicPartition, Uuid};
 use parking_lot::Mutex;
 
+use crate::rng::sorted;
 use crate::value::Value;
 
 /// The observations of one run. Clones share them.
@@ -26,11 +28,11 @@ pub struct History {
 
 #[derive(Default)]
 struct Inner {
-    partitions: BTreeMap<TopicPartition, Partition>,
+    partitions: HashMap<TopicPartition, Partition>,
     /// Writers whose records may be written once only.
     once_writers: BTreeSet<u32>,
     /// Where each of their values is.
-    places: BTreeMap<Value, (TopicPartition, Offset)>,
+    places: HashMap<Value, (TopicPartition, Offset)>,
     /// The last acknowledged offset of a writer in a partition.
     last_acknowledged: BTreeMap<(u32, TopicPartition), Offset>,
     groups: BTreeMap<String, Group>,
@@ -64,7 +66,7 @@ struct Partition {
 struct Group {
     owners: BTreeMap<(i32, TopicPartition), String>,
     generation: i32,
-    read: BTreeMap<TopicPartition, BTreeSet<Offset>>,
+    read: HashMap<TopicPartition, HashSet<Offset>>,
     committed: BTreeMap<TopicPartition, Offset>,
 }
 
@@ -163,8 +165,11 @@ impl History {
     /// A reader that stood at `position` got `next` as the next record. Where records were deleted it may have been
     /// sent to the start of the log.
     pub fn read_on(&self, partition: &TopicPartition, position: Offset, next: Offset) {
+        if next == position {
+            return;
+        }
         let trimmed = self.inner.lock().partitions.entry(partition.clone()).or_default().trimmed;
-        if next != position && (trimmed == Offset(0) || next > trimmed) {
+        if trimmed == Offset(0) || next > trimmed {
             panic!("skipped: a reader of {partition} at {position} got {next}");
         }
     }
@@ -263,7 +268,7 @@ impl History {
                 panic!("lost: {partition}@{offset} was {value} and is {:?}", records.get(offset));
             }
         }
-        let present: BTreeSet<&Value> = records.values().collect();
+        let present: HashSet<&Value> = records.values().collect();
         if let Some(value) = known.somewhere.iter().find(|value| !present.contains(value)) {
             panic!("lost: {value} was acknowledged and is not in {partition}");
         }
@@ -271,7 +276,7 @@ impl History {
 
     /// The partitions with known records.
     pub fn partitions(&self) -> Vec<TopicPartition> {
-        self.inner.lock().partitions.keys().cloned().collect()
+        sorted(self.inner.lock().partitions.keys().cloned())
     }
 
     // Groups.
@@ -368,7 +373,10 @@ impl History {
 impl Inner {
     /// `value` is at an offset, and nothing else may ever be there.
     fn place(&mut self, partition: &TopicPartition, offset: Offset, value: Value, how: &str) {
-        let known = self.partitions.entry(partition.clone()).or_default();
+        let known = match self.partitions.get_mut(partition) {
+            Some(known) => known,
+            None => self.partitions.entry(partition.clone()).or_default(),
+        };
         match known.values.get(&offset) {
             Some(other) if *other != value => {
                 panic!("changed: {partition}@{offset} was {other}, and {value} is {how} there");

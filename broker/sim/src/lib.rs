@@ -43,6 +43,7 @@ mod rng;
 #[cfg(feature = "node")]
 mod run;
 mod sim_env;
+mod timers;
 mod trace;
 mod value;
 #[cfg(feature = "node")]

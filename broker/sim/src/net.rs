@@ -13,11 +13,14 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use env::{Conn, ConnReader, ConnWriter, File, Listener, Net, Part};
+use foldhash::HashMap;
 use model::Instant;
 
 use crate::disk::SimFile;
+use crate::rng::sorted;
+use crate::timers::Sleep;
 use crate::trace::TraceHash;
-use crate::world::{HostId, ProcessId, Shared, Sleep, State};
+use crate::world::{HostId, ProcessId, Shared, State};
 
 /// How many bytes one direction of a connection holds.
 const SOCKET_BYTES_MAX: usize = 256 * 1024;
@@ -50,7 +53,7 @@ pub(crate) struct Timing {
 
 /// All connections and listeners.
 pub(crate) struct NetState {
-    conns: BTreeMap<ConnId, ConnState>,
+    conns: HashMap<ConnId, ConnState>,
     conns_next: ConnId,
     listeners: BTreeMap<(HostId, u16), ListenerState>,
     /// Bytes from the first host to the second do not pass.
@@ -62,7 +65,7 @@ pub(crate) struct NetState {
 impl Default for NetState {
     fn default() -> Self {
         Self {
-            conns: BTreeMap::new(),
+            conns: HashMap::default(),
             conns_next: 1,
             listeners: BTreeMap::new(),
             blocked: BTreeSet::new(),
@@ -149,7 +152,7 @@ impl State {
     fn wake_reader_at(&mut self, at: Instant, conn: ConnId, end: usize) {
         let waker = self.net.conns.get_mut(&conn).and_then(|conn| conn.ends[end].inbound.reader.clone());
         if let Some(waker) = waker {
-            self.wake_at(at, waker);
+            self.timers.wake_at(at, waker);
         }
     }
 
@@ -177,7 +180,7 @@ impl State {
         self.wake_reader_at(at, id, end);
         // The writer of that end may wait for room at the other.
         if let Some(writer) = writer {
-            self.wake_at(at, writer);
+            self.timers.wake_at(at, writer);
         }
     }
 
@@ -274,7 +277,7 @@ impl State {
     fn ends(&self, wanted: impl Fn(&End) -> bool) -> Vec<(ConnId, usize)> {
         let ends =
             self.net.conns.iter().flat_map(|(id, conn)| [(*id, 0, &conn.ends[0]), (*id, 1, &conn.ends[1])]);
-        ends.filter(|(_, _, end)| wanted(end)).map(|(id, end, _)| (id, end)).collect()
+        sorted(ends.filter(|(_, _, end)| wanted(end)).map(|(id, end, _)| (id, end)))
     }
 
     /// What the kernel does with bytes for `end`: takes some, or none while there is no room.
@@ -350,9 +353,10 @@ impl State {
             && *arrival <= now
             && buffer.len() < buffer.capacity()
         {
-            let piece = segment.split_to(segment.len().min(buffer.capacity() - buffer.len()));
-            buffer.extend_from_slice(&piece);
-            count += piece.len();
+            let size = segment.len().min(buffer.capacity() - buffer.len());
+            buffer.extend_from_slice(&segment[..size]);
+            segment.advance(size);
+            count += size;
             if segment.is_empty() {
                 pipe.segments.pop_front();
             }
@@ -369,7 +373,7 @@ impl State {
         pipe.reader = Some(context.waker().clone());
         let next = pipe.segments.front().map(|(arrival, _)| *arrival).or(pipe.end_at);
         if let Some(at) = next.into_iter().chain(pipe.reset_at).min() {
-            self.wake_at(at, context.waker().clone());
+            self.timers.wake_at(at, context.waker().clone());
         }
         Poll::Pending
     }
@@ -585,6 +589,9 @@ pub struct SimWriter {
 
 impl ConnWriter<SimFile> for SimWriter {
     async fn write(&mut self, parts: Vec<Part<SimFile>>) -> io::Result<()> {
+        if let [Part::Bytes(bytes)] = &parts[..] {
+            return self.send(bytes.clone()).await;
+        }
         // Headers and what follows them leave together, as the machine sends them.
         let mut gathered = BytesMut::new();
         for part in parts {

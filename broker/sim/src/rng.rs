@@ -66,6 +66,13 @@ impl Rng {
     }
 }
 
+/// What comes out of a hash table, in an order that is the same in every run.
+pub(crate) fn sorted<T: Ord>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    let mut items = Vec::from_iter(items);
+    items.sort_unstable();
+    items
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

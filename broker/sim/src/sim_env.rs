@@ -8,7 +8,8 @@ use model::{Instant, TimestampMs};
 
 use crate::disk::SimDisk;
 use crate::net::SimNet;
-use crate::world::{HostId, ProcessId, Shared, Sleep};
+use crate::timers::Sleep;
+use crate::world::{HostId, ProcessId, Shared};
 
 /// The simulated [`Env`].
 #[derive(Clone)]

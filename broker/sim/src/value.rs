@@ -1,11 +1,13 @@
 //! Values that say who wrote them: no two records of a run are the same, and a damaged one is told apart.
 
+use std::io::Write;
+
 use bytes::Bytes;
 
 use crate::trace::TraceHash;
 
 /// A record's value, unique in its run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Value {
     /// Who wrote it.
     pub writer: u32,
@@ -13,13 +15,17 @@ pub struct Value {
     pub number: u32,
 }
 
+/// Two numbers, each with a sign behind it.
+const NAME_BYTES_MAX: usize = 22;
+
 /// The most bytes that follow the name in a value.
 const FILLER_BYTES_MAX: u64 = 400;
 
 impl Value {
     /// The bytes of the record.
     pub fn encode(self) -> Bytes {
-        let mut bytes = format!("{}:{};", self.writer, self.number).into_bytes();
+        let mut bytes = Vec::with_capacity(NAME_BYTES_MAX + FILLER_BYTES_MAX as usize);
+        write!(bytes, "{self};").expect("memory takes all");
         let (size, filler) = filler(&bytes);
         filler.for_each(|word| bytes.extend_from_slice(&word));
         bytes.truncate(size);
@@ -32,9 +38,11 @@ impl Value {
         let (name, rest) = bytes.split_at(name_end + 1);
         let (writer, number) = std::str::from_utf8(&name[..name_end]).ok()?.split_once(':')?;
         let value = Self { writer: writer.parse().ok()?, number: number.parse().ok()? };
-        let (size, filler) = filler(name);
-        let is_whole =
-            bytes.len() == size && rest.chunks(8).zip(filler).all(|(had, word)| word.starts_with(had));
+        let (size, mut filler) = filler(name);
+        let (words, cut) = rest.as_chunks::<8>();
+        let is_whole = bytes.len() == size
+            && words.iter().all(|word| filler.next() == Some(*word))
+            && filler.next().is_none_or(|word| word.starts_with(cut));
         is_whole.then_some(value)
     }
 }

@@ -9,7 +9,7 @@
 //! the host, without a word to the other side of its connections, and takes what the disk had not made durable.
 
 use std::any::Any;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -17,6 +17,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
 
+use foldhash::HashMap;
 use model::{Instant, TimestampMs};
 use parking_lot::Mutex;
 
@@ -24,6 +25,7 @@ use crate::disk::DiskState;
 use crate::net::{NetState, Timing};
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
+use crate::timers::{Sleep, Timers};
 use crate::trace::{Trace, TraceHash};
 
 /// The wall clock of every host at time zero: 2026-01-01 UTC.
@@ -71,13 +73,9 @@ pub(crate) struct State {
     /// Never gone through, so that its order does not matter.
     tasks: HashMap<TaskId, Task>,
     tasks_next: TaskId,
-    timers: BTreeMap<TimerKey, Waker>,
-    timers_next: u64,
+    pub(crate) timers: Timers,
     time_limit: Instant,
 }
-
-/// When a timer fires, and a number that tells apart those of the same time.
-pub(crate) type TimerKey = (Instant, u64);
 
 pub(crate) struct HostState {
     pub(crate) name: String,
@@ -149,10 +147,9 @@ impl World {
             processes: BTreeMap::new(),
             processes_next: 1,
             buggifies: false,
-            tasks: HashMap::new(),
+            tasks: HashMap::default(),
             tasks_next: MAIN + 1,
-            timers: BTreeMap::new(),
-            timers_next: 0,
+            timers: Timers::default(),
             time_limit: start + TIME_LIMIT,
         };
         let woken = Arc::default();
@@ -197,7 +194,7 @@ impl World {
         });
         let main_waker = Waker::from(Arc::clone(&handle));
         main_waker.wake_by_ref();
-        let mut ready = BTreeSet::new();
+        let mut ready = Vec::new();
         let output = loop {
             let Some(task) = self.shared.next_ready(&mut ready) else {
                 panic!("deadlock: no task is ready and no timer is set");
@@ -622,23 +619,25 @@ impl Shared {
     }
 
     /// The task to poll next; the clock jumps when none is ready. `None` when nothing can happen any more.
-    fn next_ready(&self, ready: &mut BTreeSet<TaskId>) -> Option<TaskId> {
+    fn next_ready(&self, ready: &mut Vec<TaskId>) -> Option<TaskId> {
         let mut state = self.lock();
         loop {
             let poll_nanos = state.rng.range(POLL_NANOS);
             state.now = state.now + Duration::from_nanos(poll_nanos);
-            state.fire_timers();
-            ready.extend(self.woken.tasks.lock().drain(..));
+            let now = state.now;
+            state.timers.fire(now);
+            ready.append(&mut self.woken.tasks.lock());
             if ready.is_empty() {
-                let (deadline, _) = *state.timers.first_key_value()?.0;
+                let deadline = state.timers.next_deadline()?;
                 state.now = state.now.max(deadline);
                 assert!(state.now <= state.time_limit, "the time limit has passed: no progress");
                 continue;
             }
             assert!(state.now <= state.time_limit, "the time limit has passed: no progress");
-            let index = state.rng.below(ready.len() as u64) as usize;
-            let task = *ready.iter().nth(index)?;
-            ready.remove(&task);
+            // The order in which they were woken is not the seed's choice.
+            ready.sort_unstable();
+            ready.dedup();
+            let task = ready.remove(state.rng.below(ready.len() as u64) as usize);
             if !state.hold_back(task) {
                 state.event("poll", &[task]);
                 return Some(task);
@@ -654,12 +653,12 @@ impl Shared {
         let waker = task.waker.clone();
         task.handle.queued.store(false, Ordering::Relaxed);
         #[cfg(feature = "node")]
-        let _at = {
+        let _at = tracing::enabled!(tracing::Level::ERROR).then(|| {
             let host =
                 state.processes.get(&state.tasks[&id].process).map(|process| &state.hosts[process.host]);
             let now = state.now.since_origin();
             tracing::error_span!("at", host = host.map_or("", |host| &host.name), ?now).entered()
-        };
+        });
         drop(state);
         let ended = future.as_mut().poll(&mut Context::from_waker(&waker)).is_ready();
         let mut state = self.lock();
@@ -719,22 +718,6 @@ impl State {
         self.trace.fault(self.now, kind, values);
     }
 
-    /// Wakes `waker` at `deadline`.
-    pub(crate) fn wake_at(&mut self, deadline: Instant, waker: Waker) -> TimerKey {
-        let key = (deadline, self.timers_next);
-        self.timers_next += 1;
-        self.timers.insert(key, waker);
-        key
-    }
-
-    fn fire_timers(&mut self) {
-        while let Some(entry) = self.timers.first_entry()
-            && entry.key().0 <= self.now
-        {
-            entry.remove().wake();
-        }
-    }
-
     /// Whether the task belongs to a process that hangs in the disk; it is kept until that is over.
     fn hold_back(&mut self, task: TaskId) -> bool {
         let Some(process) = self.tasks.get(&task).map(|task| task.process) else { return false };
@@ -765,50 +748,4 @@ fn rescaled(time: Instant, rate: u64, by: u64) -> Instant {
     }
     let nanos = (time.since_origin().as_nanos() * u128::from(rate)).div_ceil(u128::from(by));
     Instant::from_origin(Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX)))
-}
-
-/// Ends at a time.
-pub(crate) struct Sleep {
-    shared: Arc<Shared>,
-    deadline: Instant,
-    timer: Option<(TimerKey, Waker)>,
-}
-
-impl Sleep {
-    pub(crate) fn new(shared: Arc<Shared>, deadline: Instant) -> Self {
-        Self { shared, deadline, timer: None }
-    }
-}
-
-impl Future for Sleep {
-    type Output = ();
-
-    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        let sleep = self.get_mut();
-        let mut state = sleep.shared.lock();
-        if state.now >= sleep.deadline {
-            return Poll::Ready(());
-        }
-        match &sleep.timer {
-            Some((_, waker)) if waker.will_wake(context.waker()) => {}
-            _ => {
-                if let Some((key, _)) = sleep.timer.take() {
-                    state.timers.remove(&key);
-                }
-                let key = state.wake_at(sleep.deadline, context.waker().clone());
-                sleep.timer = Some((key, context.waker().clone()));
-            }
-        }
-        Poll::Pending
-    }
-}
-
-impl Drop for Sleep {
-    fn drop(&mut self) {
-        if let Some((key, _)) = self.timer.take() {
-            // The waker leaves the lock first: it may be the last to hold a task.
-            let waker = self.shared.lock().timers.remove(&key);
-            drop(waker);
-        }
-    }
 }

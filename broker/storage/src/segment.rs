@@ -4,6 +4,7 @@
 //! calls are inline; those that read give up with [`ReadError::Missing`] where the bytes are not in memory.
 
 use std::collections::VecDeque;
+use std::fmt::Write;
 use std::io::{self, IoSlice};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -53,7 +54,9 @@ impl<E: Env> Clone for Place<E> {
 
 impl<E: Env> Place<E> {
     pub fn path(&self, base: Offset, suffix: &str) -> PathBuf {
-        file_path(&self.dir, base, &format!("{suffix}{}", self.ending))
+        let mut path = file_path(&self.dir, base, suffix);
+        path.as_mut_os_string().push(self.ending);
+        path
     }
 
     fn file(&self, base: Offset, kind: FileKind) -> Result<Arc<FileOf<E>>, StorageError> {
@@ -67,9 +70,16 @@ impl<E: Env> Place<E> {
     }
 }
 
+/// Room for the name of any file of a segment.
+const NAME_BYTES_MAX: usize = 48;
+
 /// `<dir>/<20-digit offset>.<suffix>`.
 pub(crate) fn file_path(dir: &Path, base: Offset, suffix: &str) -> PathBuf {
-    dir.join(format!("{:020}.{suffix}", base.0))
+    let mut name = String::with_capacity(NAME_BYTES_MAX);
+    write!(name, "{:020}.{suffix}", base.0).expect("a string takes all");
+    let mut path = PathBuf::with_capacity(dir.as_os_str().len() + NAME_BYTES_MAX);
+    path.extend([dir, Path::new(&name)]);
+    path
 }
 
 fn suffix_of(kind: FileKind) -> &'static str {

@@ -48,8 +48,42 @@ pub fn requests() {
 pub const CLUSTER_ID: &str = "MkU3OEVBNTcwNTJENDM2Qg";
 pub const TOPIC: &str = "t";
 
-/// Requests to a node: some of each API alone, and a broker that joins, follows, and is to lead.
-pub fn conversations() {
+/// What the node has chosen before a conversation begins.
+pub struct Known {
+    /// Of broker 2.
+    pub broker_epoch: i64,
+    /// Of [`TOPIC`].
+    pub topic_id: Uuid,
+}
+
+/// Of broker 2.
+pub fn registration() -> BrokerRegistrationRequest {
+    let listener = Listener { name: "PLAINTEXT".to_owned(), host: "two".to_owned(), port: 9092, security_protocol: 0 };
+    let feature = |(name, min_supported_version, max_supported_version): (&str, i16, i16)| Feature {
+        name: name.to_owned(),
+        min_supported_version,
+        max_supported_version,
+    };
+    let features = [("metadata.version", 7, 30), ("eligible.leader.replicas.version", 0, 1), ("kraft.version", 0, 1)];
+    BrokerRegistrationRequest {
+        broker_id: 2,
+        cluster_id: CLUSTER_ID.to_owned(),
+        incarnation_id: Uuid([3; 16]),
+        listeners: vec![listener],
+        features: features.map(feature).into(),
+        log_dirs: vec![Uuid([2; 16])],
+        previous_broker_epoch: -1,
+        ..BrokerRegistrationRequest::default()
+    }
+}
+
+/// Of broker 2, which has caught up.
+pub fn heartbeat(broker_epoch: i64) -> BrokerHeartbeatRequest {
+    BrokerHeartbeatRequest { broker_id: 2, broker_epoch, current_metadata_offset: 1 << 20, ..Default::default() }
+}
+
+/// Requests to a node: some of each API alone, and a broker that follows, leads, and is to vote.
+pub fn conversations(Known { broker_epoch, topic_id }: Known) {
     let Some(dir) = folder() else { return };
     let said = |conversation: &[(u8, Bytes)]| {
         let mut input = BytesMut::new();
@@ -95,18 +129,6 @@ pub fn conversations() {
         let cluster_id = Some(CLUSTER_ID.to_owned());
         encode_request(&FetchRequest { cluster_id, replica_id: 2, topics, ..FetchRequest::default() }, version)
     };
-    let listener = Listener { name: "PLAINTEXT".to_owned(), host: "two".to_owned(), port: 9092, security_protocol: 0 };
-    let registration = BrokerRegistrationRequest {
-        broker_id: 2,
-        cluster_id: CLUSTER_ID.to_owned(),
-        incarnation_id: Uuid([3; 16]),
-        listeners: vec![listener],
-        features: vec![Feature { name: "metadata.version".to_owned(), min_supported_version: 7, max_supported_version: 30 }],
-        log_dirs: vec![Uuid([2; 16])],
-        previous_broker_epoch: -1,
-        ..BrokerRegistrationRequest::default()
-    };
-    let heartbeat = BrokerHeartbeatRequest { broker_id: 2, broker_epoch: 1, ..BrokerHeartbeatRequest::default() };
     let moved = ReassignableTopic {
         name: TOPIC.to_owned(),
         partitions: vec![ReassignablePartition { partition_index: 0, replicas: Some(vec![2, 1]) }],
@@ -114,10 +136,10 @@ pub fn conversations() {
     let reassignment = AlterPartitionReassignmentsRequest { topics: vec![moved], ..Default::default() };
     let isr = vec![BrokerState { broker_id: 1, broker_epoch: -1 }, BrokerState { broker_id: 2, broker_epoch: -1 }];
     let changed = TopicData {
-        partitions: vec![PartitionData { new_isr_with_epochs: isr, ..PartitionData::default() }],
-        ..TopicData::default()
+        partitions: vec![PartitionData { partition_index: 1, new_isr_with_epochs: isr, ..PartitionData::default() }],
+        topic_id,
     };
-    let alter_partition = AlterPartitionRequest { broker_id: 1, broker_epoch: 1, topics: vec![changed] };
+    let alter_partition = AlterPartitionRequest { broker_id: 2, broker_epoch, topics: vec![changed] };
     let voter = AddRaftVoterRequest {
         cluster_id: Some(CLUSTER_ID.to_owned()),
         voter_id: 2,
@@ -126,8 +148,8 @@ pub fn conversations() {
     };
     let removed = RemoveRaftVoterRequest { cluster_id: Some(CLUSTER_ID.to_owned()), voter_id: 1, ..Default::default() };
     let conversation = [
-        (1, encode_request(&registration, 4)),
-        (1, encode_request(&heartbeat, 1)),
+        (1, encode_request(&registration(), 4)),
+        (1, encode_request(&heartbeat(broker_epoch), 1)),
         (1, fetch("__cluster_metadata", 12)),
         (0, encode_request(&reassignment, 0)),
         (0, fetch(TOPIC, 12)),

@@ -13,10 +13,11 @@ use env::{Conn, ConnReader, ConnWriter, Env, Net, Part};
 use libfuzzer_sys::fuzz_target;
 use model::NodeId;
 use node::{ListenerConfig, ListenerRole, Node, NodeConfig, SecurityProtocol};
-use ottla_fuzz::{encode_request, seeds};
+use ottla_fuzz::encode_request;
+use ottla_fuzz::seeds::{self, Known};
 use sim::{Host, SimEnv, World};
 use storage::{ControllerEndpoint, Format, InitialControllers};
-use wire::create_topics_request::CreatableTopic;
+use wire::create_topics_request::{CreatableReplicaAssignment, CreatableTopic};
 use wire::frame::{self, SIZE_PREFIX_BYTES};
 use wire::{CreateTopicsRequest, Decoder, Limits, MetadataRequest};
 
@@ -27,39 +28,60 @@ const CONTROLLER_PORT: u16 = 9093;
 /// How long an answer is waited for: some requests have none.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-fuzz_target!(init: seeds::conversations(), |input: &[u8]| {
+fuzz_target!(init: seeds::conversations(with_node(async |_, known| known)), |input: &[u8]| {
     let mut input = Bytes::copy_from_slice(input);
-    let world = World::new(1);
-    let host = world.host(HOST);
-    let client = world.host("client").boot();
-    world.block_on(async {
-        format(&host).await;
-        host.start(|env| async move {
-            let node = Node::start(env, config()).await.expect("it starts");
-            panic!("{}", node.failed().await);
-        });
-        let topic = CreatableTopic {
-            name: seeds::TOPIC.to_owned(),
-            num_partitions: 2,
-            replication_factor: 1,
-            ..CreatableTopic::default()
-        };
-        let create = CreateTopicsRequest { topics: vec![topic], timeout_ms: 1000, validate_only: false };
-        ask(&client, BROKER_PORT, &encode_request(&create, 7)).await.expect("a topic is created");
+    with_node(async |client, _| {
         while input.len() >= 3 {
             let port = if input.get_u8() & 1 == 0 { BROKER_PORT } else { CONTROLLER_PORT };
             let length = usize::from(input.get_u16()).min(input.len());
             let request = input.split_to(length);
             if is_well_formed(&request) {
-                ask(&client, port, &request).await;
+                ask(client, port, &request).await;
             }
         }
         let metadata = encode_request(&MetadataRequest::default(), 12);
-        ask(&client, BROKER_PORT, &metadata).await.expect("it serves");
+        ask(client, BROKER_PORT, &metadata).await.expect("it serves");
+    });
+});
+
+/// Runs a node, and a made-up second broker that leads one partition and follows it in another. It is the same each time.
+fn with_node<T>(talk: impl AsyncFnOnce(&SimEnv, Known) -> T) -> T {
+    let world = World::new(1);
+    let host = world.host(HOST);
+    let client = world.host("client").boot();
+    let outcome = world.block_on(async {
+        format(&host).await;
+        host.start(|env| async move {
+            let node = Node::start(env, config()).await.expect("it starts");
+            panic!("{}", node.failed().await);
+        });
+        world.sleep(Duration::from_secs(1)).await;
+        let broker_epoch = call(&client, &seeds::registration(), 4).await.broker_epoch;
+        let heard = call(&client, &seeds::heartbeat(broker_epoch), 1).await;
+        assert!(heard.error_code == 0 && !heard.is_fenced, "{heard:?}");
+        let on = |partition_index, broker_ids| CreatableReplicaAssignment { partition_index, broker_ids };
+        let topic = CreatableTopic {
+            name: seeds::TOPIC.to_owned(),
+            num_partitions: -1,
+            replication_factor: -1,
+            assignments: vec![on(0, vec![1, 2]), on(1, vec![2, 1])],
+            ..CreatableTopic::default()
+        };
+        let create = CreateTopicsRequest { topics: vec![topic], timeout_ms: 1000, validate_only: false };
+        let created = call(&client, &create, 7).await.topics.remove(0);
+        assert_eq!(created.error_code, 0, "{created:?}");
+        talk(&client, Known { broker_epoch, topic_id: created.topic_id }).await
     });
     // Its parts hold each other.
     world.end();
-});
+    outcome
+}
+
+/// Asks the controller what it has to answer.
+async fn call<R: wire::Request>(client: &SimEnv, request: &R, version: i16) -> R::Response {
+    let answer = ask(client, CONTROLLER_PORT, &encode_request(request, version)).await.expect("it answers");
+    frame::decode_response::<R>(answer.slice(SIZE_PREFIX_BYTES..), version).expect("it is an answer").1
+}
 
 fn is_well_formed(request: &Bytes) -> bool {
     let Ok((head, body)) = frame::decode_request(request.clone()) else { return false };

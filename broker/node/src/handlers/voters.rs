@@ -1,6 +1,8 @@
 //! Who votes in the metadata quorum: AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter (KIP-853). The quorum's leader
 //! decides; a broker asks it for its clients, a controller that does not lead says so.
 
+use std::time::Duration;
+
 use env::Env;
 use model::{ErrorCode, LeaderEpoch, NodeId, Uuid};
 use quorum::{ChangeStage, ReplicaKey, Reply, Request, Voter, VoterChange, VoterEndpoint};
@@ -13,6 +15,9 @@ use wire::{
 use super::quorum::ask;
 use crate::config::ListenerRole;
 use crate::dispatch::Call;
+
+/// A leader that has removed itself answers and resigns at once: how much later than the resignation its answer may arrive.
+const RESIGNATION_GRACE: Duration = Duration::from_secs(2);
 
 fn key(id: i32, directory_id: Uuid) -> ReplicaKey {
     ReplicaKey { id: NodeId(id), directory_id }
@@ -102,7 +107,7 @@ pub(crate) async fn remove<E: Env>(
         ..RemoveRaftVoterResponse::default()
     };
     if is_forwarded(&call) {
-        let forwarded = call.broker.forward(&request, call.version()).await;
+        let forwarded = call.broker.forward_with_grace(&request, call.version(), RESIGNATION_GRACE).await;
         return forwarded.unwrap_or_else(|error| answer(error.code()));
     }
     let removed = async {

@@ -354,6 +354,7 @@ impl<E: Env> Log<E> {
         let first = self.first_unclean(self.recovery_point);
         let start = self.segments[first].base;
         self.drop_snapshots_behind(start).await?;
+        let written = self.epochs.clone();
         // Those before the recovery point are there for good, while the batches that began them may be compacted away.
         self.epochs.truncate_to(start.max(self.recovery_point));
         self.unsynced = Unsynced { dir: true, parent: true, epochs: true };
@@ -381,6 +382,16 @@ impl<E: Env> Log<E> {
             let range = range_of(segment, checks.then_some(recovery_point));
             let scan = scan_segment(&self.place, &self.config, range, |header, body| {
                 aborted.extend(producers.apply(header, body));
+                // Only the file knows of epochs that begin where batches were compacted away.
+                if epochs.latest() < Some(header.leader_epoch) {
+                    let hole = next_offset..header.base_offset;
+                    for (epoch, begin) in written.entries().iter().filter(|(_, begin)| hole.contains(begin)) {
+                        if epochs.latest() < Some(*epoch) && *epoch <= header.leader_epoch {
+                            epochs.assign(*epoch, *begin);
+                        }
+                    }
+                }
+                next_offset = header.next_offset();
                 epochs.assign(header.leader_epoch, header.base_offset);
                 if header.last_offset() < recovery_point {
                     unflushed_position += header.size_bytes() as u64;

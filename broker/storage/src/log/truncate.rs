@@ -87,10 +87,7 @@ impl<E: Env> Log<E> {
         let strays = self.snapshots.split_off(&if kept == 0 { Offset(0) } else { offset.plus(1) });
         self.intact_snapshot = self.intact_snapshot.filter(|snapshot| self.snapshots.contains(snapshot));
         removed.extend(strays.iter().map(|stray| self.snapshot_path(*stray)));
-        self.log_end_offset = offset;
-        self.high_watermark = self.high_watermark.min(offset);
-        self.recovery_point = self.recovery_point.min(offset);
-        self.first_dirty_offset = self.first_dirty_offset.min(offset);
+        self.end_at(offset);
         self.unsynced_base = self.unsynced_base.min(self.segments.last().map_or(offset, |last| last.base));
         Ok(Truncation {
             env: self.env.clone(),
@@ -103,6 +100,13 @@ impl<E: Env> Log<E> {
         })
     }
 
+    fn end_at(&mut self, offset: Offset) {
+        self.log_end_offset = offset;
+        self.high_watermark = self.high_watermark.min(offset);
+        self.recovery_point = self.recovery_point.min(offset);
+        self.first_dirty_offset = self.first_dirty_offset.min(offset);
+    }
+
     /// Finishes a truncation, or fails the log when it could not be carried out.
     pub(crate) fn finish_truncation(
         &mut self,
@@ -112,6 +116,13 @@ impl<E: Env> Log<E> {
             let place = self.place.clone();
             match truncated.last {
                 Some((scan, aborted)) => {
+                    // A batch goes as a whole, so the log may end earlier than was asked.
+                    let end = scan.next_offset.max(self.high_watermark);
+                    if end < self.log_end_offset && scan.torn.is_none() {
+                        self.end_at(end);
+                        self.unsynced.epochs |= self.epochs.truncate_to(end);
+                        self.env.expose(self);
+                    }
                     let active = self.active();
                     active.cut(&place, scan.segment.size_bytes)?;
                     active.install_indexes(&place, scan.segment)?;
@@ -131,7 +142,7 @@ impl<E: Env> Log<E> {
         }
         self.unsynced.dir = true;
         let mut batches = self.producers.entries().flat_map(|(_, producer)| &producer.batches);
-        debug_assert!(
+        assert!(
             batches.all(|batch| batch.last_offset < self.log_end_offset),
             "a cut off batch is remembered"
         );

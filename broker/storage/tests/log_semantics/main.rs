@@ -637,3 +637,37 @@ fn a_segment_without_timestamps_is_as_old_as_its_file() {
         assert_eq!(log.bases(), [2]);
     });
 }
+
+/// A leader whose log starts within a batch of a follower's may name such an end.
+#[test]
+fn a_log_cut_within_a_batch_ends_before_that_batch() {
+    simulate(|env| async move {
+        let log = open(&env, &config(), START, false).await;
+        log.append(&[1, 2, 3]).await;
+        log.append(&[4, 5, 6]).await;
+        let checkpoint = LogCheckpoint { high_watermark: Offset(3), ..log.close().await };
+        let log = open(&env, &config(), checkpoint, true).await;
+        ottla_storage::truncate_to(&log.log, Offset(4), || true).await.unwrap();
+        assert_eq!(log.log.lock().log_end_offset(), Offset(3));
+        assert_eq!(log.log.lock().recovery_point(), Offset(3));
+    });
+}
+
+/// As a leader it would let a replica keep records of the old epoch that nobody else has.
+#[test]
+fn recovery_keeps_an_epoch_that_begins_in_a_hole() {
+    simulate(|env| async move {
+        let log = open(&env, &config(), START, false).await;
+        log.append(&[1]).await;
+        let mut epochs = LeaderEpochs::default();
+        epochs.assign(LeaderEpoch(5), Offset(1));
+        let mut builder = BatchBuilder::new().base_offset(Offset(3)).leader_epoch(LeaderEpoch(5));
+        builder.push(TimestampMs(2), Some(b"k"), Some(b"v"), &[]);
+        ottla_storage::append_as_follower(&log.log, &builder.build(), &epochs, || true).await.unwrap();
+        ottla_storage::flush_all(&log.log).await.unwrap();
+        drop(log);
+        let log = open(&env, &config(), START, false).await;
+        let expected = [(LeaderEpoch(4), Offset(0)), (LeaderEpoch(5), Offset(1))];
+        assert_eq!(log.log.lock().leader_epochs().entries(), expected);
+    });
+}

@@ -2,8 +2,9 @@
 
 use std::cell::Cell;
 
-use client::Quorum;
+use client::{Lane, Quorum};
 use ottla_node::ControllerAddress;
+use wire::RemoveRaftVoterRequest;
 
 use super::*;
 
@@ -126,6 +127,47 @@ fn a_quorum_grows_and_shrinks_under_load() {
             read(&client, TOPIC, 0..written.get()).await;
         });
     }
+}
+
+/// Goal: who takes the active controller's vote hears that it was done, whichever broker it asks. That broker may hear of the
+/// resignation first, and Apache Kafka's tool takes the answer to a second try for a failure.
+#[test]
+fn the_answer_of_a_leader_that_removes_itself_is_passed_on() {
+    for seed in 0..30 {
+        let (world, hosts) = new_world(seed, 120);
+        world.set_latency(Duration::from_micros(20), Duration::from_millis(40));
+        world.block_on(async {
+            for (host, node) in hosts.iter().zip(NODES) {
+                format(host, node).await;
+                start_with(host, config_with(node, &[ListenerRole::Broker, ListenerRole::Controller]));
+            }
+            let client = client_of_all(&world, &NODES).await;
+            let quorum = client.describe_quorum().await.unwrap();
+            let leader = quorum.voters.iter().find(|voter| voter.id == quorum.leader).unwrap();
+            let request = RemoveRaftVoterRequest {
+                cluster_id: None,
+                voter_id: leader.id.0,
+                voter_directory_id: leader.directory_id,
+            };
+            let broker = client.broker(NodeId(NODES[seed as usize % 3]), Lane::Shared).await.unwrap();
+            let response = broker.request(&request, Duration::from_secs(30)).await.unwrap();
+            assert_eq!(ErrorCode::from_code(response.error_code), ErrorCode::None, "seed {seed}");
+        });
+    }
+}
+
+/// Goal: who follows the metadata log sees that it can be written, also while nothing happens (KIP-835).
+#[test]
+fn an_idle_quorum_commits_records_that_say_nothing() {
+    let (world, hosts) = new_world(1, 120);
+    world.block_on(async {
+        let client = start_all(&world, &hosts).await;
+        world.sleep(Duration::from_secs(10)).await;
+        let before = client.describe_quorum().await.unwrap().high_watermark;
+        world.sleep(config(1).metadata_idle_max.unwrap() * 10).await;
+        let written_count = client.describe_quorum().await.unwrap().high_watermark.0 - before.0;
+        assert!((9..=11).contains(&written_count), "{written_count}");
+    });
 }
 
 /// Goal: a controller that is cut off costs no election: the others are a majority.
