@@ -27,9 +27,6 @@ use crate::record::GroupRecord;
 use crate::request::{GroupResponse, Now, Reply, RequestToken, join_error, shape_join, sync_error};
 use crate::timers::Timer;
 
-/// Released programs do not check larger groups at each change: a rebalance would cost the square of their size.
-const CHECKED_MEMBERS_MAX: usize = 32;
-
 pub(crate) struct Transition<'a> {
     pub(crate) config: &'a GroupCoordinatorConfig,
     pub(crate) now: Now,
@@ -51,7 +48,7 @@ impl<'a> Transition<'a> {
     }
 
     pub(crate) fn into_decision(self, revision: u64, timer: Option<Timer>) -> Decision {
-        if cfg!(debug_assertions) || self.group.member_count() <= CHECKED_MEMBERS_MAX {
+        if cfg!(debug_assertions) {
             self.group.check();
         }
         let mut changes = vec![Change::Group { group_id: self.group_id, group: self.group }];

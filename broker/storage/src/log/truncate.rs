@@ -117,7 +117,9 @@ impl<E: Env> Log<E> {
             match truncated.last {
                 Some((scan, aborted)) => {
                     // A batch goes as a whole, so the log may end earlier than was asked.
-                    let end = scan.next_offset.max(self.high_watermark);
+                    // What is missing before a snapshot of the producers was there, and is compacted away.
+                    let snapshot = self.snapshots.last().copied().unwrap_or_default();
+                    let end = scan.next_offset.max(self.high_watermark).max(snapshot);
                     if end < self.log_end_offset && scan.torn.is_none() {
                         self.end_at(end);
                         self.unsynced.epochs |= self.epochs.truncate_to(end);
