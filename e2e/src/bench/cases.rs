@@ -76,6 +76,14 @@ pub const CASES: &[Case] = &[
         about: "a coordinator that starts with three million committed offsets in its log",
         run: offsets::load,
     },
+    Case {
+        number: "22",
+        about: "three brokers with the times of 18a: the active controller of 200,000 partitions with 3 replicas is killed; Ottla alone, since Apache Kafka would hold 600,000 files open",
+        run: |context, kind, scale| match kind {
+            Kind::Kafka if scale.divisor == 1 => Ok(Vec::new()),
+            _ => cluster::large_failover(context, kind, scale, SETTINGS),
+        },
+    },
 ];
 
 pub const RECORD_BYTES: u64 = 1024;

@@ -121,12 +121,7 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
 
     let active = cluster.active_controller()?;
     let since = now_ms()?;
-    cluster.member(active).kill()?;
-    let killed = Instant::now();
-    while cluster.active_controller()? == active {
-        ensure!(killed.elapsed() < Duration::from_secs(60), "no other controller is active");
-    }
-    let controller_after = killed.elapsed();
+    let controller_after = kill_controller(&mut cluster, active)?;
     let after_controller = observe(since)?;
     restart(&mut cluster, active)?;
 
@@ -177,12 +172,6 @@ pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
         }
         Ok(())
     })?;
-    let resident = |cluster: &Cluster| {
-        cluster
-            .members
-            .iter()
-            .try_fold(0, |sum, member| anyhow::Ok(sum + usage::memory(member.id()?)?.resident))
-    };
 
     let count = 10_000 / scale.divisor;
     let before = resident(&cluster)?;
@@ -216,6 +205,47 @@ pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
         reading("VmRSS a replica", "KiB", grown / (count * u64::from(COUNT)) as f64),
         reading("restart of a node until its first ack", "s", started.elapsed().as_secs_f64()),
     ])
+}
+
+/// The active controller of very many partitions dies.
+pub fn large_failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> Result<Vec<Reading>> {
+    const PARTITIONS_EACH: i32 = 2_000;
+    let mut cluster = start(context, kind, settings)?;
+    let (topic_count, started) = ((100 / scale.divisor).max(1), Instant::now());
+    for number in 0..topic_count {
+        cluster.create_topic(&format!("{TOPIC}-{number}"), PARTITIONS_EACH)?;
+    }
+    cluster.wait_until_in_sync()?;
+    let rate = topic_count as f64 * f64::from(PARTITIONS_EACH) / started.elapsed().as_secs_f64();
+    let resident = mebibytes(resident(&cluster)?) / f64::from(COUNT);
+
+    let (active, killed) = (cluster.active_controller()?, Instant::now());
+    let controller_after = kill_controller(&mut cluster, active)?;
+    process::wait_for_slowly("other leaders", Duration::from_secs(120), || {
+        let leaders = cluster.leaders(&format!("{TOPIC}-{}", topic_count - 1));
+        Ok(leaders.is_ok_and(|leaders| !leaders.contains(&active)).then_some(()))
+    })?;
+    Ok(vec![
+        reading("partitions created", "1/s", rate),
+        reading("VmRSS a node", "MiB", resident),
+        reading("another controller is active", "s", controller_after.as_secs_f64()),
+        reading("the last topic has other leaders", "s", killed.elapsed().as_secs_f64()),
+    ])
+}
+
+/// Kills the active controller: how long until another one is.
+fn kill_controller(cluster: &mut Cluster, active: u8) -> Result<Duration> {
+    cluster.member(active).kill()?;
+    let killed = Instant::now();
+    while cluster.active_controller()? == active {
+        ensure!(killed.elapsed() < Duration::from_secs(60), "no other controller is active");
+    }
+    Ok(killed.elapsed())
+}
+
+/// Of all nodes together, in bytes.
+fn resident(cluster: &Cluster) -> Result<u64> {
+    cluster.members.iter().map(|member| Ok(usage::memory(member.id()?)?.resident)).sum()
 }
 
 /// Gives each partition of a topic a record.
