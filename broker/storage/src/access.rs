@@ -1,6 +1,6 @@
 //! Operations on a log that may have to wait for the disk, without its lock.
 
-use env::{Env, FileOf};
+use env::{Env, File, FileOf};
 use model::{LeaderEpoch, Offset, TimestampMs};
 
 use crate::aborted_transaction::AbortedTransaction;
@@ -182,7 +182,7 @@ pub async fn dirt<E: Env>(log: &impl LogAccess<E>, now: TimestampMs) -> Result<O
 }
 
 /// Cuts off everything from `offset` on, if `may` says under the lock that it is still wanted. One truncation of a log runs
-/// at a time.
+/// at a time. What is cut off does not come back after a loss of power.
 pub async fn truncate_to<E: Env>(
     log: &impl LogAccess<E>,
     offset: Offset,
@@ -193,7 +193,10 @@ pub async fn truncate_to<E: Env>(
     let begin = |log: &mut Log<E>| if may() { log.begin_truncate_to(offset) } else { Ok(None) };
     let Some(truncation) = log.with(begin)? else { return Ok(()) };
     let result = truncation.run().await;
-    Ok(log.with(|log| log.finish_truncation(result))?)
+    let (path, file) = log.with(|log| log.finish_truncation(result).and_then(|()| log.last_file()))?;
+    // Not a whole flush, which needs room.
+    let synced = file.sync().await.map_err(StorageError::of("fsync", &path));
+    Ok(synced.map_err(|error| log.with(|log| log.note_failure(error.fatal())))?)
 }
 
 /// Cuts off everything and starts anew at `offset`, if `may` says under the lock that it is still wanted. That is on disk then:

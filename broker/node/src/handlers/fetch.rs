@@ -100,7 +100,7 @@ fn session_request(request: FetchRequest, uses_topic_ids: bool) -> SessionReques
         partitions.extend(topic.partitions.iter().map(|partition| PartitionFetch {
             topic: topic_key.clone(),
             partition: partition.partition,
-            // In a fetch, and only there, Apache Kafka takes every negative epoch for none.
+            // In a fetch, Apache Kafka takes every negative epoch for none.
             current_leader_epoch: partition.current_leader_epoch.max(-1),
             fetch_offset: partition.fetch_offset,
             last_fetched_epoch: partition.last_fetched_epoch,

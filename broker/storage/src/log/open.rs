@@ -508,9 +508,8 @@ impl<E: Env> Log<E> {
 
     /// Makes sure that what recovery cut off does not come back.
     async fn sync_cut(&mut self) -> Result<(), StorageError> {
-        let last = &self.segments[self.segments.len() - 1];
-        let path = self.place.path(last.base, "log");
-        last.log_file(&self.place)?.sync().await.map_err(StorageError::of("fsync", &path))?;
+        let (path, file) = self.last_file()?;
+        file.sync().await.map_err(StorageError::of("fsync", &path))?;
         let dir = &self.place.dir;
         self.env.disk().sync_dir(dir).await.map_err(StorageError::of("fsync", dir))
     }

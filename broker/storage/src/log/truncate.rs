@@ -7,7 +7,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use env::{Disk, Env};
+use env::{Disk, Env, FileOf};
 use mistakes::Mistake;
 use model::Offset;
 
@@ -98,6 +98,12 @@ impl<E: Env> Log<E> {
             snapshots: self.snapshots.iter().copied().collect(),
             removed,
         })
+    }
+
+    /// The file in which a cut ends, and its path.
+    pub(crate) fn last_file(&self) -> Result<(PathBuf, Arc<FileOf<E>>), StorageError> {
+        let last = &self.segments[self.segments.len() - 1];
+        Ok((self.place.path(last.base, "log"), last.log_file(&self.place)?))
     }
 
     fn end_at(&mut self, offset: Offset) {

@@ -168,3 +168,40 @@ fn a_log_that_started_anew_is_there_after_a_power_loss() {
         });
     }
 }
+
+/// Or it would be there again at offsets that are committed by then, with other records.
+#[test]
+fn what_was_cut_off_does_not_come_back_after_a_power_loss() {
+    for seed in 0..20 {
+        let world = World::new(seed);
+        let host = world.host("node");
+        world.block_on(async {
+            let log = open(&host.boot(), &config(), START, false).await;
+            log.append(&[1, 2]).await;
+            log.append(&[3, 4]).await;
+            ottla_storage::flush_all(&log.log).await.unwrap();
+            ottla_storage::truncate_to(&log.log, Offset(2), || true).await.unwrap();
+            // The name of the log's own parent.
+            host.boot().disk().sync_dir(Path::new("/")).await.unwrap();
+            drop(log);
+            host.lose_power();
+            let log = open(&host.boot(), &config(), START, false).await;
+            assert_eq!(log.log.lock().log_end_offset(), Offset(2), "seed {seed}");
+        });
+    }
+}
+
+#[test]
+fn a_cut_that_cannot_be_synced_fails_the_log() {
+    let world = World::new(1);
+    let host = world.host("node");
+    world.block_on(async {
+        let log = open(&host.boot(), &config(), START, false).await;
+        log.append(&[1, 2]).await;
+        log.append(&[3, 4]).await;
+        host.fail_disk(sim::DiskFault::Sync, 1);
+        let error = ottla_storage::truncate_to(&log.log, Offset(2), || true).await.unwrap_err();
+        assert!(error.to_string().contains(".log"), "{error}");
+        assert!(log.log.lock().failure().is_some());
+    });
+}
