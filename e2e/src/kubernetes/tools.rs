@@ -1,5 +1,5 @@
 //! The programs of a Kubernetes: built once from Go modules that `go.mod` and `go.sum` in `e2e/kubernetes/<group>` pin,
-//! and what Debian brings.
+//! and what Debian brings. Where there is `micromamba`, the two groups that take long to build are conda-forge's packages.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,6 +14,12 @@ use crate::{cache, process, require};
 
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 const MODULES: &str = "e2e/kubernetes";
+
+/// The groups that conda-forge has, and their packages.
+const PACKAGED: [(&str, &[&str]); 2] = [
+    ("kube", &["kubernetes-server=1.34.3", "kubernetes-client=1.34.3"]),
+    ("helm", &["kubernetes-helm=4.2.0"]),
+];
 
 /// Where the programs are.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -42,7 +48,7 @@ impl Tools {
     }
 }
 
-/// Everything to boot with; about 10 minutes of two cores when nothing is cached.
+/// Everything to boot with; about 10 minutes of two cores when all has to be built.
 pub fn prepare(context: &Context) -> Result<Tools> {
     require::debian_packages(&[
         ("containerd", "/usr/bin/containerd"),
@@ -66,13 +72,31 @@ pub fn kubectl(context: &Context) -> Result<PathBuf> {
     Ok(group(context, "kube")?.join("kubectl"))
 }
 
-/// `helm`; about 5 minutes when it is not cached.
+/// `helm`; about 5 minutes when it has to be built.
 pub fn helm(context: &Context) -> Result<PathBuf> {
     Ok(group(context, "helm")?.join("helm"))
 }
 
 /// The directory of a group's programs.
 fn group(context: &Context, name: &str) -> Result<PathBuf> {
+    let packaged = PACKAGED.iter().find(|(group, _)| *group == name);
+    match packaged.zip(require::find("micromamba")) {
+        Some(((_, packages), micromamba)) => installed(name, packages, &micromamba),
+        None => built(context, name),
+    }
+}
+
+fn installed(name: &str, packages: &[&str], micromamba: &Path) -> Result<PathBuf> {
+    let dir = cache::product(&format!("kubernetes-{name}"), packages, |dir| {
+        let mut create = Command::new(micromamba);
+        create.args(["create", "--yes", "--quiet", "--override-channels", "--channel", "conda-forge"]);
+        create.arg("--prefix").arg(dir.join("packages")).args(packages);
+        process::run("micromamba", &mut create, BUILD_LIMIT)?.success("micromamba").map(drop)
+    })?;
+    Ok(dir.join("packages/bin"))
+}
+
+fn built(context: &Context, name: &str) -> Result<PathBuf> {
     let files = files(&context.root().join(MODULES).join(name))?;
     let flags = linker_flags(files.get("go.mod").context("no go.mod")?);
     let mut inputs: Vec<&str> = files.iter().flat_map(|(file, text)| [file.as_str(), text]).collect();
