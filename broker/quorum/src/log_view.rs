@@ -19,7 +19,8 @@ pub(crate) struct LogView {
 impl LogView {
     /// A log as recovery found it, of which nothing is surely on disk.
     pub(crate) fn new(start: LogEnd, epochs: Vec<(LeaderEpoch, Offset)>, end: Offset) -> Self {
-        assert!(epochs.is_sorted() && end >= start.offset);
+        let grow = epochs.is_sorted_by(|older, newer| older.0 < newer.0 && older.1 < newer.1);
+        assert!(grow && end >= start.offset, "epochs {epochs:?} of a log from {start:?} to {end}");
         Self { start, epochs, end, flushed_end: start.offset }
     }
 

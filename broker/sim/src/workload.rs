@@ -52,7 +52,7 @@ const LEISURE_PAUSE_MAX: Duration = Duration::from_secs(4);
 
 /// How many records a writer sends at once, at most: as a rule, and to make up for what the clients are behind their pace.
 const RECORDS_MAX: u64 = 5;
-const MORE_RECORDS_MAX: u64 = 100;
+const MORE_RECORDS_MAX: u64 = 200;
 
 /// How long a node may take to act on metadata that it knows.
 const REACTION_MAX: Duration = Duration::from_secs(1);

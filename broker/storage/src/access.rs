@@ -1,6 +1,6 @@
 //! Operations on a log that may have to wait for the disk, without its lock.
 
-use env::{Env, File, FileOf};
+use env::{Env, FileOf};
 use model::{LeaderEpoch, Offset, TimestampMs};
 
 use crate::aborted_transaction::AbortedTransaction;
@@ -193,10 +193,8 @@ pub async fn truncate_to<E: Env>(
     let begin = |log: &mut Log<E>| if may() { log.begin_truncate_to(offset) } else { Ok(None) };
     let Some(truncation) = log.with(begin)? else { return Ok(()) };
     let result = truncation.run().await;
-    let (path, file) = log.with(|log| log.finish_truncation(result).and_then(|()| log.last_file()))?;
-    // Not a whole flush, which needs room.
-    let synced = file.sync().await.map_err(StorageError::of("fsync", &path));
-    Ok(synced.map_err(|error| log.with(|log| log.note_failure(error.fatal())))?)
+    let synced = truncation.sync(log.with(|log| log.cut(result))?).await;
+    Ok(log.with(|log| log.end_truncation(synced))?)
 }
 
 /// Cuts off everything and starts anew at `offset`, if `may` says under the lock that it is still wanted. That is on disk then:

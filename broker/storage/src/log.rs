@@ -46,7 +46,7 @@ pub use read::{ReadRequest, ReadSlice};
 pub(crate) use replacement::{commit_cleaned, drop_cleaned, finish_committed};
 pub use retention::Removal;
 
-/// Says that an fsync of this log failed, and that nobody has dealt with that yet.
+/// Says that an fsync of this log failed, or that of a cut did not end, and that nobody has dealt with that yet.
 const FAILED_FSYNC_FILE_NAME: &str = "failed-fsync";
 
 /// See the module.
@@ -303,15 +303,20 @@ impl<E: Env> Log<E> {
         }
     }
 
-    /// Passes an error on, and refuses all further changes if it left the log unusable. Leaves a file for the next process,
-    /// which sees what is in memory as if it were on disk. That file needs no fsync: it is lost with the same memory.
+    /// Passes an error on, and refuses all further changes if it left the log unusable.
     pub(crate) fn note_failure(&mut self, error: StorageError) -> StorageError {
         if !error.is_log_usable && !matches!(self.condition, Condition::Failed(_) | Condition::Retired) {
             tracing::error!(dir = %self.place.dir.display(), %error, "the log takes no further changes");
             self.condition = Condition::Failed(error.clone());
-            let _ = self.env.disk().open(&self.place.dir.join(FAILED_FSYNC_FILE_NAME), OpenMode::Create);
+            self.distrust_memory();
         }
         error
+    }
+
+    /// Leaves a file for the next process, which sees what is in memory as if it were on disk. That file needs no fsync: it is
+    /// lost with the same memory.
+    fn distrust_memory(&self) {
+        let _ = self.env.disk().open(&self.place.dir.join(FAILED_FSYNC_FILE_NAME), OpenMode::Create);
     }
 
     fn active(&mut self) -> &mut Segment {

@@ -14,8 +14,8 @@ use quorum::{
     SnapshotPolicy, VoterEndpoint, VoterHistory, VoterSet,
 };
 use storage::{
-    FileCache, FileError, LogConfig, OpenError, OpenLog, ReadError, StorageError, list_snapshots,
-    read_quorum_state,
+    FileCache, FileError, LeaderEpochs, LogAccess, LogConfig, OpenError, OpenLog, ReadError, StorageError,
+    list_snapshots, read_quorum_state,
 };
 use tokio::sync::{Notify, mpsc, watch};
 
@@ -129,10 +129,8 @@ impl<E: Env> OpenMetadataLog<E> {
         };
         let log = Mutex::new(log.open().await?);
         storage::create(&log).await?;
-        let last_epoch = log.lock().leader_epochs().latest();
-        // The rest of an older epoch may be what the snapshot came in the place of.
-        let is_older = snapshot.is_some_and(|id| last_epoch.is_some_and(|last_epoch| last_epoch < id.epoch));
-        if log.lock().log_end_offset() < start || is_older {
+        let (end, last_epoch) = log.with(|log| (log.log_end_offset(), log.leader_epochs().latest()));
+        if snapshot.is_some_and(|id| replaces(id, end, last_epoch)) {
             storage::truncate_fully_and_start_at(&log, start, || true).await.map_err(ReadError::from)?;
         }
         let end = log.lock().log_end_offset();
@@ -149,13 +147,7 @@ impl<E: Env> OpenMetadataLog<E> {
     ) -> Result<Arc<MetadataLog<E>>, MetadataLogError> {
         let (start, end) = (log.log_start_offset(), log.log_end_offset());
         let snapshot = snapshot.map(|id| quorum::SnapshotId { end_offset: id.end_offset, epoch: id.epoch });
-        let entries = log.leader_epochs().entries();
-        // What is before the log is in the snapshot that ends there, if that is the newest; else its first epoch tells.
-        let start_epoch = match snapshot.filter(|id| id.end_offset == start) {
-            Some(id) => id.epoch,
-            None if start == Offset(0) => LeaderEpoch(0),
-            None => entries.first().map_or(LeaderEpoch(0), |(epoch, _)| *epoch),
-        };
+        let (log_start, log_epochs) = epochs_from(start, log.leader_epochs().clone(), snapshot);
         let is_bootstrap = replayed.voters.is_some() && !replayed.voters_are_recorded;
         let voters = replayed
             .voters
@@ -179,8 +171,8 @@ impl<E: Env> OpenMetadataLog<E> {
             election: election.map(|(state, _)| ElectionState::from_data(&state)),
             voters,
             voters_are_bootstrap: is_bootstrap,
-            log_start: LogEnd { epoch: start_epoch, offset: start },
-            log_epochs: entries.iter().map(|(epoch, from)| (*epoch, (*from).max(start))).collect(),
+            log_start,
+            log_epochs,
             log_end: end,
             snapshot,
             bytes_since_snapshot: log.size_bytes(),
@@ -233,5 +225,50 @@ impl<E: Env> OpenMetadataLog<E> {
             led: watch::Sender::new(None),
             stopped: watch::Sender::new(false),
         }))
+    }
+}
+
+/// Whether a snapshot came in the place of a log that ends so, and the node did not get to cutting that off.
+fn replaces(snapshot: storage::SnapshotId, end: Offset, last_epoch: Option<LeaderEpoch>) -> bool {
+    let differs = |epoch| epoch < snapshot.epoch || epoch > snapshot.epoch && end == snapshot.end_offset;
+    end < snapshot.end_offset || last_epoch.is_some_and(differs)
+}
+
+/// The start of a log and the epochs behind it, as the quorum wants them. Their file may still have some whose segments are gone.
+fn epochs_from(
+    start: Offset,
+    mut epochs: LeaderEpochs,
+    snapshot: Option<quorum::SnapshotId>,
+) -> (LogEnd, Vec<(LeaderEpoch, Offset)>) {
+    epochs.truncate_from_start(start);
+    // What is before the log is in the snapshot that ends there, if that is the newest; else its first epoch tells.
+    let epoch = match snapshot.filter(|id| id.end_offset == start) {
+        Some(id) => id.epoch,
+        None if start == Offset(0) => LeaderEpoch(0),
+        None => epochs.entries().first().map_or(LeaderEpoch(0), |(epoch, _)| *epoch),
+    };
+    (LogEnd { epoch, offset: start }, epochs.entries().to_vec())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_log_that_ends_with_the_snapshot_in_another_epoch_is_replaced() {
+        let snapshot = storage::SnapshotId { end_offset: Offset(50), epoch: LeaderEpoch(3) };
+        let ends = [(49, 3), (50, 2), (60, 2), (50, 4), (50, 3), (60, 3), (60, 4)];
+        let replaced = ends.map(|(end, epoch)| replaces(snapshot, Offset(end), Some(LeaderEpoch(epoch))));
+        assert_eq!(replaced, [true, true, true, true, false, false, false]);
+    }
+
+    /// A leader said that epoch 2 ends at 146, and a follower kept records of that epoch where others have those of the next.
+    #[test]
+    fn an_epoch_that_ended_before_the_log_does_not_end_at_its_start() {
+        let epochs = LeaderEpochs::from_file(b"0\n3\n2 116\n3 133\n4 165\n").unwrap();
+        let snapshot = quorum::SnapshotId { end_offset: Offset(165), epoch: LeaderEpoch(3) };
+        let (start, epochs) = epochs_from(Offset(146), epochs, Some(snapshot));
+        assert_eq!(start, LogEnd { epoch: LeaderEpoch(3), offset: Offset(146) });
+        assert_eq!(epochs, [(LeaderEpoch(3), Offset(146)), (LeaderEpoch(4), Offset(165))]);
     }
 }

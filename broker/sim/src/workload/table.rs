@@ -73,7 +73,9 @@ impl Table {
         let value = value.map(Value::encode);
         batch.push(desk.env.wall_clock(), Some(key.as_bytes()), value.as_deref(), &[]);
         let known = desk.history.known_bounds(&self.partition);
-        let Ok(offset) = produce(client, &self.partition, batch.build(), -1).await else { return false };
+        let Ok(offset) = produce(client, &self.partition, None, batch.build(), -1).await else {
+            return false;
+        };
         desk.history.ended_at(&self.partition, known, offset.plus(1));
         true
     }

@@ -160,7 +160,7 @@ async fn change(
             let values: Vec<Value> =
                 (0..rng.range(1..4)).map(|number| Value { writer: WRITER, number: number as u32 }).collect();
             let batch = batch_of(&values, Compression::None, desk.env.wall_clock());
-            let base = produce(client, &first, batch, -1).await.ok()?;
+            let base = produce(client, &first, Some(topic.id), batch, -1).await.ok()?;
             assert!(
                 base == topic.end,
                 "log end: {name} ended at {}, and the next record is at {base}",

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client::{Client, ClientError, Lane, Producer, ProducerConfig, ProducerRecord};
 use env::Env;
-use model::{ErrorCode, Offset, ProducerEpoch, ProducerId, TimestampMs, TopicPartition};
+use model::{ErrorCode, Offset, ProducerEpoch, ProducerId, TimestampMs, TopicPartition, Uuid};
 use records::{BatchBuilder, Compression};
 use wire::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 
@@ -48,7 +48,7 @@ pub(crate) async fn write_plain(desk: Desk, writer: u32, topic: SharedTopic) {
         let acks = if rng.one_in(2) { -1 } else { 1 };
         let batch = batch_of(&values, codec, desk.env.wall_clock());
         let lacking = if acks == -1 { desk.lacks_replicas(&partition).await } else { None };
-        match produce(&client, &partition, batch, acks).await {
+        match produce(&client, &partition, None, batch, acks).await {
             Ok(base) => {
                 if let Some(lacking) = lacking {
                     desk.taken_without_replicas(&partition, lacking);
@@ -73,10 +73,12 @@ pub(super) fn batch_of(values: &[Value], codec: Compression, now: TimestampMs) -
     builder.build()
 }
 
-/// One Produce request; any error leaves open whether the batch was written.
+/// One Produce request; any error leaves open whether the batch was written. Without the topic's id, a broker that has not
+/// heard of the name's new topic takes the batch for the old one (KIP-516).
 pub(super) async fn produce(
     client: &Client<SimEnv>,
     partition: &TopicPartition,
+    topic_id: Option<Uuid>,
     batch: bytes::Bytes,
     acks: i16,
 ) -> Result<Offset, ClientError> {
@@ -89,15 +91,16 @@ pub(super) async fn produce(
         timeout_ms: REQUEST_TIMEOUT.as_millis() as i32,
         topic_data: vec![TopicProduceData {
             name: partition.topic.clone(),
+            topic_id: topic_id.unwrap_or_default(),
             partition_data: vec![PartitionProduceData {
                 index: partition.partition.0,
                 records: Some(wire::Records::Bytes(batch)),
             }],
-            ..TopicProduceData::default()
         }],
         ..ProduceRequest::default()
     };
-    let version = connection.version_of::<ProduceRequest>(NAMED_VERSION_MAX)?;
+    let version_max = if topic_id.is_some() { i16::MAX } else { NAMED_VERSION_MAX };
+    let version = connection.version_of::<ProduceRequest>(version_max)?;
     let response = connection.request_at(&request, version, REQUEST_TIMEOUT).await?;
     let answer = response.responses.first().and_then(|topic| topic.partition_responses.first());
     let answer = answer.expect("a Produce answer names the partition that was asked for");
@@ -171,7 +174,7 @@ pub(crate) async fn overtake(desk: &Desk, writer: u32, topic: &SharedTopic) {
         let mut builder = BatchBuilder::new().producer(ProducerId(i64::MAX), ProducerEpoch(0), sequence);
         let value = Value { writer, number: sequence as u32 };
         builder.push(desk.env.wall_clock(), None, Some(&value.encode()), &[]);
-        produce(&client, &partition, builder.build(), -1)
+        produce(&client, &partition, None, builder.build(), -1)
     };
     if send(0).await.is_ok() {
         assert!(send(2).await.is_err(), "order: {partition} takes a batch before the one that it follows");

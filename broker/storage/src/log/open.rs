@@ -60,7 +60,7 @@ struct Listing {
     snapshots: BTreeSet<Offset>,
     epochs_bytes: Option<u64>,
     leftovers: Vec<PathBuf>,
-    /// See [`Log::note_failure`].
+    /// See [`Log::distrust_memory`].
     has_failed_fsync: bool,
 }
 
@@ -420,7 +420,7 @@ impl<E: Env> Log<E> {
                 break;
             }
         }
-        if is_torn || kept < self.segments.len() {
+        if is_torn || has_failed_fsync || kept < self.segments.len() {
             self.remove_segments_from(kept.max(1)).await?;
             self.sync_cut().await?;
         }
@@ -506,7 +506,7 @@ impl<E: Env> Log<E> {
         Ok(())
     }
 
-    /// Makes sure that what recovery cut off does not come back.
+    /// Makes sure that what recovery, or the last process, cut off does not come back.
     async fn sync_cut(&mut self) -> Result<(), StorageError> {
         let (path, file) = self.last_file()?;
         file.sync().await.map_err(StorageError::of("fsync", &path))?;

@@ -1,24 +1,24 @@
 //! Cutting the log's end off, as a follower does when its leader's log went another way.
 //!
 //! The order makes a crash at any point harmless: whole segments are hidden first, newest first, so that what recovery
-//! finds is always a prefix of the old log; only then the last segment that stays is cut. Appends are refused meanwhile.
-//! Until the next flush has been checkpointed, a power loss may bring back what was cut off.
+//! finds is always a prefix of the old log; only then the last segment that stays is cut. Appends are refused until that is on
+//! disk: a power loss could leave old and new batches mixed, in an order that looks right.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use env::{Disk, Env, FileOf};
+use env::{Disk, Env, File};
 use mistakes::Mistake;
 use model::Offset;
 
 use super::scan::{ScanRange, SegmentScan, rebuild_producers, scan_segment};
-use super::{Condition, Log, Removal};
+use super::{Condition, FAILED_FSYNC_FILE_NAME, Log, Removal};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
 use crate::error::{LogError, StorageError};
 use crate::index_file::entries;
 use crate::producer_state::ProducerState;
-use crate::segment::{Place, Segment};
+use crate::segment::{NamedFile, Place, Segment};
 use crate::small_file;
 
 /// A truncation that was begun.
@@ -101,7 +101,7 @@ impl<E: Env> Log<E> {
     }
 
     /// The file in which a cut ends, and its path.
-    pub(crate) fn last_file(&self) -> Result<(PathBuf, Arc<FileOf<E>>), StorageError> {
+    pub(super) fn last_file(&self) -> Result<NamedFile<E>, StorageError> {
         let last = &self.segments[self.segments.len() - 1];
         Ok((self.place.path(last.base, "log"), last.log_file(&self.place)?))
     }
@@ -113,11 +113,20 @@ impl<E: Env> Log<E> {
         self.first_dirty_offset = self.first_dirty_offset.min(offset);
     }
 
-    /// Finishes a truncation, or fails the log when it could not be carried out.
+    /// Finishes a truncation that leaves no old file, or fails the log when it could not be carried out.
     pub(crate) fn finish_truncation(
         &mut self,
         result: Result<Truncated, StorageError>,
     ) -> Result<(), StorageError> {
+        self.cut(result)?;
+        self.end_truncation(Ok(()))
+    }
+
+    /// Cuts the last segment that stays, or fails the log. Answers its file, to be synced before [`Log::end_truncation`].
+    pub(crate) fn cut(
+        &mut self,
+        result: Result<Truncated, StorageError>,
+    ) -> Result<NamedFile<E>, StorageError> {
         let finished = result.and_then(|truncated| {
             let place = self.place.clone();
             match truncated.last {
@@ -131,6 +140,7 @@ impl<E: Env> Log<E> {
                         self.unsynced.epochs |= self.epochs.truncate_to(end);
                         self.env.expose(self);
                     }
+                    self.distrust_memory();
                     let active = self.active();
                     active.cut(&place, scan.segment.size_bytes)?;
                     active.install_indexes(&place, scan.segment)?;
@@ -142,12 +152,9 @@ impl<E: Env> Log<E> {
                 self.producers = truncated.producers;
             }
             self.producers.commit(self.high_watermark);
-            Ok(())
+            self.last_file()
         });
-        finished.map_err(|error| self.note_failure(error.fatal()))?;
-        if !self.is_retired() {
-            self.condition = Condition::Good;
-        }
+        let file = finished.map_err(|error| self.note_failure(error.fatal()))?;
         self.unsynced.dir = true;
         let mut batches = self.producers.entries().flat_map(|(_, producer)| &producer.batches);
         assert!(
@@ -155,6 +162,15 @@ impl<E: Env> Log<E> {
             "a cut off batch is remembered"
         );
         self.assert_invariants();
+        Ok(file)
+    }
+
+    /// Takes appends again, if the cut is on disk.
+    pub(crate) fn end_truncation(&mut self, synced: Result<(), StorageError>) -> Result<(), StorageError> {
+        synced.map_err(|error| self.note_failure(error.fatal()))?;
+        if matches!(self.condition, Condition::Truncating) {
+            self.condition = Condition::Good;
+        }
         Ok(())
     }
 }
@@ -180,5 +196,13 @@ impl<E: Env> Truncation<E> {
         let (producers, _) =
             rebuild_producers(env, place, config, &self.segments, snapshots, self.end_offset).await?;
         Ok(Truncated { last: Some((last, aborted)), producers })
+    }
+
+    /// Waits until the cut is on disk. Not a whole flush, which needs room.
+    pub async fn sync(&self, (path, file): NamedFile<E>) -> Result<(), StorageError> {
+        file.sync().await.map_err(StorageError::of("fsync", &path))?;
+        // If it stays, the next process does some work in vain.
+        let _ = self.env.disk().remove_file(&self.place.dir.join(FAILED_FSYNC_FILE_NAME)).await;
+        Ok(())
     }
 }

@@ -205,3 +205,53 @@ fn a_cut_that_cannot_be_synced_fails_the_log() {
         assert!(log.log.lock().failure().is_some());
     });
 }
+
+/// A follower may be made the leader in the middle of a cut.
+#[test]
+fn nothing_is_appended_before_a_cut_is_on_disk() {
+    let world = World::new(1);
+    let host = world.host("node");
+    world.block_on(async {
+        let log = open(&host.boot(), &config(), START, false).await;
+        log.append(&[1, 2]).await;
+        log.append(&[3, 4]).await;
+        let mut builder = BatchBuilder::new();
+        builder.push(TimestampMs(5), None, None, &[]);
+        let batch = ProducedBatch::validate(&builder.build(), 9, &log.config, TimestampMs(5)).unwrap();
+        let mut cut = std::pin::pin!(ottla_storage::truncate_to(&log.log, Offset(2), || true));
+        while (&mut cut).now_or_never().is_none() {
+            let appended = log.log.lock().append_as_leader(&batch, LeaderEpoch(5), &Pages::default());
+            assert!(matches!(appended, Err(AppendError::Truncating)), "{appended:?}");
+            world.sleep(Duration::from_micros(10)).await;
+        }
+        assert_eq!(log.append(&[5]).await.first_offset, Offset(2));
+    });
+}
+
+/// The next process finds nothing wrong with the file, whose old end is on disk still.
+#[test]
+fn a_cut_whose_process_was_killed_is_made_durable_by_the_next() {
+    for seed in 0..20 {
+        let world = World::new(seed);
+        let host = world.host("node");
+        world.block_on(async {
+            let log = open(&host.boot(), &config(), START, false).await;
+            log.append(&[1, 2]).await;
+            log.append(&[3, 4]).await;
+            ottla_storage::flush_all(&log.log).await.unwrap();
+            log.env.disk().sync_dir(Path::new("/")).await.unwrap();
+            let size_bytes = log.log.lock().size_bytes();
+            let mut cut = Box::pin(ottla_storage::truncate_to(&log.log, Offset(2), || true));
+            while (&mut cut).now_or_never().is_none() && log.log.lock().size_bytes() == size_bytes {
+                world.sleep(Duration::from_micros(10)).await;
+            }
+            drop(cut);
+            drop(log);
+            host.kill();
+            drop(open(&host.boot(), &config(), START, false).await);
+            host.lose_power();
+            let log = open(&host.boot(), &config(), START, false).await;
+            assert_eq!(log.log.lock().log_end_offset(), Offset(2), "seed {seed}");
+        });
+    }
+}
