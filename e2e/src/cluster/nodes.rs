@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail};
 use client::{Client, ClientConfig, CreateTopic, ElectionType};
 use env::machine::Machine;
-use model::NodeId;
+use model::{ErrorCode, NodeId};
 
 use super::host::{Host, Network};
 use super::member::Member;
@@ -129,11 +129,19 @@ impl Cluster {
 
     /// Gives each partition to its first replica: every node leads some.
     pub fn elect_preferred_leaders(&self, topic: &str) -> Result<()> {
-        self.ask(|client| async move {
-            for (_, elected) in client.elect_leaders(ElectionType::Preferred, None).await? {
-                elected?;
-            }
-            Ok(())
+        // The node that says that all replicas are in sync may not have heard that one was missed.
+        process::wait_for_slowly("the first replicas to be in sync", HEAL_LIMIT, || {
+            self.ask(|client| async move {
+                for (_, elected) in client.elect_leaders(ElectionType::Preferred, None).await? {
+                    match elected {
+                        Err(error) if error.code() == Some(ErrorCode::PreferredLeaderNotAvailable) => {
+                            return Ok(None);
+                        }
+                        elected => elected?,
+                    }
+                }
+                Ok(Some(()))
+            })
         })?;
         // The node that is asked may hear of it a moment later.
         process::wait_for_slowly("all nodes to lead", Duration::from_secs(10), || {
