@@ -16,13 +16,14 @@ use mistakes::Mistake;
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset};
 use parking_lot::Mutex;
 use records::Batches;
-use storage::{LogAccess, LogError, OffsetCheckpoint};
+use storage::{LogAccess, LogError};
 use tokio::sync::Notify;
 use wire::fetch_request::{FetchPartition, ReplicaState};
 use wire::fetch_response::PartitionData;
 use wire::{FetchRequest, Records};
 
 use crate::broker::Broker;
+use crate::cut::Cut;
 use crate::follower_epochs::{epochs_in_holes, log_of_leader};
 use crate::follower_session::{FollowerSession, Key};
 use crate::partition::{Following, Partition};
@@ -42,6 +43,9 @@ const RESPONSE_BYTES_MAX: i32 = 10 << 20;
 /// What a leader says that has forgotten a session, or remembers it otherwise: it is told all again.
 const SESSION_ERRORS: [ErrorCode; 2] =
     [ErrorCode::FetchSessionIdNotFound, ErrorCode::InvalidFetchSessionEpoch];
+
+/// Why a log is not cut now.
+const CUT_WAITS: &str = "an earlier cut is not written down yet";
 
 /// The brokers that this node follows.
 pub(crate) struct Followers<E: Env> {
@@ -246,17 +250,33 @@ impl<E: Env> Source<E> {
         let answers = response.responses.into_iter().flat_map(|topic| {
             topic.partitions.into_iter().map(move |data| ((topic.topic_id, data.partition_index), data))
         });
-        // What is to be cut comes first: the others may take long, and until it is written down that a log was cut, a crash would
-        // leave unlooked at what came in its place.
-        let (cuts, others): (Vec<_>, Vec<_>) = answers.partition(|(_, data)| data.diverging_epoch.epoch >= 0);
-        let written_down = (!cuts.is_empty()).then_some(None);
-        let in_order = cuts.into_iter().map(Some).chain(written_down).chain(others.into_iter().map(Some));
-        let mut failed = Vec::new();
-        for answer in in_order {
-            let Some((key, data)) = answer else {
-                broker.checkpoint_cuts().await;
+        // What is to be cut comes first: those logs wait for one checkpoint, and the others may take long.
+        let (diverged, others): (Vec<_>, Vec<_>) =
+            answers.partition(|(_, data)| data.error_code == 0 && data.diverging_epoch.epoch >= 0);
+        let (mut cuts, mut failed) = (Vec::new(), Vec::new());
+        let mut fail = |key, partition: &Partition<E>, following, reason: String| {
+            // Of an epoch that is over by now it says nothing that counts.
+            if partition.follows(following) {
+                tracing::debug!(partition = %partition.at, reason, "follow");
+                failed.push(key);
+            }
+        };
+        for (key, data) in diverged {
+            let Some(Asked { partition, following }) = asked.get(&key) else { continue };
+            let Some(cut) = partition.follows(*following).then(|| Cut::begin(partition)).flatten() else {
+                fail(key, partition, *following, CUT_WAITS.to_owned());
                 continue;
             };
+            let end = common_end(partition, &data);
+            tracing::info!(partition = %partition.at, end = end.0, "cut off what the leader does not have");
+            if let Err(error) = cut.truncate_to(&broker.env, *following, end).await {
+                broker.log_failed(&partition.at, &error);
+                fail(key, partition, *following, error.to_string());
+            }
+            cuts.push(cut);
+        }
+        broker.checkpoint_cuts(cuts).await;
+        for (key, data) in others {
             let Some(Asked { partition, following }) = asked.get(&key) else { continue };
             if let Some(bytes) =
                 data.records.as_ref().filter(|records| has_bytes(records)).and_then(Records::as_bytes)
@@ -265,12 +285,8 @@ impl<E: Env> Source<E> {
                 let (own_id, size_bytes) = (broker.config.node_id, bytes.len() as u64);
                 broker.followers.throttle.copied(broker, partition, own_id, size_bytes);
             }
-            // Of an epoch that is over by now it says nothing that counts.
-            if let Err(reason) = take(broker, connection, partition, *following, data).await
-                && partition.follows(*following)
-            {
-                tracing::debug!(partition = %partition.at, reason, "follow");
-                failed.push(key);
+            if let Err(reason) = take(broker, connection, partition, *following, data).await {
+                fail(key, partition, *following, reason);
             }
         }
         Ok(failed)
@@ -297,13 +313,6 @@ fn has_bytes(records: &Records) -> bool {
 }
 
 impl<E: Env> Broker<E> {
-    /// Writes down that logs were cut. What comes in the place of what was cut off is neither on disk nor clean, also after a
-    /// crash.
-    async fn checkpoint_cuts(&self) {
-        self.checkpoint(OffsetCheckpoint::RecoveryPoint).await;
-        self.checkpoint(OffsetCheckpoint::Cleaner).await;
-    }
-
     /// Connects to another broker to fetch from it.
     pub(crate) async fn connect_to(&self, other: NodeId) -> Result<Connection<E>, ClientError> {
         let image = self.image();
@@ -321,9 +330,22 @@ impl<E: Env> Broker<E> {
     }
 }
 
-/// What the leader has answered about one partition. Where it is to be cut because epochs differ, the caller writes that down.
+/// Up to where this log may be the same as the leader's, which has answered with a diverging epoch.
+fn common_end<E: Env>(partition: &Partition<E>, data: &PartitionData) -> Offset {
+    let (epoch, end) = (LeaderEpoch(data.diverging_epoch.epoch), Offset(data.diverging_epoch.end_offset));
+    partition.with(|log| match log.epoch_end_offset(epoch) {
+        Some((_, own_end)) if mistakes::is_made(Mistake::FollowerCutsToItsHighWatermark) => {
+            own_end.min(end).min(log.high_watermark())
+        }
+        Some((own, own_end)) if own == epoch => own_end.min(end),
+        Some((_, own_end)) => own_end,
+        None => log.log_start_offset(),
+    })
+}
+
+/// What the leader has answered about one partition whose epochs do not diverge.
 async fn take<E: Env>(
-    broker: &Broker<E>,
+    broker: &Arc<Broker<E>>,
     connection: &Connection<E>,
     partition: &Arc<Partition<E>>,
     following: Following,
@@ -334,20 +356,6 @@ async fn take<E: Env>(
         error.to_string()
     };
     match ErrorCode::from_code(data.error_code) {
-        ErrorCode::None if data.diverging_epoch.epoch >= 0 => {
-            let (epoch, end) =
-                (LeaderEpoch(data.diverging_epoch.epoch), Offset(data.diverging_epoch.end_offset));
-            let common = partition.with(|log| match log.epoch_end_offset(epoch) {
-                Some((_, own_end)) if mistakes::is_made(Mistake::FollowerCutsToItsHighWatermark) => {
-                    own_end.min(end).min(log.high_watermark())
-                }
-                Some((own, own_end)) if own == epoch => own_end.min(end),
-                Some((_, own_end)) => own_end,
-                None => log.log_start_offset(),
-            });
-            tracing::info!(partition = %partition.at, end = common.0, "cut off what the leader does not have");
-            partition.truncate_to(&broker.env, following, common).await.map_err(storage_failed)
-        }
         ErrorCode::None => {
             let records = match data.records {
                 Some(Records::Bytes(bytes)) => bytes,
@@ -361,10 +369,11 @@ async fn take<E: Env>(
                 && let Some(Ok(first)) = Batches::new(&records).next()
                 && first.header.base_offset < end
             {
-                let start = first.header.base_offset;
-                let truncated = partition.truncate_fully_and_start_at(&broker.env, following, start).await;
+                let cut = Cut::begin(partition).ok_or(CUT_WAITS)?;
+                let truncated =
+                    cut.truncate_fully_and_start_at(&broker.env, following, first.header.base_offset).await;
+                broker.checkpoint_cuts(vec![cut]).await;
                 truncated.map_err(storage_failed)?;
-                broker.checkpoint_cuts().await;
             }
             let epochs = epochs_in_holes(broker, connection, partition, following, &records).await;
             let epochs = epochs.map_err(|error| error.to_string())?;
@@ -388,16 +397,17 @@ async fn take<E: Env>(
             let leaders = log_of_leader(broker, connection, partition, following).await;
             let leaders = leaders.map_err(|error| error.to_string())?;
             let end = partition.with(|log| log.log_end_offset());
-            if end > leaders.end {
-                partition.truncate_to(&broker.env, following, leaders.end).await.map_err(storage_failed)?;
+            let cut = Cut::begin(partition).ok_or(CUT_WAITS)?;
+            let truncated = if end > leaders.end {
+                cut.truncate_to(&broker.env, following, leaders.end).await
             } else if end < leaders.start {
                 // It has deleted what comes next: nothing of this log is needed any more.
-                let start = leaders.start;
-                let truncated = partition.truncate_fully_and_start_at(&broker.env, following, start).await;
-                truncated.map_err(storage_failed)?;
-            }
-            broker.checkpoint_cuts().await;
-            Ok(())
+                cut.truncate_fully_and_start_at(&broker.env, following, leaders.start).await
+            } else {
+                return Ok(());
+            };
+            broker.checkpoint_cuts(vec![cut]).await;
+            truncated.map_err(storage_failed)
         }
         // Metadata of a new leader is on its way.
         error => Err(error.to_string()),

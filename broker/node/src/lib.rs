@@ -11,6 +11,7 @@ mod broker;
 mod checkpoints;
 mod config;
 mod connection;
+mod cut;
 mod dispatch;
 mod failure;
 mod fetch_session;

@@ -26,8 +26,8 @@ use model::{ErrorCode, NodeId};
 use parking_lot::Mutex;
 use quorum::VoterEndpoint;
 use storage::{
-    FileCache, FileError, LogConfig, LogDir, LogDirError, OffsetCheckpoint, PartitionDirState,
-    metadata_partition_dir, read_bootstrap,
+    FileCache, FileError, LogConfig, LogDir, LogDirError, PartitionDirState, metadata_partition_dir,
+    read_bootstrap,
 };
 use wire::MetadataRecord;
 
@@ -35,6 +35,7 @@ use crate::boot::Boot;
 use crate::broker::{BoundListener, Broker};
 use crate::config::{ListenerRole, NodeConfig};
 use crate::connection;
+use crate::cut::Cut;
 use crate::metadata_log::{MetadataLogError, OpenMetadataLog, RecordError, Records};
 use crate::publish::{publish, remove_later};
 
@@ -150,8 +151,10 @@ impl<E: Env> Node<E> {
             broker.register_controller().await?;
             if is_broker {
                 if !is_clean {
-                    // Recovery may have cut logs off before what the file says is on disk.
-                    broker.checkpoint(OffsetCheckpoint::RecoveryPoint).await;
+                    // Recovery may have cut logs, or the last process, which has not written it down.
+                    broker
+                        .checkpoint_cuts(broker.partitions.all().iter().filter_map(Cut::begin).collect())
+                        .await;
                 }
                 broker.set_strays_aside().await;
                 broker.register_broker(previous_epoch).await?;

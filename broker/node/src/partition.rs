@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -39,6 +39,8 @@ pub(crate) struct Partition<E: Env> {
     led_since: AtomicI32,
     /// The epoch of the leader that this node follows, or [`NOT_LEADING`]. Both change under the lock.
     followed_epoch: AtomicI32,
+    /// Whether there is a [`Cut`](crate::cut::Cut).
+    pub(crate) is_being_cut: AtomicBool,
     /// Who waits for what is committed.
     pub(crate) waiters: WaiterList,
     /// Followers that wait for what is appended.
@@ -86,6 +88,7 @@ impl<E: Env> Partition<E> {
             leader_epoch: AtomicI32::new(NOT_LEADING),
             led_since: AtomicI32::new(NOT_LEADING),
             followed_epoch: AtomicI32::new(NOT_LEADING),
+            is_being_cut: AtomicBool::new(false),
             waiters: WaiterList::default(),
             followers: WaiterList::default(),
             traffic: TrafficCounters::default(),
@@ -309,32 +312,13 @@ impl<E: Env> Partition<E> {
         .await
     }
 
-    /// Cuts off everything from `offset` on, if this node still follows in that epoch.
-    pub(crate) async fn truncate_to(
-        self: &Arc<Self>,
-        env: &E,
-        following: Following,
-        offset: Offset,
-    ) -> Result<(), LogError> {
-        let partition = Arc::clone(self);
-        to_its_end(env, "truncate", async move {
-            storage::truncate_to(&*partition, offset, || partition.follows(following)).await
-        })
-        .await
-    }
-
-    /// Cuts off everything and starts anew at `offset`, if this node still follows in that epoch.
-    pub(crate) async fn truncate_fully_and_start_at(
-        self: &Arc<Self>,
-        env: &E,
-        following: Following,
-        offset: Offset,
-    ) -> Result<(), LogError> {
-        let partition = Arc::clone(self);
-        to_its_end(env, "truncate", async move {
-            storage::truncate_fully_and_start_at(&*partition, offset, || partition.follows(following)).await
-        })
-        .await
+    /// The epoch in which this node may append as leader.
+    fn appending_epoch(&self) -> Result<LeaderEpoch, PartitionError> {
+        let epoch = self.leader_epoch().ok_or(PartitionError::NotLeader)?;
+        match self.is_being_cut.load(Ordering::Acquire) {
+            true => Err(AppendError::Truncating.into()),
+            false => Ok(epoch),
+        }
     }
 
     /// Shows consumers what is committed by now.
@@ -386,7 +370,7 @@ impl<E: Env> Partition<E> {
         needs_all: bool,
     ) -> Result<Written, PartitionError> {
         let mut kept = self.kept.lock();
-        let epoch = self.leader_epoch().ok_or(PartitionError::NotLeader)?;
+        let epoch = self.appending_epoch()?;
         if needs_all && !kept.has_enough_in_sync() {
             return Err(PartitionError::NotEnoughReplicas);
         }
@@ -410,7 +394,7 @@ impl<E: Env> Partition<E> {
         batch: &ProducedBatch,
         needs_all: bool,
     ) -> Result<Written, PartitionError> {
-        let epoch = self.leader_epoch().ok_or(PartitionError::NotLeader)?;
+        let epoch = self.appending_epoch()?;
         if needs_all && !self.kept.lock().has_enough_in_sync() {
             return Err(PartitionError::NotEnoughReplicas);
         }
@@ -461,7 +445,7 @@ impl<E: Env> Partition<E> {
     ) -> Result<Option<AppendInfo>, AppendError> {
         let mut info = None;
         if !records.is_empty() {
-            let may = || self.follows(following);
+            let may = || self.follows(following) && !self.is_being_cut.load(Ordering::Acquire);
             info = Some(storage::append_as_follower(self, records, epochs, may).await?);
         }
         let mut kept = self.kept.lock();
@@ -532,7 +516,7 @@ fn check_epoch(epoch: Option<LeaderEpoch>, client_epoch: i32) -> Result<LeaderEp
 
 /// Does something to a log in a task of its own, which goes on when whoever asked for it goes away in the middle: an fsync that
 /// nobody waits for may fail unheard, and half a truncation leaves in the file what is cut off.
-async fn to_its_end<E: Env, T: Send + 'static>(
+pub(crate) async fn to_its_end<E: Env, T: Send + 'static>(
     env: &E,
     name: &'static str,
     work: impl Future<Output = T> + Send + 'static,
@@ -618,6 +602,7 @@ mod tests {
     use storage::{FileCache, OpenLog};
 
     use super::*;
+    use crate::cut::Cut;
 
     fn batch(config: &LogConfig) -> ProducedBatch {
         let mut builder = BatchBuilder::new();
@@ -697,6 +682,40 @@ mod tests {
                 storage::append_as_leader(&partition, &batch, || partition.leader_epoch()).await.unwrap();
             partition.follow(NodeId(2), LeaderEpoch(6));
             assert!(partition.appended(partition.kept.lock(), &batch, info, LeaderEpoch(5)).awaits_followers);
+        });
+    }
+
+    /// The leader changes in the middle of a cut. Recovery would take what is appended for flushed, by the old recovery point.
+    #[test]
+    fn nothing_is_appended_before_a_cut_is_checkpointed() {
+        let world = World::new(1);
+        let host = world.host("node");
+        world.block_on(async {
+            let env = host.boot();
+            let config = Arc::new(LogConfig::default());
+            let (partition, batch) = (Arc::new(partition(&env, &config).await), batch(&config));
+            partition.lead(NodeId(1), &registration(&[1, 2], 5), 1, env.now());
+            partition.append_inline(&batch, true).unwrap();
+            partition.follow(NodeId(2), LeaderEpoch(6));
+            let cut = Cut::begin(&partition).unwrap();
+            assert!(Cut::begin(&partition).is_none());
+            cut.truncate_to(&env, partition.following().unwrap(), Offset(0)).await.unwrap();
+
+            partition.follow(NodeId(3), LeaderEpoch(7));
+            let mut fetched = BatchBuilder::new();
+            fetched.push(TimestampMs(1), None, None, &[]);
+            let (fetched, epochs) = (fetched.build(), LeaderEpochs::default());
+            let following = partition.following().unwrap();
+            assert!(partition.replicate(following, &fetched, &epochs, Offset(0), Offset(0)).await.is_err());
+
+            partition.lead(NodeId(1), &registration(&[1, 2], 8), 1, env.now());
+            for refused in
+                [partition.append_inline(&batch, true), partition.append_waiting(&env, &batch, true).await]
+            {
+                assert_eq!(refused.unwrap_err().code(), ErrorCode::NotLeaderOrFollower);
+            }
+            drop(cut);
+            assert_eq!(partition.append_inline(&batch, true).unwrap().info.first_offset, Offset(0));
         });
     }
 

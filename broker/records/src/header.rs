@@ -3,8 +3,6 @@
 //! CRC-32C covers everything from the attributes on, so base offset and leader epoch may be set without touching it;
 //! changing the timestamp type or the largest timestamp rewrites it.
 
-use std::ops::Range;
-
 use bytes::{Buf, BufMut};
 use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
 
@@ -216,15 +214,15 @@ impl BatchHeader {
         bytes
     }
 
-    /// A batch without records, in place of those that compaction has removed at these offsets.
-    pub fn of_removed(offsets: Range<Offset>, leader_epoch: LeaderEpoch) -> BatchHeader {
+    /// A batch without records, in place of one that compaction has removed at this offset.
+    pub fn of_removed(offset: Offset, leader_epoch: LeaderEpoch) -> BatchHeader {
         let header = BatchHeader {
-            base_offset: offsets.start,
+            base_offset: offset,
             batch_length: 0,
             leader_epoch,
             crc: 0,
             attributes: BatchAttributes(0),
-            last_offset_delta: (offsets.end.0 - offsets.start.0 - 1) as i32,
+            last_offset_delta: 0,
             base_timestamp: TimestampMs::NONE,
             max_timestamp: TimestampMs::NONE,
             producer_id: ProducerId::NONE,

@@ -242,10 +242,12 @@ async fn write_mended<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
         copied = copy(next).await.map_err(MendError::NoCopy)?;
     }
     // The other replica's cleaner may have left nothing up to here. Recovery takes a hole between segments for the log's end,
-    // but for one that is too large for a segment.
+    // but for one that is too large for a segment. A batch for the last offset alone closes it: epochs, and other replicas' logs,
+    // may end anywhere in the hole.
     if next < end && i32::try_from(end.0 - 1 - base.0).is_ok() {
-        let epoch = round.epochs.epoch_of(next).unwrap_or(LeaderEpoch::NONE);
-        append(&BatchHeader::of_removed(next..end, epoch), &[])?;
+        let last = end.plus(-1);
+        let epoch = round.epochs.epoch_of(last).unwrap_or(LeaderEpoch::NONE);
+        append(&BatchHeader::of_removed(last, epoch), &[])?;
     }
     let path = path.with_extension("txnindex");
     let aborted = small_file::read(&round.env, &path).await?.unwrap_or_default();

@@ -6,7 +6,7 @@ use std::time::Duration;
 use env::Env;
 use futures::StreamExt;
 use model::TopicPartition;
-use storage::{LogAccess, LogCheckpoint, OffsetCheckpoint};
+use storage::{LogAccess, LogCheckpoint, OffsetCheckpoint, StorageError};
 
 use crate::broker::Broker;
 use crate::checkpoints::Offsets;
@@ -120,7 +120,13 @@ impl<E: Env> Broker<E> {
 
     /// Writes what the logs say now.
     pub(crate) async fn checkpoint(&self, which: OffsetCheckpoint) {
-        self.write_checkpoint(which, || self.checkpoints(which)).await;
+        // It is in the log, and the next time may be better.
+        let _ = self.try_checkpoint(which).await;
+    }
+
+    /// The same for who cannot do without.
+    pub(crate) async fn try_checkpoint(&self, which: OffsetCheckpoint) -> Result<(), StorageError> {
+        self.write_checkpoint(which, || self.checkpoints(which)).await
     }
 
     fn checkpoints(&self, which: OffsetCheckpoint) -> Offsets {
@@ -128,7 +134,11 @@ impl<E: Env> Broker<E> {
         select(which, all.map(|partition| (partition.at.clone(), partition.with(|log| log.checkpoint()))))
     }
 
-    async fn write_checkpoint(&self, which: OffsetCheckpoint, offsets: impl FnOnce() -> Offsets) -> bool {
+    async fn write_checkpoint(
+        &self,
+        which: OffsetCheckpoint,
+        offsets: impl FnOnce() -> Offsets,
+    ) -> Result<(), StorageError> {
         let with_unopened = |written: &Offsets| {
             // Before the partitions: one that is opened in between is listed there before it is taken out here.
             let unopened = self.unopened.all().into_iter();
@@ -137,13 +147,8 @@ impl<E: Env> Broker<E> {
             kept.extend(offsets());
             kept
         };
-        match self.checkpoints.write(&self.log_dir, which, with_unopened).await {
-            Ok(()) => true,
-            Err(error) => {
-                tracing::warn!(file = which.file_name(), %error, "write checkpoint");
-                false
-            }
-        }
+        let written = self.checkpoints.write(&self.log_dir, which, with_unopened).await;
+        written.inspect_err(|error| tracing::warn!(file = which.file_name(), %error, "write checkpoint"))
     }
 
     /// Leaves the cluster and closes all logs. Whether everything could be closed.
@@ -169,6 +174,7 @@ impl<E: Env> Broker<E> {
         drop(self.unopened.hold().await);
         self.flusher.clear();
         self.followers.clear();
+        self.waiting_cuts.lock().clear();
         let partitions = self.partitions.all();
         self.partitions.clear();
         let closing = futures::stream::iter(partitions).map(|partition| {
@@ -214,7 +220,8 @@ impl<E: Env> Broker<E> {
             OffsetCheckpoint::HighWatermark,
             OffsetCheckpoint::Cleaner,
         ] {
-            is_clean &= self.write_checkpoint(which, || select(which, checkpoints.iter().cloned())).await;
+            is_clean &=
+                self.write_checkpoint(which, || select(which, checkpoints.iter().cloned())).await.is_ok();
         }
         for at in self.unopened.all() {
             tracing::warn!(partition = %at, "log was not opened for want of room");

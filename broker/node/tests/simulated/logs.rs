@@ -12,6 +12,7 @@ use ottla_node::{Node, NodeConfig};
 use quorum::{RetentionPolicy, SnapshotPolicy};
 use records::BatchBuilder;
 use sim::{DiskFault, SimEnv, World};
+use storage::OffsetCheckpoint;
 use wire::{TransactionLogKey, TransactionLogValue, TransactionRecordKey};
 
 use super::{DIR, HOST, TOPIC, client_of, config, format, produce, produce_at, start};
@@ -179,6 +180,41 @@ fn a_topic_created_on_a_full_disk_is_served_once_there_is_room() {
         host.set_disk_capacity(u64::MAX);
         assert_eq!(produce_one(&client).await, ErrorCode::None);
         assert_eq!(bounds(&client).await, (0, 1));
+    });
+}
+
+/// A process was killed between a cut and its checkpoint. After one more crash, what came in the place of what was cut off counted
+/// as compacted.
+#[test]
+fn a_cut_of_the_last_process_is_checkpointed_before_anything_is_appended() {
+    let world = World::new(1);
+    let host = world.host(HOST);
+    let client = client_of(&world);
+    world.block_on(async {
+        format(&host).await;
+        let _first = Node::start(host.boot(), config()).await.unwrap();
+        create(&client, &[]).await;
+        assert_eq!(produce_one(&client).await, ErrorCode::None);
+        host.kill();
+        let (dir, cut) = (Path::new(DIR), [(partition(0), Offset(100))]);
+        OffsetCheckpoint::Cleaner.write(&host.boot(), dir, &cut.into()).await.unwrap();
+        // File handles run out as early as still lets the node start: the checkpoints are read, and cannot be written.
+        let mut delay = Duration::ZERO;
+        let _second = loop {
+            let run_out = world.sleep(delay).map(|()| host.refuse_opens("data", u32::MAX));
+            match futures::join!(Node::start(host.boot(), config()), run_out).0 {
+                Ok(node) => break node,
+                Err(_) => host.kill(),
+            }
+            host.refuse_opens("data", 0);
+            delay += Duration::from_millis(1);
+        };
+        assert_eq!(produce_one(&client).await, ErrorCode::NotLeaderOrFollower);
+        host.refuse_opens("data", 0);
+        world.sleep(Duration::from_secs(2)).await;
+        assert_eq!(produce_one(&client).await, ErrorCode::None);
+        let cleaned = OffsetCheckpoint::Cleaner.read(&host.boot(), dir).await.unwrap();
+        assert_eq!(cleaned[&partition(0)], Offset(1));
     });
 }
 

@@ -1,6 +1,7 @@
 //! Records that the disk does not give back as they were written.
 
-use ottla_storage::MendError;
+use ottla_storage::{LeaderEpochs, MendError};
+use records::Batches;
 
 use super::*;
 
@@ -123,6 +124,32 @@ fn recovery_keeps_what_is_behind_a_mended_segment() {
         log.close().await;
         let log = open(&env, &config(), START, false).await;
         assert_eq!(log.log.lock().log_end_offset(), Offset(13));
+    });
+}
+
+/// The same, and another epoch begins in the hole. A batch that stood for all of it had the epoch of its first offset: a follower
+/// that had copied it was told to cut off what is committed.
+#[test]
+fn what_ends_a_mended_segment_is_of_one_epoch() {
+    simulate(|env| async move {
+        let log = damaged(&env, false).await;
+        let mut batch = BatchBuilder::new().base_offset(Offset(12)).leader_epoch(LeaderEpoch(9));
+        batch.push(TimestampMs(1), Some(b"key"), None, &[]);
+        ottla_storage::append_as_follower(&log.log, &batch.build(), &LeaderEpochs::default(), || true)
+            .await
+            .unwrap();
+        let from_elsewhere = |_| async {
+            let mut batch = BatchBuilder::new().base_offset(Offset(13));
+            batch.push(TimestampMs(1), Some(b"key"), None, &[]);
+            Ok(batch.build())
+        };
+        assert!(ottla_storage::mend_segment(&log.log, Offset(4), from_elsewhere).await.unwrap());
+        let (mended, epochs) = (contents(&env, LOG).await, log.log.lock().leader_epochs().clone());
+        let last = Batches::new(&mended).last().unwrap().unwrap().header;
+        assert_eq!(last.next_offset(), Offset(13));
+        for offset in [last.base_offset, last.last_offset()] {
+            assert_eq!(epochs.epoch_of(offset), Some(last.leader_epoch), "at {offset}");
+        }
     });
 }
 

@@ -169,6 +169,17 @@ fn a_log_that_started_anew_is_there_after_a_power_loss() {
     }
 }
 
+/// A log with the offsets 0 to 1 and 2 to 3, which a loss of power leaves as it is.
+async fn two_batches_on_disk(env: &SimEnv) -> TestLog {
+    let log = open(env, &config(), START, false).await;
+    log.append(&[1, 2]).await;
+    log.append(&[3, 4]).await;
+    ottla_storage::flush_all(&log.log).await.unwrap();
+    // The name of the log's own parent.
+    env.disk().sync_dir(Path::new("/")).await.unwrap();
+    log
+}
+
 /// Or it would be there again at offsets that are committed by then, with other records.
 #[test]
 fn what_was_cut_off_does_not_come_back_after_a_power_loss() {
@@ -176,13 +187,8 @@ fn what_was_cut_off_does_not_come_back_after_a_power_loss() {
         let world = World::new(seed);
         let host = world.host("node");
         world.block_on(async {
-            let log = open(&host.boot(), &config(), START, false).await;
-            log.append(&[1, 2]).await;
-            log.append(&[3, 4]).await;
-            ottla_storage::flush_all(&log.log).await.unwrap();
+            let log = two_batches_on_disk(&host.boot()).await;
             ottla_storage::truncate_to(&log.log, Offset(2), || true).await.unwrap();
-            // The name of the log's own parent.
-            host.boot().disk().sync_dir(Path::new("/")).await.unwrap();
             drop(log);
             host.lose_power();
             let log = open(&host.boot(), &config(), START, false).await;
@@ -235,11 +241,7 @@ fn a_cut_whose_process_was_killed_is_made_durable_by_the_next() {
         let world = World::new(seed);
         let host = world.host("node");
         world.block_on(async {
-            let log = open(&host.boot(), &config(), START, false).await;
-            log.append(&[1, 2]).await;
-            log.append(&[3, 4]).await;
-            ottla_storage::flush_all(&log.log).await.unwrap();
-            log.env.disk().sync_dir(Path::new("/")).await.unwrap();
+            let log = two_batches_on_disk(&host.boot()).await;
             let size_bytes = log.log.lock().size_bytes();
             let mut cut = Box::pin(ottla_storage::truncate_to(&log.log, Offset(2), || true));
             while (&mut cut).now_or_never().is_none() && log.log.lock().size_bytes() == size_bytes {

@@ -18,6 +18,8 @@ fn a_follower_ahead_of_its_leader_commits_nothing() {
         let topic = client.topic(TOPIC).await.unwrap();
         let leader = topic.partitions[0].leader;
         let followers: Vec<NodeId> = NODES.map(NodeId).into_iter().filter(|id| *id != leader).collect();
+        // The leader may hear of the topic later than the node that was asked, and only while there is a quorum.
+        world.sleep(Duration::from_secs(1)).await;
         followers.iter().for_each(|id| hosts[id.0 as usize - 1].kill());
 
         let connection = client.broker(leader, Lane::Shared).await.unwrap();
