@@ -18,7 +18,7 @@ use tokio::sync::{Notify, watch};
 use crate::boot::Boot;
 use crate::checkpoints::Checkpoints;
 use crate::config::{ListenerConfig, ListenerRole, NodeConfig, SecurityProtocol};
-use crate::cut::Cut;
+use crate::cut::WaitingCuts;
 use crate::failure::Failure;
 use crate::fetch_session::{FetchSessions, TopicKey};
 use crate::flusher::Flusher;
@@ -91,8 +91,7 @@ pub(crate) struct Broker<E: Env> {
     pub(crate) request_memory: RequestMemory,
     pub(crate) flusher: Arc<Flusher<E>>,
     pub(crate) followers: Followers<E>,
-    /// The cuts that wait until there is room for the checkpoints.
-    pub(crate) waiting_cuts: Mutex<Vec<Cut<E>>>,
+    pub(crate) waiting_cuts: WaitingCuts<E>,
     /// An ISR should change at once.
     pub(crate) isr_due: Notify,
     pub(crate) leader_throttle: ReplicationThrottle,
@@ -141,7 +140,7 @@ impl<E: Env> Broker<E> {
             flusher: Arc::new(Flusher::default()),
             isr_due: Notify::new(),
             followers: Followers::default(),
-            waiting_cuts: Mutex::default(),
+            waiting_cuts: WaitingCuts::default(),
             leader_throttle: ReplicationThrottle::of_leader(),
             metrics,
             connection_counts: ConnectionCounts::default(),

@@ -3,19 +3,17 @@
 //! A cut lowers the log's recovery point, how far it is clean, and perhaps its start. Until the checkpoints say so, a crash would
 //! leave unlooked at what came in the place of what was cut off. So appends are refused until then, whoever leads by that time.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
 use env::Env;
-use model::{Offset, TopicPartition};
+use model::Offset;
+use parking_lot::Mutex;
 use storage::{LogError, OffsetCheckpoint};
 
 use crate::broker::Broker;
 use crate::partition::{Following, Partition, to_its_end};
-
-/// How long until checkpoints are tried again that the disk did not take.
-const RETRY: Duration = Duration::from_secs(1);
 
 /// The right to cut a partition's log, which refuses appends while this is there. Who has used it gives it to
 /// [`Broker::checkpoint_cuts`].
@@ -23,9 +21,14 @@ const RETRY: Duration = Duration::from_secs(1);
 pub(crate) struct Cut<E: Env>(Arc<Partition<E>>);
 
 impl<E: Env> Cut<E> {
-    /// `None` while an earlier cut is not written down.
-    pub(crate) fn begin(partition: &Arc<Partition<E>>) -> Option<Self> {
-        (!partition.is_being_cut.swap(true, Ordering::AcqRel)).then(|| Self(Arc::clone(partition)))
+    pub(crate) fn begin(partition: &Arc<Partition<E>>) -> Self {
+        partition.cut_count.fetch_add(1, Ordering::AcqRel);
+        Self(Arc::clone(partition))
+    }
+
+    /// `None` when that epoch is over: what its leader has said late is not to keep the next one from appending.
+    pub(crate) fn begin_as_follower(partition: &Arc<Partition<E>>, following: Following) -> Option<Self> {
+        partition.follows(following).then(|| Self::begin(partition))
     }
 
     /// Cuts off everything from `offset` on, if this node still follows in that epoch.
@@ -59,50 +62,45 @@ impl<E: Env> Cut<E> {
 
 impl<E: Env> Drop for Cut<E> {
     fn drop(&mut self) {
-        self.0.is_being_cut.store(false, Ordering::Release);
+        self.0.cut_count.fetch_sub(1, Ordering::AcqRel);
+    }
+}
+
+/// The cuts that wait for [`Broker::checkpoint_waiting_cuts`], one a log, by the address of its partition.
+pub(crate) struct WaitingCuts<E: Env>(Mutex<BTreeMap<usize, Cut<E>>>);
+
+impl<E: Env> Default for WaitingCuts<E> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<E: Env> WaitingCuts<E> {
+    pub(crate) fn add(&self, cut: Cut<E>) {
+        self.0.lock().insert(Arc::as_ptr(&cut.0).addr(), cut);
+    }
+
+    pub(crate) fn take(&self) -> Vec<Cut<E>> {
+        std::mem::take(&mut *self.0.lock()).into_values().collect()
     }
 }
 
 impl<E: Env> Broker<E> {
     /// Writes down that logs were cut, and lets them take appends again. On a full disk they wait for a later attempt, and the
     /// caller goes on; a disk that does not work fails the node.
-    pub(crate) async fn checkpoint_cuts(self: &Arc<Self>, cuts: Vec<Cut<E>>) {
+    pub(crate) async fn checkpoint_cuts(&self, cuts: Vec<Cut<E>>) {
         let Some(Cut(first)) = cuts.first() else { return };
-        if self.checkpoint_lowered(&first.at).await {
-            return;
-        }
-        let mut waiting = self.waiting_cuts.lock();
-        if waiting.is_empty() {
-            self.spawn("checkpoint-cuts", Arc::clone(self).checkpoint_waiting_cuts(first.at.clone()));
-        }
-        waiting.extend(cuts);
-    }
-
-    /// Runs as long as cuts wait.
-    async fn checkpoint_waiting_cuts(self: Arc<Self>, first: TopicPartition) {
-        loop {
-            self.env.sleep(RETRY).await;
-            // Those that come meanwhile may be too late for this attempt.
-            let count = self.waiting_cuts.lock().len();
-            if self.checkpoint_lowered(&first).await {
-                let mut waiting = self.waiting_cuts.lock();
-                *waiting = waiting.drain(..).skip(count).collect();
-                if waiting.is_empty() {
-                    return;
-                }
-            }
-        }
-    }
-
-    /// Whether all that a cut may lower is written. A failure is told as one of `partition`.
-    async fn checkpoint_lowered(&self, partition: &TopicPartition) -> bool {
         for which in [OffsetCheckpoint::RecoveryPoint, OffsetCheckpoint::Cleaner, OffsetCheckpoint::LogStart]
         {
             if let Err(error) = self.try_checkpoint(which).await {
-                self.storage_failed(partition, &error);
-                return false;
+                self.storage_failed(&first.at, &error);
+                return cuts.into_iter().for_each(|cut| self.waiting_cuts.add(cut));
             }
         }
-        true
+    }
+
+    /// That later attempt.
+    pub(crate) async fn checkpoint_waiting_cuts(&self) {
+        self.checkpoint_cuts(self.waiting_cuts.take()).await;
     }
 }

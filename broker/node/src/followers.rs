@@ -44,9 +44,6 @@ const RESPONSE_BYTES_MAX: i32 = 10 << 20;
 const SESSION_ERRORS: [ErrorCode; 2] =
     [ErrorCode::FetchSessionIdNotFound, ErrorCode::InvalidFetchSessionEpoch];
 
-/// Why a log is not cut now.
-const CUT_WAITS: &str = "an earlier cut is not written down yet";
-
 /// The brokers that this node follows.
 pub(crate) struct Followers<E: Env> {
     sources: Mutex<BTreeMap<NodeId, Arc<Source<E>>>>,
@@ -263,10 +260,7 @@ impl<E: Env> Source<E> {
         };
         for (key, data) in diverged {
             let Some(Asked { partition, following }) = asked.get(&key) else { continue };
-            let Some(cut) = partition.follows(*following).then(|| Cut::begin(partition)).flatten() else {
-                fail(key, partition, *following, CUT_WAITS.to_owned());
-                continue;
-            };
+            let Some(cut) = Cut::begin_as_follower(partition, *following) else { continue };
             let end = common_end(partition, &data);
             tracing::info!(partition = %partition.at, end = end.0, "cut off what the leader does not have");
             if let Err(error) = cut.truncate_to(&broker.env, *following, end).await {
@@ -345,7 +339,7 @@ fn common_end<E: Env>(partition: &Partition<E>, data: &PartitionData) -> Offset 
 
 /// What the leader has answered about one partition whose epochs do not diverge.
 async fn take<E: Env>(
-    broker: &Arc<Broker<E>>,
+    broker: &Broker<E>,
     connection: &Connection<E>,
     partition: &Arc<Partition<E>>,
     following: Following,
@@ -369,7 +363,7 @@ async fn take<E: Env>(
                 && let Some(Ok(first)) = Batches::new(&records).next()
                 && first.header.base_offset < end
             {
-                let cut = Cut::begin(partition).ok_or(CUT_WAITS)?;
+                let Some(cut) = Cut::begin_as_follower(partition, following) else { return Ok(()) };
                 let truncated =
                     cut.truncate_fully_and_start_at(&broker.env, following, first.header.base_offset).await;
                 broker.checkpoint_cuts(vec![cut]).await;
@@ -397,7 +391,7 @@ async fn take<E: Env>(
             let leaders = log_of_leader(broker, connection, partition, following).await;
             let leaders = leaders.map_err(|error| error.to_string())?;
             let end = partition.with(|log| log.log_end_offset());
-            let cut = Cut::begin(partition).ok_or(CUT_WAITS)?;
+            let Some(cut) = Cut::begin_as_follower(partition, following) else { return Ok(()) };
             let truncated = if end > leaders.end {
                 cut.truncate_to(&broker.env, following, leaders.end).await
             } else if end < leaders.start {

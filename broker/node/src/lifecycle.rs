@@ -152,9 +152,7 @@ impl<E: Env> Node<E> {
             if is_broker {
                 if !is_clean {
                     // Recovery may have cut logs, or the last process, which has not written it down.
-                    broker
-                        .checkpoint_cuts(broker.partitions.all().iter().filter_map(Cut::begin).collect())
-                        .await;
+                    broker.checkpoint_cuts(broker.partitions.all().iter().map(Cut::begin).collect()).await;
                 }
                 broker.set_strays_aside().await;
                 broker.register_broker(previous_epoch).await?;

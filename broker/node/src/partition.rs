@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
+use std::sync::atomic::{AtomicI32, AtomicU32, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -39,8 +39,8 @@ pub(crate) struct Partition<E: Env> {
     led_since: AtomicI32,
     /// The epoch of the leader that this node follows, or [`NOT_LEADING`]. Both change under the lock.
     followed_epoch: AtomicI32,
-    /// Whether there is a [`Cut`](crate::cut::Cut).
-    pub(crate) is_being_cut: AtomicBool,
+    /// How many [`Cut`](crate::cut::Cut)s keep it from taking appends.
+    pub(crate) cut_count: AtomicU32,
     /// Who waits for what is committed.
     pub(crate) waiters: WaiterList,
     /// Followers that wait for what is appended.
@@ -88,7 +88,7 @@ impl<E: Env> Partition<E> {
             leader_epoch: AtomicI32::new(NOT_LEADING),
             led_since: AtomicI32::new(NOT_LEADING),
             followed_epoch: AtomicI32::new(NOT_LEADING),
-            is_being_cut: AtomicBool::new(false),
+            cut_count: AtomicU32::new(0),
             waiters: WaiterList::default(),
             followers: WaiterList::default(),
             traffic: TrafficCounters::default(),
@@ -312,10 +312,14 @@ impl<E: Env> Partition<E> {
         .await
     }
 
+    fn is_being_cut(&self) -> bool {
+        self.cut_count.load(Ordering::Acquire) > 0
+    }
+
     /// The epoch in which this node may append as leader.
     fn appending_epoch(&self) -> Result<LeaderEpoch, PartitionError> {
         let epoch = self.leader_epoch().ok_or(PartitionError::NotLeader)?;
-        match self.is_being_cut.load(Ordering::Acquire) {
+        match self.is_being_cut() {
             true => Err(AppendError::Truncating.into()),
             false => Ok(epoch),
         }
@@ -445,7 +449,7 @@ impl<E: Env> Partition<E> {
     ) -> Result<Option<AppendInfo>, AppendError> {
         let mut info = None;
         if !records.is_empty() {
-            let may = || self.follows(following) && !self.is_being_cut.load(Ordering::Acquire);
+            let may = || self.follows(following) && !self.is_being_cut();
             info = Some(storage::append_as_follower(self, records, epochs, may).await?);
         }
         let mut kept = self.kept.lock();
@@ -697,8 +701,7 @@ mod tests {
             partition.lead(NodeId(1), &registration(&[1, 2], 5), 1, env.now());
             partition.append_inline(&batch, true).unwrap();
             partition.follow(NodeId(2), LeaderEpoch(6));
-            let cut = Cut::begin(&partition).unwrap();
-            assert!(Cut::begin(&partition).is_none());
+            let cut = Cut::begin(&partition);
             cut.truncate_to(&env, partition.following().unwrap(), Offset(0)).await.unwrap();
 
             partition.follow(NodeId(3), LeaderEpoch(7));

@@ -21,6 +21,7 @@ use storage::{
 
 use crate::boot::Boot;
 use crate::broker::Broker;
+use crate::cut::Cut;
 use crate::groups::OFFSETS_TOPIC;
 use crate::log_config::log_config;
 use crate::partition::Partition;
@@ -195,7 +196,11 @@ async fn open<E: Env>(broker: &Arc<Broker<E>>, opening: Opening) {
                 }
             }
             // Not before: the checkpoints name what is at either place.
-            broker.unopened.partitions.lock().remove(&at);
+            let is_late = broker.unopened.partitions.lock().remove(&at).is_some();
+            if is_late && !opening.boot.is_clean {
+                // The start has done that for the other logs.
+                broker.waiting_cuts.add(Cut::begin(&partition));
+            }
             lead_or_follow(broker, &broker.image(), &partition, &opening.registration).await;
         }
         Err(reason) if reason.is_transient() => {

@@ -14,8 +14,8 @@ use crate::publish::open_again;
 
 /// How many logs are closed at the same time.
 const CLOSE_CONCURRENCY: usize = 8;
-/// How often it is tried to open the logs that there was no room for.
-const OPEN_AGAIN_INTERVAL: Duration = Duration::from_secs(1);
+/// How often it is tried to open the logs, and to checkpoint the cuts, that there was no room for.
+const TRY_AGAIN_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the metadata log may take to say that this node leaves: it may wait for room on a full disk.
 const LEAVE_LIMIT: Duration = Duration::from_secs(10);
 /// How long the parts that hold a partition's log may take to let go of it.
@@ -41,8 +41,9 @@ impl<E: Env> Broker<E> {
             self.spawn("cleaner", Arc::clone(self).clean_logs(cleaner));
         }
         self.every("flush", config.flush_check_interval, |broker| async move { broker.flush_due().await });
-        self.every("open-again", OPEN_AGAIN_INTERVAL, |broker| async move {
+        self.every("try-again", TRY_AGAIN_INTERVAL, |broker| async move {
             open_again(&broker).await;
+            broker.checkpoint_waiting_cuts().await;
         });
         let expiry = config.producer_expiration_check_interval;
         self.every("producers", expiry, |broker| async move { broker.expire_producers() });
@@ -174,7 +175,7 @@ impl<E: Env> Broker<E> {
         drop(self.unopened.hold().await);
         self.flusher.clear();
         self.followers.clear();
-        self.waiting_cuts.lock().clear();
+        drop(self.waiting_cuts.take());
         let partitions = self.partitions.all();
         self.partitions.clear();
         let closing = futures::stream::iter(partitions).map(|partition| {

@@ -240,6 +240,9 @@ fn logs_that_there_is_no_room_to_open_are_kept() {
             assert!(trimmed.into_iter().all(|(_, start)| start.unwrap() == Offset(2)));
             world.sleep(Duration::from_secs(61)).await;
             host.kill();
+            // As if the logs had been cut just before.
+            let cut = (0..PARTITION_COUNT).map(|index| (partition(index), Offset(100))).collect();
+            OffsetCheckpoint::Cleaner.write(&host.boot(), Path::new(DIR), &cut).await.unwrap();
             // Recovery makes a time index for each log, which takes room; the start itself takes some too.
             let mut node = None;
             for room_bytes in (0..).map(|count| count * 4096) {
@@ -270,6 +273,8 @@ fn logs_that_there_is_no_room_to_open_are_kept() {
                 let (start, end) = bounds_of(&client, index).await;
                 assert!(start == 2 && (3..=4).contains(&end), "{index}: {start}..{end}");
             }
+            let cleaned = OffsetCheckpoint::Cleaner.read(&host.boot(), Path::new(DIR)).await.unwrap();
+            assert!(cleaned.values().all(|offset| *offset <= Offset(3)), "{cleaned:?}");
             assert!(node.unwrap().stop().await);
         });
     }
