@@ -183,6 +183,21 @@ fn a_topic_created_on_a_full_disk_is_served_once_there_is_room() {
     });
 }
 
+/// Leaves a log with one record, which the checkpoint says is compacted up to offset 100.
+async fn kill_after_a_cut(host: &sim::Host, client: &Client<SimEnv>) {
+    format(host).await;
+    let _first = Node::start(host.boot(), config()).await.unwrap();
+    create(client, &[]).await;
+    assert_eq!(produce_one(client).await, ErrorCode::None);
+    host.kill();
+    let cut = [(partition(0), Offset(100))];
+    OffsetCheckpoint::Cleaner.write(&host.boot(), Path::new(DIR), &cut.into()).await.unwrap();
+}
+
+async fn checkpointed_as_clean(host: &sim::Host) -> Offset {
+    OffsetCheckpoint::Cleaner.read(&host.boot(), Path::new(DIR)).await.unwrap()[&partition(0)]
+}
+
 /// A process was killed between a cut and its checkpoint. After one more crash, what came in the place of what was cut off counted
 /// as compacted.
 #[test]
@@ -191,13 +206,7 @@ fn a_cut_of_the_last_process_is_checkpointed_before_anything_is_appended() {
     let host = world.host(HOST);
     let client = client_of(&world);
     world.block_on(async {
-        format(&host).await;
-        let _first = Node::start(host.boot(), config()).await.unwrap();
-        create(&client, &[]).await;
-        assert_eq!(produce_one(&client).await, ErrorCode::None);
-        host.kill();
-        let (dir, cut) = (Path::new(DIR), [(partition(0), Offset(100))]);
-        OffsetCheckpoint::Cleaner.write(&host.boot(), dir, &cut.into()).await.unwrap();
+        kill_after_a_cut(&host, &client).await;
         // File handles run out as early as still lets the node start: the checkpoints are read, and cannot be written.
         let mut delay = Duration::ZERO;
         let _second = loop {
@@ -213,8 +222,25 @@ fn a_cut_of_the_last_process_is_checkpointed_before_anything_is_appended() {
         host.refuse_opens("data", 0);
         world.sleep(Duration::from_secs(2)).await;
         assert_eq!(produce_one(&client).await, ErrorCode::None);
-        let cleaned = OffsetCheckpoint::Cleaner.read(&host.boot(), dir).await.unwrap();
-        assert_eq!(cleaned[&partition(0)], Offset(1));
+        assert_eq!(checkpointed_as_clean(&host).await, Offset(1));
+    });
+}
+
+/// The same, of a log that the start has not opened, and so has left in the checkpoints as it was.
+#[test]
+fn a_cut_of_a_log_that_is_opened_late_is_checkpointed() {
+    let world = World::new(1);
+    let host = world.host(HOST);
+    let client = client_of(&world);
+    world.block_on(async {
+        kill_after_a_cut(&host, &client).await;
+        host.refuse_opens(TOPIC, u32::MAX);
+        let _second = Node::start(host.boot(), config()).await.unwrap();
+        assert_eq!(checkpointed_as_clean(&host).await, Offset(100));
+        host.refuse_opens(TOPIC, 0);
+        world.sleep(Duration::from_secs(2)).await;
+        assert_eq!(checkpointed_as_clean(&host).await, Offset(1));
+        assert_eq!(produce_one(&client).await, ErrorCode::None);
     });
 }
 
