@@ -194,6 +194,20 @@ async fn kill_after_a_cut(host: &sim::Host, client: &Client<SimEnv>) {
     OffsetCheckpoint::Cleaner.write(&host.boot(), Path::new(DIR), &cut.into()).await.unwrap();
 }
 
+/// File handles run out as early as still lets the node start: the checkpoints are read, and cannot be written.
+async fn start_without_checkpoints(world: &World, host: &sim::Host) -> Node<SimEnv> {
+    let mut delay = Duration::ZERO;
+    loop {
+        let run_out = world.sleep(delay).map(|()| host.refuse_opens("data", u32::MAX));
+        match futures::join!(Node::start(host.boot(), config()), run_out).0 {
+            Ok(node) => return node,
+            Err(_) => host.kill(),
+        }
+        host.refuse_opens("data", 0);
+        delay += Duration::from_millis(1);
+    }
+}
+
 async fn checkpointed_as_clean(host: &sim::Host) -> Offset {
     OffsetCheckpoint::Cleaner.read(&host.boot(), Path::new(DIR)).await.unwrap()[&partition(0)]
 }
@@ -207,17 +221,7 @@ fn a_cut_of_the_last_process_is_checkpointed_before_anything_is_appended() {
     let client = client_of(&world);
     world.block_on(async {
         kill_after_a_cut(&host, &client).await;
-        // File handles run out as early as still lets the node start: the checkpoints are read, and cannot be written.
-        let mut delay = Duration::ZERO;
-        let _second = loop {
-            let run_out = world.sleep(delay).map(|()| host.refuse_opens("data", u32::MAX));
-            match futures::join!(Node::start(host.boot(), config()), run_out).0 {
-                Ok(node) => break node,
-                Err(_) => host.kill(),
-            }
-            host.refuse_opens("data", 0);
-            delay += Duration::from_millis(1);
-        };
+        let _second = start_without_checkpoints(&world, &host).await;
         assert_eq!(produce_one(&client).await, ErrorCode::NotLeaderOrFollower);
         host.refuse_opens("data", 0);
         world.sleep(Duration::from_secs(2)).await;
@@ -226,7 +230,24 @@ fn a_cut_of_the_last_process_is_checkpointed_before_anything_is_appended() {
     });
 }
 
-/// The same, of a log that the start has not opened, and so has left in the checkpoints as it was.
+/// Else the log would refuse appends for ever, and nobody would lead in its place.
+#[test]
+fn a_node_whose_disk_fails_the_checkpoint_of_a_cut_fails() {
+    let world = World::new(1);
+    let host = world.host(HOST);
+    let client = client_of(&world);
+    world.block_on(async {
+        kill_after_a_cut(&host, &client).await;
+        let node = start_without_checkpoints(&world, &host).await;
+        host.refuse_opens("data", 0);
+        host.fail_disk(DiskFault::Sync, 1);
+        world.sleep(Duration::from_secs(2)).await;
+        let reason = node.failed().now_or_never().expect("the node has failed");
+        assert!(reason.contains("recovery-point-offset-checkpoint"), "{reason}");
+    });
+}
+
+/// A cut of the last process, in a log that the start has not opened, and so has left in the checkpoints as it was.
 #[test]
 fn a_cut_of_a_log_that_is_opened_late_is_checkpointed() {
     let world = World::new(1);

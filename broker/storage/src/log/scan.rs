@@ -33,6 +33,10 @@ pub(crate) struct ScanRange {
 }
 
 /// Scans a segment from its start; `on_batch` sees each batch (with its body if it was read).
+///
+/// A header whose checksum is not checked may be damaged, and a log that ends where such a header says may end within a batch of
+/// its leader. So unless its count of records agrees with its offsets, the checksum is checked after all: where the next batch
+/// overlaps, where something else than a batch follows, and where the segment ends before `verify_from`.
 pub(crate) async fn scan_segment<E: Env>(
     place: &Place<E>,
     config: &LogConfig,
@@ -44,17 +48,39 @@ pub(crate) async fn scan_segment<E: Env>(
     let file = segment.log_file(place)?;
     let mut next_offset = range.base;
     let mut scanner = BatchScanner::new(&*file, 0, range.size_bytes, range.verify_from);
+    let mut next = scanner.next().await.map_err(StorageError::of("read", &path))?;
     let torn = loop {
-        let (header, body) = match scanner.next().await.map_err(StorageError::of("read", &path))? {
+        let (header, body) = match next {
             Scanned::Batch { header, body } => (header, body),
             Scanned::Torn { reason } => break Some(reason),
             Scanned::End => break None,
         };
+        let relative_offset = header.last_offset().0.saturating_sub(range.base.0);
+        if header.base_offset < next_offset || i32::try_from(relative_offset).is_err() {
+            break Some(out_of_order(&header, next_offset));
+        }
+        next = scanner.next().await.map_err(StorageError::of("read", &path))?;
+        let offset_count = i64::from(header.last_offset_delta) + 1;
+        let is_in_doubt = match &next {
+            Scanned::Batch { header: behind, .. } if behind.base_offset < header.next_offset() => {
+                // Checksums do not cover offsets. This one has moved if it would fit into the hole before it.
+                if behind.base_offset >= next_offset.plus(offset_count) {
+                    break Some(out_of_order(behind, header.next_offset()));
+                }
+                true
+            }
+            Scanned::Batch { .. } => false,
+            Scanned::Torn { .. } => range.verify_from.is_none_or(|from| header.next_offset() < from),
+            Scanned::End => range.verify_from.is_some_and(|from| header.next_offset() < from),
+        };
+        if is_in_doubt && i64::from(header.record_count) != offset_count {
+            let mut again = BatchScanner::new(&*file, segment.size_bytes, range.size_bytes, Some(range.base));
+            if let Scanned::Torn { reason } = again.next().await.map_err(StorageError::of("read", &path))? {
+                break Some(reason);
+            }
+        }
         if header.last_offset() >= range.end_offset {
             break None;
-        }
-        if header.base_offset < next_offset || i32::try_from(header.last_offset().0 - range.base.0).is_err() {
-            break Some(format!("offset {} follows offset {}", header.base_offset, next_offset.plus(-1)));
         }
         on_batch(&header, &body);
         next_offset = header.next_offset();
@@ -66,6 +92,10 @@ pub(crate) async fn scan_segment<E: Env>(
         segment.note_batch(&batch, config);
     };
     Ok(SegmentScan { segment, next_offset, torn })
+}
+
+fn out_of_order(header: &BatchHeader, next_offset: Offset) -> String {
+    format!("offset {} follows offset {}", header.base_offset, next_offset.plus(-1))
 }
 
 /// The producers as of `end_offset`: from the newest intact snapshot at or before it, which is named too, and the

@@ -4,6 +4,7 @@
 //! finds is always a prefix of the old log; only then the last segment that stays is cut. Appends are refused until that is on
 //! disk: a power loss could leave old and new batches mixed, in an order that looks right.
 
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -135,7 +136,7 @@ impl<E: Env> Log<E> {
                     // What is missing before a snapshot of the producers was there, and is compacted away.
                     let snapshot = self.snapshots.last().copied().unwrap_or_default();
                     let end = scan.next_offset.max(self.high_watermark).max(snapshot);
-                    if end < self.log_end_offset && scan.torn.is_none() {
+                    if end < self.log_end_offset {
                         self.end_at(end);
                         self.unsynced.epochs |= self.epochs.truncate_to(end);
                         self.env.expose(self);
@@ -188,6 +189,11 @@ impl<E: Env> Truncation<E> {
         };
         let range = ScanRange { base, size_bytes, end_offset: self.end_offset, verify_from: None };
         let last = scan_segment(&self.place, &self.config, range, |_, _| {}).await?;
+        if let Some(reason) = last.torn.as_deref().filter(|_| last.next_offset < self.end_offset) {
+            // What is to stay cannot be told from what is to go. Recovery ends the log before the damage.
+            let damage = io::Error::new(io::ErrorKind::InvalidData, reason);
+            return Err(StorageError::new("truncate", &self.place.path(base, "log"), damage));
+        }
         let aborted = small_file::read(&self.env, &self.place.path(base, "txnindex")).await?;
         let mut aborted = entries(base, &aborted.unwrap_or_default());
         aborted.retain(|transaction: &AbortedTransaction| transaction.last_offset < self.end_offset);

@@ -173,3 +173,93 @@ fn a_batch_with_another_offset_is_damaged() {
         });
     }
 }
+
+const OFFSET_LOW_BYTE: u64 = 7;
+const LAST_OFFSET_DELTA_LOW_BYTE: u64 = 26;
+const FIRST_RECORD_BYTE: u64 = 61;
+
+/// Six flushed batches of three records, of which one has another byte at `position`.
+async fn flushed_with(env: &SimEnv, (batch, position, byte): (u64, u64, u8), is_clean: bool) -> TestLog {
+    let log = open(env, &config(), START, false).await;
+    for _ in 0..6 {
+        log.append(&[1, 2, 3]).await;
+    }
+    let checkpoint = log.close().await;
+    let batch_bytes = contents(env, LOG).await.len() as u64 / 6;
+    overwrite(env, LOG, batch * batch_bytes + position, &[byte]);
+    open(env, &config(), checkpoint, is_clean).await
+}
+
+/// Seed 60026248. Recovery believed the header, and ended the log within one of the leader's batches: the replica could neither follow
+/// nor be mended.
+#[test]
+fn recovery_does_not_end_a_log_where_a_damaged_header_says() {
+    for damage @ (batch, ..) in [
+        (1, LAST_OFFSET_DELTA_LOW_BYTE, 6),
+        // Just to the recovery point.
+        (1, LAST_OFFSET_DELTA_LOW_BYTE, 14),
+        (5, LAST_OFFSET_DELTA_LOW_BYTE, 0),
+        (1, OFFSET_LOW_BYTE, 7),
+        (1, OFFSET_LOW_BYTE, 67),
+        (2, OFFSET_LOW_BYTE, 2),
+    ] {
+        simulate(|env| async move {
+            let log = flushed_with(&env, damage, false).await;
+            let end = Offset(3 * batch as i64);
+            assert_eq!(log.log.lock().log_end_offset(), end, "{damage:?}");
+            assert_eq!(log.append(&[7]).await.first_offset, end);
+            assert_eq!(read(&log, end.0 - 1).await.unwrap(), Some(end.plus(-3)));
+            assert_eq!(read(&log, end.0).await.unwrap(), Some(end));
+        });
+    }
+}
+
+/// Also where the checkpoint is from before a cut, and so behind the log's end. Another replica has its records.
+#[test]
+fn recovery_keeps_a_last_flushed_batch_with_damaged_records() {
+    simulate(|env| async move {
+        let log = flushed_with(&env, (5, FIRST_RECORD_BYTE, 0xff), false).await;
+        assert_eq!(log.log.lock().log_end_offset(), Offset(18));
+        let checkpoint = LogCheckpoint { recovery_point: Offset(30), ..log.close().await };
+        let log = open(&env, &config(), checkpoint, false).await;
+        assert_eq!(log.log.lock().log_end_offset(), Offset(18));
+    });
+}
+
+/// Compaction has left the hole, and a power loss has taken the sector with the next batch's offset.
+#[test]
+fn recovery_keeps_a_batch_behind_a_hole_when_the_next_one_has_moved() {
+    simulate(|env| async move {
+        let log = open(&env, &config(), START, false).await;
+        for offset in [10, 11] {
+            let mut batch = BatchBuilder::new().base_offset(Offset(offset)).leader_epoch(LeaderEpoch(1));
+            batch.push(TimestampMs(1), Some(b"key"), None, &[]);
+            let epochs = LeaderEpochs::default();
+            ottla_storage::append_as_follower(&log.log, &batch.build(), &epochs, || true).await.unwrap();
+        }
+        log.close().await;
+        overwrite(&env, LOG, contents(&env, LOG).await.len() as u64 / 2, &[0; 8]);
+        let log = open(&env, &config(), START, false).await;
+        assert_eq!(log.log.lock().log_end_offset(), Offset(11));
+    });
+}
+
+/// The file was cut at the damage and the log where it was asked, with nothing in between.
+#[test]
+fn a_cut_behind_a_damaged_header_leaves_no_hole() {
+    for damage in [
+        (1, LAST_OFFSET_DELTA_LOW_BYTE, 6),
+        (1, LAST_OFFSET_DELTA_LOW_BYTE, 66),
+        (1, OFFSET_LOW_BYTE, 1),
+        (1, OFFSET_LOW_BYTE, 67),
+    ] {
+        simulate(|env| async move {
+            let log = flushed_with(&env, damage, true).await;
+            let cut = ottla_storage::truncate_to(&log.log, Offset(15), || true).await;
+            assert!(cut.is_err(), "{damage:?}");
+            let checkpoint = LogCheckpoint { recovery_point: Offset(18), ..START };
+            let log = open(&env, &config(), checkpoint, false).await;
+            assert_eq!(log.log.lock().log_end_offset(), Offset(3), "{damage:?}");
+        });
+    }
+}
