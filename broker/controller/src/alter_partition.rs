@@ -113,7 +113,14 @@ fn alter(
         return Err(ErrorCode::InvalidRequest);
     }
     let is_repeated = isr.iter().enumerate().any(|(position, id)| isr[..position].contains(id));
-    if is_repeated || !isr.contains(&leader) || isr.iter().any(|id| !partition.replicas.contains(id)) {
+    // It has found a longer log than its own.
+    let hands_over = partition.is_comparing_logs()
+        && asked.leader_recovery_state == LEADER_RECOVERING
+        && isr.iter().all(|id| partition.last_known_elr.contains(id));
+    if is_repeated
+        || !(isr.contains(&leader) || hands_over)
+        || isr.iter().any(|id| !partition.replicas.contains(id))
+    {
         return Err(ErrorCode::InvalidRequest);
     }
     match asked.leader_recovery_state {

@@ -329,7 +329,7 @@ pub fn decide_unregister_broker(
             ..Default::default()
         });
     };
-    let mut records = partition_changes(context, Change::Leaves(broker.id));
+    let mut records = partition_changes(context, Change::Unregisters(broker.id));
     let record = UnregisterBrokerRecord { broker_id: broker.id.0, broker_epoch: broker.epoch.0 };
     records.push((record.into(), 0));
     Decision { records, response: UnregisterBrokerResponse { error_message: None, ..Default::default() } }

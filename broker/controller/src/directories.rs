@@ -75,6 +75,7 @@ fn assign(
     target.moved.push((broker.id, directory));
     target.isr.retain(|id| *id != broker.id || !is_lost || is_online && is_the_last);
     target.lost = Some(broker.id).filter(|_| is_lost);
+    target.given_up = target.lost;
     let can_lead = |id| match id == broker.id {
         true => is_online && broker.is_active(),
         false => can_lead(context, partition, id),

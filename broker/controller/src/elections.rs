@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use image::{PartitionRegistration, TopicImage};
+use image::{LEADER_RECOVERED, PartitionRegistration, TopicImage};
 use model::{ErrorCode, NodeId, PartitionIndex, Uuid};
 use wire::elect_leaders_response::{PartitionResult, ReplicaElectionResult};
 use wire::{ElectLeadersRequest, ElectLeadersResponse};
@@ -32,6 +32,8 @@ pub(crate) enum Change<'a> {
     Leaves(NodeId),
     /// The same, and it was not stopped in order: it may lack what it had, and is eligible for nothing.
     Lost(NodeId),
+    /// It leaves, and nobody waits for it any more.
+    Unregisters(NodeId),
     /// It may lead from now on, though the image does not say so yet.
     Arrives(NodeId),
     /// Some of its directories do not work any more: what was there is lost.
@@ -42,8 +44,11 @@ impl Change<'_> {
     /// Whether the partition may have to change.
     fn concerns(self, partition: &PartitionRegistration) -> bool {
         match self {
-            Change::Leaves(broker) => partition.isr.contains(&broker),
-            Change::Lost(broker) => partition.isr.contains(&broker) || partition.elr.contains(&broker),
+            Change::Leaves(broker) | Change::Lost(broker) | Change::Unregisters(broker) => {
+                partition.isr.contains(&broker)
+                    || partition.last_known_elr.contains(&broker)
+                    || !matches!(self, Change::Leaves(_)) && partition.elr.contains(&broker)
+            }
             Change::Arrives(_) => partition.leader == NodeId::NONE,
             Change::LosesDirectories(broker, directories) => {
                 partition.directory_of(broker).is_some_and(|directory| directories.contains(&directory))
@@ -81,8 +86,9 @@ fn partition_change(
     let (mut leaving, mut arriving) = (None, None);
     match change {
         Change::Leaves(broker) => leaving = Some(broker),
-        Change::Lost(broker) | Change::LosesDirectories(broker, _) => {
-            (leaving, target.lost) = (Some(broker), Some(broker));
+        Change::Lost(broker) => (leaving, target.lost) = (Some(broker), Some(broker)),
+        Change::Unregisters(broker) | Change::LosesDirectories(broker, _) => {
+            (leaving, target.lost, target.given_up) = (Some(broker), Some(broker), Some(broker));
         }
         Change::Arrives(broker) => arriving = context.image.cluster.brokers.get(&broker),
     }
@@ -233,7 +239,7 @@ fn elect(
     };
     let is_content = match election {
         Election::Preferred => partition.replicas.first() == Some(&partition.leader),
-        Election::Clean | Election::Unclean => partition.leader != NodeId::NONE,
+        Election::Clean | Election::Unclean => partition.is_served(),
     };
     if is_content {
         return refuse(
@@ -242,7 +248,11 @@ fn elect(
         );
     }
     let rules = TopicRules::of(context, &topic.name);
-    let target = PartitionTarget::of(partition);
+    let mut target = PartitionTarget::of(partition);
+    if election == Election::Unclean && partition.is_comparing_logs() {
+        // It serves with what it has.
+        target.recovery_state = LEADER_RECOVERED;
+    }
     let can_lead = |id| can_lead(context, partition, id);
     match change_partition(context, (topic, index), partition, target, (rules, election), can_lead) {
         Some(record) => Ok(record),

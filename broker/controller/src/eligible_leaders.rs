@@ -2,7 +2,7 @@
 //! [`partition_change`](crate::partition_change).
 //!
 //! The controller judges by `min.insync.replicas` what a leader can have committed. So all brokers share one default of it,
-//! which is in the metadata from the start, and when it changes, who was eligible by the old number no longer is.
+//! which is in the metadata from the start, and when it is lowered, who was eligible by the old number no longer is.
 
 use std::collections::BTreeMap;
 
@@ -11,6 +11,7 @@ use mistakes::Mistake;
 use model::{ErrorCode, NodeId};
 use wire::{ClearElrRecord, ConfigRecord, PartitionChangeRecord};
 
+use crate::partition_change::TopicRules;
 use crate::{ApiError, Context, VersionedRecord};
 
 /// The feature.
@@ -66,12 +67,23 @@ pub(crate) fn isr_min_changed(
             refuse("of all brokers cannot be removed")
         }
         _ if mistakes::is_made(Mistake::EligibilityOutlivesItsMinIsr) => Ok(Vec::new()),
+        _ if !is_lowered(context, resource, new) => Ok(Vec::new()),
         ConfigResourceType::Topic => Ok(clear_elr(context, &resource.name)),
         _ => Ok(clear_elr(context, "")),
     }
 }
 
-/// Takes eligibility back, in a topic or, without a name, everywhere. Partitions without a leader keep theirs: nothing was
+/// Whether fewer replicas may be enough from now on.
+fn is_lowered(context: &Context<'_>, resource: &ConfigResource, new: &BTreeMap<String, String>) -> bool {
+    let count = |value: Option<&String>| value?.trim().parse::<usize>().ok();
+    let before = match resource.kind {
+        ConfigResourceType::Topic => Some(TopicRules::of(context, &resource.name).isr_min),
+        _ => count(context.image.config(resource).get(ISR_MIN)),
+    };
+    count(new.get(ISR_MIN)).zip(before).is_none_or(|(new, before)| new < before)
+}
+
+/// Takes eligibility back, in a topic or, without a name, everywhere. Partitions that nobody serves keep theirs: nothing was
 /// committed since, whatever the number is, and nobody else could lead them. Apache Kafka takes it from them, too, and they
 /// stay offline.
 fn clear_elr(context: &Context<'_>, topic_name: &str) -> Vec<VersionedRecord> {
@@ -79,7 +91,7 @@ fn clear_elr(context: &Context<'_>, topic_name: &str) -> Vec<VersionedRecord> {
     let ids = |nodes: &[NodeId]| Some(nodes.iter().map(|id| id.0).collect());
     let kept = context.image.topics.partitions().filter(|(topic, _, partition)| {
         let is_meant = topic_name.is_empty() || *topic.name == *topic_name;
-        is_meant && partition.leader == NodeId::NONE && !partition.last_known_elr.is_empty()
+        is_meant && !partition.is_served() && !partition.last_known_elr.is_empty()
     });
     records.extend(kept.map(|(topic, index, partition)| {
         let record = PartitionChangeRecord {

@@ -1,13 +1,14 @@
-//! What a partition becomes, and who leads it then. The rules are Kafka's, in this order:
+//! What a partition becomes, and who leads it then. The rules are Kafka's, but for what `docs/differences.md` says, in this order:
 //!
-//! 1. A reassignment ends once the replicas that it adds are in sync.
+//! 1. A reassignment ends once the replicas that it adds are in sync, and enough of those that stay.
 //! 2. While fewer than `min.insync.replicas` are in sync, nothing is committed. Who leaves the ISR then still has all that
 //!    was, and becomes an *eligible leader replica* (ELR, KIP-966), unless its broker was not stopped in order, or its
 //!    disk has failed. With enough in sync there is no ELR.
 //! 3. The present leader stays if it may (in a preferred election it gives way to the first replica); else the first
-//!    replica leads that is in sync, or, once none is left in the ISR, eligible; else, when neither is left, the last
-//!    leader that is known. That one may lack records, and so may the first live replica, which leads only where unclean
-//!    elections are allowed: either is the whole ISR then, and *recovering*.
+//!    replica leads that is in sync, or, once none is left in the ISR, eligible. When neither is left, all who were have
+//!    crashed: they are the *last known ELR*, and once all are back, the last leader is chosen to find the longest of their
+//!    logs. It may lack records, and so may the first live replica, which leads only where unclean elections are allowed:
+//!    either is the whole ISR then, and *recovering*.
 //! 4. Without ELR (level 0 of the feature) the last replica in sync stays in the ISR instead, so that it is still known.
 
 use std::collections::BTreeSet;
@@ -78,6 +79,8 @@ pub(crate) struct PartitionTarget {
     pub(crate) recovery_state: i8,
     /// A replica that may lack what it had: its broker was not stopped in order, or its directory has failed.
     pub(crate) lost: Option<NodeId>,
+    /// A replica that is not waited for: its directory has failed or is a new one, or its broker is unregistered.
+    pub(crate) given_up: Option<NodeId>,
     /// Replicas that are in another directory now.
     pub(crate) moved: Vec<(NodeId, Uuid)>,
 }
@@ -92,13 +95,14 @@ impl PartitionTarget {
             removing: partition.removing_replicas.clone(),
             recovery_state: partition.leader_recovery_state,
             lost: None,
+            given_up: None,
             moved: Vec::new(),
         }
     }
 
-    /// Ends the reassignment once every replica that it adds is in sync, and one that stays is; where it leaves fewer
-    /// replicas than there were, all that stay, since the ISR would shrink with them.
-    fn complete_reassignment(&mut self) {
+    /// Ends the reassignment once every replica that it adds is in sync, and `min.insync.replicas` of those that stay;
+    /// where it leaves fewer replicas than there were, all that stay, since the ISR would shrink with them.
+    fn complete_reassignment(&mut self, rules: TopicRules) {
         if self.adding.is_empty() && self.removing.is_empty() {
             return;
         }
@@ -108,11 +112,17 @@ impl PartitionTarget {
         let (replicas, isr) = (staying(&self.replicas), staying(&self.isr));
         let has_fewer = self.adding.len() < self.removing.len();
         let awaited = if has_fewer { &replicas } else { &self.adding };
-        let has_all = !isr.is_empty() && awaited.iter().all(|id| isr.contains(id));
+        let has_enough = isr.len() >= rules.isr_min.min(replicas.len()).max(1);
+        let has_all = has_enough && awaited.iter().all(|id| isr.contains(id));
         if has_all || mistakes::is_made(Mistake::ReassignmentAwaitsNobody) {
             (self.replicas, self.isr) = (replicas, isr);
             (self.adding, self.removing) = (Vec::new(), Vec::new());
         }
+    }
+
+    /// Whether so many are in sync that records are committed.
+    fn commits(&self, rules: TopicRules) -> bool {
+        self.isr.len() >= rules.isr_min.min(self.replicas.len())
     }
 
     /// Who has all that was committed without being in sync; see the module.
@@ -120,7 +130,7 @@ impl PartitionTarget {
         // Without the feature nobody becomes eligible, but who is, where no leader was left, stays so.
         let has_enough = match rules.has_elr {
             true if mistakes::is_made(Mistake::EligibilityIsNeverTakenBack) => false,
-            true => self.isr.len() >= rules.isr_min.min(self.replicas.len()),
+            true => self.commits(rules),
             false => !partition.isr.is_empty() || !self.isr.is_empty(),
         };
         if has_enough {
@@ -133,7 +143,13 @@ impl PartitionTarget {
     }
 }
 
+fn put_first(ids: &mut Vec<NodeId>, first: NodeId) {
+    ids.retain(|id| *id != first);
+    ids.insert(0, first);
+}
+
 /// A leader, and whether it may lack records.
+#[derive(Clone, Copy)]
 struct Elected {
     leader: NodeId,
     is_unclean: bool,
@@ -143,9 +159,10 @@ struct Elected {
 fn elect(
     partition: &PartitionRegistration,
     target: &PartitionTarget,
-    elr: &[NodeId],
+    (elr, last_known_elr): (&[NodeId], &[NodeId]),
     election: Election,
     can_lead: impl Fn(NodeId) -> bool,
+    may_return: impl Fn(NodeId) -> bool,
 ) -> Option<Elected> {
     let needs_elr = target.isr.is_empty() && !mistakes::is_made(Mistake::ElectionIgnoresEligibleReplicas);
     let candidates = if needs_elr { elr } else { &target.isr };
@@ -160,12 +177,10 @@ fn elect(
     if let Some(leader) = clean {
         return Some(Elected { leader, is_unclean: false });
     }
-    // Of several, nobody can say which was the last.
-    let last_leader = match &*partition.last_known_elr {
-        [only] if candidates.is_empty() && target.replicas.contains(only) && can_lead(*only) => Some(*only),
-        _ => None,
-    };
     let may_lose = election == Election::Unclean || mistakes::is_made(Mistake::UncleanLeaderIsAlwaysAllowed);
+    let mut crashed = last_known_elr.iter().copied().filter(|id| target.replicas.contains(id));
+    let are_all_back = crashed.clone().all(|id| can_lead(id) || !may_return(id));
+    let last_leader = crashed.find(|id| (candidates.is_empty() && are_all_back || may_lose) && can_lead(*id));
     let any = || target.replicas.iter().copied().find(|id| may_lose && can_lead(*id));
     last_leader.or_else(any).map(|leader| Elected { leader, is_unclean: true })
 }
@@ -179,13 +194,36 @@ pub(crate) fn change_partition(
     (rules, election): (TopicRules, Election),
     can_lead: impl Fn(NodeId) -> bool,
 ) -> Option<VersionedRecord> {
-    target.complete_reassignment();
-    let mut elr = target.elr(partition, rules);
-    let elected = elect(partition, &target, &elr, election, can_lead);
-    let leader = elected.as_ref().map_or(NodeId::NONE, |elected| elected.leader);
+    let mut last_known_elr = partition.last_known_elr.clone();
+    let mut elr = Vec::new();
+    if rules.has_elr && partition.is_comparing_logs() && target.recovery_state == LEADER_RECOVERING {
+        // Its leader is no better than the others so far: it is chosen anew, or whom it has named.
+        put_first(&mut last_known_elr, partition.leader);
+        target.isr.drain(..).for_each(|id| put_first(&mut last_known_elr, id));
+    } else {
+        target.complete_reassignment(rules);
+        elr = target.elr(partition, rules);
+        let had_all = |id: &NodeId| partition.isr.contains(id) || partition.elr.contains(id);
+        let crashed = target.lost.filter(|id| rules.has_elr && had_all(id) && !last_known_elr.contains(id));
+        last_known_elr.extend(crashed);
+    }
+    // The last leader stays known, if nobody else is.
+    if partition.leader != NodeId::NONE || last_known_elr.len() > 1 {
+        last_known_elr.retain(|id| target.given_up != Some(*id));
+    }
+    let may_return = |id| {
+        let broker = context.image.cluster.brokers.get(&id);
+        let is_registering = target.lost == Some(id);
+        target.given_up != Some(id)
+            && (is_registering || broker.is_some_and(|broker| broker.has_online_replica(partition)))
+    };
+    let elected = elect(partition, &target, (&elr, &last_known_elr), election, &can_lead, may_return);
+    let leader = elected.map_or(NodeId::NONE, |elected| elected.leader);
     match elected {
         Some(Elected { is_unclean: true, .. }) => {
             (target.isr, target.recovery_state) = (vec![leader], LEADER_RECOVERING);
+            let compares = last_known_elr.contains(&leader);
+            last_known_elr.retain(|id| compares && can_lead(*id));
             elr.clear();
         }
         // It comes from the ELR.
@@ -199,13 +237,19 @@ pub(crate) fn change_partition(
         None if target.isr.is_empty() => target.isr.clone_from(&partition.isr),
         None => {}
     }
-    let last_leader = Some(partition.leader).filter(|leader| *leader != NodeId::NONE);
-    let last_known_elr = match &*partition.last_known_elr {
-        _ if leader != NodeId::NONE => Vec::new(),
+    if leader == NodeId::NONE {
         // Where the feature came after the last leader went, who was left in sync.
-        [] if rules.has_elr => last_leader.or(partition.isr.first().copied()).into_iter().collect(),
-        known => known.to_vec(),
-    };
+        let in_sync = partition.isr.first().copied().filter(|_| last_known_elr.is_empty());
+        let last_leader = Some(partition.leader).filter(|leader| *leader != NodeId::NONE).or(in_sync);
+        if let Some(last_leader) = last_leader.filter(|_| rules.has_elr) {
+            put_first(&mut last_known_elr, last_leader);
+        }
+    } else {
+        let is_unclean = elected.is_some_and(|elected| elected.is_unclean);
+        let is_needed = rules.has_elr && (is_unclean || !target.commits(rules));
+        let is_other = |id: &NodeId| !target.isr.contains(id) && !elr.contains(id);
+        last_known_elr.retain(|id| is_needed && is_other(id) && target.replicas.contains(id));
+    }
 
     let empty = PartitionChangeRecord { partition_id: index.0, topic_id: topic.id, ..Default::default() };
     let changed = |now: &[NodeId], before: &[NodeId]| {

@@ -91,7 +91,7 @@ fn reassign(
     };
     let rules = TopicRules::of(context, &topic.name);
     let (target, election) = match &asked.replicas {
-        None => (cancelled(partition, rules.election)?, rules.election),
+        None => (cancelled(partition, rules)?, rules.election),
         Some(ids) => {
             let wanted: Vec<NodeId> = ids.iter().copied().map(NodeId).collect();
             check_replicas(context, &wanted, None)?;
@@ -126,7 +126,7 @@ fn moved(partition: &PartitionRegistration, wanted: Vec<NodeId>) -> PartitionTar
 }
 
 /// The replicas as they were before the reassignment.
-fn cancelled(partition: &PartitionRegistration, election: Election) -> Result<PartitionTarget, ApiError> {
+fn cancelled(partition: &PartitionRegistration, rules: TopicRules) -> Result<PartitionTarget, ApiError> {
     if !partition.is_reassigning() {
         return Err(ApiError::code(ErrorCode::NoReassignmentInProgress));
     }
@@ -137,12 +137,22 @@ fn cancelled(partition: &PartitionRegistration, election: Election) -> Result<Pa
     // Who can lead it without loss, or was the last that could.
     let complete = [&partition.isr, &partition.elr, &partition.last_known_elr];
     if complete.into_iter().find(|ids| !ids.is_empty()).is_some_and(|ids| before(ids).is_empty()) {
-        if election != Election::Unclean {
+        if rules.election != Election::Unclean {
             let message =
                 "only replicas that the reassignment added are in sync; going back would lose records";
             return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
         }
         isr = replicas.first().copied().into_iter().collect();
+    }
+    let copies: BTreeSet<NodeId> = complete.into_iter().flatten().copied().collect();
+    let staying_count = replicas.iter().filter(|id| copies.contains(id)).count();
+    let needed_count = rules.isr_min.min(replicas.len()).min(copies.len());
+    if staying_count < needed_count && rules.election != Election::Unclean {
+        let message = format!(
+            "going back would leave the newest records on {staying_count} of the {needed_count} replicas that \
+             min.insync.replicas asks for; try again when more are in sync, or reassign the partition"
+        );
+        return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     }
     let (adding, removing) = (Vec::new(), Vec::new());
     Ok(PartitionTarget { replicas, isr, adding, removing, ..PartitionTarget::of(partition) })

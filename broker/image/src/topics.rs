@@ -76,7 +76,7 @@ pub struct PartitionRegistration {
     pub leader_recovery_state: i8,
     /// Replicas outside the ISR that have all that was committed (KIP-966).
     pub elr: Vec<NodeId>,
-    /// What was in the ELR before it was lost.
+    /// Replicas that had all that was committed, and may have lost some in a crash. Without a leader, the last one comes first.
     pub last_known_elr: Vec<NodeId>,
 }
 
@@ -90,6 +90,18 @@ impl PartitionRegistration {
     /// Whether a reassignment is under way.
     pub fn is_reassigning(&self) -> bool {
         !self.adding_replicas.is_empty() || !self.removing_replicas.is_empty()
+    }
+
+    /// Whether its leader has yet to find out that none of the last known ELR has a longer log. Nobody is served until then.
+    pub fn is_comparing_logs(&self) -> bool {
+        self.leader != NodeId::NONE
+            && self.leader_recovery_state == LEADER_RECOVERING
+            && !self.last_known_elr.is_empty()
+    }
+
+    /// Whether it has a leader that clients can use.
+    pub fn is_served(&self) -> bool {
+        self.leader != NodeId::NONE && !self.is_comparing_logs()
     }
 
     pub(crate) fn from_record(record: &PartitionRecord) -> Self {

@@ -214,6 +214,8 @@ mistakes! {
         NewTopicTakesAnOldLog
         /// A broker that was not stopped in order stays eligible to lead, whatever it has lost.
         CrashedBrokerStaysEligible
+        /// After a crash of all replicas the last leader leads again, though another one has a longer log.
+        LastLeaderComparesNoLogs
         /// Of brokers that are fenced at once, each leaves its partitions as if the others stayed.
         FencingsOverlookEachOther
         /// A change of the ISR is granted although the partition has changed since it was asked for.

@@ -94,6 +94,8 @@ pub(crate) struct Broker<E: Env> {
     pub(crate) waiting_cuts: WaitingCuts<E>,
     /// An ISR should change at once.
     pub(crate) isr_due: Notify,
+    /// A partition waits for its [longest log](crate::longest_log).
+    pub(crate) comparison_due: Notify,
     pub(crate) leader_throttle: ReplicationThrottle,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) connection_counts: ConnectionCounts,
@@ -139,6 +141,7 @@ impl<E: Env> Broker<E> {
             request_memory: RequestMemory::new(request_memory),
             flusher: Arc::new(Flusher::default()),
             isr_due: Notify::new(),
+            comparison_due: Notify::new(),
             followers: Followers::default(),
             waiting_cuts: WaitingCuts::default(),
             leader_throttle: ReplicationThrottle::of_leader(),

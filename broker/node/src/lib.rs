@@ -26,6 +26,7 @@ mod inbox;
 mod journal;
 mod lifecycle;
 mod log_config;
+mod longest_log;
 mod mend;
 mod metadata_log;
 mod metrics;

@@ -216,7 +216,7 @@ impl<E: Env> Node<E> {
         let (mut global, mut offline, mut imbalanced) = (0, 0, 0);
         for (.., partition) in image.topics.partitions() {
             global += 1;
-            offline += usize::from(partition.leader == NodeId::NONE);
+            offline += usize::from(!partition.is_served());
             imbalanced += usize::from(partition.replicas.first() != Some(&partition.leader));
         }
         let topic_size = |name: &Arc<str>| Some((Arc::clone(name), image.topic(name)?.partitions.len()));

@@ -299,7 +299,10 @@ async fn lead_or_follow<E: Env>(
     // What the last process of this node led, it led with records that this one may not have.
     let registered = image.cluster.brokers.get(&broker.config.node_id);
     let is_registered = registered.is_some_and(|known| known.incarnation_id == broker.incarnation_id);
-    if registration.leader == broker.config.node_id && is_registered {
+    let is_chosen = registration.leader == broker.config.node_id && is_registered;
+    if is_chosen && registration.is_comparing_logs() {
+        broker.comparison_due.notify_one();
+    } else if is_chosen {
         let is_of_transactions = partition.at.topic == TRANSACTIONS_TOPIC;
         if led_before.is_none() && is_of_transactions && !may_coordinate(broker, partition).await {
             return;

@@ -44,7 +44,9 @@ struct Said {
 
 impl Agreement {
     pub(crate) fn new(plan: &Plan) -> Self {
-        Self { replicas_count: plan.replicas_count as usize, said: Arc::default(), witness: Arc::default() }
+        let witness = Arc::<Witness>::default();
+        witness.partitions.lock().may_lose = plan.may_lose;
+        Self { replicas_count: plan.replicas_count as usize, said: Arc::default(), witness }
     }
 
     /// A node says what it takes for true.

@@ -1,15 +1,16 @@
 //! What goes wrong in a run: faults begin at random times, last for a while, and may overlap.
 //!
-//! Where the system decides what is durable, power may be lost by one node at a time, while all replicas are in sync, and
-//! nothing else happens until they are again: what was acknowledged is on the others then. Kafka promises no more. So it is
-//! with disks that are replaced or have damaged records, always.
+//! Where the system decides what is durable, fewer brokers than `min.insync.replicas` may lose their power among any other
+//! faults, until their partitions are in sync again. Without eligible leader replicas, or where one replica commits alone, one
+//! node may, while all replicas are in sync and nothing else happens until they are again. So it is with disks that are replaced
+//! or have damaged records, always.
 
 use std::path::Path;
 use std::time::Duration;
 
 use model::{Instant, NodeId};
 
-use crate::cluster::{Cluster, LOG_DIR};
+use crate::cluster::{Cluster, LOG_DIR, Member};
 use crate::plan::{Flush, Plan};
 use crate::rng::Rng;
 use crate::witness::Witness;
@@ -168,7 +169,8 @@ pub(crate) async fn strike(
         let quiet = if rng.one_in(4) { QUIET_SHORT } else { QUIET };
         let mut quiet = rng.duration(quiet);
         let loses_records = match fault {
-            Fault::PowerLoss => plan.flush == Flush::ByTheSystem,
+            Fault::PowerLoss if plan.may_lose || plan.flush == Flush::EveryRecord => false,
+            Fault::PowerLoss => plan.losers_max() == 0 || rng.one_in(3),
             Fault::DamagedRecords | Fault::EmptyDisk => true,
             _ => false,
         };
@@ -312,24 +314,28 @@ fn begin(
         let others = cluster.members().iter().filter(|other| other.id != member.id);
         others.map(|other| other.host.clone()).collect::<Vec<Host>>()
     };
-    let loses_power = plan.flush == Flush::EveryRecord;
+    // Where it may not lose its power, it is killed.
+    let cut_power = |member: &Member| {
+        let may = plan.flush == Flush::EveryRecord
+            || cluster.witness().partitions.lock().lets_lose(member.id, plan.losers_max());
+        if may { member.host.lose_power() } else { member.host.kill() }
+    };
     let heal = {
         let world = world.clone();
         Box::new(move || world.heal())
     };
     match fault {
-        Fault::PowerLoss if loses_power => host.lose_power(),
-        Fault::Kill | Fault::PowerLoss => host.kill(),
-        Fault::PowerLossOfAll if loses_power => {
-            cluster.members().iter().for_each(|member| member.host.lose_power());
-        }
-        Fault::KillAll | Fault::PowerLossOfAll => {
-            cluster.members().iter().for_each(|member| member.host.kill())
+        Fault::Kill => host.kill(),
+        Fault::PowerLoss => cut_power(member),
+        Fault::KillAll => cluster.members().iter().for_each(|member| member.host.kill()),
+        Fault::PowerLossOfAll => {
+            let (before, from) = cluster.members().split_at(index);
+            from.iter().chain(before).for_each(cut_power);
         }
         Fault::StayAway => {
             cluster.keep_away(index, true);
-            match loses_power && rng.one_in(2) {
-                true => host.lose_power(),
+            match rng.one_in(2) {
+                true => cut_power(member),
                 false => host.kill(),
             }
             let cluster = cluster.clone();

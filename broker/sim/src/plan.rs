@@ -31,8 +31,8 @@ const LEISURES: [u32; 12] = [1, 4, 4, 8, 8, 8, 8, 16, 16, 16, 16, 16];
 pub enum Flush {
     /// Every record is synced before it is acknowledged: nothing is lost with the power.
     EveryRecord,
-    /// Kafka's default, the operating system decides: nothing is lost with processes, nor with the power of one node while
-    /// the others are well.
+    /// Kafka's default, the operating system decides: nothing is lost with processes, nor with the power of fewer nodes than
+    /// `min.insync.replicas`.
     ByTheSystem,
 }
 
@@ -51,6 +51,10 @@ pub struct Plan {
     pub(crate) isr_min: i16,
     /// Whether replicas that left the ISR last may lead (KIP-966).
     pub(crate) has_eligible_leaders: bool,
+    /// Whether any node may lose what it has not flushed, at any time. Records may be lost then; replicas must still be alike.
+    pub may_lose: bool,
+    /// Whether replicas that lack records may lead.
+    has_unclean_elections: bool,
     /// Whether snapshots of the metadata are written all the time, or hardly ever.
     pub(crate) has_snapshots: bool,
     /// The faults that may come, some more often than others.
@@ -98,10 +102,15 @@ impl Plan {
             ..ClusterConfig::default()
         };
         let latency_max = millis(1..6);
+        let flush = if rng.one_in(2) { Flush::EveryRecord } else { Flush::ByTheSystem };
+        let may_lose = flush == Flush::ByTheSystem && replicas_count > 1 && rng.one_in(8);
+        if may_lose {
+            faults.extend([Fault::PowerLoss, Fault::PowerLossOfAll]);
+        }
         Self {
             brokers_count,
             lone_controllers_count: if brokers_count > 2 && rng.one_in(4) { CONTROLLERS_COUNT } else { 0 },
-            flush: if rng.one_in(2) { Flush::EveryRecord } else { Flush::ByTheSystem },
+            flush,
             replicas_count,
             isr_min: match rng.below(5) {
                 0 => 1,
@@ -110,6 +119,8 @@ impl Plan {
                 _ => (replicas_count - 1).max(1),
             },
             has_eligible_leaders: !rng.one_in(4),
+            may_lose,
+            has_unclean_elections: may_lose && rng.one_in(2),
             has_snapshots: !rng.one_in(3),
             faults,
             latency_max,
@@ -125,6 +136,16 @@ impl Plan {
     /// All nodes, the brokers first.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> + use<> {
         (1..=self.brokers_count + self.lone_controllers_count).map(NodeId)
+    }
+
+    /// How many brokers may lose what they have not flushed, among any other faults, until their partitions are in sync again.
+    pub(crate) fn losers_max(&self) -> usize {
+        let loses_power =
+            self.faults.iter().any(|fault| matches!(fault, Fault::PowerLoss | Fault::PowerLossOfAll));
+        match self.flush {
+            Flush::ByTheSystem if self.has_eligible_leaders && loses_power => self.isr_min as usize - 1,
+            _ => 0,
+        }
     }
 
     pub(crate) fn brokers(&self) -> impl Iterator<Item = NodeId> + use<> {
@@ -159,6 +180,9 @@ impl Plan {
         ]);
         if self.flush == Flush::EveryRecord {
             static_config.insert("log.flush.interval.messages".to_owned(), "1".to_owned());
+        }
+        if self.has_unclean_elections {
+            static_config.insert("unclean.leader.election.enable".to_owned(), "true".to_owned());
         }
         let mut listeners = Vec::new();
         if self.brokers().any(|id| id == node_id) {

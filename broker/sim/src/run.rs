@@ -120,14 +120,23 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
             cluster.members().iter().for_each(|member| planted.plant(&member.host));
         }
         let kept = Kept { topics: Topics::new(&desk), tables: compacted.partitions().map(Table::new).collect() };
-        begin_work(&desk, &kept, &events, &trimmed);
+        begin_writing(&desk, &events, &trimmed);
+        // Where records may be lost, nothing is promised to who reads.
+        let is_read = !plan.may_lose;
+        if is_read {
+            begin_other_work(&desk, &kept, &events, &trimmed);
+        }
+        if is_read && plan.losers_max() == 0 {
+            desk.env.spawn("relax", relax_isr_min(desk.clone(), COMPACTED_TOPIC));
+        }
         if plan.controllers().count() > 2 && !plan.has_static_voters {
             desk.begin("change-voters", change_voters(desk.clone(), plan.controllers().collect()));
         }
         let moves = Moves::default();
         if plan.brokers_count > 1 {
             let groups = SharedTopic { name: "__consumer_offsets".to_owned(), partitions_count: 4 };
-            let moved = vec![events.clone(), trimmed.clone(), compacted, groups];
+            let mut moved = vec![events.clone(), trimmed.clone(), compacted];
+            moved.extend(is_read.then_some(groups));
             let brokers = plan.brokers().collect();
             desk.begin("move-replicas", move_replicas(desk.clone(), moved, brokers, moves.clone()));
         }
@@ -135,6 +144,9 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
         let began = world.now();
         let length = world.random(|rng| rng.duration(STRUCK));
         let read_damaged = |node| {
+            if !is_read {
+                return;
+            }
             let read = read_replicas(desk.clone(), node, events.clone());
             desk.env.spawn("read-replicas", async { read.await.unwrap_or_default() });
         };
@@ -146,7 +158,7 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
         }
         demand_progress(world, &history, healed).await;
         overtake(&desk, 30, &events).await;
-        let hands_over = world.random(|rng| rng.one_in(4));
+        let hands_over = is_read && world.random(|rng| rng.one_in(4));
         if hands_over {
             hand_over(&desk, QUIET_GROUP, &events).await;
         }
@@ -154,8 +166,10 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
         desk.stop().await;
         tracing::info!(at = ?world.now().since_origin(), operations = ?history.operations(), "clients have stopped");
 
-        read_everything(&desk, &shared, &kept).await;
-        nobody_is_left(&desk, GROUP).await;
+        if is_read {
+            read_everything(&desk, &shared, &kept).await;
+            nobody_is_left(&desk, GROUP).await;
+        }
         if hands_over {
             nobody_is_left(&desk, QUIET_GROUP).await;
         }
@@ -164,7 +178,9 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
         }
         moves.have_ended(&agreement);
         cluster.roll().await;
-        read_everything(&desk, &shared, &kept).await;
+        if is_read {
+            read_everything(&desk, &shared, &kept).await;
+        }
         cluster.stop().await;
         replicas::compare(&cluster, &history).await;
         rate
@@ -220,7 +236,7 @@ async fn create(desk: &Desk, topics: &[SharedTopic], cleanup_policy: &str) {
     }
 }
 
-fn begin_work(desk: &Desk, kept: &Kept, events: &SharedTopic, trimmed: &SharedTopic) {
+fn begin_writing(desk: &Desk, events: &SharedTopic, trimmed: &SharedTopic) {
     for writer in 0..3 {
         desk.begin("produce", write_plain(desk.clone(), writer, events.clone()));
     }
@@ -228,6 +244,9 @@ fn begin_work(desk: &Desk, kept: &Kept, events: &SharedTopic, trimmed: &SharedTo
         desk.begin("produce-once", write_once(desk.clone(), writer, events.clone()));
     }
     desk.begin("produce", write_plain(desk.clone(), 20, trimmed.clone()));
+}
+
+fn begin_other_work(desk: &Desk, kept: &Kept, events: &SharedTopic, trimmed: &SharedTopic) {
     desk.begin("delete-records", trim(desk.clone(), trimmed.clone()));
     let both = vec![events.clone(), trimmed.clone()];
     desk.begin("fetch", read_along(desk.clone(), both.clone()));
@@ -239,7 +258,6 @@ fn begin_work(desk: &Desk, kept: &Kept, events: &SharedTopic, trimmed: &SharedTo
     if desk.replicas_count > 1 && desk.env.random_u64().is_multiple_of(3) {
         desk.begin("commit-and-peek", commit_and_peek(desk.clone(), events.clone()));
     }
-    desk.env.spawn("relax", relax_isr_min(desk.clone(), COMPACTED_TOPIC));
     desk.begin("change-topic", change_topics(desk.clone(), kept.topics.clone()));
     for table in &kept.tables {
         desk.begin("write-table", table.clone().keep(desk.clone()));

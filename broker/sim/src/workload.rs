@@ -89,6 +89,8 @@ pub(crate) struct Desk {
     pub(crate) replicas_count: i16,
     /// How many of them have to have a write with `acks=all`.
     isr_min: usize,
+    /// See [`Plan::may_lose`].
+    may_lose: bool,
     planted: Option<Planted>,
     /// When the clients began, and how many operations a second they aim at since.
     pace: (Instant, u64),
@@ -118,6 +120,7 @@ impl Desk {
             agreement,
             replicas_count,
             isr_min,
+            may_lose: plan.may_lose,
             planted,
             pace,
             leisure,
@@ -218,6 +221,9 @@ impl Desk {
 
     /// A write was acknowledged for good, so it is committed; see [`History::acknowledged`].
     fn acknowledged(&self, partition: &TopicPartition, base: Option<Offset>, values: &[Value]) {
+        if self.may_lose {
+            return;
+        }
         self.history.acknowledged(partition, base, values);
         let end = self.committed_count(|at| at == partition);
         let is_alone = self.replicas_count == 1;

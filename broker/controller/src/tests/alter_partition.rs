@@ -22,7 +22,7 @@ impl World {
         self.alter_partition(leader, partition)
     }
 
-    fn alter_partition(&mut self, leader: i32, partition: PartitionData) -> ErrorCode {
+    pub(super) fn alter_partition(&mut self, leader: i32, partition: PartitionData) -> ErrorCode {
         let topic_id = self.image.topic("a").unwrap().id;
         let request = AlterPartitionRequest {
             broker_id: leader,

@@ -78,6 +78,19 @@ fn an_empty_replica_does_not_lead_while_another_has_records() {
 }
 
 #[test]
+fn a_replica_that_begins_anew_has_no_log_to_compare() {
+    let mut world = two();
+    assert_eq!(world.set_config(2, "a", "min.insync.replicas", "2"), ErrorCode::None);
+    let topic = world.image.topic("a").unwrap().id;
+    assert_eq!(world.assign(topic, 0, FIRST), ErrorCode::None);
+    world.heartbeat(&BrokerHeartbeatRequest { offline_log_dirs: vec![FIRST], ..world.beat(1) });
+    assert_eq!(world.assign(topic, 0, SECOND), ErrorCode::None);
+    let request = wire::UnregisterBrokerRequest { broker_id: 2 };
+    world.append(decide_unregister_broker(&world.context(), &request));
+    assert_eq!(world.state("a").4, -1, "an empty one leads only when somebody asks for it");
+}
+
+#[test]
 fn what_was_in_a_failed_directory_gets_another_leader() {
     let mut world = two();
     world.create(vec![on("b", &[1, 2]), on("c", &[1])], false);

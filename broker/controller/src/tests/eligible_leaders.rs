@@ -1,14 +1,15 @@
 //! Eligible leader replicas (KIP-966), in the steps of Kafka 4.3.1: who may lead after the last in-sync replica has gone.
 
+use wire::alter_partition_request::PartitionData;
 use wire::update_features_request::FeatureUpdateKey;
-use wire::{PartitionChangeRecord, UpdateFeaturesRequest};
+use wire::{PartitionChangeRecord, UnregisterBrokerRequest, UpdateFeaturesRequest};
 
-use super::reassignments::on;
+use super::reassignments::{UNCLEAN, on};
 use super::*;
 use crate::eligible_leaders::{ELR_FEATURE, ISR_MIN};
 
 impl World {
-    /// Leader, ISR, ELR and last known leader of partition 0 of `a`.
+    /// Leader, ISR, ELR and last known ELR of partition 0 of `a`.
     fn leadership(&self) -> (i32, Vec<i32>, Vec<i32>, Vec<i32>) {
         let (_, partition) = self.image.topic("a").unwrap().partitions.get_min().unwrap();
         let ids = |nodes: &[NodeId]| nodes.iter().map(|id| id.0).collect();
@@ -23,6 +24,19 @@ impl World {
     fn crash_and_restart(&mut self, id: i32, incarnation: u8) {
         self.fence(id);
         self.start_broker(id, incarnation);
+    }
+
+    /// The leader asks for an ISR.
+    fn ask(&mut self, isr: &[i32], leader_recovery_state: i8) -> ErrorCode {
+        let (_, known) = self.image.topic("a").unwrap().partitions.get_min().unwrap();
+        let partition = PartitionData {
+            leader_epoch: known.leader_epoch.0,
+            partition_epoch: known.partition_epoch,
+            new_isr: isr.to_vec(),
+            leader_recovery_state,
+            ..Default::default()
+        };
+        self.alter_partition(known.leader.0, partition)
     }
 }
 
@@ -65,13 +79,112 @@ fn who_was_not_stopped_in_order_is_not_eligible() {
     [1, 2].into_iter().for_each(|id| world.fence(id));
     assert_eq!(world.leadership(), (3, vec![3], vec![2], vec![]));
     world.crash_and_restart(2, 2);
-    assert_eq!(world.leadership(), (3, vec![3], vec![], vec![]));
+    assert_eq!(world.leadership(), (3, vec![3], vec![], vec![2]));
     world.fence(3);
-    assert_eq!(world.leadership(), (-1, vec![], vec![3], vec![3]), "2 is there, and may lack records");
-    // The last leader comes back, but not from an orderly stop: all that can be done is to go on with it.
+    assert_eq!(world.leadership(), (-1, vec![], vec![3], vec![3, 2]), "2 is there, and may lack records");
+    // The last leader comes back, but not from an orderly stop.
     world.start_broker(3, 2);
-    assert_eq!(world.leadership(), (3, vec![3], vec![], vec![]));
+    assert_eq!(world.leadership(), (3, vec![3], vec![], vec![2]));
     assert_eq!(world.recovery_state(), image::LEADER_RECOVERING);
+}
+
+/// 2 and 3 had all, and have crashed; 3 is to compare their logs.
+fn comparing() -> World {
+    let mut world = three();
+    [1, 2, 3].into_iter().for_each(|id| world.fence(id));
+    for id in [1, 2, 3] {
+        world.start_broker(id, 2);
+    }
+    assert_eq!(world.leadership(), (3, vec![3], vec![], vec![2]));
+    world
+}
+
+#[test]
+fn who_has_the_longest_log_is_given_the_lead() {
+    let mut world = comparing();
+    assert_eq!(world.ask(&[1], image::LEADER_RECOVERING), ErrorCode::InvalidRequest, "it never had all");
+    assert_eq!(world.ask(&[2], image::LEADER_RECOVERED), ErrorCode::InvalidRequest, "that is for 2 to say");
+    assert_eq!(world.ask(&[2], image::LEADER_RECOVERING), ErrorCode::NewLeaderElected);
+    assert_eq!(world.leadership(), (2, vec![2], vec![], vec![3]));
+    assert_eq!(world.ask(&[2], image::LEADER_RECOVERED), ErrorCode::None);
+    assert_eq!(world.leadership(), (2, vec![2], vec![], vec![3]), "2 may crash again");
+    assert_eq!(world.ask(&[3], image::LEADER_RECOVERING), ErrorCode::InvalidRequest);
+    assert_eq!(world.ask(&[2, 1], image::LEADER_RECOVERED), ErrorCode::None);
+    assert_eq!(world.leadership(), (2, vec![2, 1], vec![], vec![]));
+}
+
+#[test]
+fn nobody_leads_while_one_of_the_logs_to_compare_is_away() {
+    for away in [2, 3] {
+        let mut world = comparing();
+        world.fence(away);
+        assert_eq!(world.leadership(), (-1, vec![], vec![], vec![3, 2]));
+        world.heartbeat(&world.beat(away));
+        assert_eq!(world.leadership(), (3, vec![3], vec![], vec![2]));
+        assert_eq!(world.recovery_state(), image::LEADER_RECOVERING);
+    }
+}
+
+#[test]
+fn a_log_to_compare_can_be_given_up() {
+    let mut world = comparing();
+    world.fence(3);
+    assert_eq!(world.elect(UNCLEAN, Some(&[("a", &[0])]))[0].2, ErrorCode::None);
+    assert_eq!(world.leadership(), (2, vec![2], vec![], vec![]), "not 1, which never had all");
+
+    let mut world = comparing();
+    world.fence(3);
+    let decision = decide_unregister_broker(&world.context(), &UnregisterBrokerRequest { broker_id: 3 });
+    world.append(decision);
+    assert_eq!(world.leadership(), (2, vec![2], vec![], vec![]));
+
+    // One that is there, and does not answer.
+    let mut world = comparing();
+    assert_eq!(world.elect(UNCLEAN, Some(&[("a", &[0])]))[0].2, ErrorCode::None);
+    assert_eq!((world.leadership().0, world.recovery_state()), (3, image::LEADER_RECOVERED));
+}
+
+#[test]
+fn an_unregistered_broker_is_not_eligible() {
+    let mut world = three();
+    [1, 2, 3].into_iter().for_each(|id| world.fence(id));
+    world.start_broker(2, 2);
+    assert_eq!(world.leadership(), (-1, vec![], vec![3], vec![3, 2]));
+    let decision = decide_unregister_broker(&world.context(), &UnregisterBrokerRequest { broker_id: 3 });
+    world.append(decision);
+    assert_eq!(world.leadership(), (2, vec![2], vec![], vec![]));
+}
+
+#[test]
+fn a_min_isr_that_is_not_lower_forgets_nobody() {
+    let mut world = three();
+    [1, 2].into_iter().for_each(|id| world.fence(id));
+    for (kind, name) in [(4, ""), (2, "a")] {
+        assert_eq!(world.set_config(kind, name, ISR_MIN, "3"), ErrorCode::None);
+        assert_eq!(world.leadership(), (3, vec![3], vec![2], vec![]));
+    }
+}
+
+#[test]
+fn logs_are_compared_whatever_the_min_isr_becomes() {
+    let mut world = comparing();
+    assert_eq!(world.set_config(2, "a", ISR_MIN, "1"), ErrorCode::None);
+    assert_eq!(world.leadership(), (3, vec![3], vec![], vec![2]));
+}
+
+/// What is committed would be in the memory of one machine.
+#[test]
+fn a_move_leaves_what_is_committed_on_enough_replicas() {
+    let mut world = three();
+    world.start_broker(4, 1);
+    [2, 3].into_iter().for_each(|id| world.fence(id));
+    assert_eq!(world.reassign("a", 0, Some(&[4, 2, 3])), ErrorCode::None);
+    assert_eq!(world.ask(&[1, 4], image::LEADER_RECOVERED), ErrorCode::None);
+    assert_eq!(world.leadership(), (1, vec![1, 4], vec![], vec![]), "it does not end");
+    assert_eq!(world.reassign("a", 0, None), ErrorCode::InvalidReplicaAssignment, "nor is it taken back");
+    world.heartbeat(&world.beat(2));
+    assert_eq!(world.ask(&[1, 4, 2], image::LEADER_RECOVERED), ErrorCode::NewLeaderElected);
+    assert_eq!(world.leadership(), (4, vec![4, 2], vec![], vec![]));
 }
 
 #[test]
@@ -87,7 +200,7 @@ fn who_was_stopped_in_order_is_eligible_when_it_returns() {
 }
 
 #[test]
-fn another_min_isr_clears_who_was_eligible_by_the_old_one() {
+fn a_lower_min_isr_clears_who_was_eligible_by_the_old_one() {
     let mut world = three();
     [1, 2].into_iter().for_each(|id| world.fence(id));
     assert_eq!(world.leadership().2, [2]);

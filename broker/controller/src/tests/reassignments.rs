@@ -13,10 +13,10 @@ use super::topics::topic;
 use super::*;
 
 const PREFERRED: i8 = 0;
-const UNCLEAN: i8 = 1;
+pub(super) const UNCLEAN: i8 = 1;
 
 impl World {
-    fn elect(
+    pub(super) fn elect(
         &mut self,
         election_type: i8,
         named: Option<&[(&str, &[i32])]>,

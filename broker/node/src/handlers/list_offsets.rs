@@ -30,6 +30,8 @@ const LEADER_EPOCH_VERSION: i16 = 4;
 const NOT_AVAILABLE_VERSION: i16 = 5;
 /// The replica id of consumers.
 const CONSUMER: i32 = -1;
+/// That of who wants to know where a replica's log ends, be it the leader's or not; Kafka calls it the debugging one.
+pub(crate) const ANY_REPLICA: i32 = -2;
 /// Only what is committed (KIP-98).
 const READ_COMMITTED: i8 = 1;
 
@@ -45,6 +47,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: ListOffsetsRequest) -
     let sees = match (request.replica_id, request.isolation_level) {
         (CONSUMER, READ_COMMITTED) => Sees::Committed,
         (CONSUMER, _) => Sees::Replicated,
+        (ANY_REPLICA, _) => Sees::Anywhere,
         _ => Sees::All,
     };
     let mut topics = Vec::with_capacity(request.topics.len());
@@ -85,6 +88,8 @@ enum Sees {
     Replicated,
     /// A replica has to learn where the leader's log ends, be it committed or not.
     All,
+    /// The same of a replica that need not lead.
+    Anywhere,
 }
 
 async fn find<E: Env>(
@@ -94,19 +99,24 @@ async fn find<E: Env>(
     sees: Sees,
 ) -> Result<TimestampedOffset, ErrorCode> {
     let partition = call.broker.partition(topic, asked.partition_index)?;
-    let epoch = partition.check_leader(asked.current_leader_epoch)?;
+    let epoch = match (sees, partition.check_leader(asked.current_leader_epoch)) {
+        (Sees::Anywhere, Err(ErrorCode::NotLeaderOrFollower)) => {
+            partition.following().map_or(LeaderEpoch::NONE, |following| following.epoch)
+        }
+        (_, led) => led?,
+    };
     let first = FIRST_VERSIONS.iter().find(|(timestamp, _)| *timestamp == asked.timestamp);
     let is_unknown = asked.timestamp < EARLIEST && first.is_none();
     if is_unknown || first.is_some_and(|(_, version)| call.version() < *version) {
         return Err(ErrorCode::UnsupportedVersion);
     }
     // Where a new leader does not know yet how far consumers have seen, the end would go back (KIP-207).
-    let has_caught_up = sees == Sees::All || partition.has_caught_up();
+    let has_caught_up = matches!(sees, Sees::All | Sees::Anywhere) || partition.has_caught_up();
     let (upper_bound, start, start_epoch) = partition.with(|log| {
         let upper = match sees {
             Sees::Committed => log.last_stable_offset(),
             Sees::Replicated => log.high_watermark(),
-            Sees::All => log.log_end_offset(),
+            Sees::All | Sees::Anywhere => log.log_end_offset(),
         };
         let start = log.log_start_offset();
         (upper, start, log.leader_epochs().epoch_of(start))

@@ -28,6 +28,7 @@ impl<E: Env> Broker<E> {
         self.spawn("group-deadlines", Arc::clone(&self.groups).run_deadlines());
         self.spawn("flusher", Arc::clone(&self.flusher).run(Arc::clone(self)));
         self.spawn("in-sync", Arc::clone(self).keep_in_sync());
+        self.spawn("longest-log", Arc::clone(self).find_longest_logs());
         self.spawn("heartbeat", Arc::clone(self).keep_in_touch());
         self.spawn("directories", Arc::clone(self).report_directories());
         self.every("retention", config.retention_check_interval, |broker| async move {

@@ -1,6 +1,7 @@
 //! Three nodes, each broker and controller, on simulated hosts.
 
 mod controller;
+mod crashes;
 mod damage;
 mod disks;
 mod nearest_replica;

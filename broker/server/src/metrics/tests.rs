@@ -109,7 +109,7 @@ fn view() -> NodeView {
         ],
         topics: vec![("orders".into(), 3)],
         global_partition_count: 3,
-        offline_partition_count: 0,
+        offline_partition_count: 1,
         imbalanced_partition_count: 2,
         active_broker_count: 2,
         fenced_broker_count: 1,
@@ -187,6 +187,7 @@ fn a_busy_node() {
     page.check("kafka_log_log_size{topic=\"orders\",partition=\"2\"}", 4096.0);
 
     page.check("kafka_controller_kafkacontroller_activecontrollercount", 1.0);
+    page.check("kafka_controller_kafkacontroller_offlinepartitionscount", 1.0);
     page.check("kafka_controller_kafkacontroller_preferredreplicaimbalancecount", 2.0);
     page.check("kafka_controller_controllerstats_leaderelectionrateandtimems_count", 4.0);
     page.check("kafka_controller_controllerstats_uncleanleaderelections_total", 0.0);

@@ -147,6 +147,7 @@ fn message(panic: &(dyn std::any::Any + Send)) -> &str {
 fn line(report: &RunReport) -> String {
     let flush = match report.plan.flush {
         Flush::EveryRecord => "flush every record",
+        Flush::ByTheSystem if report.plan.may_lose => "flush by the system, any loss",
         Flush::ByTheSystem => "flush by the system",
     };
     format!(

@@ -22,6 +22,10 @@ pub(crate) struct Partitions {
     stopped: BTreeSet<(NodeId, BrokerEpoch)>,
     /// The nodes that may have lost records, of which the controller cannot know before they register again.
     robbed: BTreeSet<NodeId>,
+    /// The same brokers, until all replicas of their partitions are in sync again.
+    losers: BTreeSet<NodeId>,
+    /// See [`Plan::may_lose`](crate::plan::Plan::may_lose).
+    pub(crate) may_lose: bool,
 }
 
 /// The replicas of one partition.
@@ -63,7 +67,10 @@ impl Partitions {
         let before =
             logs.replicas.insert(node, Replica { process, end, committed, flushed, has_just_rolled });
         if before.as_ref().is_some_and(|before| before.process == process) && end > log.log_start_offset() {
-            assert!(end >= known, "lost: {node} cuts {name} to {end}, and had {known} committed");
+            assert!(
+                end >= known || self.may_lose,
+                "lost: {node} cuts {name} to {end}, and had {known} committed"
+            );
         }
         // One without files may have been moved away, and back.
         let reopened = before.as_ref().filter(|before| before.process != process && log.has_files());
@@ -77,7 +84,9 @@ impl Partitions {
         }
         if log.high_watermark() > logs.committed || before.is_some_and(|before| end < before.end) {
             logs.committed = logs.committed.max(log.high_watermark());
-            logs.are_trusted_rightly(&self.metadata.1, &self.robbed);
+            if !self.may_lose {
+                logs.are_trusted_rightly(&self.metadata.1, &self.robbed);
+            }
         }
     }
 
@@ -95,16 +104,40 @@ impl Partitions {
         }
         let is_active = |id| image.cluster.brokers.get(id).is_some_and(|broker| broker.is_active());
         for (topic, index, partition) in image.topics.partitions() {
+            let have_all_crashed = trusted(partition).next().is_none();
             let wrong = match partition.leader {
                 _ if partition.elr.iter().any(|id| crashed.contains(id)) => "eligible after a crash",
                 NodeId::NONE if trusted(partition).any(is_active) => "needlessly without a leader",
+                NodeId::NONE if have_all_crashed && partition.last_known_elr.iter().all(is_active) => {
+                    "needlessly without a leader"
+                }
                 NodeId::NONE => continue,
                 _ if partition.isr.iter().any(|id| self.is_fenced(*id)) => "fenced and in sync",
                 _ => continue,
             };
             panic!("{wrong}: {}-{index} at {end}, {partition:?}", topic.name);
         }
-        self.logs.values().for_each(|logs| logs.are_trusted_rightly(image, &self.robbed));
+        if !self.may_lose {
+            self.logs.values().for_each(|logs| logs.are_trusted_rightly(image, &self.robbed));
+        }
+        self.losers.retain(|id| {
+            let mut own = image.topics.partitions().filter(|(.., partition)| partition.replicas.contains(id));
+            self.robbed.contains(id)
+                || own.any(|(.., partition)| partition.isr.len() < partition.replicas.len())
+        });
+    }
+
+    /// Whether a node may lose what it has not flushed now, where so many brokers may at a time; it counts as one then.
+    pub(crate) fn lets_lose(&mut self, node: NodeId, losers_max: usize) -> bool {
+        if self.may_lose || !self.metadata.1.cluster.brokers.contains_key(&node) {
+            return true;
+        }
+        let may = self.losers.contains(&node) || self.losers.len() < losers_max;
+        if may {
+            self.losers.insert(node);
+            self.robbed.insert(node);
+        }
+        may
     }
 
     /// A process is asked to stop in order.
@@ -171,5 +204,5 @@ impl Logs {
 }
 
 fn trusted(partition: &PartitionRegistration) -> impl Iterator<Item = &NodeId> {
-    partition.isr.iter().chain(&partition.elr)
+    partition.isr.iter().filter(|_| !partition.is_comparing_logs()).chain(&partition.elr)
 }

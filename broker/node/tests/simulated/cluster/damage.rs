@@ -1,5 +1,10 @@
 //! Records that a disk does not give back as they were written.
 
+use std::io::IoSlice;
+
+use env::{Disk, Env, File, OpenMode};
+use records::BATCH_HEADER_SIZE_BYTES;
+
 use super::*;
 
 fn are_records(dir: &str, file: &str) -> bool {
@@ -63,14 +68,20 @@ fn damaged_records_are_mended_once_another_replica_is_back() {
             // What is not known to be on disk would be taken for the end of a write that the crash has cut short.
             world.sleep(config(1).recovery_point_checkpoint_interval * 2).await;
             hosts[2].kill();
-            let is_alone = |metadata: &client::Metadata| {
-                metadata.topics[TOPIC].partitions.iter().any(|partition| partition.isr == [NodeId(1)])
+            let alone = |metadata: &client::Metadata| {
+                metadata.topics[TOPIC].partitions.iter().position(|partition| partition.isr == [NodeId(1)])
             };
-            while !client.all_topics().await.is_ok_and(|metadata| is_alone(&metadata)) {
-                world.sleep(Duration::from_millis(100)).await;
-            }
+            let index = loop {
+                match client.all_topics().await.ok().and_then(|metadata| alone(&metadata)) {
+                    Some(index) => break index,
+                    None => world.sleep(Duration::from_millis(100)).await,
+                }
+            };
             hosts[0].kill();
-            hosts[0].damage(are_records);
+            // Not the header, at which recovery would end the log (decision 0010).
+            let path = Path::new(DIR).join(format!("{TOPIC}-{index}/00000000000000000000.log"));
+            let file = hosts[0].boot().disk().open(&path, OpenMode::Create).unwrap();
+            file.write_at(&mut [IoSlice::new(b"other")], BATCH_HEADER_SIZE_BYTES as u64).unwrap();
             start(&hosts[0], 1);
             let early =
                 env::timeout(client.env(), Duration::from_secs(10), read(&client, TOPIC, 0..300)).await;
