@@ -144,19 +144,18 @@ fn removed_pool(set: &Value) -> Option<Pool> {
     })
 }
 
-/// The StatefulSets of pools that are gone, once their nodes have ended and nothing is left of them.
+/// The StatefulSets of pools that are gone, once their nodes have ended, if they ever ran, and nothing is left of them.
 pub(super) fn empty_sets(facts: &Facts) -> impl Iterator<Item = ObjectId> {
     let pools = facts.cluster.spec.pools.iter().filter(|pool| pool.replicas == 0);
     let sets =
         pools.map(|pool| (ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool)), pool));
     let is_empty = |(id, pool): &(ObjectId, &Pool)| {
-        let is_drained = facts.objects.get(id).is_some_and(|set| {
-            annotation(set, DRAINED).is_some() && set["status"]["replicas"].as_u64() == Some(0)
-        });
+        let has_no_pods =
+            facts.objects.get(id).is_some_and(|set| set["status"]["replicas"].as_u64() == Some(0));
         let is_of_pool = |(id, object): (&ObjectId, &Value)| {
             id.kind == Kind::PersistentVolumeClaim && object["metadata"]["labels"][POOL] == *pool.name
         };
-        is_drained && !facts.objects.iter().any(is_of_pool)
+        has_no_pods && !facts.objects.iter().any(is_of_pool)
     };
     sets.filter(is_empty).map(|(id, _)| id)
 }

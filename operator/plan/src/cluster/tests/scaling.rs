@@ -172,6 +172,27 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
 }
 
 #[test]
+fn a_pool_that_came_and_went_while_the_cluster_was_stopped_leaves_no_stateful_set() {
+    let mut world = World::new(demo());
+    world.reconcile();
+    let spec = &mut world.facts.cluster.spec;
+    spec.state = api::ClusterState::Stopped;
+    let first = spec.pools[0].clone();
+    spec.pools.push(api::Pool {
+        name: "more".to_owned(),
+        first_node_id: 100,
+        roles: vec![Role::Broker],
+        ..first
+    });
+    world.reconcile();
+    let id = ObjectId::new(Kind::StatefulSet, "demo-more");
+    world.facts.objects.get_mut(&id).unwrap()["status"] = json!({"replicas": 0});
+    world.facts.cluster = demo();
+    world.facts.keep_running();
+    assert!(crate::cluster::plan(&world.facts).deletions.contains(&id));
+}
+
+#[test]
 fn brokers_get_their_share_though_nobody_saw_them_start_and_a_new_topic_came_first() {
     let mut world = World::new(demo());
     world.reconcile();
