@@ -675,6 +675,12 @@ spec:
                         description: What is left to copy for them.
                         minimum: 0
                         type: integer
+                      names:
+                        description: The first ten of them, those under way before the others.
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
                       partitions:
                         description: How many have not arrived yet.
                         minimum: 0
@@ -783,6 +789,12 @@ spec:
                             description: What is left to copy for them.
                             minimum: 0
                             type: integer
+                          names:
+                            description: The first ten of them, those under way before the others.
+                            items:
+                              type: string
+                            type: array
+                            x-kubernetes-list-type: atomic
                           partitions:
                             description: How many have not arrived yet.
                             minimum: 0

@@ -19,8 +19,12 @@ use crate::usage;
 
 /// How long anything may take.
 const LIMIT: Duration = Duration::from_secs(900);
+/// How long an operator that has listed everything is given to look at it.
+const SETTLE: Duration = Duration::from_secs(10);
 /// Where topics are in the API.
 const TOPICS: &str = "/apis/ottla.dev/v1alpha1/namespaces/check/kafkatopics";
+/// How many objects the operator lists at once.
+const PAGE_SIZE: usize = 100;
 /// The topic that is edited while others are made.
 const EDITED: &str = "edited";
 
@@ -59,6 +63,7 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     api.create(EDITED, &name(0))?;
     wait_metric(&fixture, "topics", 1)?;
     let (started, is_over) = (Instant::now(), AtomicBool::new(false));
+    let cpu = usage::cpu(fixture.operator())?;
     let mut edits = std::thread::scope(|scope| {
         let edits = scope.spawn(|| edit(&api, &is_over));
         let mut create = (0..size.topics).map(|number| (format!("t{number}"), name(number % size.clusters)));
@@ -74,31 +79,46 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
         size.topics as f64 / started.elapsed().as_secs_f64(),
         "",
     );
+    let used = usage::cpu(fixture.operator())?.total().saturating_sub(cpu.total());
+    told("processor time of the operator for each", used.as_secs_f64() * 1e3 / size.topics as f64, "ms");
     edits.sort();
     let percentile = |share: f64| edits[((edits.len() - 1) as f64 * share) as usize].as_secs_f64() * 1e3;
     told(&format!("an edit meanwhile is ready after, median of {}", edits.len()), percentile(0.5), "ms");
     told("the same, 99th percentile", percentile(0.99), "ms");
 
-    let memory = usage::memory(fixture.operator())?;
-    told("RSS of the operator", memory.resident as f64 / f64::from(1 << 20), "MiB");
+    let mebibytes = |bytes: u64| bytes as f64 / f64::from(1 << 20);
+    told("RSS of the operator", mebibytes(usage::memory(fixture.operator())?.resident), "MiB");
+    let writes = api.count(is_write)?;
     fixture.stop_operator()?;
     let started = Instant::now();
     fixture.start_operator()?;
+    let http = fixture.operator_http()?;
+    process::wait_for("the operator to be ready", LIMIT, || Ok(node::get(http, "/readyz").ok()))?;
+    told("a new operator is ready, and leads, after", started.elapsed().as_secs_f64(), "s");
     wait_metric(&fixture, "topics", size.topics + 1)?;
-    told("a new operator has read all topics after", started.elapsed().as_secs_f64(), "s");
+    told("it has read all topics after", started.elapsed().as_secs_f64(), "s");
     wait_metric(&fixture, "clusters", size.clusters)?;
     told("and has looked at all clusters after", started.elapsed().as_secs_f64(), "s");
-    let memory = usage::memory(fixture.operator())?;
-    told("its RSS", memory.resident as f64 / f64::from(1 << 20), "MiB");
-    told("the highest since its start", memory.resident_peak as f64 / f64::from(1 << 20), "MiB");
+    std::thread::sleep(SETTLE);
+    told("its writes until then", api.count(is_write)? - writes, "");
+    let before = usage::memory(fixture.operator())?;
+    told("its RSS", mebibytes(before.resident), "MiB");
+    told("the highest since its start", mebibytes(before.resident_peak), "MiB");
+    api.expire_watches(size)?;
+    let peak = usage::memory(fixture.operator())?.resident_peak;
+    told(
+        "the highest after it had to list all again, of its RSS before",
+        peak as f64 / before.resident as f64,
+        "x",
+    );
 
     let (requests, writes, cpu) =
-        (api.requests(None)?, api.requests(Some("write"))?, usage::cpu(fixture.operator())?);
+        (api.count(is_of_operator)?, api.count(is_write)?, usage::cpu(fixture.operator())?);
     std::thread::sleep(Duration::from_secs(size.quiet_seconds));
     let resources = (size.clusters + size.topics + 1) as f64;
-    let requests = (api.requests(None)? - requests) / size.quiet_seconds as f64;
+    let requests = (api.count(is_of_operator)? - requests) / size.quiet_seconds as f64;
     told("requests a second and resource when nothing is to be done", requests / resources * 1e3, "/1000");
-    told("writes to resources meanwhile", api.requests(Some("write"))? - writes, "");
+    told("writes meanwhile", api.count(is_write)? - writes, "");
     let used = usage::cpu(fixture.operator())?.total().saturating_sub(cpu.total());
     told("processor time meanwhile", used.as_secs_f64(), "s");
     Ok(())
@@ -115,7 +135,7 @@ fn identity(cluster: &str) -> String {
 /// Waits until the operator counts so many ready ones; to list them all would keep the API server from it.
 fn wait_metric(fixture: &Fixture, what: &str, count: usize) -> Result<()> {
     let line = format!("ottla_operator_{what}{{state=\"ready\"}} {count}\n");
-    process::wait_for(&format!("{count} {what}"), LIMIT, || {
+    process::wait_every(Duration::from_millis(50), &format!("{count} {what}"), LIMIT, || {
         Ok(node::get(fixture.operator_http()?, "/metrics")
             .is_ok_and(|page| page.contains(&line))
             .then_some(()))
@@ -217,22 +237,58 @@ impl Api {
         Ok(body.to_owned())
     }
 
-    /// How many requests the operator has made: it is the only one with a ServiceAccount of its own. `kind` are writes alone.
-    fn requests(&self, kind: Option<&str>) -> Result<f64> {
-        let page = self.text("GET", "/metrics", "")?;
-        let counts = |line: &&str| match kind {
-            Some(_) => {
-                line.starts_with("apiserver_request_total{")
-                    && line.contains("ottla.dev")
-                    && !["GET", "LIST", "WATCH"].iter().any(|verb| line.contains(&format!("verb=\"{verb}\"")))
-            }
-            None => {
-                line.starts_with("apiserver_flowcontrol_dispatched_requests_total{")
-                    && line.contains("flow_schema=\"service-accounts\"")
-            }
-        };
-        let values =
-            page.lines().filter(counts).filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok());
-        Ok(values.sum())
+    /// Has the operator list all clusters and topics again: with a definition that changes, the API server forgets the
+    /// history that watches go on from.
+    fn expire_watches(&self, size: Size) -> Result<()> {
+        for (plural, count) in [("kafkaclusters", size.clusters), ("kafkatopics", size.topics)] {
+            let is_list =
+                |line: &str| is_request(line, "verb", &["LIST"]) && is_request(line, "resource", &[plural]);
+            let before = self.count(is_list)?;
+            let definition =
+                format!("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{plural}.ottla.dev");
+            self.ask("PATCH", &definition, r#"{"spec": {"names": {"categories": ["ottla", "relisted"]}}}"#)?;
+            process::wait_for_slowly(&format!("all {plural} to be listed again"), SETTLE * 3, || {
+                Ok((self.count(is_list)? - before >= count.div_ceil(PAGE_SIZE) as f64).then_some(()))
+            })?;
+        }
+        std::thread::sleep(SETTLE);
+        Ok(())
     }
+
+    /// The sum of those of the API server's metrics that count.
+    fn count(&self, counts: impl Fn(&str) -> bool) -> Result<f64> {
+        let page = self.text("GET", "/metrics", "")?;
+        let lines = page.lines().filter(|line| counts(line));
+        Ok(lines.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok()).sum())
+    }
+}
+
+/// Whether a metric counts the operator's requests: it is the only one with a ServiceAccount of its own.
+fn is_of_operator(line: &str) -> bool {
+    line.starts_with("apiserver_flowcontrol_dispatched_requests_total{")
+        && line.contains("flow_schema=\"service-accounts\"")
+}
+
+/// Whether a metric counts writes of what an operator writes, but for its lease and events.
+fn is_write(line: &str) -> bool {
+    const KINDS: [&str; 10] = [
+        "kafkaclusters",
+        "kafkatopics",
+        "secrets",
+        "serviceaccounts",
+        "services",
+        "poddisruptionbudgets",
+        "networkpolicies",
+        "persistentvolumeclaims",
+        "statefulsets",
+        "pods",
+    ];
+    is_request(line, "verb", &["POST", "PUT", "PATCH", "APPLY", "DELETE"])
+        && is_request(line, "resource", &KINDS)
+}
+
+/// Whether a metric counts requests whose `label` has one of these values.
+fn is_request(line: &str, label: &str, values: &[&str]) -> bool {
+    line.starts_with("apiserver_request_total{")
+        && values.iter().any(|value| line.contains(&format!(",{label}=\"{value}\"")))
 }

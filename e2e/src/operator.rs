@@ -58,6 +58,7 @@ const SCENARIOS: &[Scenario] = &[
     scenario("a killed broker is started again in its pod", faults::broker_killed),
     scenario("a killed agent does not restart the broker", faults::agent_killed),
     scenario("a node that was switched off comes back with its broker", faults::node_stopped),
+    extra("three brokers are ready within 15 s", replicated::three_brokers),
     scenario(
         "three brokers get their racks from a label of their nodes; a node without it is named",
         replicated::racks,
@@ -85,6 +86,7 @@ const SCENARIOS: &[Scenario] = &[
     extra("the pages of docs/operations are true word by word", replicated::followed),
     scenario("nodes that have lost their volumes begin anew", replicated::replaced),
     extra("every Kubernetes node is drained while no operator runs", replicated::drained),
+    extra("a broker that is deleted past the budget waits for another", replicated::deleted_together),
     scenario("three brokers on three nodes lose one of them while clients write", replicated::node_lost),
     scenario("without the operator all goes on; its return changes nothing", faults::operator_gone),
     scenario("an operator that is killed again and again still ends right", faults::operator_killed),

@@ -216,7 +216,8 @@ pub fn wait_for_slowly<T>(
     wait_every(SLOW_POLL, what, limit, condition)
 }
 
-fn wait_every<T>(
+/// [`wait_for`] with so much time between two looks.
+pub fn wait_every<T>(
     interval: Duration,
     what: &str,
     limit: Duration,

@@ -204,6 +204,11 @@ fn live_config(lab: &mut Lab) -> Result<()> {
     lab.fixture.wait_cluster("Ready")?;
     let live = lab.fixture.broker_default("log.retention.ms")?;
     ensure!(live.is_none(), "the brokers' default is still {live:?}");
+    // The second event of a reason had the words of the first.
+    let events = lab.kubectl(&["get", "events", "-o", "jsonpath={.items[*].message}"])?;
+    for value in ["3600000", "what the brokers started with"] {
+        ensure!(events.contains(&format!("config log.retention.ms becomes {value}")), "events: {events}");
+    }
     Ok(())
 }
 

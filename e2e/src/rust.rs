@@ -27,9 +27,11 @@ pub fn clippy(context: &Context) -> Result<Tally> {
     )
 }
 
-/// `cargo test`, its tests counted one by one; an ignored test is a failure.
+/// `cargo test`, its tests counted one by one; an ignored test is a failure. With `--full`, `OTTLA_FULL` is set: some
+/// tests are larger then.
 pub fn test(context: &Context) -> Result<Tally> {
     let mut cargo = context.cargo(&["test", "--workspace", "--no-fail-fast"]);
+    cargo.envs(context.full().then_some(("OTTLA_FULL", "1")));
     let output = process::run("cargo test", &mut cargo, LIMIT)?;
     let counts = TestCounts::parse(&output.stdout);
     let mut checks = Checks::new();

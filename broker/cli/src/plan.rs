@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use api::{AnyResource, KafkaCluster, PlanStatus, PreviewStatus};
+use api::{AnyResource, KafkaCluster, PreviewStatus};
 use clap::Args;
 use serde_json::Value;
 
@@ -101,24 +101,7 @@ fn told(cluster: &KafkaCluster, preview: Option<&PreviewStatus>) -> String {
     match plan {
         None if problems.is_empty() => line("nothing", "what runs stays as it is"),
         None => {}
-        Some(PlanStatus { restarts, without_restart, moves, unavailable, clients, .. }) => {
-            for restart in restarts {
-                line("restart", &format!("{}: {}", restart.pod, restart.reasons.join(", ")));
-            }
-            for change in without_restart {
-                line("live", change);
-            }
-            if let Some(moves) = moves {
-                let partitions = counted(moves.partitions as usize, "partition");
-                line("move", &format!("{partitions}, {} MiB to copy", moves.bytes.div_ceil(1 << 20)));
-            }
-            for partition in unavailable {
-                line("unavailable", &format!("{partition}, while a broker of it restarts"));
-            }
-            for noticed in clients {
-                line("clients", noticed);
-            }
-        }
+        Some(plan) => plan.lines().iter().for_each(|(what, words)| line(what, words)),
     }
     text
 }

@@ -148,7 +148,8 @@ impl ControlPlane<'_> {
     fn start(&self, name: &str, program: std::path::PathBuf, flags: &[(&str, &str)]) -> Result<Process> {
         let mut command = self.cgroup.command(program)?;
         command.args(flags.iter().map(|(flag, value)| format!("--{flag}={value}")));
-        command.current_dir(self.instance.dir());
+        // By default a fifth of the API server's time goes into collecting garbage, on cores that it shares with what is tested.
+        command.current_dir(self.instance.dir()).env("GOGC", "400");
         Process::spawn(name, &mut command, &self.instance.log_of(name))
     }
 

@@ -36,10 +36,15 @@ pub fn foretold(lab: &Lab) -> Result<()> {
     let listener = "port: 9094, type: nodeport}\n";
     let config = format!("{listener}  config: {{num.partitions: 3, log.retention.ms: 86400000}}\n");
     let changed = plan(&manifest.replace(listener, &config))?;
-    for expected in
-        ["restart     quickstart-nodes-0: ", "live        config log.retention.ms becomes 86400000"]
-    {
-        ensure!(changed.contains(expected), "«{expected}» is not in:\n{changed}");
+    let grown = plan(&manifest.replace("replicas: 1", "replicas: 3"))?;
+    for (told, expected) in [
+        (&changed, "restart     quickstart-nodes-0: "),
+        (&changed, "live        config log.retention.ms becomes 86400000"),
+        (&changed, "unavailable "),
+        (&changed, "clients     see leaders move"),
+        (&grown, " MiB to copy: "),
+    ] {
+        ensure!(told.contains(expected), "«{expected}» is not in:\n{told}");
     }
     let new = plan(&manifest.replace("name: quickstart", "name: another"))?;
     ensure!(new.contains("new         1 node start"), "{new}");

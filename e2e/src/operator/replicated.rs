@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::lab::{LIMIT, Lab, text};
-use super::writer::{wait_in_sync, while_writing};
+use super::writer::{while_writing, without_writing};
 use crate::process;
 
 /// The cluster of `examples/separate-controllers.yaml`, its topic, and how many brokers it has, from which id on.
@@ -21,6 +21,10 @@ const FIRST_BROKER: usize = 100;
 const ROOM: &str = "example.com/room";
 /// How long the node is off: longer than any session.
 const ABSENCE: Duration = Duration::from_secs(8);
+/// Far less than brokers would take to give leaders back by themselves.
+const SOON: Duration = Duration::from_secs(10);
+/// How long a broker is seen to wait for another: longer than a stop takes, shorter than it waits at most.
+const WAITED: Duration = Duration::from_secs(4);
 /// How many pods there are, and how long they may take to restart one after the other.
 const PODS: usize = 6;
 pub const ROLL_LIMIT: Duration = Duration::from_secs(180);
@@ -106,7 +110,36 @@ pub fn rolled(lab: &Lab) -> Result<()> {
         })?;
         println!("         {PODS} pods restarted in {:.1} s", started.elapsed().as_secs_f64());
         lab.wait_ready(&cluster)
+    })?;
+    let events = lab.kubectl(&["get", "events", "-o", "jsonpath={.items[*].message}"])?;
+    for pod in before.keys() {
+        let is_told = [format!("restart: {pod}: "), format!("pod {pod} restarts: ")]
+            .iter()
+            .all(|words| events.contains(words));
+        ensure!(is_told, "no events foretell and tell the restart of {pod}: {events}");
+    }
+    process::wait_for_slowly("the preferred leaders to lead again", SOON, || {
+        let described = lab.ottla(CLUSTER, &["topics", "describe", TOPIC, "-o", "json"], "")?.stdout;
+        let described: Value = serde_json::from_str(&described)?;
+        let partitions = described["items"][0]["partitions"].as_array().context("no partitions")?;
+        Ok(partitions.iter().all(|one| one["leader"] == one["replicas"][0]).then_some(()))
     })
+}
+
+/// The example with three brokers is ready in the time that is promised.
+pub fn three_brokers(lab: &Lab) -> Result<()> {
+    let manifest = std::fs::read_to_string(lab.context.root().join("examples/three-brokers.yaml"))?;
+    let started = Instant::now();
+    lab.apply(&manifest)?;
+    lab.wait_ready("kafkacluster/three")?;
+    let took = started.elapsed();
+    println!("         ready {:.1} s after kubectl apply", took.as_secs_f64());
+    lab.wait_ready(&format!("kafkatopic/{TOPIC}"))?;
+    lab.kubectl(&["delete", &format!("kafkatopic/{TOPIC}"), "--timeout=60s"])?;
+    super::delete_cluster(lab, "three")?;
+    lab.kubectl(&["delete", "pvc", "--selector=ottla.dev/cluster=three"])?;
+    ensure!(took <= super::READY_MAX, "it took {took:?}");
+    Ok(())
 }
 
 /// Two more brokers get their share of the partitions. When they shall go again they give them back first, and their claims
@@ -243,6 +276,7 @@ pub fn followed(lab: &Lab) -> Result<()> {
     let run = |script: &str| {
         let mut bash = Command::new("bash");
         bash.args(["-eux", "-o", "pipefail", "-c", script]).env("PATH", &path).env("KUBECONFIG", &config);
+        bash.current_dir(lab.context.root());
         process::run("bash", &mut bash, ROLL_LIMIT * 2)?.success(script).map(drop)
     };
     run(&format!("kubectl config set-context --current --namespace={}", super::NAMESPACE))?;
@@ -259,14 +293,14 @@ pub fn followed(lab: &Lab) -> Result<()> {
         }
         let started = Instant::now();
         let followed = match script.contains("Stopped") {
-            true => run(&script).and_then(|()| wait_in_sync(lab)),
+            true => without_writing(lab, || run(&script)),
             false => while_writing(lab, || run(&script)),
         };
         followed.with_context(|| name.clone())?;
         println!("         {name}: {:.1} s", started.elapsed().as_secs_f64());
         count += 1;
     }
-    ensure!(count >= 13, "only {count} pages have commands");
+    ensure!(count >= 15, "only {count} pages have commands");
     Ok(())
 }
 
@@ -288,6 +322,30 @@ pub fn drained(lab: &Lab) -> Result<()> {
     });
     lab.scale_operator(1)?;
     outcome?;
+    lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))
+}
+
+/// Without an operator, and past the budget, a second broker is deleted while the first cannot come back. Its preStop hook
+/// keeps it running until that one is in sync again.
+pub fn deleted_together(lab: &Lab) -> Result<()> {
+    let [first, second] = [0, 1].map(|ordinal| format!("pod/{CLUSTER}-brokers-{}", FIRST_BROKER + ordinal));
+    let all_nodes = |verb: &str| lab.kubectl(&[verb, "node-1", "node-2", "node-3"]).map(drop);
+    lab.scale_operator(0)?;
+    while_writing(lab, || {
+        let pod = lab.get(&second)?;
+        all_nodes("cordon")?;
+        lab.kubectl(&["delete", &first])?;
+        lab.kubectl(&["delete", &second, "--wait=false"])?;
+        std::thread::sleep(WAITED);
+        let runs = lab.process(&pod, "broker");
+        all_nodes("uncordon")?;
+        runs.context("the second broker has not waited")?;
+        // Neither has an operator to tell it its rack.
+        lab.scale_operator(1)?;
+        process::wait_for_slowly("the second broker to come back", LIMIT, || {
+            Ok(lab.find(&second)?.filter(|now| now["metadata"]["uid"] != pod["metadata"]["uid"]).map(drop))
+        })
+    })?;
     lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))
 }
 

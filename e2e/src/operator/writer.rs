@@ -49,7 +49,22 @@ pub fn while_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()> 
     Ok(())
 }
 
-pub fn wait_in_sync(lab: &Lab) -> Result<()> {
+/// Lets something happen during which nobody could write. What was written before is all there.
+pub fn without_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()> {
+    let before = lab.consume(CLUSTER, TOPIC)?;
+    act()?;
+    wait_in_sync(lab)?;
+    let after = lab.consume(CLUSTER, TOPIC)?;
+    ensure!(
+        !after.is_empty() && after == before,
+        "there were {} records, and are {}",
+        before.len(),
+        after.len()
+    );
+    Ok(())
+}
+
+fn wait_in_sync(lab: &Lab) -> Result<()> {
     process::wait_for_slowly("all replicas to be in sync", LIMIT, || {
         // It ends with an error while there are such partitions.
         Ok(lab.ottla(CLUSTER, &["topics", "describe", "--under-replicated"], "").ok().map(drop))

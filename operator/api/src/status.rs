@@ -130,6 +130,25 @@ pub struct PlanStatus {
     pub clients: Vec<String>,
 }
 
+impl PlanStatus {
+    /// The plan for people: of each thing that happens a word for its kind, and what it is.
+    pub fn lines(&self) -> Vec<(&'static str, String)> {
+        let restarts =
+            self.restarts.iter().map(|one| ("restart", format!("{}: {}", one.pod, one.reasons.join(", "))));
+        let live = self.without_restart.iter().map(|change| ("live", change.clone()));
+        let moves = self.moves.iter().filter(|moves| moves.partitions > 0).map(|moves| {
+            let (count, mebibytes) = (moves.partitions, moves.bytes.div_ceil(1 << 20));
+            ("move", format!("{count} partition(s), {mebibytes} MiB to copy: {}", moves.names.join(", ")))
+        });
+        let unavailable = self
+            .unavailable
+            .iter()
+            .map(|partition| ("unavailable", format!("{partition}, while a broker of it restarts")));
+        let clients = self.clients.iter().map(|noticed| ("clients", noticed.clone()));
+        live.chain(moves).chain(unavailable).chain(clients).chain(restarts).collect()
+    }
+}
+
 /// What another spec would change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -162,6 +181,10 @@ pub struct RestartStatus {
 pub struct MovesStatus {
     /// How many have not arrived yet.
     pub partitions: u64,
+    /// The first ten of them, those under way before the others.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub names: Vec<String>,
     /// What is left to copy for them.
     pub bytes: u64,
     /// How long that takes at least, as fast as brokers may copy now.

@@ -45,7 +45,7 @@ fn stateful_set(lab: &Arc<Lab>, set: &Value) {
             "metadata": template["metadata"],
             // No more of the spec than anybody looks at.
             "spec": {
-                "nodeName": "node-1",
+                "nodeName": format!("node-{}", ordinal(&pod_name)),
                 "serviceAccountName": template["spec"]["serviceAccountName"],
                 "terminationGracePeriodSeconds": template["spec"]["terminationGracePeriodSeconds"],
                 "containers": [{"name": "broker", "image": template["spec"]["containers"][0]["image"]}],

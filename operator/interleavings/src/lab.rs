@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicI32};
 use std::time::Duration;
 
 use client::{Client, ClientConfig};
@@ -40,6 +40,8 @@ pub struct Lab {
     pub is_rough: AtomicBool,
     /// Whether the next change that a watch would tell ends it instead.
     pub expires: AtomicBool,
+    /// Each pod has a Kubernetes node of its own, and these are in so many racks, in turn.
+    pub rack_count: AtomicI32,
     /// Which calls of operators are refused, as by an admission policy.
     pub forbids: Mutex<fn(&Call) -> bool>,
     pub judge: Mutex<Judge>,
@@ -58,6 +60,7 @@ impl Lab {
             metadata: Mutex::default(),
             is_rough: AtomicBool::new(true),
             expires: AtomicBool::new(false),
+            rack_count: AtomicI32::new(1),
             forbids: Mutex::new(|_| false),
             judge: Mutex::default(),
             counts: Mutex::default(),

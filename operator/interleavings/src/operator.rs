@@ -21,7 +21,8 @@ use crate::api_server::{Answer, CONFLICT, GONE, NAMESPACE, NOT_FOUND};
 use crate::call::{Call, LEASE, Verb};
 use crate::judge;
 use crate::lab::Lab;
-use crate::object::has_label;
+use crate::object::{has_label, ordinal};
+use crate::wish::RACK_LABEL;
 
 type Response = hyper::Response<StreamBody<BoxStream<'static, Result<Frame<Bytes>, Infallible>>>>;
 
@@ -126,9 +127,15 @@ impl Line {
     async fn respond(self: Arc<Self>, request: Request<kube::client::Body>) -> kube::Result<Response> {
         let (head, body) = request.into_parts();
         let Some(call) = Call::from_http(&head, &body.collect_bytes().await?) else {
-            // It has rights in its namespace alone, and none for events.
-            let is_namespace = head.uri.path().ends_with(&format!("/namespaces/{NAMESPACE}"));
-            return Ok(whole(if is_namespace { Ok(Arc::new(json!({"metadata": {}}))) } else { Err(403) }));
+            // It may read its namespace and nodes, and has no rights for events.
+            return Ok(whole(match head.uri.path().rsplit_once('/') {
+                Some(("/api/v1/namespaces", NAMESPACE)) => Ok(Arc::new(json!({"metadata": {}}))),
+                Some(("/api/v1/nodes", node)) => {
+                    let rack = ordinal(node) % self.lab.rack_count.load(Ordering::Relaxed);
+                    Ok(Arc::new(json!({"metadata": {"labels": {RACK_LABEL: rack.to_string()}}})))
+                }
+                _ => Err(403),
+            }));
         };
         self.lab.count("calls");
         self.spend(&self.calls_left);

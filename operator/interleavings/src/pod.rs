@@ -9,7 +9,7 @@ use env::{Env, Listener, Net};
 use futures::FutureExt;
 use model::NodeId;
 use node::{Node, NodeConfig};
-use render::{Address, CertificateFiles, NodeRole, NodeSpec, Placement};
+use render::{Address, CertificateFiles, LocalFacts, NodeRole, NodeSpec, Placement};
 use serde_json::{Value, json};
 use server::config::Settings;
 use sim::SimEnv;
@@ -50,7 +50,8 @@ pub async fn run(lab: Arc<Lab>, object: Arc<Value>, volume: String) {
     let agent = host.boot();
     let address = agent.net().listen("", 0).await.and_then(|any| any.local_addr()).expect("a free port").ip();
     let log_dir = format!("/{volume}");
-    let config = configure(name(&object), &spec, &placement, &log_dir);
+    let rack = if spec.rack.is_some() { rack(&lab, name(&object)).await } else { None };
+    let config = configure(name(&object), &spec, &placement, &log_dir, rack);
     let is_broker = spec.roles.contains(&NodeRole::Broker);
     let pod = Arc::new(Pod { lab: Arc::clone(&lab), object, placement, config, is_broker, address });
     lab.pause(100..2000).await;
@@ -67,10 +68,27 @@ pub async fn run(lab: Arc<Lab>, object: Arc<Value>, volume: String) {
     lab.write(Verb::Delete, POD, name(&pod.object), json!({"gracePeriodSeconds": 0}));
 }
 
-fn configure(name: &str, spec: &NodeSpec, placement: &Placement, log_dir: &str) -> NodeConfig {
+/// Waits until the operator has told a pod its rack, or the pod is to go.
+async fn rack(lab: &Lab, name: &str) -> Option<String> {
+    loop {
+        let pod = lab.get(POD, name).filter(|pod| !is_going(pod))?;
+        if let Some(rack) = pod["metadata"]["annotations"]["ottla.dev/rack"].as_str() {
+            return Some(rack.to_owned());
+        }
+        lab.change().await;
+    }
+}
+
+fn configure(
+    name: &str,
+    spec: &NodeSpec,
+    placement: &Placement,
+    log_dir: &str,
+    rack: Option<String>,
+) -> NodeConfig {
     let certificates = CertificateFiles::of_dir("/certificates");
     let pod = render::Pod { name, host_ip: Ipv4Addr::LOCALHOST.into(), log_dir, certificates };
-    let facts = placement.local_facts(&pod).expect("a placement that fits");
+    let facts = LocalFacts { rack, ..placement.local_facts(&pod).expect("a placement that fits") };
     let text = render::server_properties(spec, &facts).expect("a spec that fits");
     let properties = server::properties::parse(text.as_bytes()).expect("properties");
     Settings::from_properties(&properties).expect("a configuration that brokers take").node

@@ -23,6 +23,9 @@ pub const ORDERS_PARTITION_COUNT: i32 = 4;
 pub const STATIC_KEY: &str = "num.partitions";
 pub const LIVE_KEY: &str = "log.retention.ms";
 
+/// The label of Kubernetes nodes that names their rack.
+pub const RACK_LABEL: &str = "topology.kubernetes.io/zone";
+
 /// See the module.
 #[derive(Clone, Debug, Default)]
 pub struct Wish {
@@ -31,6 +34,9 @@ pub struct Wish {
     controllers: i32,
     /// Of a pool that comes and goes.
     pub more_brokers: i32,
+    pub has_racks: bool,
+    /// Of [`ORDERS`], beside those that are written to.
+    pub more_partitions: usize,
     /// Of each volume.
     pub size_gib: u64,
     pub image: String,
@@ -42,7 +48,7 @@ pub struct Wish {
     /// The partitions and replicas of [`NOTES`].
     pub notes: Option<(usize, usize)>,
     is_broken: bool,
-    is_paused: bool,
+    pub is_paused: bool,
     is_stopped: bool,
     fenced: Option<u64>,
 }
@@ -92,7 +98,7 @@ impl Wish {
     /// Has the resources say it. One that is being deleted is made again by a later call.
     pub fn apply(&self, lab: &Lab) {
         let image = if self.is_broken { BROKEN_IMAGE } else { &self.image };
-        let of_pods = json!([image, self.static_value, self.restart, self.fenced]);
+        let of_pods = json!([image, self.static_value, self.has_racks, self.restart, self.fenced]);
         lab.judge.lock().wishes(of_pods, self.is_stopped);
         let storage = json!({"size": format!("{}Gi", self.size_gib)});
         let pools = self.pools().map(|(name, roles, ids)| {
@@ -106,6 +112,7 @@ impl Wish {
             "spec": {
                 "pools": pools.collect::<Value>(),
                 "listeners": [{"name": "internal", "port": 9092, "type": "internal"}],
+                "rack": self.has_racks.then(|| json!({"topologyKey": RACK_LABEL})),
                 "image": image,
                 "config": {STATIC_KEY: self.static_value, LIVE_KEY: self.live_value},
                 "paused": self.is_paused,
@@ -118,7 +125,7 @@ impl Wish {
             let config = json!({"min.insync.replicas": in_sync});
             json!({"spec": {"cluster": NAME, "partitions": partitions, "replicas": replicas, "config": config}})
         };
-        put(lab, TOPIC, ORDERS, Some(topic(ORDERS_PARTITION_COUNT as usize, 3, 2)));
+        put(lab, TOPIC, ORDERS, Some(topic(ORDERS_PARTITION_COUNT as usize + self.more_partitions, 3, 2)));
         put(lab, TOPIC, NOTES, self.notes.map(|(partitions, replicas)| topic(partitions, replicas, 1)));
     }
 

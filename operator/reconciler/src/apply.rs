@@ -2,7 +2,8 @@
 //!
 //! Objects are written by server-side apply, which never takes a field from somebody else: a conflict is an error that
 //! names both. What was written and what came of it is remembered, so that an object that is still the same is not
-//! written again, whatever the API server has added to it.
+//! written again, whatever the API server has added to it. The next operator remembers nothing, and knows most of them by an
+//! annotation.
 //!
 //! A write names the version that was looked at. One that arrives late, from an operator that is dead by then, cannot take
 //! back what its successor has written: a cluster's id, or how many pods there are.
@@ -24,6 +25,10 @@ use crate::resources::of_kind;
 /// The name under which Kubernetes remembers which fields are ours.
 pub(crate) const FIELD_MANAGER: &str = "ottla-operator";
 
+/// The annotation with a hash of what was applied.
+const APPLIED: &str = "ottla.dev/applied";
+/// The fields that the items of a list do not have.
+const TYPE: [&str; 2] = ["kind", "apiVersion"];
 /// A version that no object has: an apply that names it makes an object, and changes none.
 const NO_VERSION: &str = "1";
 /// How often an object is written again whose status has changed meanwhile.
@@ -52,14 +57,18 @@ impl Applied {
         live: Option<&Value>,
     ) -> kube::Result<Option<Value>> {
         let hash = hash_of(wanted);
+        let mut wanted = wanted.clone();
+        wanted["metadata"]["annotations"][APPLIED] = format!("{hash:016x}").into();
         let remembered = self.clusters.lock().get(cluster).and_then(|written| written.get(id)).copied();
-        if let Some(live) = live
-            && remembered == Some(Written { wanted: hash, became: fingerprint(live) })
-        {
+        let is_left = |live: &Value| match remembered {
+            Some(remembered) => remembered == Written { wanted: hash, became: fingerprint(live) },
+            None => is_untouched(live, &wanted),
+        };
+        if live.is_some_and(is_left) {
             return Ok(None);
         }
         let api = objects(context, &cluster.namespace, &of_kind(id.kind));
-        let written = write(&api, &id.name, wanted.clone(), live).await?;
+        let written = write(&api, &id.name, wanted, live).await?;
         let became = fingerprint(&written);
         let mut clusters = self.clusters.lock();
         clusters.entry(cluster.clone()).or_default().insert(id.clone(), Written { wanted: hash, became });
@@ -69,6 +78,26 @@ impl Applied {
     /// Forgets a cluster that is gone.
     pub(crate) fn forget(&self, cluster: &Key) {
         self.clusters.lock().remove(cluster);
+    }
+}
+
+/// Whether an object has all that is `wanted`, and nobody else has set more of it than its status.
+fn is_untouched(live: &Value, wanted: &Value) -> bool {
+    let mut managers = live["metadata"]["managedFields"].as_array().into_iter().flatten();
+    let mut fields = wanted.as_object().into_iter().flatten();
+    managers.all(|one| one["manager"] == FIELD_MANAGER || one["subresource"] == "status")
+        && fields.all(|(field, value)| TYPE.contains(&field.as_str()) || contains(&live[field], value))
+}
+
+/// Whether `live` has all that `wanted` says. The API server adds defaults, and leaves out what is empty.
+fn contains(live: &Value, wanted: &Value) -> bool {
+    match wanted {
+        Value::Object(fields) => fields.iter().all(|(field, value)| contains(&live[field], value)),
+        Value::Array(items) => {
+            live.as_array().map_or(0, Vec::len) == items.len()
+                && items.iter().enumerate().all(|(index, item)| contains(&live[index], item))
+        }
+        _ => live == wanted,
     }
 }
 
@@ -135,8 +164,7 @@ pub(crate) fn replacing(before: &Value, mut after: Value) -> Value {
 fn fingerprint(live: &Value) -> u64 {
     let mut live = live.clone();
     if let Some(object) = live.as_object_mut() {
-        // The items of a list do not say their kind.
-        object.retain(|field, _| !["status", "kind", "apiVersion"].contains(&field.as_str()));
+        object.retain(|field, _| field != "status" && !TYPE.contains(&field.as_str()));
     }
     if let Some(metadata) = live.get_mut("metadata").and_then(Value::as_object_mut) {
         for field in ["resourceVersion", "generation", "managedFields"] {
@@ -176,6 +204,25 @@ mod tests {
         assert_eq!(fingerprint(&live), fingerprint(&other));
         other["spec"]["x"] = json!(2);
         assert_ne!(fingerprint(&live), fingerprint(&other));
+    }
+
+    #[test]
+    fn an_object_is_untouched_until_something_is_missing_or_somebody_else_has_set_a_field() {
+        let wanted = json!({"kind": "Service", "spec": {"ports": [{"port": 1}], "externalIPs": []}});
+        let managers =
+            json!([{"manager": FIELD_MANAGER}, {"manager": "kubernetes", "subresource": "status"}]);
+        let live = json!({"metadata": {"managedFields": managers}, "spec": {"ports": [{"port": 1, "protocol": "TCP"}]}});
+        assert!(is_untouched(&live, &wanted));
+        for (pointer, value) in [
+            ("/spec/ports/0/port", json!(2)),
+            ("/spec/ports", json!([{"port": 1}, {"port": 2}])),
+            ("/spec", json!({})),
+            ("/metadata/managedFields/1/subresource", json!("scale")),
+        ] {
+            let mut touched = live.clone();
+            *touched.pointer_mut(pointer).unwrap() = value;
+            assert!(!is_untouched(&touched, &wanted), "{touched}");
+        }
     }
 
     #[test]

@@ -7,16 +7,17 @@ use kube::runtime::events::{Event, EventType, Recorder, Reporter};
 
 const NOTE_BYTES_MAX: usize = 1024;
 
-/// Tells what happened; the same words again are counted, not repeated.
+/// Tells what happened.
 pub(crate) struct Events {
-    recorder: Recorder,
+    client: Client,
+    reporter: Reporter,
 }
 
 impl Events {
     /// Events of this operator.
     pub(crate) fn new(client: Client, instance: Option<String>) -> Self {
         let reporter = Reporter { controller: "ottla-operator".to_owned(), instance };
-        Self { recorder: Recorder::new(client, reporter) }
+        Self { client, reporter }
     }
 
     /// Something that should be so. `reason` is CamelCase, `note` for people.
@@ -59,7 +60,9 @@ impl Events {
             secondary: None,
         };
         let about = about.object_ref(resource);
-        if let Err(error) = self.recorder.publish(&event, &about).await {
+        // One that is kept takes all events of a reason for repetitions of the first, whatever their words are.
+        let recorder = Recorder::new(self.client.clone(), self.reporter.clone());
+        if let Err(error) = recorder.publish(&event, &about).await {
             // The status says it too.
             tracing::debug!(%error, reason, "write event");
         }

@@ -1,8 +1,11 @@
 //! Clusters before and after they were balanced.
 
+mod bound;
+
 use model::PartitionIndex;
 use proptest::collection::vec;
 use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 
 use super::*;
 
@@ -40,24 +43,6 @@ fn loads(partitions: &Partitions) -> BTreeMap<NodeId, u64> {
         placed.replicas.iter().for_each(|id| *loads.entry(*id).or_default() += placed.bytes);
     }
     loads
-}
-
-/// What must be copied at least, so that every broker has its share, and those that go have nothing. Where all racks have
-/// a replica of everything, nothing moves from one to another, and each counts by itself.
-fn bytes_min(partitions: &Partitions, brokers: &Brokers, racks: i32, are_apart: bool) -> u64 {
-    let ids: Vec<NodeId> = brokers.keys().copied().collect();
-    let bounds = Draft::new(partitions.values(), &ids, brokers).bounds(Measure::Bytes);
-    let before = loads(partitions);
-    let load = |id: &NodeId| before.get(id).copied().unwrap_or_default();
-    let of_rack = |rack: i32| {
-        let is_in = |id: &NodeId| !are_apart || id.0 % racks == rack;
-        let staying = ids.iter().zip(&bounds).filter(|(id, _)| is_in(id));
-        let lacking: u64 = staying.clone().map(|(id, (below, _))| below.saturating_sub(load(id))).sum();
-        let excess: u64 = staying.map(|(id, (_, above))| load(id).saturating_sub(*above)).sum();
-        let leaving = before.keys().filter(|id| is_in(id) && !brokers.contains_key(id)).map(load);
-        lacking.max(leaving.sum::<u64>() + excess)
-    };
-    (0..if are_apart { racks } else { 1 }).map(of_rack).sum()
 }
 
 #[test]
@@ -119,7 +104,10 @@ fn partitions_with_enough_replicas_stay_when_others_get_more() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 60, max_shrink_iters: 0, ..ProptestConfig::default() })]
+    // The balancer is greedy: 5 % is what was seen of it, not what is proven of every cluster.
+    #![proptest_config(ProptestConfig {
+        cases: 300, max_shrink_iters: 0, rng_seed: RngSeed::Fixed(0), ..ProptestConfig::default()
+    })]
 
     /// A few partitions, some of them empty, on clusters that lose and get brokers.
     #[test]
@@ -151,8 +139,9 @@ proptest! {
         let first = balance(&partitions, &before).unwrap();
         carry_out(&mut partitions, &first);
         let brokers = brokers(going..count + coming, racks);
-        let are_apart = racks as usize == replication_factor;
-        let needed = bytes_min(&partitions, &brokers, racks, are_apart);
+        let ids: Vec<NodeId> = brokers.keys().copied().collect();
+        let shares = Draft::new(partitions.values(), &ids, &brokers).bounds(Measure::Bytes);
+        let needed = bound::bytes_min(&partitions, &brokers, &shares);
         let moves = balance(&partitions, &brokers).unwrap();
         carry_out(&mut partitions, &moves);
         for placed in partitions.values() {
@@ -163,10 +152,13 @@ proptest! {
             prop_assert_eq!(in_racks.len(), replication_factor.min(racks as usize));
         }
         prop_assert_eq!(balance(&partitions, &brokers).unwrap().bytes, 0);
-        prop_assert!(moves.bytes >= needed);
-        // Where racks leave a choice, what leaves cannot all go to who lacks most, which the bound overlooks.
-        let is_free = replication_factor == 1 || racks == 1 || are_apart;
-        let more = if is_free { needed / 20 } else { needed };
-        prop_assert!(moves.bytes <= needed + more + 1_000, "{} for {}: {:?}", moves.bytes, needed, (racks, replication_factor, count, going, coming));
+        for (load, (least, most)) in loads(&partitions).values().zip(&shares) {
+            prop_assert!((least..=most).contains(&load), "{} is not in {}..={}", load, least, most);
+        }
+        prop_assert!((needed..=needed + needed / 20).contains(&moves.bytes), "{} for {}", moves.bytes, needed);
+        let leads = |id: &NodeId| partitions.values().filter(|placed| placed.replicas[0] == *id).count();
+        let leads: Vec<usize> = ids.iter().map(leads).collect();
+        let share = partitions.len() / ids.len();
+        prop_assert!(leads.iter().all(|count| count.abs_diff(share) <= share / 5), "leaders: {:?}", leads);
     }
 }

@@ -1,6 +1,9 @@
 //! What a change would do to a running cluster, and whether it may be done now.
 
+use std::fmt;
+
 use api::{ChangesMode, PlanStatus, RestartStatus};
+use model::TopicPartition;
 use serde_json::{Value, json};
 
 use super::names::APPROVED;
@@ -78,6 +81,15 @@ pub(super) fn told(facts: &Facts, plan: &Plan) -> Option<PlanStatus> {
     })
 }
 
+/// The first partitions by name, as many as say which topics are meant, and whether there are more.
+pub fn some_names<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Vec<String> {
+    const COUNT_MAX: usize = 10;
+    let mut partitions = partitions.into_iter();
+    let mut names: Vec<String> = partitions.by_ref().take(COUNT_MAX).map(ToString::to_string).collect();
+    names.extend(partitions.next().map(|_| "and more".to_owned()));
+    names
+}
+
 /// What clients will notice, beside partitions that are unavailable.
 fn noticed(facts: &Facts, plan: &Plan) -> Vec<String> {
     let brokers = || plan.restarts.iter().filter(|restart| restart.is_broker);
@@ -100,13 +112,18 @@ fn without_restart(held: &Held) -> impl Iterator<Item = String> {
     let leaving =
         held.leaving.iter().map(|id| format!("node {id} ends once it has no partitions and no vote"));
     let stops = held.stops.then(|| "all pods end, the volumes stay".to_owned());
-    held.configs.iter().map(config).chain(held.volumes.iter().map(volume)).chain(leaving).chain(stops)
+    held.configs
+        .iter()
+        .map(ToString::to_string)
+        .chain(held.volumes.iter().map(volume))
+        .chain(leaving)
+        .chain(stops)
 }
 
-fn config(change: &ConfigChange) -> String {
-    match &change.value {
-        Some(value) => format!("config {} becomes {value}", change.key),
-        None => format!("config {} becomes what the brokers started with", change.key),
+impl fmt::Display for ConfigChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let value = self.value.as_deref().unwrap_or("what the brokers started with");
+        write!(f, "config {} becomes {value}", self.key)
     }
 }
 

@@ -68,6 +68,7 @@ pub fn preview(
                 let partitions = moves.targets.len() as u64;
                 imagined.moves = Some(MovesStatus {
                     partitions,
+                    names: super::some_names(moves.targets.keys()),
                     bytes: moves.bytes,
                     rebalance: true,
                     ..MovesStatus::default()

@@ -1,5 +1,6 @@
 //! One look at a cluster: observe, plan, apply, restart, status.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -153,7 +154,7 @@ pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<N
     let lost = volumes::renewed(client.as_ref(), &mut facts).await;
 
     // Plan and apply, until there is nothing left to write.
-    let (plan, mut problems) = apply(worker, key, &mut facts, client.as_ref()).await;
+    let (plan, mut problems) = apply(worker, key, &resource, &mut facts, client.as_ref()).await;
     problems.extend(unread.into_iter().chain(lost).chain(renewing));
     context
         .metrics
@@ -219,10 +220,23 @@ fn is(status: &KafkaClusterStatus, condition: &str) -> bool {
 async fn apply<E: Env>(
     worker: &Worker<E>,
     key: &Key,
+    resource: &Resource,
     facts: &mut Facts,
     client: Option<&Client<E>>,
 ) -> (Plan, Vec<Problem>) {
     let mut plan = plan::cluster::plan(facts);
+    // No status tells of these: by the time of the next one they are made. What has failed is tried again without a word.
+    let has_failed = resource.status.observed_generation == resource.generation()
+        && !is(&resource.status, Concern::Configuration.condition());
+    let live = plan.configs.iter().filter(|_| client.is_some() && !has_failed);
+    let live: Vec<String> = live.map(ToString::to_string).collect();
+    if !live.is_empty() {
+        worker
+            .context
+            .events
+            .normal(&resource.object, &kafka_clusters(), "ConfigChanges", &live.join("; "))
+            .await;
+    }
     for _ in 0..ROUND_COUNT_MAX {
         let (has_written, problems) = carry_out(worker, key, facts, &plan, client).await;
         if !has_written {
@@ -407,6 +421,12 @@ async fn write_status<E: Env>(
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => return Ok(()),
         Err(error) => return Err(error),
     }
+    if let Some(plan) = status.plan.as_ref().filter(|plan| has_news(plan, before.plan.as_ref())) {
+        let lines: Vec<String> =
+            plan.lines().iter().map(|(what, words)| format!("{what}: {words}")).collect();
+        let note = format!("plan {}; {}", plan.hash, lines.join("; "));
+        context.events.normal(&resource.object, &kafka_clusters(), "Planned", &note).await;
+    }
     let ready = |status: &KafkaClusterStatus| {
         let ready = status.conditions.iter().find(|one| one.kind == "Ready");
         ready.map(|ready| (ready.reason.clone(), ready.message.clone()))
@@ -424,6 +444,12 @@ async fn write_status<E: Env>(
         false => context.events.normal(&resource.object, &kafka_clusters(), &reason, &message).await,
     }
     Ok(())
+}
+
+/// Whether a plan is another one than `before`, and not only what is left of that.
+fn has_news(plan: &PlanStatus, before: Option<&PlanStatus>) -> bool {
+    let kinds = |plan: &PlanStatus| plan.lines().into_iter().map(|(what, _)| what).collect::<BTreeSet<_>>();
+    !kinds(plan).is_subset(&before.filter(|before| before.hash == plan.hash).map(kinds).unwrap_or_default())
 }
 
 fn params() -> PatchParams {

@@ -113,16 +113,9 @@ pub(super) async fn roll<E: Env>(
 
 /// Partitions that restarts make unavailable, or some of them.
 pub(super) async fn unkept<E: Env>(client: &Client<E>, plan: &Plan) -> Vec<String> {
-    /// As many as say which topics are meant.
-    const COUNT_MAX: usize = 10;
     let nodes =
         plan.restarts.iter().filter(|restart| restart.is_broker).map(|restart| NodeId(restart.node_id));
-    let Ok(partitions) = gate::unkept(client, &nodes.collect()).await else { return Vec::new() };
-    let mut names: Vec<String> = partitions.iter().take(COUNT_MAX).map(ToString::to_string).collect();
-    if partitions.len() > COUNT_MAX {
-        names.push(format!("and {} more", partitions.len() - COUNT_MAX));
-    }
-    names
+    plan::cluster::some_names(&gate::unkept(client, &nodes.collect()).await.unwrap_or_default())
 }
 
 /// Asks the brokers whether pods may go together, of which there is at least one.

@@ -130,14 +130,15 @@ fn has_seen_moves<E: Env>(worker: &Worker<E>, key: &Key) -> bool {
     worker.throttles.lock().contains_key(key)
 }
 
-/// Cordons the ready brokers that leave, unless too few would be left: then new topics need them too.
+/// Cordons the ready brokers that leave, unless too few, or too few racks, would be left: then new topics need them too.
 async fn cordon<E: Env>(facts: &Facts, plan: &Plan, client: &Client<E>) -> Result<(), ClientError> {
     let ready = plan::cluster::ready_brokers(facts).into_iter().map(|broker| NodeId(broker.node_id));
     let (leaving, staying): (Vec<NodeId>, Vec<NodeId>) = ready.partition(|id| facts.leaving.contains(&id.0));
     // Who stays may have been about to leave, or have the id of one that has left.
     gate::cordon(client, &staying, false).await?;
     if plan.may_scale && !leaving.is_empty() {
-        let can_leave = plan::cluster::are_enough_left(facts, &placed(facts, &gate::layout(client).await?));
+        let layout = gate::layout(client).await?;
+        let can_leave = plan::cluster::may_be_left(facts, &layout.brokers, &placed(facts, &layout));
         gate::cordon(client, &leaving, can_leave).await?;
     }
     Ok(())
@@ -207,8 +208,8 @@ async fn move_partitions<E: Env>(
     let moves = plan::cluster::moves(facts, &layout.brokers, &placed)?;
     let under_way: BTreeMap<&TopicPartition, u64> =
         layout.partitions.iter().filter_map(|(at, partition)| Some((at, partition.left_bytes?))).collect();
-    let waiting = moves.targets.keys().filter(|at| !under_way.contains_key(at)).count();
-    let count = under_way.len() + waiting;
+    let waiting = moves.targets.keys().filter(|at| !under_way.contains_key(at));
+    let count = under_way.len() + waiting.clone().count();
     if count == 0 {
         if plan::cluster::is_moving(facts) || has_seen_moves(worker, key) {
             gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
@@ -240,7 +241,8 @@ async fn move_partitions<E: Env>(
         // An older definition of the resource drops the field.
         None => told.seconds.is_some(),
     });
-    scaled.moves = Some(MovesStatus { partitions, bytes, seconds: Some(seconds), rebalance, since });
+    let names = plan::cluster::some_names(under_way.keys().copied().chain(waiting));
+    scaled.moves = Some(MovesStatus { partitions, names, bytes, seconds: Some(seconds), rebalance, since });
     let left = rounded(bytes.div_ceil(1 << 20));
     let message = format!("{partitions} partition(s) move between brokers, {left} MiB are left to copy");
     scaled.problems.push(Problem::passing("Rebalancing", message));

@@ -215,8 +215,26 @@ fn keys_that_are_taken_live_but_act_late_are_those_of_the_page() {
 /// Nodes would stop to believe each other while somebody looks for a typo.
 #[test]
 fn certificates_are_renewed_whatever_is_wrong_with_the_spec() {
+    renews_certificates("InvalidSpec", |spec| spec.pools[0].replicas = 2);
+}
+
+#[test]
+fn certificates_are_renewed_while_changes_wait() {
+    renews_certificates("Paused", |spec| spec.paused = true);
+    renews_certificates("WaitingForApproval", |spec| spec.changes.mode = api::ChangesMode::Approve);
+    renews_certificates("WaitingForWindow", |spec| {
+        let (cron, duration) = ("0 2 * * sat".to_owned(), "4h".to_owned());
+        spec.changes.windows = vec![api::Window { cron, duration, time_zone: None }];
+    });
+}
+
+/// New certificates are kept while a restart is held back for this `reason`.
+fn renews_certificates(reason: &str, hold: fn(&mut api::KafkaClusterSpec)) {
     let mut world = World::new(demo());
     world.reconcile();
+    world.start_pod("demo");
+    world.reconcile();
+    world.set_config("num.partitions", Some("4"));
     let before = world.facts.certificates.clone().unwrap();
     let issued = Issued {
         keystore: "-----BEGIN NEW KEY-----".to_owned(),
@@ -224,8 +242,8 @@ fn certificates_are_renewed_whatever_is_wrong_with_the_spec() {
         valid_until: "2027-12-31T00:00:00Z".to_owned(),
     };
     let renewed = before.renewed(issued, None);
-    world.facts.cluster.spec.pools[0].replicas = 2;
+    hold(&mut world.facts.cluster.spec);
     world.facts.certificates = Some(renewed.clone());
-    assert_eq!(world.reconcile().problems[0].reason, "InvalidSpec");
+    assert_eq!(world.reconcile().problems[0].reason, reason);
     assert_eq!(Certificates::kept(&world.facts), Some(renewed));
 }

@@ -1,6 +1,6 @@
 //! Brokers that come and go.
 
-use api::Role;
+use api::{RebalanceMode, Role};
 use model::{NodeId, PartitionIndex, TopicPartition};
 
 use super::*;
@@ -109,6 +109,66 @@ fn a_broker_that_comes_restarts_nobody_and_one_that_goes_stays_until_it_is_empty
     // Partitions with two replicas need two brokers.
     shrink(&mut world, 1);
     assert_eq!(reason(&world, serving(0..4)), Err("TooFewBrokers".to_owned()));
+}
+
+/// Four brokers that run, of which all but the last are also controllers.
+fn four_brokers() -> World {
+    let mut cluster = demo();
+    cluster.spec.pools[0].replicas = 3;
+    let first = cluster.spec.pools[0].clone();
+    let name = "more".to_owned();
+    cluster.spec.pools.push(api::Pool {
+        name,
+        first_node_id: 3,
+        replicas: 1,
+        roles: vec![Role::Broker],
+        ..first
+    });
+    let mut world = World::new(cluster);
+    world.reconcile();
+    (0..3).for_each(|id| world.start_node("demo", id));
+    world.reconcile();
+    world
+}
+
+fn in_racks(racks: &[&str]) -> BTreeMap<NodeId, Option<String>> {
+    (0..).map(NodeId).zip(racks.iter().map(|rack| Some((*rack).to_owned()))).collect()
+}
+
+#[test]
+fn the_last_broker_of_a_rack_stays_while_a_partition_needs_that_rack() {
+    let mut world = four_brokers();
+    world.facts.leaving.insert(3);
+    let racks = in_racks(&["north", "north", "south", "west"]);
+    let wide = partitions(&[&[0, 2], &[0, 2, 3]]);
+    let refusal = moves(&world.facts, &racks, &wide).unwrap_err();
+    assert_eq!((refusal.reason.as_str(), refusal.is_stalled), ("TooFewRacks", true));
+    assert!(refusal.message.contains("orders-1 is in 3 racks, and without rack west only 2"), "{refusal:?}");
+    assert!(!may_be_left(&world.facts, &racks, &wide));
+
+    let mut narrowed = wide.clone();
+    narrowed.values_mut().for_each(|placed| placed.replication_factor = 2);
+    for (racks, partitions) in [
+        (&racks, &narrowed),
+        // It is in two racks as it is.
+        (&racks, &partitions(&[&[0, 1, 3]])),
+        (&in_racks(&["north", "east", "south", "west"]), &wide),
+    ] {
+        assert!(
+            moves(&world.facts, racks, partitions).is_ok() && may_be_left(&world.facts, racks, partitions)
+        );
+    }
+}
+
+#[test]
+fn brokers_that_have_grown_apart_are_balanced_only_in_mode_always() {
+    let mut world = four_brokers();
+    let uneven = partitions(&[&[0], &[0], &[0], &[0], &[0], &[1], &[2], &[3]]);
+    for (mode, count) in [(RebalanceMode::Off, 0), (RebalanceMode::OnScale, 0), (RebalanceMode::Always, 3)] {
+        world.facts.cluster.spec.rebalance.mode = mode;
+        assert_eq!(may_have_to_move(&world.facts), count > 0, "{mode:?}");
+        assert_eq!(moves(&world.facts, &in_racks(&["north"; 4]), &uneven).unwrap().targets.len(), count);
+    }
 }
 
 #[test]
