@@ -676,7 +676,7 @@ spec:
                         minimum: 0
                         type: integer
                       names:
-                        description: The first ten of them, those under way before the others.
+                        description: The first ten of them, those under way before the others, and how many more there are.
                         items:
                           type: string
                         type: array
@@ -790,7 +790,7 @@ spec:
                             minimum: 0
                             type: integer
                           names:
-                            description: The first ten of them, those under way before the others.
+                            description: The first ten of them, those under way before the others, and how many more there are.
                             items:
                               type: string
                             type: array

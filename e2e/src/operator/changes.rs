@@ -42,7 +42,7 @@ pub fn foretold(lab: &Lab) -> Result<()> {
         (&changed, "live        config log.retention.ms becomes 86400000"),
         (&changed, "unavailable "),
         (&changed, "clients     see leaders move"),
-        (&grown, " MiB to copy: "),
+        (&grown, " partition(s): greetings-"),
     ] {
         ensure!(told.contains(expected), "«{expected}» is not in:\n{told}");
     }

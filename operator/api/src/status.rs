@@ -138,7 +138,11 @@ impl PlanStatus {
         let live = self.without_restart.iter().map(|change| ("live", change.clone()));
         let moves = self.moves.iter().filter(|moves| moves.partitions > 0).map(|moves| {
             let (count, mebibytes) = (moves.partitions, moves.bytes.div_ceil(1 << 20));
-            ("move", format!("{count} partition(s), {mebibytes} MiB to copy: {}", moves.names.join(", ")))
+            let words = format!("{mebibytes} MiB of {count} partition(s)");
+            (
+                "move",
+                if moves.names.is_empty() { words } else { format!("{words}: {}", moves.names.join(", ")) },
+            )
         });
         let unavailable = self
             .unavailable
@@ -181,7 +185,7 @@ pub struct RestartStatus {
 pub struct MovesStatus {
     /// How many have not arrived yet.
     pub partitions: u64,
-    /// The first ten of them, those under way before the others.
+    /// The first ten of them, those under way before the others, and how many more there are.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub names: Vec<String>,

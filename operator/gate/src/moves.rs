@@ -20,6 +20,8 @@ const CORDONED: &str = "cordoned.log.dirs";
 pub struct Layout {
     /// The brokers that serve, each with its rack.
     pub brokers: BTreeMap<NodeId, Option<String>>,
+    /// The same of all that are registered.
+    pub registered: BTreeMap<NodeId, Option<String>>,
     /// All partitions.
     pub partitions: BTreeMap<TopicPartition, Partition>,
 }
@@ -45,6 +47,7 @@ pub struct Partition {
 pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
     let mut layout = Layout::default();
     for (broker, is_fenced) in client.describe_cluster().await?.brokers {
+        layout.registered.insert(broker.id, broker.rack.clone());
         if !is_fenced {
             layout.brokers.insert(broker.id, broker.rack);
         }

@@ -46,8 +46,8 @@ pub use racks::nodes_of_rackless_pods;
 pub use restarts::{Restart, RestartReason, may_restart};
 pub use roll::{together, turn};
 pub use scale::{
-    Retired, Shrink, balanced_brokers, controllers, ends, given_up, is_moving, may_be_left, may_have_to_move,
-    moves, rebalances, retired, running_brokers, shrinks,
+    Retired, Shrink, are_enough_left, balanced_brokers, controllers, ends, given_up, is_moving, lost_rack,
+    may_have_to_move, moves, rebalances, retired, running_brokers, shrinks,
 };
 pub use stateful_set::ends_pods;
 pub use status::{is_whole, status, unreadable};

@@ -57,8 +57,7 @@ impl Applied {
         live: Option<&Value>,
     ) -> kube::Result<Option<Value>> {
         let hash = hash_of(wanted);
-        let mut wanted = wanted.clone();
-        wanted["metadata"]["annotations"][APPLIED] = format!("{hash:016x}").into();
+        let wanted = marked(wanted);
         let remembered = self.clusters.lock().get(cluster).and_then(|written| written.get(id)).copied();
         let is_left = |live: &Value| match remembered {
             Some(remembered) => remembered == Written { wanted: hash, became: fingerprint(live) },
@@ -79,6 +78,13 @@ impl Applied {
     pub(crate) fn forget(&self, cluster: &Key) {
         self.clusters.lock().remove(cluster);
     }
+}
+
+/// With the annotation by which it is seen that less is wanted than was written.
+fn marked(wanted: &Value) -> Value {
+    let mut marked = wanted.clone();
+    marked["metadata"]["annotations"][APPLIED] = format!("{:016x}", hash_of(wanted)).into();
+    marked
 }
 
 /// Whether an object has all that is `wanted`, and nobody else has set more of it than its status.
@@ -223,6 +229,14 @@ mod tests {
             *touched.pointer_mut(pointer).unwrap() = value;
             assert!(!is_untouched(&touched, &wanted), "{touched}");
         }
+    }
+
+    #[test]
+    fn what_is_not_wanted_any_more_is_noticed_without_memory() {
+        let (more, less) = (json!({"spec": {"a": 1, "b": 2}}), json!({"spec": {"a": 1}}));
+        assert!(
+            is_untouched(&marked(&more), &marked(&more)) && !is_untouched(&marked(&more), &marked(&less))
+        );
     }
 
     #[test]

@@ -1,13 +1,15 @@
-//! Rolls of clusters so large that brokers of one rack restart together. The judge sees every one of them go.
+//! Clusters in racks: so large that brokers of one rack restart together, or about to lose a rack.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use super::stage_with;
-use crate::call::POD;
+use serde_json::json;
+
+use super::{has_replicas, stage_with, status};
+use crate::call::{POD, Verb};
 use crate::lab::Lab;
-use crate::object::{is_ready, name, ordinal};
+use crate::object::{is_ready, name, ordinal, text};
 use crate::run::{client, operated, settle};
 use crate::wish::Wish;
 
@@ -71,5 +73,32 @@ fn operators_that_die_between_the_pods_of_a_rack_restart_each_once() {
         let steps = roll(lab, wish).await;
         assert!(steps.iter().any(|step| step.len() > 1), "{steps:?}");
         assert!(lab.counts.lock()[crate::operator::INTERLEAVINGS] >= 10, "{:?}", lab.counts);
+    });
+}
+
+#[test]
+fn the_only_broker_of_a_rack_keeps_its_partitions_also_while_it_is_away() {
+    stage_with(in_racks(1, 11), async |lab, mut wish| {
+        // It stays in its rack, and the others are in two from now on.
+        lab.rack_count.store(2, Ordering::Relaxed);
+        for id in 0..3 {
+            lab.write(Verb::Delete, POD, &format!("demo-nodes-{id}"), json!({}));
+            operated(lab, settle(lab, &mut wish, &client(lab))).await;
+        }
+        wish.more_brokers = 0;
+        wish.apply(lab);
+        operated(lab, async {
+            lab.pause(30_000..30_001).await;
+            *lab.forbids.lock() = |call| call.kind == POD && call.is_write();
+            // Its next pod does not learn its rack, and does not start.
+            lab.write(Verb::Delete, POD, "demo-more-10", json!({}));
+            lab.pause(60_000..60_001).await;
+        })
+        .await;
+        let status = status(lab);
+        assert!(
+            has_replicas(lab, 10) && text(&status["conditions"][0]["message"]).contains("without rack 10"),
+            "{status}"
+        );
     });
 }

@@ -81,12 +81,14 @@ pub(super) fn told(facts: &Facts, plan: &Plan) -> Option<PlanStatus> {
     })
 }
 
-/// The first partitions by name, as many as say which topics are meant, and whether there are more.
+/// The first partitions by name, as many as say which topics are meant, and how many more there are.
 pub fn some_names<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Vec<String> {
     const COUNT_MAX: usize = 10;
     let mut partitions = partitions.into_iter();
     let mut names: Vec<String> = partitions.by_ref().take(COUNT_MAX).map(ToString::to_string).collect();
-    names.extend(partitions.next().map(|_| "and more".to_owned()));
+    if let more @ 1.. = partitions.count() {
+        names.push(format!("and {more} more"));
+    }
     names
 }
 
@@ -100,7 +102,7 @@ fn noticed(facts: &Facts, plan: &Plan) -> Vec<String> {
             "need another address where their listener changes or goes: see status.listeners",
         ),
         (
-            facts.moves.is_some(),
+            facts.moves.as_ref().is_some_and(|moves| moves.partitions > 0),
             "share disks and network with the copies, and follow partitions to other brokers",
         ),
         (plan.held.as_ref().is_some_and(|held| held.stops), "can neither read nor write"),

@@ -62,7 +62,8 @@ pub fn preview(
     plan.problems.retain(|problem| !["Paused", "Fenced"].contains(&problem.reason.as_str()));
     imagined.moves = None;
     if super::scale::rebalances(imagined, partitions) {
-        match super::scale::moves(imagined, &all, partitions) {
+        let moves = super::scale::moves(imagined, &all, partitions);
+        match moves.and_then(|moves| super::lost_rack(imagined, &all, partitions).map_or(Ok(moves), Err)) {
             Ok(moves) if moves.targets.is_empty() => {}
             Ok(moves) => {
                 let partitions = moves.targets.len() as u64;

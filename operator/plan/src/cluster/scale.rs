@@ -323,23 +323,22 @@ pub(super) fn staying(facts: &Facts) -> impl Iterator<Item = NodeId> {
     ids.filter(|id| !facts.leaving.contains(id)).map(NodeId)
 }
 
-/// Whether the brokers that stay, and their racks, are enough for the replicas of every partition.
-pub fn may_be_left(
-    facts: &Facts,
-    brokers: &BTreeMap<NodeId, Option<String>>,
-    partitions: &BTreeMap<TopicPartition, Placed>,
-) -> bool {
+/// Whether the brokers that stay are enough for the replicas of every partition.
+pub fn are_enough_left(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) -> bool {
     let count = staying(facts).count();
     partitions.values().all(|placed| placed.replication_factor <= count)
-        && lost_rack(facts, brokers, partitions).is_none()
 }
 
-/// Why brokers cannot leave, if a partition would be in fewer racks without them than it is now.
-fn lost_rack(
+/// Why brokers cannot leave, if a partition would be in fewer racks without them than it is now. `brokers` are all that are
+/// registered, each with its rack. Who moves partitions by hand decides that too.
+pub fn lost_rack(
     facts: &Facts,
     brokers: &BTreeMap<NodeId, Option<String>>,
     partitions: &BTreeMap<TopicPartition, Placed>,
 ) -> Option<Problem> {
+    if facts.cluster.spec.rebalance.mode == RebalanceMode::Off {
+        return None;
+    }
     let rack = |id: &NodeId| brokers.get(id)?.as_ref();
     // A broker whose rack is not known yet may be in any.
     let left: BTreeSet<&String> = staying(facts).map(|id| rack(&id)).collect::<Option<_>>()?;
@@ -386,14 +385,12 @@ pub fn moves(
         };
         racks.insert(id, rack.clone());
     }
-    let rebalances = rebalances(facts, partitions);
-    let place = if rebalances { balance } else { resize };
-    let moves = place(partitions, &racks).map_err(|TooFewBrokers { at, replication_factor, brokers }| {
+    let place = if rebalances(facts, partitions) { balance } else { resize };
+    place(partitions, &racks).map_err(|TooFewBrokers { at, replication_factor, brokers }| {
         let message = format!(
             "partition {at} has {replication_factor} replicas, and {brokers} broker(s) would be left: keep more \
              brokers, or give the topic fewer replicas"
         );
         Problem::stalled("TooFewBrokers", message)
-    })?;
-    lost_rack(facts, brokers, partitions).filter(|_| rebalances).map_or(Ok(moves), Err)
+    })
 }

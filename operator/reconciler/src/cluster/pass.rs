@@ -225,10 +225,10 @@ async fn apply<E: Env>(
     client: Option<&Client<E>>,
 ) -> (Plan, Vec<Problem>) {
     let mut plan = plan::cluster::plan(facts);
-    // No status tells of these: by the time of the next one they are made. What has failed is tried again without a word.
-    let has_failed = resource.status.observed_generation == resource.generation()
-        && !is(&resource.status, Concern::Configuration.condition());
-    let live = plan.configs.iter().filter(|_| client.is_some() && !has_failed);
+    // No status tells of these: by the time of the next one they are made. What was refused is tried again without a word.
+    let was_refused = resource.status.observed_generation == resource.generation()
+        && resource.status.conditions.iter().any(|one| one.reason == "InvalidConfiguration");
+    let live = plan.configs.iter().filter(|_| client.is_some() && !was_refused);
     let live: Vec<String> = live.map(ToString::to_string).collect();
     if !live.is_empty() {
         worker

@@ -30,6 +30,8 @@ pub(super) async fn preview<E: Env>(facts: &Facts, client: Option<&Client<E>>) -
     if let Some(moves) = preview.plan.as_mut().and_then(|plan| plan.moves.as_mut()) {
         // What changes with each record would be written again and again.
         (moves.partitions, moves.bytes) = (scale::rounded(moves.partitions), scale::rounded(moves.bytes));
+        let before = facts.status.preview.as_ref().filter(|before| before.of == preview.of);
+        *moves = scale::steady(moves.clone(), before.and_then(|before| before.plan.as_ref()?.moves.as_ref()));
     }
     Some(preview)
 }

@@ -138,7 +138,8 @@ async fn cordon<E: Env>(facts: &Facts, plan: &Plan, client: &Client<E>) -> Resul
     gate::cordon(client, &staying, false).await?;
     if plan.may_scale && !leaving.is_empty() {
         let layout = gate::layout(client).await?;
-        let can_leave = plan::cluster::may_be_left(facts, &layout.brokers, &placed(facts, &layout));
+        let can_leave = plan::cluster::are_enough_left(facts, &placed(facts, &layout))
+            && lost_rack(facts, &layout).is_none();
         gate::cordon(client, &leaving, can_leave).await?;
     }
     Ok(())
@@ -190,6 +191,15 @@ pub(super) fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition,
     placed.collect()
 }
 
+/// Why brokers cannot leave their racks. Where a partition has not arrived yet, it has nothing to lose.
+fn lost_rack(facts: &Facts, layout: &Layout) -> Option<Problem> {
+    let mut placed = placed(facts, layout);
+    for (placed, partition) in placed.values_mut().zip(layout.partitions.values()) {
+        placed.replicas.clone_from(&partition.origin);
+    }
+    plan::cluster::lost_rack(facts, &layout.registered, &placed)
+}
+
 /// Moves some partitions, if any have to; whether all are where they shall be.
 async fn move_partitions<E: Env>(
     worker: &Worker<E>,
@@ -205,7 +215,16 @@ async fn move_partitions<E: Env>(
     }
     let layout = gate::layout(client).await.map_err(|error| unreachable(&error))?;
     let placed = placed(facts, &layout);
-    let moves = plan::cluster::moves(facts, &layout.brokers, &placed)?;
+    let moves = plan::cluster::moves(facts, &layout.brokers, &placed);
+    let (moves, is_refused) = match moves.and_then(|moves| lost_rack(facts, &layout).map_or(Ok(moves), Err)) {
+        Ok(moves) => (moves, false),
+        Err(problem) if !problem.is_stalled => return Err(problem),
+        // What is under way still arrives, and loses its throttle.
+        Err(refusal) => {
+            scaled.problems.push(refusal);
+            (Moves::default(), true)
+        }
+    };
     let under_way: BTreeMap<&TopicPartition, u64> =
         layout.partitions.iter().filter_map(|(at, partition)| Some((at, partition.left_bytes?))).collect();
     let waiting = moves.targets.keys().filter(|at| !under_way.contains_key(at));
@@ -215,8 +234,8 @@ async fn move_partitions<E: Env>(
             gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
         }
         worker.throttles.lock().remove(key);
-        (scaled.moves, scaled.have_arrived) = (None, true);
-        return Ok(true);
+        (scaled.moves, scaled.have_arrived) = (None, !is_refused);
+        return Ok(!is_refused);
     }
     let (partitions, bytes) = (rounded(count as u64), rounded(moves.bytes + under_way.values().sum::<u64>()));
     let rebalance = plan::cluster::rebalances(facts, &placed);
@@ -242,7 +261,8 @@ async fn move_partitions<E: Env>(
         None => told.seconds.is_some(),
     });
     let names = plan::cluster::some_names(under_way.keys().copied().chain(waiting));
-    scaled.moves = Some(MovesStatus { partitions, names, bytes, seconds: Some(seconds), rebalance, since });
+    let told = MovesStatus { partitions, names, bytes, seconds: Some(seconds), rebalance, since };
+    scaled.moves = Some(steady(told, scaled.moves.as_ref()));
     let left = rounded(bytes.div_ceil(1 << 20));
     let message = format!("{partitions} partition(s) move between brokers, {left} MiB are left to copy");
     scaled.problems.push(Problem::passing("Rebalancing", message));
@@ -318,6 +338,16 @@ fn batch(
         }
     }
     batch
+}
+
+/// With the names that were told `before`, while the figures are the same: which partitions fit best changes with each record.
+pub(super) fn steady(mut moves: MovesStatus, before: Option<&MovesStatus>) -> MovesStatus {
+    if let Some(before) =
+        before.filter(|before| (before.partitions, before.bytes) == (moves.partitions, moves.bytes))
+    {
+        moves.names.clone_from(&before.names);
+    }
+    moves
 }
 
 /// Rounded up to two digits: a status that changed with every byte would be written all the time.

@@ -141,10 +141,9 @@ fn the_last_broker_of_a_rack_stays_while_a_partition_needs_that_rack() {
     world.facts.leaving.insert(3);
     let racks = in_racks(&["north", "north", "south", "west"]);
     let wide = partitions(&[&[0, 2], &[0, 2, 3]]);
-    let refusal = moves(&world.facts, &racks, &wide).unwrap_err();
+    let refusal = lost_rack(&world.facts, &racks, &wide).unwrap();
     assert_eq!((refusal.reason.as_str(), refusal.is_stalled), ("TooFewRacks", true));
     assert!(refusal.message.contains("orders-1 is in 3 racks, and without rack west only 2"), "{refusal:?}");
-    assert!(!may_be_left(&world.facts, &racks, &wide));
 
     let mut narrowed = wide.clone();
     narrowed.values_mut().for_each(|placed| placed.replication_factor = 2);
@@ -154,10 +153,10 @@ fn the_last_broker_of_a_rack_stays_while_a_partition_needs_that_rack() {
         (&racks, &partitions(&[&[0, 1, 3]])),
         (&in_racks(&["north", "east", "south", "west"]), &wide),
     ] {
-        assert!(
-            moves(&world.facts, racks, partitions).is_ok() && may_be_left(&world.facts, racks, partitions)
-        );
+        assert_eq!(lost_rack(&world.facts, racks, partitions), None);
     }
+    world.facts.cluster.spec.rebalance.mode = RebalanceMode::Off;
+    assert_eq!(lost_rack(&world.facts, &racks, &wide), None);
 }
 
 #[test]
