@@ -676,7 +676,7 @@ spec:
                         minimum: 0
                         type: integer
                       names:
-                        description: The first ten of them, those under way before the others, and how many more there are.
+                        description: Which ones, by topic, as `orders-0,3,4`; of many only the first.
                         items:
                           type: string
                         type: array
@@ -724,7 +724,7 @@ spec:
                     x-kubernetes-list-type: map
                   unavailable:
                     description: |-
-                      Partitions that are unavailable while one of their brokers restarts, or some of them: they have no more replicas
+                      Partitions that are unavailable while one of their brokers restarts, as in `moves.names`: they have no more replicas
                       than a write needs.
                     items:
                       type: string
@@ -790,7 +790,7 @@ spec:
                             minimum: 0
                             type: integer
                           names:
-                            description: The first ten of them, those under way before the others, and how many more there are.
+                            description: Which ones, by topic, as `orders-0,3,4`; of many only the first.
                             items:
                               type: string
                             type: array
@@ -838,7 +838,7 @@ spec:
                         x-kubernetes-list-type: map
                       unavailable:
                         description: |-
-                          Partitions that are unavailable while one of their brokers restarts, or some of them: they have no more replicas
+                          Partitions that are unavailable while one of their brokers restarts, as in `moves.names`: they have no more replicas
                           than a write needs.
                         items:
                           type: string

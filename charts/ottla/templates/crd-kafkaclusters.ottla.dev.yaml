@@ -679,6 +679,12 @@ spec:
                         description: What is left to copy for them.
                         minimum: 0
                         type: integer
+                      names:
+                        description: Which ones, by topic, as `orders-0,3,4`; of many only the first.
+                        items:
+                          type: string
+                        type: array
+                        x-kubernetes-list-type: atomic
                       partitions:
                         description: How many have not arrived yet.
                         minimum: 0
@@ -722,7 +728,7 @@ spec:
                     x-kubernetes-list-type: map
                   unavailable:
                     description: |-
-                      Partitions that are unavailable while one of their brokers restarts, or some of them: they have no more replicas
+                      Partitions that are unavailable while one of their brokers restarts, as in `moves.names`: they have no more replicas
                       than a write needs.
                     items:
                       type: string
@@ -787,6 +793,12 @@ spec:
                             description: What is left to copy for them.
                             minimum: 0
                             type: integer
+                          names:
+                            description: Which ones, by topic, as `orders-0,3,4`; of many only the first.
+                            items:
+                              type: string
+                            type: array
+                            x-kubernetes-list-type: atomic
                           partitions:
                             description: How many have not arrived yet.
                             minimum: 0
@@ -830,7 +842,7 @@ spec:
                         x-kubernetes-list-type: map
                       unavailable:
                         description: |-
-                          Partitions that are unavailable while one of their brokers restarts, or some of them: they have no more replicas
+                          Partitions that are unavailable while one of their brokers restarts, as in `moves.names`: they have no more replicas
                           than a write needs.
                         items:
                           type: string

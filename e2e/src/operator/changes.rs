@@ -40,9 +40,9 @@ pub fn foretold(lab: &Lab) -> Result<()> {
     for (told, expected) in [
         (&changed, "restart     quickstart-nodes-0: "),
         (&changed, "live        config log.retention.ms becomes 86400000"),
-        (&changed, "unavailable "),
+        (&changed, "unavailable greetings-0,1,2,"),
         (&changed, "clients     see leaders move"),
-        (&grown, " partition(s): greetings-"),
+        (&grown, "; greetings-"),
     ] {
         ensure!(told.contains(expected), "«{expected}» is not in:\n{told}");
     }

@@ -119,7 +119,7 @@ pub struct PlanStatus {
     /// Partitions that are to move between brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moves: Option<MovesStatus>,
-    /// Partitions that are unavailable while one of their brokers restarts, or some of them: they have no more replicas
+    /// Partitions that are unavailable while one of their brokers restarts, as in `moves.names`: they have no more replicas
     /// than a write needs.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
@@ -141,7 +141,7 @@ impl PlanStatus {
             let words = format!("{mebibytes} MiB of {count} partition(s)");
             (
                 "move",
-                if moves.names.is_empty() { words } else { format!("{words}: {}", moves.names.join(", ")) },
+                if moves.names.is_empty() { words } else { format!("{words}: {}", moves.names.join("; ")) },
             )
         });
         let unavailable = self
@@ -185,7 +185,7 @@ pub struct RestartStatus {
 pub struct MovesStatus {
     /// How many have not arrived yet.
     pub partitions: u64,
-    /// The first ten of them, those under way before the others, and how many more there are.
+    /// Which ones, by topic, as `orders-0,3,4`; of many only the first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub names: Vec<String>,

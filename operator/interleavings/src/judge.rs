@@ -26,6 +26,8 @@ pub struct Judge {
     first_voters: Option<Vec<NodeId>>,
     /// What pods shall run with.
     of_pods: Value,
+    /// What [`LIVE_KEY`] shall be.
+    live_value: u64,
     /// The writes of operators that have changed something.
     pub sent: Vec<Call>,
     pub round: Round,
@@ -60,16 +62,16 @@ impl Judge {
         }
     }
 
-    pub fn wishes(&mut self, of_pods: Value, rests: bool) {
+    pub fn wishes(&mut self, of_pods: Value, live_value: u64, rests: bool) {
         self.round.reason_count += usize::from(self.of_pods != of_pods);
         self.round.may_rest |= rests;
-        self.of_pods = of_pods;
+        (self.of_pods, self.live_value) = (of_pods, live_value);
     }
 }
 
 /// Judges a write of the operator that has just been made.
 pub fn write(lab: &Lab, call: &Call, before: Option<&Value>, after: &Value) {
-    let Judge { round, sent, .. } = &mut *lab.judge.lock();
+    let Judge { round, sent, live_value, .. } = &mut *lab.judge.lock();
     if before != Some(after) {
         sent.push(call.clone());
     }
@@ -80,7 +82,10 @@ pub fn write(lab: &Lab, call: &Call, before: Option<&Value>, after: &Value) {
             lab.count("restarts");
             let id = NodeId(ordinal(&call.name));
             let count = round.restarts.entry(id).or_default();
-            *count += 1;
+            // While no broker says that a key is taken live, its new value may be what a failing pod needs.
+            let may_mend =
+                !is_ready(before) && pod::node_spec(before).config[LIVE_KEY].parse() != Ok(*live_value);
+            *count += usize::from(!may_mend);
             assert!(*count <= round.reason_count, "repeated: restart {count} of node {id}");
             if !round.may_rest {
                 is_spared(lab, id);

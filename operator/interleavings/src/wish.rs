@@ -99,7 +99,7 @@ impl Wish {
     pub fn apply(&self, lab: &Lab) {
         let image = if self.is_broken { BROKEN_IMAGE } else { &self.image };
         let of_pods = json!([image, self.static_value, self.has_racks, self.restart, self.fenced]);
-        lab.judge.lock().wishes(of_pods, self.is_stopped);
+        lab.judge.lock().wishes(of_pods, self.live_value, self.is_stopped);
         let storage = json!({"size": format!("{}Gi", self.size_gib)});
         let pools = self.pools().map(|(name, roles, ids)| {
             json!({"name": name, "roles": roles, "firstNodeId": ids.start, "replicas": ids.len(), "storage": storage})

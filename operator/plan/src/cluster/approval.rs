@@ -1,5 +1,6 @@
 //! What a change would do to a running cluster, and whether it may be done now.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use api::{ChangesMode, PlanStatus, RestartStatus};
@@ -81,15 +82,20 @@ pub(super) fn told(facts: &Facts, plan: &Plan) -> Option<PlanStatus> {
     })
 }
 
-/// The first partitions by name, as many as say which topics are meant, and how many more there are.
+/// Partitions for people, an entry a topic, as `orders-0,3,4`; of many topics, or partitions of one, only the first.
 pub fn some_names<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Vec<String> {
     const COUNT_MAX: usize = 10;
-    let mut partitions = partitions.into_iter();
-    let mut names: Vec<String> = partitions.by_ref().take(COUNT_MAX).map(ToString::to_string).collect();
-    if let more @ 1.. = partitions.count() {
-        names.push(format!("and {more} more"));
+    let mut topics: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
+    for at in partitions {
+        topics.entry(&at.topic).or_default().insert(at.partition.0);
     }
-    names
+    let beyond = |count: usize| count.checked_sub(COUNT_MAX).filter(|more| *more > 0);
+    let names = topics.iter().take(COUNT_MAX).map(|(topic, indexes)| {
+        let first: Vec<String> = indexes.iter().take(COUNT_MAX).map(ToString::to_string).collect();
+        let more = beyond(indexes.len()).map(|more| format!(" and {more} more"));
+        format!("{topic}-{}{}", first.join(","), more.unwrap_or_default())
+    });
+    names.chain(beyond(topics.len()).map(|more| format!("partitions of {more} more topic(s)"))).collect()
 }
 
 /// What clients will notice, beside partitions that are unavailable.
