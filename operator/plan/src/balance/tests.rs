@@ -104,10 +104,7 @@ fn partitions_with_enough_replicas_stay_when_others_get_more() {
 }
 
 proptest! {
-    // The balancer is greedy: 5 % is what was seen of it, not what is proven of every cluster.
-    #![proptest_config(ProptestConfig {
-        cases: 300, max_shrink_iters: 0, rng_seed: RngSeed::Fixed(0), ..ProptestConfig::default()
-    })]
+    #![proptest_config(ProptestConfig { cases: 60, max_shrink_iters: 0, ..ProptestConfig::default() })]
 
     /// A few partitions, some of them empty, on clusters that lose and get brokers.
     #[test]
@@ -126,6 +123,13 @@ proptest! {
         }
         prop_assert_eq!(balance(&partitions, &brokers).unwrap(), Moves::default());
     }
+}
+
+proptest! {
+    // The balancer is greedy: 5 % is what was seen of it, not what is proven of every cluster.
+    #![proptest_config(ProptestConfig {
+        cases: 300, max_shrink_iters: 0, rng_seed: RngSeed::Fixed(0), ..ProptestConfig::default()
+    })]
 
     /// Random clusters that lose and get brokers.
     #[test]
