@@ -277,8 +277,8 @@ fn metrics(pod: &Pod) -> Result<()> {
         .collect();
     let value = |name: &str| series.get(name).copied().with_context(|| format!("no {name} in {page}"));
     ensure!(value("ottla_agent_up")? == 1.0 && value("ottla_agent_broker_ready")? == 1.0, "{page}");
-    let (size, available) =
-        (value("ottla_agent_volume_size_bytes")?, value("ottla_agent_volume_available_bytes")?);
+    let bytes = |what: &str| value(&format!(r#"ottla_agent_volume_{what}_bytes{{volume="data"}}"#));
+    let (size, available) = (bytes("size")?, bytes("available")?);
     ensure!(0.0 < available && available <= size, "{page}");
     Ok(())
 }

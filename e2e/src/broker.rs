@@ -123,7 +123,7 @@ impl Volume {
         self.dir.join(name)
     }
 
-    /// The node's only log directory.
+    /// The node's log directory, unless it was given others.
     pub fn log_dir(&self) -> PathBuf {
         self.dir.join("data")
     }

@@ -75,6 +75,11 @@ const CHANGES: &[Change] = &[
         patch: r#"[{"op": "remove", "path": "/spec/pools/0/storage/class"}]"#,
         refusal: "spec.pools[0].storage.class: Forbidden: a volume cannot change its storage class",
     },
+    Change {
+        resource: "okc/everything",
+        patch: r#"[{"op": "add", "path": "/spec/pools/0/storage/volumes", "value": 3}]"#,
+        refusal: "spec.pools[0].storage.volumes: Forbidden: the nodes of a pool keep their number of volumes",
+    },
     // A word that kubectl reads as false, unless the definition has it in quotes.
     Change {
         resource: "okc/everything",

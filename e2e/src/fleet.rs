@@ -3,6 +3,7 @@
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -15,7 +16,7 @@ use crate::node;
 use crate::operator_fixture::{Fixture, Guarded, NAMESPACE};
 use crate::port::Port;
 use crate::process::{self, Process};
-use crate::usage;
+use crate::{require, usage};
 
 /// How long anything may take.
 const LIMIT: Duration = Duration::from_secs(900);
@@ -60,16 +61,20 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     told("all clusters are ready after", started.elapsed().as_secs_f64(), "s");
 
     let api = Api::open(context, &fixture)?;
-    api.create(EDITED, &name(0))?;
+    api.ask("POST", TOPICS, &topic(EDITED, &name(0)))?;
     wait_metric(&fixture, "topics", 1)?;
+    let mut apply = apply(
+        context,
+        &fixture,
+        (0..size.topics).map(|number| topic(&format!("t{number}"), &name(number % size.clusters))),
+    )?;
     let (started, is_over) = (Instant::now(), AtomicBool::new(false));
     let cpu = usage::cpu(fixture.operator())?;
     let mut edits = std::thread::scope(|scope| {
         let edits = scope.spawn(|| edit(&api, &is_over));
-        let mut create = (0..size.topics).map(|number| (format!("t{number}"), name(number % size.clusters)));
-        let made = create
-            .try_for_each(|(topic, cluster)| api.create(&topic, &cluster))
-            .and_then(|()| wait_metric(&fixture, "topics", size.topics + 1));
+        let made = process::run("curl", &mut apply, LIMIT)
+            .and_then(|output| output.success("curl"))
+            .and_then(|_| wait_metric(&fixture, "topics", size.topics + 1));
         is_over.store(true, Ordering::Relaxed);
         let edits = edits.join().map_err(|_| anyhow::anyhow!("the edits have panicked"))?;
         made.and(edits)
@@ -132,6 +137,37 @@ fn identity(cluster: &str) -> String {
     format!("{secret}\n---\n")
 }
 
+/// A topic of its own name.
+fn topic(name: &str, cluster: &str) -> String {
+    let (metadata, spec) = (json!({"name": name}), json!({"cluster": cluster}));
+    json!({"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": metadata, "spec": spec})
+        .to_string()
+}
+
+/// What creates topics one after the other, by one connection: a proxy, or `kubectl`, would take a good part of the processors
+/// that are measured.
+fn apply(context: &Context, fixture: &Fixture, topics: impl Iterator<Item = String>) -> Result<Command> {
+    require::debian_packages(&[("curl", "/usr/bin/curl")])?;
+    let config: Value = serde_yaml::from_str(&std::fs::read_to_string(fixture.kubernetes().kubeconfig())?)?;
+    let (cluster, user) = (&config["clusters"][0]["cluster"], &config["users"][0]["user"]);
+    let url =
+        json!(format!("{}{TOPICS}", cluster["server"].as_str().context("the kubeconfig has no server")?));
+    let request = |topic: String| {
+        format!(
+            "url {url}\ncacert {}\ncert {}\nkey {}\njson {}\noutput /dev/null\nnoproxy *\nfail\n",
+            cluster["certificate-authority"],
+            user["client-certificate"],
+            user["client-key"],
+            json!(topic)
+        )
+    };
+    let file = context.scratch("fleet")?.join("requests");
+    std::fs::write(&file, topics.map(request).collect::<Vec<_>>().join("next\n"))?;
+    let mut curl = Command::new("curl");
+    curl.args(["--no-progress-meter", "--fail-early", "--config"]).arg(file);
+    Ok(curl)
+}
+
 /// Waits until the operator counts so many ready ones; to list them all would keep the API server from it.
 fn wait_metric(fixture: &Fixture, what: &str, count: usize) -> Result<()> {
     let line = format!("ottla_operator_{what}{{state=\"ready\"}} {count}\n");
@@ -183,7 +219,7 @@ struct Api {
 impl Api {
     fn open(context: &Context, fixture: &Fixture) -> Result<Api> {
         let port = Port::reserve()?;
-        let mut proxy = std::process::Command::new(fixture.kubernetes().kubectl_path());
+        let mut proxy = Command::new(fixture.kubernetes().kubectl_path());
         proxy.args(["proxy", "--port", &port.number().to_string()]);
         proxy.env("KUBECONFIG", fixture.kubernetes().kubeconfig());
         let proxy = Process::spawn("kubectl proxy", &mut proxy, &context.scratch("proxy")?.join("log"))?;
@@ -196,17 +232,6 @@ impl Api {
 
     fn ask(&self, method: &str, path: &str, body: &str) -> Result<Value> {
         serde_json::from_str(&self.text(method, path, body)?).with_context(|| format!("{method} {path}"))
-    }
-
-    /// A topic of its own name.
-    fn create(&self, name: &str, cluster: &str) -> Result<()> {
-        let topic = json!({
-            "apiVersion": "ottla.dev/v1alpha1",
-            "kind": "KafkaTopic",
-            "metadata": {"name": name},
-            "spec": {"cluster": cluster},
-        });
-        self.ask("POST", TOPICS, &topic.to_string()).map(drop)
     }
 
     /// Sends a request by HTTP/1.0, whose answers have no chunks.

@@ -102,6 +102,7 @@ const SCENARIOS: &[Scenario] = &[
     scenario("a cluster that was deleted finds its data when it is applied again", applied_again),
     scenario("another cluster's volume is refused and not written", volumes::foreign),
     scenario("a volume grows under its broker", volumes::grown),
+    scenario("the volumes of a broker get equal shares", volumes::levelled),
     scenario("an upgrade of the chart brings its definitions, and restarts nothing", upgraded),
     scenario("Helm uninstalls the operator; the cluster serves on", uninstalled),
     scenario("all deleted: definitions and claims are left, and nothing holds the namespace", removed),

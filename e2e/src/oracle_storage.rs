@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use client::{Client, ClientConfig, UpgradeType};
+use serde_json::json;
 
 use crate::batch;
 use crate::broker::{Broker, CLUSTER_ID, Kind, Volume};
@@ -34,10 +35,62 @@ pub fn run(context: &Context) -> Result<Tally> {
     check_damage(context, &mut checks, &volume)?;
     let volume = open_by_both(context, &mut checks, Kind::Kafka, ours)?;
     check_files(context.kafka()?, &mut checks, &format!("kafka then {ours}"), &volume)?;
+    checks.check("logs move between directories, on either", move_logs(context, ours));
     if ours == Kind::Ottla {
         checks.check("a cluster with a higher level is not joined", join_higher(context, volume));
     }
     Ok(checks.tally())
+}
+
+/// A node has two log directories. Kafka's tool moves all of a topic into the second one, Apache Kafka opens both and moves it
+/// into the first, and ours opens them again.
+fn move_logs(context: &Context, ours: Kind) -> Result<()> {
+    const TOOL: &str = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand";
+    let (kafka, mut volume) = (context.kafka()?, Volume::new(context, &[])?);
+    let dirs = [volume.log_dir(), volume.file("more")];
+    let named = format!("{},{}", dirs[0].display(), dirs[1].display());
+    volume.configure(&[("log.dirs", &named), ("log.segment.bytes", "1048576")])?;
+    volume.format(context, ours)?.success("format")?;
+    let (file, mut written) = (volume.file("moves.json").display().to_string(), None::<Vec<Vec<u8>>>);
+    for (kind, dir) in [(ours, Some(&dirs[1])), (Kind::Kafka, Some(&dirs[0])), (ours, None)] {
+        let broker = volume.start(context, kind)?;
+        if written.is_none() {
+            broker.create_topic(TOPIC, PARTITIONS, &[])?;
+            produce(kafka, &broker, TOPIC, "none")?;
+        }
+        let read = || {
+            (0..PARTITIONS)
+                .map(|index| broker.probe()?.fetch_all(TOPIC, index, 0))
+                .collect::<Result<Vec<_>>>()
+        };
+        let before = read()?;
+        ensure!(*written.get_or_insert_with(|| before.clone()) == before, "{kind} serves other records");
+        if let Some(dir) = dir {
+            let partition =
+                |index| json!({"topic": TOPIC, "partition": index, "replicas": [1], "log_dirs": [dir]});
+            let partitions: Vec<_> = (0..PARTITIONS).map(partition).collect();
+            std::fs::write(&file, json!({"version": 1, "partitions": partitions}).to_string())?;
+            let tool = |verb| {
+                let arguments =
+                    ["--bootstrap-server", &broker.bootstrap(), "--reassignment-json-file", &file, verb];
+                kafka.tool(TOOL, &arguments)?.success(verb)
+            };
+            tool("--execute")?;
+            process::wait_for_slowly("the logs to move", Duration::from_secs(60), || {
+                let done = tool("--verify")?.stdout.matches("completed successfully").count();
+                Ok((done == PARTITIONS as usize).then_some(()))
+            })?;
+            for (index, other) in
+                (0..PARTITIONS).flat_map(|index| dirs.iter().map(move |other| (index, other)))
+            {
+                let log = other.join(format!("{TOPIC}-{index}"));
+                ensure!(log.exists() == (other == dir), "{kind} has left {} as it was", log.display());
+            }
+            ensure!(read()? == before, "{kind} serves other records after the move");
+        }
+        (volume, ..) = broker.stop(&[])?;
+    }
+    Ok(())
 }
 
 /// Apache Kafka finalizes a level that we do not have; an empty broker of ours ends with its name instead of joining.

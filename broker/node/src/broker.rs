@@ -12,11 +12,9 @@ use futures::{StreamExt, stream};
 use image::MetadataImage;
 use model::{BrokerEpoch, ErrorCode, Offset, PartitionIndex, TopicPartition, Uuid};
 use parking_lot::Mutex;
-use storage::{AppendError, FileCache, LogAccess, LogDir, LogError, StorageError};
+use storage::{AppendError, FileCache, LogAccess, LogError, StorageError};
 use tokio::sync::{Notify, watch};
 
-use crate::boot::Boot;
-use crate::checkpoints::Checkpoints;
 use crate::config::{ListenerConfig, ListenerRole, NodeConfig, SecurityProtocol};
 use crate::cut::WaitingCuts;
 use crate::failure::Failure;
@@ -26,6 +24,7 @@ use crate::followers::Followers;
 use crate::groups::Groups;
 use crate::inbox::RequestMemory;
 use crate::lifecycle::ConnectionCounts;
+use crate::log_dirs::LogDirs;
 use crate::metadata_log::{Lane, METADATA_TOPIC, MetadataLog, RecordError, Recorded, Records};
 use crate::metrics::{Metrics, Traffic};
 use crate::partition::Partition;
@@ -70,8 +69,7 @@ impl BoundListener {
 pub(crate) struct Broker<E: Env> {
     pub(crate) env: E,
     pub(crate) config: Arc<NodeConfig>,
-    pub(crate) log_dir: LogDir<E>,
-    pub(crate) checkpoints: Checkpoints,
+    pub(crate) log_dirs: LogDirs<E>,
     pub(crate) files: Arc<FileCache<E>>,
     pub(crate) listeners: Vec<BoundListener>,
     pub(crate) metadata: Arc<MetadataLog<E>>,
@@ -113,8 +111,7 @@ impl<E: Env> Broker<E> {
     pub(crate) fn new(
         env: E,
         config: Arc<NodeConfig>,
-        log_dir: LogDir<E>,
-        boot: &Boot,
+        log_dirs: LogDirs<E>,
         files: Arc<FileCache<E>>,
         listeners: Vec<BoundListener>,
         metadata: Arc<MetadataLog<E>>,
@@ -125,7 +122,7 @@ impl<E: Env> Broker<E> {
         // A request larger than the whole memory could never be read.
         let request_memory = config.request_memory_bytes.max(config.request_bytes_max);
         let metrics = Arc::<Metrics>::default();
-        let failure = Arc::new(Failure::new(config.log_dir.clone(), Arc::clone(&metrics)));
+        let failure = Arc::new(Failure::new(config.log_dirs.clone(), Arc::clone(&metrics)));
         Self {
             image: ArcSwap::from_pointee(MetadataImage::default()),
             epoch: AtomicI64::new(-1),
@@ -151,8 +148,7 @@ impl<E: Env> Broker<E> {
             stopping: watch::Sender::new(false),
             env,
             config,
-            log_dir,
-            checkpoints: Checkpoints::new(boot),
+            log_dirs,
             files,
             listeners,
             metadata,
@@ -191,7 +187,7 @@ impl<E: Env> Broker<E> {
 
     /// The cluster's id.
     pub(crate) fn cluster_id(&self) -> &str {
-        self.log_dir.cluster_id()
+        self.log_dirs.all[0].log_dir.cluster_id()
     }
 
     /// The configuration as this node sees it, with an image.

@@ -1,4 +1,4 @@
-//! The checkpoint files of the log directory: offsets of each partition, by its name.
+//! The checkpoint files of a log directory: offsets of each partition, by its name.
 //!
 //! A topic that is deleted and created again has the name of the old one, and none of its offsets. So
 //! [`Checkpoints::forget`] goes before a new log: once it has returned, no start of the node finds an offset of an older
@@ -11,7 +11,7 @@ use model::{Offset, TopicPartition};
 use storage::{LogDir, OffsetCheckpoint, StorageError};
 use tokio::sync::Mutex;
 
-use crate::boot::Boot;
+use crate::boot::Checkpointed;
 
 /// Offsets of partitions, as one file has them.
 pub(crate) type Offsets = BTreeMap<TopicPartition, Offset>;
@@ -30,7 +30,7 @@ struct Written {
 
 impl Checkpoints {
     /// The files as the last shutdown left them.
-    pub(crate) fn new(boot: &Boot) -> Self {
+    pub(crate) fn new(boot: &Checkpointed) -> Self {
         let file = |which, offsets: &Offsets| {
             (which, Mutex::new(Written { offsets: offsets.clone(), is_certain: false }))
         };

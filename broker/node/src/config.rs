@@ -103,8 +103,8 @@ pub struct NodeConfig {
     pub replicates_by_own_listener: bool,
     /// The first of `controller.listener.names`: the listener by which controllers are asked.
     pub controller_listener: String,
-    /// `log.dirs`, of which there is one.
-    pub log_dir: PathBuf,
+    /// `log.dirs`: at least one, and first the one that has the metadata too.
+    pub log_dirs: Vec<PathBuf>,
     /// The keys of `server.properties` as given, for DescribeConfigs and as defaults of topics.
     pub static_config: BTreeMap<String, String>,
     /// `auto.create.topics.enable`.
@@ -201,7 +201,7 @@ impl NodeConfig {
             inter_broker_listener: "PLAINTEXT".to_owned(),
             replicates_by_own_listener: false,
             controller_listener: "CONTROLLER".to_owned(),
-            log_dir,
+            log_dirs: vec![log_dir],
             static_config: BTreeMap::new(),
             auto_create_topics: true,
             delete_topics: true,

@@ -3,14 +3,14 @@
 //! A cut lowers the log's recovery point, how far it is clean, and perhaps its start. Until the checkpoints say so, a crash would
 //! leave unlooked at what came in the place of what was cut off. So appends are refused until then, whoever leads by that time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use env::Env;
 use model::Offset;
 use parking_lot::Mutex;
-use storage::{LogError, OffsetCheckpoint};
+use storage::{LogAccess, LogError, OffsetCheckpoint};
 
 use crate::broker::Broker;
 use crate::partition::{Following, Partition, to_its_end};
@@ -89,13 +89,23 @@ impl<E: Env> Broker<E> {
     /// Writes down that logs were cut, and lets them take appends again. On a full disk they wait for a later attempt, and the
     /// caller goes on; a disk that does not work fails the node.
     pub(crate) async fn checkpoint_cuts(&self, cuts: Vec<Cut<E>>) {
-        let Some(Cut(first)) = cuts.first() else { return };
-        for which in [OffsetCheckpoint::RecoveryPoint, OffsetCheckpoint::Cleaner, OffsetCheckpoint::LogStart]
-        {
-            if let Err(error) = self.try_checkpoint(which).await {
-                self.storage_failed(&first.at, &error);
-                return cuts.into_iter().for_each(|cut| self.waiting_cuts.add(cut));
+        let mut failed = BTreeSet::new();
+        let dirs_of = |Cut(partition): &Cut<E>| partition.with(|log| self.log_dirs.naming(log));
+        let dirs: BTreeMap<usize, &Cut<E>> =
+            cuts.iter().rev().flat_map(|cut| dirs_of(cut).map(move |dir| (dir, cut))).collect();
+        for (dir, Cut(first)) in dirs {
+            for which in
+                [OffsetCheckpoint::RecoveryPoint, OffsetCheckpoint::Cleaner, OffsetCheckpoint::LogStart]
+            {
+                if let Err(error) = self.try_checkpoint(&self.log_dirs.all[dir], which).await {
+                    self.storage_failed(&first.at, &error);
+                    failed.insert(dir);
+                    break;
+                }
             }
+        }
+        for cut in cuts.into_iter().filter(|cut| dirs_of(cut).any(|dir| failed.contains(&dir))) {
+            self.waiting_cuts.add(cut);
         }
     }
 

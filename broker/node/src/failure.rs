@@ -1,5 +1,5 @@
-//! What disks fail at. One that does not work takes its log directory offline, and as there is one directory, the node with
-//! it; except that a full disk is waited out, and so is a lack of file handles. Damaged records are [mended](crate::mend).
+//! What disks fail at. One that does not work stops the node, also where it has other log directories;
+//! except that a full disk is waited out, and so is a lack of file handles. Damaged records are [mended](crate::mend).
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -17,7 +17,7 @@ use crate::partition::Partition;
 
 /// See the module. Whoever uses the disk tells it.
 pub(crate) struct Failure {
-    log_dir: PathBuf,
+    log_dirs: Vec<PathBuf>,
     metrics: Arc<Metrics>,
     /// How often the disk refused what it may take later.
     transient_count: AtomicU64,
@@ -38,10 +38,10 @@ pub(crate) struct DamagedLog {
 }
 
 impl Failure {
-    pub(crate) fn new(log_dir: PathBuf, metrics: Arc<Metrics>) -> Self {
+    pub(crate) fn new(log_dirs: Vec<PathBuf>, metrics: Arc<Metrics>) -> Self {
         let (damaged, damage) = Default::default();
         let reason = watch::Sender::new(None);
-        Self { log_dir, metrics, transient_count: AtomicU64::new(0), reason, damaged, damage }
+        Self { log_dirs, metrics, transient_count: AtomicU64::new(0), reason, damaged, damage }
     }
 
     /// The one place that turns a failed disk into an offline log directory.
@@ -56,7 +56,8 @@ impl Failure {
         }
         tracing::error!(partition = %at, %error, "log directory failed");
         self.metrics.offline_log_dirs.set(1);
-        self.fail(format!("log directory {} failed: {error}", self.log_dir.display()));
+        let dir = self.log_dirs.iter().find(|dir| error.path.starts_with(dir)).unwrap_or(&self.log_dirs[0]);
+        self.fail(format!("log directory {} failed: {error}", dir.display()));
     }
 
     /// Takes note of why a log was not flushed; one whose topic is gone failed nobody.

@@ -88,8 +88,7 @@ impl<E: Env> Followers<E> {
         if source.process.swap(process, Ordering::Relaxed) != process {
             source.restarted.notify_one();
         }
-        let key = (partition.topic_id, partition.at.partition.0);
-        source.partitions.lock().insert(key, Arc::clone(partition));
+        source.partitions.lock().insert(partition.key(), Arc::clone(partition));
         source.changed.notify_one();
     }
 

@@ -1,8 +1,8 @@
 //! A node from its start to its stop.
 //!
-//! The start: bind the listeners, take the log directory, open the metadata (refusing what is not supported before
+//! The start: bind the listeners, take the log directories, open the metadata (refusing what is not supported before
 //! anything is written), join the quorum, read what was committed, open the logs, register, unfence, serve. The stop:
-//! leave the cluster in order, stop leading, close every log, and mark the directory as cleanly shut down.
+//! leave the cluster in order, stop leading, close every log, and mark the directories as cleanly shut down.
 //!
 //! A node that is a controller alone registers no broker, and has no logs but that of the metadata. One that is a broker
 //! alone follows the quorum without a vote, and never decides for the cluster.
@@ -26,8 +26,8 @@ use model::{ErrorCode, NodeId};
 use parking_lot::Mutex;
 use quorum::VoterEndpoint;
 use storage::{
-    FileCache, FileError, LogConfig, LogDir, LogDirError, PartitionDirState, metadata_partition_dir,
-    read_bootstrap,
+    FileCache, FileError, LogAccess, LogConfig, LogDir, LogDirError, PartitionDirState,
+    metadata_partition_dir, read_bootstrap,
 };
 use wire::MetadataRecord;
 
@@ -36,6 +36,7 @@ use crate::broker::{BoundListener, Broker};
 use crate::config::{ListenerRole, NodeConfig};
 use crate::connection;
 use crate::cut::Cut;
+use crate::log_dirs::{self, Directory, LogDirs};
 use crate::metadata_log::{MetadataLogError, OpenMetadataLog, RecordError, Records};
 use crate::publish::{publish, remove_later};
 
@@ -102,19 +103,20 @@ pub struct Node<E: Env> {
 }
 
 impl<E: Env> Node<E> {
-    /// Starts a node on a formatted log directory.
+    /// Starts a node on formatted log directories.
     ///
     /// # Errors
     /// When it cannot serve; nothing that was acknowledged before is lost by that.
     pub async fn start(env: E, config: NodeConfig) -> Result<Self, StartError> {
         let config = Arc::new(config);
         let (sockets, listeners) = bind(&env, &config).await?;
-        let log_dir = LogDir::open(&env, &config.log_dir, config.node_id, None).await?;
-        let bootstrap = bootstrap(&env, &log_dir).await?;
+        let log_dirs = log_dirs::open(&env, &config.log_dirs, config.node_id).await?;
+        let log_dir = &log_dirs[0];
+        let bootstrap = bootstrap(&env, log_dir).await?;
         let files = FileCache::new(&env, config.log_file_count_max);
         let metadata = OpenMetadataLog {
             env: env.protected_as(&config.controller_listener),
-            dir: metadata_partition_dir(&config.log_dir),
+            dir: metadata_partition_dir(log_dir.path()),
             files: Arc::clone(&files),
             config: metadata_log_config(&config),
             node_id: config.node_id,
@@ -128,8 +130,9 @@ impl<E: Env> Node<E> {
             retention: config.metadata_retention,
         };
         let metadata = metadata.open::<StartError>(|image| check_supported(image, &bootstrap)).await?;
-        let boot = Boot::take(&log_dir).await?;
-        let broker = Arc::new(Broker::new(env, config, log_dir, &boot, files, listeners, metadata));
+        let boot = Boot::take(&log_dirs).await?;
+        let log_dirs = LogDirs::new(log_dirs, &boot);
+        let broker = Arc::new(Broker::new(env, config, log_dirs, files, listeners, metadata));
         let (previous_epoch, is_clean) = (boot.previous_epoch, boot.is_clean);
         broker.follow_metadata(boot);
         // Controllers find each other before anybody leads.
@@ -154,7 +157,9 @@ impl<E: Env> Node<E> {
                     // Recovery may have cut logs, or the last process, which has not written it down.
                     broker.checkpoint_cuts(broker.partitions.all().iter().map(Cut::begin).collect()).await;
                 }
-                broker.set_strays_aside().await;
+                for dir in &broker.log_dirs.all {
+                    broker.set_strays_aside(dir).await;
+                }
                 broker.register_broker(previous_epoch).await?;
             }
             Ok(())
@@ -353,11 +358,12 @@ impl<E: Env> Broker<E> {
         });
     }
 
-    /// Sets aside the logs that the cluster does not assign to this node, and removes those of deleted topics.
-    async fn set_strays_aside(self: &Arc<Self>) {
+    /// Sets aside the logs that the cluster does not assign to this node, and removes those of deleted topics. Moves to this
+    /// directory begin again.
+    async fn set_strays_aside(self: &Arc<Self>, Directory { index, log_dir, .. }: &Directory<E>) {
         // A log that is being opened has a directory, and nobody knows it yet.
         let _turn = self.unopened.hold().await;
-        let contents = match self.log_dir.list().await {
+        let contents = match log_dir.list().await {
             Ok(contents) => contents,
             Err(error) => return tracing::warn!(%error, "list log directory"),
         };
@@ -366,12 +372,20 @@ impl<E: Env> Broker<E> {
         }
         for dir in contents.partitions {
             match dir.state {
-                PartitionDirState::Deleted => remove_later(self, dir, Duration::ZERO),
+                PartitionDirState::Deleted => remove_later(self, *index, dir, Duration::ZERO),
+                PartitionDirState::Future => match self.partitions.at(&dir.partition) {
+                    Some(partition) if partition.with(|log| log.has_files()) => {
+                        self.log_dirs.wanted.lock().insert(partition.key(), *index);
+                        remove_later(self, *index, dir, Duration::ZERO);
+                    }
+                    // It may be all that is left of a partition.
+                    _ => tracing::warn!(dir = %dir.name, "part of a copy of a log that is not here"),
+                },
                 PartitionDirState::Current
                     if self.partitions.at(&dir.partition).is_none()
                         && !self.unopened.contains(&dir.partition) =>
                 {
-                    match self.log_dir.retire(&dir.partition, PartitionDirState::Stray).await {
+                    match log_dir.retire(&dir.partition, PartitionDirState::Stray).await {
                         Ok(stray) => {
                             tracing::warn!(partition = %dir.partition, dir = %stray.name, "set aside stray log");
                         }

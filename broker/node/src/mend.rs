@@ -90,6 +90,9 @@ impl<E: Env> Broker<E> {
         let DamagedLog { topic_id, index, segment } = damaged;
         // It may have been deleted, or moved away.
         let Some(partition) = self.partitions.by_id(topic_id, index) else { return true };
+        if partition.with(|log| log.future().is_some()) {
+            return false;
+        }
         let copy = |offset| self.copy(&partition, offset);
         match storage::mend_segment(&*partition, segment, copy).await {
             Ok(is_mended) => {

@@ -19,6 +19,7 @@ use storage::{
 };
 use tokio::sync::oneshot;
 
+use crate::follower_session::Key;
 use crate::metadata_log::read_parts;
 use crate::metrics::{Gauge, TrafficCounters};
 use crate::waiters::{FetchWaiter, WaiterList};
@@ -94,6 +95,11 @@ impl<E: Env> Partition<E> {
             traffic: TrafficCounters::default(),
             fetch_lag: Gauge::default(),
         }
+    }
+
+    /// Its topic's id and its number.
+    pub(crate) fn key(&self) -> Key {
+        (self.topic_id, self.at.partition.0)
     }
 
     /// The log, when nothing uses the partition any more.

@@ -19,11 +19,13 @@ use storage::{
     read_partition_metadata, write_partition_metadata,
 };
 
-use crate::boot::Boot;
+use crate::boot::{Boot, Checkpointed};
 use crate::broker::Broker;
+use crate::checkpoints::Offsets;
 use crate::cut::Cut;
 use crate::groups::OFFSETS_TOPIC;
 use crate::log_config::log_config;
+use crate::log_dirs::Placer;
 use crate::partition::Partition;
 use crate::transactions::{TRANSACTIONS_TOPIC, may_coordinate, open_transactions};
 
@@ -172,16 +174,21 @@ async fn open_and_lead<E: Env>(
         let boot = broker.unopened.boot_of(&topic, index).unwrap_or_else(|| Arc::clone(&boot));
         openings.push(Opening { topic, index, registration, config, boot });
     }
+    let (placer, opens_any) = (Placer::new(), !openings.is_empty());
     let opened = futures::stream::iter(openings)
-        .map(|opening| open(broker, opening))
+        .map(|opening| open(broker, &placer, opening))
         .buffer_unordered(broker.config.recovery_concurrency.max(1));
     opened.for_each(|()| std::future::ready(())).await;
+    if opens_any && broker.log_dirs.all.len() > 1 {
+        broker.log_dirs.report_due.notify_one();
+        broker.log_dirs.move_due.notify_one();
+    }
     remove_partitions(broker, gone).await;
 }
 
-async fn open<E: Env>(broker: &Arc<Broker<E>>, opening: Opening) {
+async fn open<E: Env>(broker: &Arc<Broker<E>>, placer: &Placer, opening: Opening) {
     let at = TopicPartition::new(&*opening.topic.name, opening.index);
-    match open_log(broker, &at, &opening).await {
+    match open_log(broker, placer, &at, &opening).await {
         Ok(log) => {
             let partition = Arc::new(Partition::new(at.clone(), opening.topic.id, log));
             broker.partitions.insert(Arc::clone(&partition));
@@ -245,38 +252,39 @@ impl OpenFailure {
 
 async fn open_log<E: Env>(
     broker: &Broker<E>,
+    placer: &Placer,
     at: &TopicPartition,
     opening: &Opening,
 ) -> Result<storage::Log<E>, OpenFailure> {
-    let boot = &opening.boot;
-    let dir = broker.log_dir.partition_path(at);
+    let believed = opening.registration.directory_of(broker.config.node_id);
+    let home = placer.place(broker, (at, opening.topic.id), believed).await?;
+    let dir = home.log_dir.partition_path(at);
     let on_disk = read_partition_metadata(&broker.env, &dir).await?;
     let is_of_another = on_disk.is_some_and(|id| id != opening.topic.id);
     if is_of_another && !mistakes::is_made(Mistake::NewTopicTakesAnOldLog) {
         // A topic of that name that was deleted and created again while this node was down.
         let retired =
-            broker.log_dir.retire(at, PartitionDirState::Stray).await.map_err(|error| error.source)?;
+            home.log_dir.retire(at, PartitionDirState::Stray).await.map_err(|error| error.source)?;
         tracing::warn!(partition = %at, dir = %retired.name, "set aside the log of another topic of this name");
     }
     let is_known = on_disk == Some(opening.topic.id);
     if !is_known {
-        broker.checkpoints.forget(&broker.log_dir, &BTreeSet::from([at.clone()])).await?;
+        home.checkpoints.forget(&home.log_dir, &BTreeSet::from([at.clone()])).await?;
     }
+    let checkpointed = opening.boot.checkpointed.get(home.index).filter(|_| is_known);
+    let offset = |of: fn(&Checkpointed) -> &Offsets| {
+        checkpointed.and_then(|checkpointed| of(checkpointed).get(at)).copied().unwrap_or_default()
+    };
     let log = OpenLog {
         env: broker.env.clone(),
         files: Arc::clone(&broker.files),
         dir: dir.clone(),
         config: Arc::clone(&opening.config),
-        is_clean: boot.is_clean,
-        recovery_point: boot.recovery_points.get(at).copied().filter(|_| is_known).unwrap_or_default(),
-        log_start_offset: boot.log_starts.get(at).copied().filter(|_| is_known).unwrap_or_default(),
-        high_watermark: boot.high_watermarks.get(at).copied().filter(|_| is_known).unwrap_or_default(),
-        first_dirty_offset: boot
-            .first_dirty_offsets
-            .get(at)
-            .copied()
-            .filter(|_| is_known)
-            .unwrap_or_default(),
+        is_clean: opening.boot.is_clean,
+        recovery_point: offset(|of| &of.recovery_points),
+        log_start_offset: offset(|of| &of.log_starts),
+        high_watermark: offset(|of| &of.high_watermarks),
+        first_dirty_offset: offset(|of| &of.first_dirty_offsets),
     };
     let mut log = log.open().await?;
     if !is_known && log.log_end_offset() == Offset(0) {
@@ -366,12 +374,16 @@ async fn remove_partitions<E: Env>(broker: &Arc<Broker<E>>, gone: Gone<E>) {
             broker.groups.resign_one(partition.at.partition).await;
         }
         storage::retire(&*partition).await;
-        let delay_ms = partition.with(|log| log.config().file_delete_delay_ms);
-        retiring.push((partition.at.clone(), delay_ms));
+        broker.log_dirs.wanted.lock().remove(&partition.key());
+        let (dir, delay_ms) =
+            partition.with(|log| (broker.log_dirs.of(log), log.config().file_delete_delay_ms));
+        retiring.push((partition.at.clone(), dir, delay_ms));
     }
-    retiring.extend(gone.unopened.into_iter().map(|at| (at, 0)));
-    for (at, delay_ms) in &retiring {
-        let renamed = match broker.log_dir.retire(at, PartitionDirState::Deleted).await {
+    for at in gone.unopened {
+        retiring.extend(broker.log_dirs.all.iter().map(|dir| (at.clone(), dir, 0)));
+    }
+    for (at, home, delay_ms) in &retiring {
+        let renamed = match home.log_dir.retire(at, PartitionDirState::Deleted).await {
             Ok(retired) => Some(retired),
             // One that was never opened, or never had a record.
             Err(RetireError { source, .. }) if source.source.kind() == io::ErrorKind::NotFound => None,
@@ -381,21 +393,28 @@ async fn remove_partitions<E: Env>(broker: &Arc<Broker<E>>, gone: Gone<E>) {
             }
         };
         if let Some(dir) = renamed {
-            remove_later(broker, dir, Duration::from_millis(*delay_ms.max(&0) as u64));
+            remove_later(broker, home.index, dir, Duration::from_millis(*delay_ms.max(&0) as u64));
         }
     }
-    let gone: BTreeSet<TopicPartition> = retiring.into_iter().map(|(at, _)| at).collect();
-    if let Err(error) = broker.checkpoints.forget(&broker.log_dir, &gone).await {
-        tracing::warn!(%error, "take deleted partitions out of the checkpoints; tried again before their names are used");
+    let gone: BTreeSet<TopicPartition> = retiring.into_iter().map(|(at, ..)| at).collect();
+    for dir in &broker.log_dirs.all {
+        if let Err(error) = dir.checkpoints.forget(&dir.log_dir, &gone).await {
+            tracing::warn!(%error, "take deleted partitions out of the checkpoints; tried again before their names are used");
+        }
     }
 }
 
-/// Removes a retired directory after a while.
-pub(crate) fn remove_later<E: Env>(broker: &Arc<Broker<E>>, dir: storage::PartitionDir, delay: Duration) {
+/// Removes a retired directory from the log directory of this index after a while.
+pub(crate) fn remove_later<E: Env>(
+    broker: &Arc<Broker<E>>,
+    index: usize,
+    dir: storage::PartitionDir,
+    delay: Duration,
+) {
     let owner = Arc::clone(broker);
     broker.spawn("remove-partition", async move {
         owner.env.sleep(delay).await;
-        if let Err(error) = owner.log_dir.remove(&dir).await {
+        if let Err(error) = owner.log_dirs.all[index].log_dir.remove(&dir).await {
             tracing::warn!(dir = %dir.name, %error, "remove deleted partition; tried again at the next start");
         }
     });

@@ -47,8 +47,7 @@ impl ReplicationThrottle {
         }
         let rate = self.bytes_per_second_max(broker);
         *debt = left(*debt, rate, broker.env.now());
-        let wait = (debt.1 / rate).min(LOOK_INTERVAL.as_secs_f64());
-        (wait > 0.0).then(|| debt.0 + Duration::from_secs_f64(wait))
+        wait(debt.1, rate).map(|wait| debt.0 + wait)
     }
 
     /// `size_bytes` were copied to the replica on node `to`, whether it is throttled or not.
@@ -90,4 +89,24 @@ impl ReplicationThrottle {
 
 fn left((since, bytes): (Instant, f64), bytes_per_second: f64, now: Instant) -> (Instant, f64) {
     (now, (bytes - now.saturating_since(since).as_secs_f64() * bytes_per_second).max(0.0))
+}
+
+/// How long so many bytes take, until the rate is looked at again; `None` when no clock would show it.
+fn wait(bytes: f64, bytes_per_second: f64) -> Option<Duration> {
+    let seconds = (bytes / bytes_per_second).min(LOOK_INTERVAL.as_secs_f64());
+    Some(Duration::from_secs_f64(seconds)).filter(|wait| !wait.is_zero())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What rounding left of a debt was waited for until now, again and again: no time passed to pay it off.
+    #[test]
+    fn nobody_waits_for_less_than_a_nanosecond() {
+        assert_eq!(wait(1e-4, 1e6), None);
+        assert_eq!(wait(1e6, f64::MAX), None);
+        assert_eq!(wait(1.0, 1e6), Some(Duration::from_micros(1)));
+        assert_eq!(wait(1e9, 1e6), Some(LOOK_INTERVAL));
+    }
 }

@@ -130,7 +130,7 @@ fn node_config(
         inter_broker_listener: listeners.inter_broker,
         replicates_by_own_listener: replicates_by_own_listener(entries)?,
         controller_listener: listeners.controller,
-        log_dir: log_dir(entries)?,
+        log_dirs: log_dirs(entries)?,
         static_config: static_config(entries),
         auto_create_topics: entries.boolean("auto.create.topics.enable"),
         delete_topics: entries.boolean("delete.topic.enable"),
@@ -213,26 +213,29 @@ fn consumers_read_in_their_rack(entries: &Entries<'_>) -> Result<bool, ConfigErr
     }
 }
 
-/// The one log directory: `log.dirs`, else `log.dir`.
-fn log_dir(entries: &Entries<'_>) -> Result<PathBuf, ConfigError> {
+/// `log.dirs`, else `log.dir`; first the one with the metadata.
+fn log_dirs(entries: &Entries<'_>) -> Result<Vec<PathBuf>, ConfigError> {
     let key = if entries.is_given("log.dirs") { "log.dirs" } else { "log.dir" };
-    let dirs = entries.list(key);
-    let dir = match &dirs[..] {
-        [dir] if !dir.is_empty() => PathBuf::from(dir),
-        [] | [_] => return Err(entries.error(key, format!("{key} names no directory"))),
-        _ => {
-            let message = format!("{key} names {} directories; only one is served so far", dirs.len());
-            return Err(entries.error(key, message));
+    let mut dirs: Vec<PathBuf> = Vec::new();
+    for dir in entries.list(key).iter().filter(|dir| !dir.is_empty()).map(PathBuf::from) {
+        if let Some(other) = dirs.iter().find(|other| other.starts_with(&dir) || dir.starts_with(other)) {
+            let (other, dir) = (other.display(), dir.display());
+            return Err(entries.error(key, format!("{key} names {other} and {dir}; none may be in another")));
         }
-    };
-    match entries.text("metadata.log.dir") {
-        Some(metadata) if dir != std::path::Path::new(&metadata) => {
-            let message = "metadata.log.dir is not the log directory; a directory of its own for the metadata log is \
-                           not served so far";
-            Err(entries.error("metadata.log.dir", message))
-        }
-        _ => Ok(dir),
+        dirs.push(dir);
     }
+    if dirs.is_empty() {
+        return Err(entries.error(key, format!("{key} names no directory")));
+    }
+    if let Some(metadata) = entries.text("metadata.log.dir") {
+        let Some(position) = dirs.iter().position(|dir| dir == std::path::Path::new(&metadata)) else {
+            let message = "metadata.log.dir is none of the log directories; a directory of its own for the metadata log \
+                           is not served so far";
+            return Err(entries.error("metadata.log.dir", message));
+        };
+        dirs[..=position].rotate_right(1);
+    }
+    Ok(dirs)
 }
 
 /// The keys as given. Kafka fills in `node.id` and `broker.id` from each other.

@@ -51,6 +51,7 @@ fn code_of(error: &StartError) -> ExitCode {
             LogDirError::Locked(_) => ExitCode::Locked,
             LogDirError::NotWritable { .. } => ExitCode::NotWritable,
             LogDirError::OtherCluster { .. } | LogDirError::OtherNode { .. } => ExitCode::Identity,
+            LogDirError::Duplicate(..) => ExitCode::Other,
             LogDirError::File(error) => of_file(error),
         },
         StartError::UnsupportedFeature(_) => ExitCode::UnsupportedLevel,

@@ -20,7 +20,7 @@ ottla-broker [--override KEY=VALUE]... server.properties
 
 Keys, defaults and rules are those of Apache Kafka 4.3. A key that Kafka does not know stops the start and names the \
 nearest one that it knows; so does a value that the key does not accept. What would be missed if it were passed over \
-(several log directories, security protocols with SASL, an authorizer, tiered storage) is refused. Other known keys that do nothing are named in a warning at the start, unless they have their \
+(security protocols with SASL, an authorizer, tiered storage) is refused. Other known keys that do nothing are named in a warning at the start, unless they have their \
 default; those of features that refuse their own requests, in a notice.
 
 ";

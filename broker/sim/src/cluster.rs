@@ -20,7 +20,9 @@ use crate::{Host, World};
 
 pub(crate) const PORT: u16 = 9092;
 pub(crate) const CONTROLLER_PORT: u16 = 9093;
+/// The log directory with the metadata, and all that a node may have.
 pub(crate) const LOG_DIR: &str = "/data";
+pub(crate) const LOG_DIRS: [&str; 3] = [LOG_DIR, "/more", "/most"];
 
 /// `metadata.version` 4.3-IV0.
 const METADATA_VERSION: i16 = 30;
@@ -236,7 +238,7 @@ fn format(plan: &Plan, node_id: NodeId) -> Format {
     Format {
         cluster_id: Uuid([7; 16]).to_string(),
         node_id,
-        log_dirs: vec![PathBuf::from(LOG_DIR)],
+        log_dirs: plan.log_dirs.iter().map(PathBuf::from).collect(),
         metadata_log_dir: PathBuf::from(LOG_DIR),
         feature_levels: [
             ("metadata.version".to_owned(), METADATA_VERSION),

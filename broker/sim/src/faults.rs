@@ -55,7 +55,7 @@ pub(crate) enum Fault {
     BitRot,
     /// A sector of the records of a partition is another one.
     DamagedRecords,
-    /// Another disk takes the place of the one that had the partitions.
+    /// Another disk takes the place of one that had partitions.
     EmptyDisk,
     ClockJump,
 }
@@ -176,7 +176,7 @@ pub(crate) async fn strike(
         };
         if loses_records && plan.brokers_count > 1 {
             ends.drain(..).for_each(|(_, undo)| undo());
-            lose_one(world, cluster, fault, &mut rng, &read_damaged).await;
+            lose_one(world, cluster, plan, fault, &mut rng, &read_damaged).await;
         } else if fault == Fault::Silence {
             ends.drain(..).for_each(|(_, undo)| undo());
             silence_one(world, cluster, &mut rng).await;
@@ -203,6 +203,7 @@ pub(crate) async fn strike(
 async fn lose_one(
     world: &World,
     cluster: &Cluster,
+    plan: &Plan,
     fault: Fault,
     rng: &mut Rng,
     read_damaged: impl Fn(NodeId),
@@ -224,7 +225,7 @@ async fn lose_one(
         cluster.witness().partitions.lock().may_have_lost(member.id, fault == Fault::PowerLoss);
         if fault == Fault::EmptyDisk {
             let metadata = storage::metadata_partition_dir(Path::new(LOG_DIR));
-            member.host.lose_dirs(Path::new(LOG_DIR), |name| !metadata.ends_with(name));
+            member.host.lose_dirs(Path::new(rng.choose(plan.log_dirs)), |name| !metadata.ends_with(name));
         }
         if fault == Fault::DamagedRecords {
             member.host.damage(are_records);

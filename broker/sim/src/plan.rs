@@ -10,12 +10,15 @@ use node::{ClusterConfig, ControllerAddress, ListenerConfig, ListenerRole, NodeC
 use quorum::{RetentionPolicy, SnapshotPolicy, Timeouts};
 
 use crate::World;
-use crate::cluster::{CONTROLLER_PORT, LOG_DIR, PORT, host_name};
+use crate::cluster::{CONTROLLER_PORT, LOG_DIR, LOG_DIRS, PORT, host_name};
 use crate::faults::{FAULTS, Fault};
 use crate::rng::Rng;
 
 /// How many brokers a seed may have; three most often.
 const BROKERS_COUNTS: [i32; 8] = [1, 2, 3, 3, 3, 3, 4, 5];
+
+/// How many log directories its nodes may have; one most often.
+const LOG_DIRS_COUNTS: [usize; 8] = [1, 1, 1, 1, 1, 1, 2, 3];
 
 /// How many controllers there are where they are nodes of their own.
 const CONTROLLERS_COUNT: i32 = 3;
@@ -72,6 +75,8 @@ pub struct Plan {
     pub(crate) buggifies: bool,
     /// Whether the configuration names the voters, as before KIP-853, and not the metadata log.
     pub(crate) has_static_voters: bool,
+    /// The log directories of each node.
+    pub(crate) log_dirs: &'static [&'static str],
     cluster: ClusterConfig,
 }
 
@@ -107,7 +112,16 @@ impl Plan {
         if may_lose {
             faults.extend([Fault::PowerLoss, Fault::PowerLossOfAll]);
         }
+        let log_dirs = &LOG_DIRS[..*rng.choose(&LOG_DIRS_COUNTS)];
+        if log_dirs.len() > 1 {
+            // Damage moves with its log, where the disk does not know of it.
+            faults
+                .iter_mut()
+                .filter(|fault| **fault == Fault::DamagedRecords)
+                .for_each(|fault| *fault = Fault::EmptyDisk);
+        }
         Self {
+            log_dirs,
             brokers_count,
             lone_controllers_count: if brokers_count > 2 && rng.one_in(4) { CONTROLLERS_COUNT } else { 0 },
             flush,
@@ -204,6 +218,7 @@ impl Plan {
                 false => self.controllers().map(controller).collect(),
             },
             static_config,
+            log_dirs: self.log_dirs.iter().map(PathBuf::from).collect(),
             auto_create_topics: false,
             replication_factor_default: self.replicas_count,
             offsets_topic_partition_count: 4,

@@ -12,8 +12,9 @@ use model::{NodeId, Offset, TopicPartition, Uuid};
 use records::{Batches, DECOMPRESSED_BYTES_MAX, RecordIter};
 use storage::{LogDir, OffsetCheckpoint, PartitionDirState, read_partition_metadata};
 
-use crate::cluster::{Cluster, LOG_DIR};
+use crate::cluster::Cluster;
 use crate::history::History;
+use crate::plan::Plan;
 use crate::run::COMPACTED_TOPIC;
 use crate::sim_env::SimEnv;
 use crate::trace::TraceHash;
@@ -37,11 +38,12 @@ struct Replica {
 ///
 /// # Panics
 /// When two differ.
-pub(crate) async fn compare(cluster: &Cluster, history: &History) -> usize {
+pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -> usize {
     let mut partitions: BTreeMap<(TopicPartition, Uuid), Vec<Replica>> = BTreeMap::new();
-    for member in cluster.members() {
+    let members = cluster.members().iter();
+    for (member, path) in members.flat_map(|member| plan.log_dirs.iter().map(move |path| (member, path))) {
         let env = member.host.boot();
-        let dir = LogDir::open(&env, Path::new(LOG_DIR), member.id, None).await;
+        let dir = LogDir::open(&env, Path::new(path), member.id, None).await;
         let dir = dir.unwrap_or_else(|error| panic!("unreadable: {error}"));
         let committed = dir.read_checkpoint(OffsetCheckpoint::HighWatermark).await;
         let committed = committed.unwrap_or_else(|error| panic!("unreadable: {error}"));
@@ -58,7 +60,14 @@ pub(crate) async fn compare(cluster: &Cluster, history: &History) -> usize {
             let deleted_to = deleted.get(&found.partition).copied().unwrap_or_default();
             let (start, batches) = read(&env, &path).await;
             let replica = Replica { node: member.id, high_watermark, deleted_to, start, batches };
-            partitions.entry((found.partition, topic_id)).or_default().push(replica);
+            let replicas = partitions.entry((found.partition, topic_id)).or_default();
+            assert!(
+                replicas.iter().all(|other| other.node != member.id),
+                "twice on {}: {}",
+                member.id,
+                found.name
+            );
+            replicas.push(replica);
         }
     }
     partitions.retain(|_, replicas| replicas.len() > 1);

@@ -22,7 +22,7 @@ use crate::replicas;
 use crate::trace::TraceHash;
 use crate::workload::{
     Desk, Moves, SharedTopic, Table, Topics, change_topics, change_voters, commit_and_peek, consume_in_group,
-    drain, group_offsets_are_kept, hand_over, move_replicas, nobody_is_left, overtake, read_along,
+    drain, group_offsets_are_kept, hand_over, move_logs, move_replicas, nobody_is_left, overtake, read_along,
     read_replicas, relax_isr_min, trim, watch_bounds, write_once, write_plain,
 };
 
@@ -133,10 +133,14 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
             desk.begin("change-voters", change_voters(desk.clone(), plan.controllers().collect()));
         }
         let moves = Moves::default();
+        let groups = SharedTopic { name: "__consumer_offsets".to_owned(), partitions_count: 4 };
+        let mut moved = vec![events.clone(), trimmed.clone(), compacted];
+        moved.extend(is_read.then_some(groups));
+        if plan.log_dirs.len() > 1 {
+            let brokers = plan.brokers().collect();
+            desk.begin("move-logs", move_logs(desk.clone(), moved.clone(), brokers, plan.log_dirs));
+        }
         if plan.brokers_count > 1 {
-            let groups = SharedTopic { name: "__consumer_offsets".to_owned(), partitions_count: 4 };
-            let mut moved = vec![events.clone(), trimmed.clone(), compacted];
-            moved.extend(is_read.then_some(groups));
             let brokers = plan.brokers().collect();
             desk.begin("move-replicas", move_replicas(desk.clone(), moved, brokers, moves.clone()));
         }
@@ -182,7 +186,7 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
             read_everything(&desk, &shared, &kept).await;
         }
         cluster.stop().await;
-        replicas::compare(&cluster, &history).await;
+        replicas::compare(&cluster, &plan, &history).await;
         rate
     });
     let report = RunReport {

@@ -11,6 +11,9 @@ use model::Instant;
 
 use crate::world::Shared;
 
+/// So many sleeps end in no poll but that of a task that never lets another run, nor time pass.
+const SLEEP_COUNT_MAX: u32 = 1_000_000;
+
 /// A timer that fires within this time is a near one.
 const NEAR_NANOS: u64 = 20_000_000;
 
@@ -93,6 +96,9 @@ impl Future for Sleep {
         if state.now >= sleep.deadline {
             // It has fired.
             sleep.timer = None;
+            let (now, (at, count)) = (state.now, state.ended_sleeps);
+            state.ended_sleeps = (now, if at == now { count + 1 } else { 1 });
+            assert!(count < SLEEP_COUNT_MAX, "a task spins: it sleeps until now, again and again");
             return Poll::Ready(());
         }
         match &sleep.timer {

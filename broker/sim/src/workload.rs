@@ -20,7 +20,7 @@ use client::{Client, ClientConfig, ConnectionConfig};
 use env::Env;
 use model::{Instant, LeaderEpoch, Offset, PartitionIndex, TopicPartition};
 
-pub(crate) use balance::{Moves, move_replicas};
+pub(crate) use balance::{Moves, move_logs, move_replicas};
 pub(crate) use group::{commit_and_peek, consume_in_group, group_offsets_are_kept, nobody_is_left};
 pub(crate) use handover::hand_over;
 pub(crate) use read::{drain, read_along, read_replicas, watch_bounds};

@@ -74,6 +74,8 @@ pub(crate) struct State {
     tasks: HashMap<TaskId, Task>,
     tasks_next: TaskId,
     pub(crate) timers: Timers,
+    /// When a sleep ended last, and how many did then.
+    pub(crate) ended_sleeps: (Instant, u32),
     time_limit: Instant,
 }
 
@@ -150,6 +152,7 @@ impl World {
             tasks: HashMap::default(),
             tasks_next: MAIN + 1,
             timers: Timers::default(),
+            ended_sleeps: (start, 0),
             time_limit: start + TIME_LIMIT,
         };
         let woken = Arc::default();

@@ -179,6 +179,17 @@ fn waiting_forever_while_others_are_busy_is_a_failure() {
 }
 
 #[test]
+#[should_panic(expected = "spins")]
+fn sleeping_until_now_for_ever_is_a_failure() {
+    let world = World::new(1);
+    world.block_on(async {
+        loop {
+            world.sleep(Duration::ZERO).await;
+        }
+    });
+}
+
+#[test]
 #[should_panic(expected = "deadlock")]
 fn a_deadlock_is_a_failure() {
     World::new(1).block_on(std::future::pending::<()>());

@@ -297,6 +297,6 @@ async fn create_now<E: Env>(log: &impl LogAccess<E>) -> Result<(), LogError> {
 
 async fn rebuild_indexes<E: Env>(log: &impl LogAccess<E>, base: Offset) -> Result<(), StorageError> {
     let Some(rebuild) = log.with(|log| log.begin_index_rebuild(base)) else { return Ok(()) };
-    let scan = rebuild.run().await?;
+    let scan = rebuild.run().await;
     log.with(|log| log.finish_index_rebuild(&rebuild, scan))
 }

@@ -27,6 +27,9 @@ pub enum OffsetCheckpoint {
 }
 
 impl OffsetCheckpoint {
+    /// All of them.
+    pub const ALL: [Self; 4] = [Self::RecoveryPoint, Self::LogStart, Self::HighWatermark, Self::Cleaner];
+
     /// Kafka's name for the file.
     pub fn file_name(self) -> &'static str {
         match self {

@@ -150,7 +150,7 @@ impl From<StorageError> for MendError {
 }
 
 /// Writes the segment that holds `at` anew from where it is damaged on, if it is, with what `copy` gets: the batches of
-/// another replica from an offset on, as far as they are committed. Whether it was.
+/// another replica from an offset on, as far as they are committed. Whether it was; one of a log that moves is left alone.
 ///
 /// # Errors
 /// [`MendError`]. The log is as it was, unless it [failed](crate::Log::failure).

@@ -115,6 +115,11 @@ impl<T: Entry> IndexFile<T> {
         self.stored_count
     }
 
+    /// What they take there.
+    pub fn stored_bytes(&self) -> u64 {
+        u64::from(self.stored_count) * T::SIZE_BYTES as u64
+    }
+
     pub fn size_bytes(&self) -> u64 {
         u64::from(self.count()) * T::SIZE_BYTES as u64
     }
@@ -144,8 +149,7 @@ impl<T: Entry> IndexFile<T> {
         }
         let mut bytes = Vec::with_capacity(self.pending.len() * T::SIZE_BYTES);
         self.pending.iter().for_each(|entry| entry.encode(base, &mut bytes));
-        let position = u64::from(self.stored_count) * T::SIZE_BYTES as u64;
-        file.write_at(&mut [std::io::IoSlice::new(&bytes)], position)
+        file.write_at(&mut [std::io::IoSlice::new(&bytes)], self.stored_bytes())
             .map_err(|source| StorageError::new("write", &path(), source))?;
         self.stored_count += self.pending.len() as u32;
         self.pending.clear();

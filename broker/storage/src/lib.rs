@@ -54,9 +54,12 @@ pub use file_cache::{FileCache, OPEN_FILE_COUNT_MAX_DEFAULT};
 pub use format::{ControllerEndpoint, Format, FormatError, InitialController, InitialControllers};
 pub use large_records::validate_large;
 pub use leader_epochs::LeaderEpochs;
-pub use log::{AppendInfo, Dirt, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice, Removal};
+pub use log::{
+    AppendInfo, Dirt, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice, Relocation, Removal,
+};
 pub use log_dir::{
-    LogDir, LogDirContents, LogDirError, PartitionDir, PartitionDirState, RetireError, metadata_partition_dir,
+    LogDir, LogDirContents, LogDirError, PartitionDir, PartitionDirState, RetireError,
+    metadata_partition_dir, retire_superseded,
 };
 pub use meta_properties::MetaProperties;
 pub use pages::{Missing, Pages};

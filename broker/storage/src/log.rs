@@ -16,6 +16,7 @@ mod flush;
 mod open;
 mod read;
 mod rebuild;
+mod relocation;
 mod replacement;
 mod retention;
 mod scan;
@@ -43,6 +44,8 @@ pub(crate) use cleaning::{CleaningRound, LastBatch, SourceSegment};
 pub use open::OpenLog;
 pub(crate) use read::FoundBatch;
 pub use read::{ReadRequest, ReadSlice};
+pub(crate) use relocation::SUPERSEDES_FILE_NAME;
+pub use relocation::{FutureLog, Relocation};
 pub(crate) use replacement::{commit_cleaned, drop_cleaned, finish_committed};
 pub use retention::Removal;
 
@@ -86,6 +89,8 @@ pub struct Log<E: Env> {
     condition: Condition,
     /// Whether the files of a cleaned segment have names that are not theirs yet.
     is_renaming: bool,
+    /// See [`relocation`].
+    future: Option<Box<FutureLog>>,
 }
 
 /// What a flush has to write besides batches.
@@ -274,9 +279,9 @@ impl<E: Env> Log<E> {
         Arc::clone(&self.file_gate)
     }
 
-    /// The turn to wait for, while files of the log do not have their names.
+    /// The turn to wait for, while files of the log do not have their names, or are about to have others.
     pub(crate) fn renaming(&self) -> Option<Arc<FileGate>> {
-        self.is_renaming.then(|| self.file_gate())
+        (self.is_renaming || self.is_being_taken_over()).then(|| self.file_gate())
     }
 
     /// Ends the log; see [`crate::retire`].

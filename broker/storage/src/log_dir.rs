@@ -10,12 +10,13 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use env::{Disk, Env};
+use env::{DirEntry, Disk, Env};
 use model::{BrokerEpoch, NodeId, Offset, TopicPartition, Uuid};
 
 use crate::checkpoint::OffsetCheckpoint;
 use crate::clean_shutdown::CleanShutdown;
 use crate::error::StorageError;
+use crate::log::SUPERSEDES_FILE_NAME;
 use crate::meta_properties::MetaProperties;
 use crate::small_file::FileError;
 
@@ -79,6 +80,13 @@ pub enum LogDirError {
         /// Whose it is.
         found: NodeId,
     },
+    /// Two directories of a node have a log of the same partition, and nothing says which one counts.
+    #[error(
+        "{} and {} are logs of the same partition: move the one that is out of date out of its log directory",
+        .0.display(),
+        .1.display()
+    )]
+    Duplicate(PathBuf, PathBuf),
     /// A file of it could not be read or written.
     #[error(transparent)]
     File(#[from] FileError),
@@ -174,6 +182,24 @@ impl<E: Env> LogDir<E> {
         self.path.join(at.to_string())
     }
 
+    /// Whether a partition has a directory here.
+    pub async fn has(&self, at: &TopicPartition) -> Result<bool, StorageError> {
+        Ok(self.files_of(at).await?.is_some())
+    }
+
+    async fn files_of(&self, at: &TopicPartition) -> Result<Option<Vec<DirEntry>>, StorageError> {
+        let path = self.partition_path(at);
+        match self.env.disk().list(&path).await {
+            Ok(entries) => Ok(Some(entries)),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(StorageError::new("list", &path, error)),
+        }
+    }
+
+    async fn supersedes(&self, at: &TopicPartition) -> Result<bool, StorageError> {
+        Ok(self.files_of(at).await?.into_iter().flatten().any(|entry| entry.name == SUPERSEDES_FILE_NAME))
+    }
+
     /// The partition directories, and what does not belong here.
     pub async fn list(&self) -> Result<LogDirContents, StorageError> {
         let entries = self.env.disk().list(&self.path).await.map_err(StorageError::of("list", &self.path))?;
@@ -255,6 +281,30 @@ impl<E: Env> LogDir<E> {
     pub async fn write_clean_shutdown(&self, broker_epoch: BrokerEpoch) -> Result<(), StorageError> {
         CleanShutdown::write(&self.env, &self.path, broker_epoch).await
     }
+}
+
+/// Leaves each partition one directory among those of a node: a crash at the end of a [move](crate::Relocation) leaves two.
+///
+/// # Errors
+/// [`LogDirError::Duplicate`] for two that are there for another reason.
+pub async fn retire_superseded<E: Env>(log_dirs: &[LogDir<E>]) -> Result<(), LogDirError> {
+    let mut homes: BTreeMap<TopicPartition, &LogDir<E>> = BTreeMap::new();
+    for one in log_dirs.iter().filter(|_| log_dirs.len() > 1) {
+        let current = one.list().await?.partitions.into_iter();
+        for at in current.filter(|dir| dir.state == PartitionDirState::Current).map(|dir| dir.partition) {
+            let Some(other) = homes.insert(at.clone(), one) else { continue };
+            let (new, old) = match (one.supersedes(&at).await?, other.supersedes(&at).await?) {
+                (true, false) => (one, other),
+                (false, true) => (other, one),
+                _ => return Err(LogDirError::Duplicate(other.partition_path(&at), one.partition_path(&at))),
+            };
+            // The last process may have left its name in memory alone.
+            new.env.disk().sync_dir(&new.path).await.map_err(StorageError::of("sync", &new.path))?;
+            old.retire(&at, PartitionDirState::Deleted).await.map_err(|error| error.source)?;
+            homes.insert(at, new);
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]

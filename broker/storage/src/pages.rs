@@ -33,7 +33,7 @@ pub enum Missing {
     },
     /// The indexes of the segment with this base offset, which turned out to be damaged.
     Indexes(Offset),
-    /// The log's files, which it has from its first record on.
+    /// The log's files, which it has from its first record on, but for the last moment of a move.
     Files,
 }
 

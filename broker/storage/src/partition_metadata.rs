@@ -8,7 +8,7 @@ use model::Uuid;
 use crate::error::StorageError;
 use crate::small_file::{self, FileError};
 
-const FILE_NAME: &str = "partition.metadata";
+pub(crate) const FILE_NAME: &str = "partition.metadata";
 
 /// The topic id in the partition directory `dir`; `None` without the file.
 pub async fn read_partition_metadata<E: Env>(env: &E, dir: &Path) -> Result<Option<Uuid>, FileError> {

@@ -59,7 +59,7 @@ impl<E: Env> Place<E> {
         path
     }
 
-    fn file(&self, base: Offset, kind: FileKind) -> Result<Arc<FileOf<E>>, StorageError> {
+    pub fn file(&self, base: Offset, kind: FileKind) -> Result<Arc<FileOf<E>>, StorageError> {
         self.files.get((self.log, base, kind), || self.path(base, suffix_of(kind)))
     }
 
@@ -82,7 +82,7 @@ pub(crate) fn file_path(dir: &Path, base: Offset, suffix: &str) -> PathBuf {
     path
 }
 
-fn suffix_of(kind: FileKind) -> &'static str {
+pub(crate) fn suffix_of(kind: FileKind) -> &'static str {
     match kind {
         FileKind::Log => "log",
         FileKind::OffsetIndex => "index",
@@ -132,6 +132,8 @@ pub(crate) struct Segment {
     read_ends: VecDeque<Boundary>,
     /// What need not be checked before anybody gets it.
     pub checked: CheckedRanges,
+    /// Set by who copies its files, and cleared by whatever is not an append to them.
+    pub has_only_grown: bool,
     index: IndexFile<OffsetEntry>,
     time_index: IndexFile<TimeEntry>,
     aborted: IndexFile<AbortedTransaction>,
@@ -167,6 +169,7 @@ impl Segment {
             size_bytes,
             read_ends: VecDeque::new(),
             checked: CheckedRanges::default(),
+            has_only_grown: false,
             index: IndexFile::new(index_bytes),
             time_index: IndexFile::new(time_index_bytes),
             aborted: IndexFile::new(aborted_bytes),
@@ -255,6 +258,19 @@ impl Segment {
         let open =
             |kind: &FileKind| Ok((place.path(self.base, suffix_of(*kind)), place.file(self.base, *kind)?));
         all[..count].iter().map(open).collect()
+    }
+
+    /// The files that it has, and how much of each counts.
+    pub fn stored_sizes(&self) -> Vec<(FileKind, u64)> {
+        let mut sizes = vec![
+            (FileKind::Log, self.size_bytes),
+            (FileKind::OffsetIndex, self.index.stored_bytes()),
+            (FileKind::TimeIndex, self.time_index.stored_bytes()),
+        ];
+        sizes.extend(
+            self.has_aborted_file.then(|| (FileKind::AbortedTransactions, self.aborted.stored_bytes())),
+        );
+        sizes
     }
 
     /// The size of the larger index.
@@ -435,6 +451,7 @@ impl Segment {
         place: &Place<E>,
         mut scanned: Segment,
     ) -> Result<(), StorageError> {
+        self.has_only_grown = false;
         scanned.index_largest();
         for (kind, size_bytes) in [
             (FileKind::OffsetIndex, scanned.index.size_bytes()),
@@ -460,6 +477,7 @@ impl Segment {
         place: &Place<E>,
         transactions: Vec<AbortedTransaction>,
     ) -> Result<(), StorageError> {
+        self.has_only_grown = false;
         if self.aborted.count_stored() > 0 {
             let path = place.path(self.base, "txnindex");
             let file = place.create(self.base, FileKind::AbortedTransactions)?;
@@ -472,6 +490,7 @@ impl Segment {
 
     /// Cuts the file of batches (not the indexes) to `size_bytes`.
     pub fn cut<E: Env>(&mut self, place: &Place<E>, size_bytes: u64) -> Result<(), StorageError> {
+        self.has_only_grown = false;
         let path = place.path(self.base, "log");
         self.log_file(place)?.set_size(size_bytes).map_err(StorageError::of("cut", &path))?;
         self.size_bytes = size_bytes;

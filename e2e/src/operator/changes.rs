@@ -88,7 +88,7 @@ pub fn renewed(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-/// A pool of brokers comes, gets its share, gives it back and goes with all that it had.
+/// A pool of brokers with two volumes comes, gets its share, loses a volume, gives its share back and goes with all that it had.
 pub fn repooled(lab: &Lab) -> Result<()> {
     let cluster = format!("kafkacluster/{CLUSTER}");
     let patch = |patch: &str| lab.kubectl(&["patch", &cluster, "--type=json", "--patch", patch]).map(drop);
@@ -97,7 +97,7 @@ pub fn repooled(lab: &Lab) -> Result<()> {
         let started = Instant::now();
         patch(
             r#"[{"op":"add","path":"/spec/pools/-","value":{"name":"guests","roles":["broker"],"replicas":1,
-               "firstNodeId":200,"storage":{"size":"1Gi"}}}]"#,
+               "firstNodeId":200,"storage":{"size":"1Gi","volumes":2}}}]"#,
         )?;
         process::wait_for_slowly("the new broker to get its share", LIMIT, || {
             let listed = lab.ottla(CLUSTER, &["nodes", "list", "-o", "json"], "")?.stdout;
@@ -108,17 +108,21 @@ pub fn repooled(lab: &Lab) -> Result<()> {
         })?;
         lab.wait_ready(&cluster)?;
         let came = started.elapsed();
+        super::replicated::replace(lab, "data1", &format!("{CLUSTER}-guests-200"))?;
+        let started = Instant::now();
         patch(r#"[{"op":"remove","path":"/spec/pools/2"}]"#)?;
         process::wait_for_slowly("the pool to go", LIMIT, || Ok(lab.find(&set)?.is_none().then_some(())))?;
         lab.wait_ready(&cluster)?;
         println!(
             "         a pool came in {:.1} s, and went in {:.1} s",
             came.as_secs_f64(),
-            (started.elapsed() - came).as_secs_f64()
+            started.elapsed().as_secs_f64()
         );
         Ok(())
     })?;
-    ensure!(lab.find(&format!("pvc/data-{CLUSTER}-guests-200"))?.is_none(), "its claim is left");
+    for claim in ["data", "data1"].map(|volume| format!("pvc/{volume}-{CLUSTER}-guests-200")) {
+        ensure!(lab.find(&claim)?.is_none(), "{claim} is left");
+    }
     Ok(())
 }
 

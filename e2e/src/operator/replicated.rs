@@ -239,28 +239,27 @@ pub fn reformed(lab: &Lab) -> Result<()> {
 /// A broker and a controller that have lost their volumes begin anew on empty ones and get all back.
 pub fn replaced(lab: &Lab) -> Result<()> {
     let nodes = [format!("{CLUSTER}-brokers-{}", FIRST_BROKER + 1), format!("{CLUSTER}-controllers-0")];
-    while_writing(lab, || {
-        for pod in &nodes {
-            let started = Instant::now();
-            let claim = |lab: &Lab| -> Result<String> {
-                let claim = lab.find(&format!("pvc/data-{pod}"))?;
-                Ok(claim.map(|claim| text(&claim, "/metadata/uid").to_owned()).unwrap_or_default())
-            };
-            let lost = claim(lab)?;
-            lab.kubectl(&["delete", &format!("pvc/data-{pod}"), "--wait=false"])?;
-            lab.kubectl(&["delete", &format!("pod/{pod}")])?;
-            process::wait_for_slowly("another claim", LIMIT, || {
-                Ok((![lost.as_str(), ""].contains(&claim(lab)?.as_str())).then_some(()))
-            })?;
-            process::wait_for_slowly("the node to begin anew", LIMIT, || {
-                let now = pods(lab)?;
-                Ok(now.get(pod).is_some_and(|pod| pod.is_ready).then_some(()))
-            })?;
-            lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
-            println!("         {pod} has begun anew after {:.1} s", started.elapsed().as_secs_f64());
-        }
-        Ok(())
-    })
+    while_writing(lab, || nodes.iter().try_for_each(|pod| replace(lab, "data", pod)))
+}
+
+/// Deletes the claim of a pod's volume, and the pod, and waits until the cluster is what it was.
+pub fn replace(lab: &Lab, volume: &str, pod: &str) -> Result<()> {
+    let (started, claim) = (Instant::now(), format!("pvc/{volume}-{pod}"));
+    let uid = || -> Result<String> {
+        Ok(lab.find(&claim)?.map(|claim| text(&claim, "/metadata/uid").to_owned()).unwrap_or_default())
+    };
+    let lost = uid()?;
+    lab.kubectl(&["delete", &claim, "--wait=false"])?;
+    lab.kubectl(&["delete", &format!("pod/{pod}")])?;
+    process::wait_for_slowly("another claim", LIMIT, || {
+        Ok((![lost.as_str(), ""].contains(&uid()?.as_str())).then_some(()))
+    })?;
+    process::wait_for_slowly("the node to begin anew", LIMIT, || {
+        Ok(pods(lab)?.get(pod).is_some_and(|pod| pod.is_ready).then_some(()))
+    })?;
+    lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
+    println!("         {pod} has begun anew after {:.1} s", started.elapsed().as_secs_f64());
+    Ok(())
 }
 
 /// The pages of `docs/operations`: their commands as they stand there, while a client writes as long as there is a cluster.
@@ -300,7 +299,7 @@ pub fn followed(lab: &Lab) -> Result<()> {
         println!("         {name}: {:.1} s", started.elapsed().as_secs_f64());
         count += 1;
     }
-    ensure!(count >= 15, "only {count} pages have commands");
+    ensure!(count >= 16, "only {count} pages have commands");
     Ok(())
 }
 

@@ -1,4 +1,4 @@
-//! Volumes that grow, and those that end up under the wrong cluster, as restored backups and renamed claims do.
+//! Volumes that grow or share a broker, and those that end up under the wrong cluster, as restored backups and renamed claims do.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -70,12 +70,54 @@ pub fn grown(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
+/// One of a broker's two volumes has all that was written. With `rebalance.mode: Always` the other gets half, as the status says
+/// before, and a pod that restarts finds it there.
+pub fn levelled(lab: &Lab) -> Result<()> {
+    const NAME: &str = "twofold";
+    let (resource, manifest) = (format!("kafkacluster/{NAME}"), manifest(lab)?.replace(CLUSTER, NAME));
+    let cluster = manifest.split("\n---\n").next().context("no document")?;
+    lab.apply(&(cluster.replace("storage: {", "storage: {volumes: 2, ") + "\n  deletionPolicy: Delete\n"))?;
+    lab.wait_ready(&resource)?;
+    // New logs go to the volumes in turn.
+    for topic in ["a", "b", "c", "d"] {
+        lab.ottla(NAME, &["topics", "create", topic, "--partitions", "1"], "")?;
+    }
+    let written = vec!["x".repeat(1 << 10); 3 << 10];
+    let mebibytes = || -> Result<Vec<u64>> {
+        let node: Value =
+            serde_json::from_str(&lab.ottla(NAME, &["nodes", "describe", "0", "-o", "json"], "")?.stdout)?;
+        let dirs =
+            node["items"][0]["logDirs"].as_array().with_context(|| format!("no directories in {node}"))?;
+        Ok(dirs.iter().filter_map(|dir| Some(dir["bytes"].as_u64()? >> 20)).collect())
+    };
+    for topic in ["a", "c"] {
+        lab.ottla(NAME, &["produce", topic, "--compression", "none"], &(written.join("\n") + "\n"))?;
+    }
+    ensure!(mebibytes()? == [6, 0], "the volumes have {:?} MiB", mebibytes()?);
+
+    let change = json!({"spec": {"rebalance": {"mode": "Always", "bytesPerSecond": "1Mi"}}}).to_string();
+    lab.kubectl(&["patch", &resource, "--type=merge", "-p", &change])?;
+    lab.wait(&resource, "jsonpath={.status.plan.moves.bytes}")?;
+    lab.wait_ready(&resource)?;
+    let throttles = lab.ottla(NAME, &["configs", "describe", "broker", "default"], "")?.stdout;
+    ensure!(!throttles.contains("log.dirs.io"), "a throttle is left: {throttles}");
+    lab.kubectl(&["delete", &format!("pod/{NAME}-nodes-0")])?;
+    process::wait_for_slowly("the broker to be back", LIMIT, || Ok(mebibytes().ok()))?;
+    ensure!(mebibytes()? == [3, 3], "the volumes have {:?} MiB", mebibytes()?);
+    for topic in ["a", "c"] {
+        ensure!(lab.consume(NAME, topic)? == written, "{topic} has other records");
+    }
+    delete_cluster(lab, NAME)?;
+    lab.wait(&format!("pvc/data1-{NAME}-nodes-0"), "delete")
+}
+
 /// How large the broker's file system is, as its agent says.
 fn size_bytes(lab: &Lab) -> Result<f64> {
     let pod = POD.trim_start_matches("pod/");
     let page = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}:9405/proxy/metrics");
     let page = lab.kubectl(&["get", "--raw", &page])?;
-    let size = page.lines().find_map(|line| line.strip_prefix("ottla_agent_volume_size_bytes "));
+    let size =
+        page.lines().find_map(|line| line.strip_prefix(r#"ottla_agent_volume_size_bytes{volume="data"} "#));
     Ok(size.with_context(|| format!("no size in {page}"))?.parse()?)
 }
 

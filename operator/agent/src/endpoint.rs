@@ -22,7 +22,7 @@ const STOP_INTERVAL: Duration = Duration::from_millis(50);
 pub struct Endpoint {
     broker: Broker,
     cluster: Cluster,
-    volume: Volume,
+    volumes: Vec<Volume>,
     /// The broker will be told to stop, but does not know yet.
     is_stopping: AtomicBool,
     /// What was logged last.
@@ -30,12 +30,12 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// An endpoint for a pod with this broker, cluster and volume.
-    pub fn new(broker: Broker, cluster: Cluster, volume: Volume) -> Self {
+    /// An endpoint for a pod with this broker, cluster and volumes.
+    pub fn new(broker: Broker, cluster: Cluster, volumes: Vec<Volume>) -> Self {
         Self {
             broker,
             cluster,
-            volume,
+            volumes,
             is_stopping: AtomicBool::new(false),
             was_ready: AtomicBool::new(false),
         }
@@ -57,7 +57,9 @@ impl Endpoint {
             (&Method::GET, "/readyz") => probe(self.unready_because().await),
             (&Method::GET, "/metrics") => {
                 let is_ready = self.unready_because().await.is_none();
-                let page = metrics::page(is_ready, self.volume.space().ok());
+                let spaces =
+                    self.volumes.iter().filter_map(|volume| Some((volume.number, volume.space().ok()?)));
+                let page = metrics::page(is_ready, &spaces.collect::<Vec<_>>());
                 process::http::metrics("text/plain; version=0.0.4; charset=utf-8", page)
             }
             (&Method::POST, "/stopping") if peer.ip().to_canonical().is_loopback() => {

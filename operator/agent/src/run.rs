@@ -34,7 +34,7 @@ const LINGER: Duration = Duration::from_secs(1);
 const FENCED: &str =
     "the broker is fenced by spec.fencedBroker: it does not start, and its volume is left as it is";
 
-/// Check the volume, render server.properties, then answer probes until SIGTERM.
+/// Check the volumes, render server.properties, then answer probes until SIGTERM.
 ///
 /// Exit codes: 0 ended as asked; 2 wrong command line; 10 the pod's annotations cannot be followed; 11 port in use; 12
 /// volume of another cluster or node; 15 volume cannot be read, written or formatted; 21 volume empty although the
@@ -57,9 +57,15 @@ pub struct Run {
     /// The address of the Kubernetes node.
     #[arg(long, value_name = "ADDRESS", env = "HOST_IP")]
     host_ip: IpAddr,
-    /// Kafka's log directory, on the volume.
-    #[arg(long, value_name = "DIR", default_value = "/var/lib/ottla/data", env = "OTTLA_DATA_DIR")]
-    data_dir: PathBuf,
+    /// Kafka's log directories, one on each volume, separated by commas; the first one has the metadata too.
+    #[arg(
+        long,
+        value_name = "DIR",
+        value_delimiter = ',',
+        default_value = "/var/lib/ottla/data",
+        env = "OTTLA_DATA_DIR"
+    )]
+    data_dir: Vec<PathBuf>,
     /// The directory of the certificates by which nodes know each other.
     #[arg(long, value_name = "DIR", default_value = "/etc/ottla-certificates", env = "OTTLA_CERTIFICATES")]
     certificates: PathBuf,
@@ -133,10 +139,11 @@ impl Run {
     /// Everything that must be right before a broker may start. What is wrong is found before anything is written.
     async fn prepare(&self, machine: Machine) -> Result<(Endpoint, TcpListener), Failure> {
         let started = Instant::now();
+        let log_dirs = self.data_dir.iter().map(|dir| utf8(dir)).collect::<Result<Vec<_>, _>>()?;
         let pod = Pod {
             name: &self.pod_name,
             host_ip: self.host_ip,
-            log_dir: utf8(&self.data_dir)?,
+            log_dirs: &log_dirs,
             certificates: CertificateFiles::of_dir(utf8(&self.certificates)?),
         };
         let mut configuration = Configuration::read(&self.node_spec, &self.placement, &pod)?;
@@ -145,18 +152,24 @@ impl Run {
             tracing::info!("{FENCED}");
             return self.hold_back(FENCED.to_owned(), std::future::pending()).await;
         }
-        let volume = Volume::new(&self.data_dir)?;
+        let volumes = (0..=u8::MAX).zip(&self.data_dir).map(|(number, dir)| Volume::new(number, dir));
+        let volumes = volumes.collect::<Result<Vec<_>, _>>()?;
         let tenant = Tenant {
             pod_name: &self.pod_name,
             owner: Owner { cluster_id: placement.cluster_id.clone(), node_id: facts.node_id.0 },
             // This pod has had a formatted volume before, when its configuration is there.
             is_formed: placement.formed_nodes.contains(&facts.node_id.0) || self.properties.exists(),
         };
-        let decision = tenant.decide(&volume.contents().await?)?;
+        let mut empty = Vec::new();
+        for volume in &volumes {
+            if tenant.decide(volume.number, &volume.contents().await?)? == Decision::Format {
+                empty.push(volume);
+            }
+        }
         let racks = configuration.spec.rack.clone().map(|label| Racks {
             label,
             told: self.rack.clone(),
-            remembered: volume.rack(),
+            remembered: volumes[0].rack(),
             // A pod that has begun already is where it was.
             patience: if self.properties.exists() { Duration::ZERO } else { rack::PATIENCE },
         });
@@ -165,10 +178,11 @@ impl Run {
             None => None,
         };
         let listener = self.bind().await?;
-        if decision == Decision::Format {
+        for volume in &empty {
             let first = format!("{}@", facts.node_id);
             let is_initial = placement.initial_controllers.iter().any(|voter| voter.starts_with(&first));
-            let voters = if is_initial { placement.initial_controllers.as_slice() } else { &[] };
+            let votes = is_initial && volume.number == 0;
+            let voters = if votes { placement.initial_controllers.as_slice() } else { &[] };
             volume.format(&tenant.owner, voters).await?;
         }
         let http_port = placement.http_port;
@@ -190,12 +204,12 @@ impl Run {
         tracing::info!(
             cluster_id = tenant.owner.cluster_id,
             node_id = tenant.owner.node_id,
-            has_formatted = decision == Decision::Format,
+            has_formatted = !empty.is_empty(),
             port = self.port,
             start_ms = started.elapsed().as_millis() as u64,
             "the broker may start"
         );
-        Ok((Endpoint::new(Broker::new(http_port), cluster, volume), listener))
+        Ok((Endpoint::new(Broker::new(http_port), cluster, volumes), listener))
     }
 
     /// The machine as one that the cluster's nodes know.

@@ -1,4 +1,4 @@
-//! The pod's volume: whose it is, whether it may be used, and its one formatting.
+//! A volume of the pod: whose it is, whether it may be used, and its one formatting.
 //!
 //! Only `ottla` knows what lies in a log directory; it is asked, and it formats. A volume that is refused is not
 //! written to. An empty one is formatted beside its place and moved there as a whole, so that a pod that ends meanwhile
@@ -58,12 +58,12 @@ pub struct Tenant<'a> {
 }
 
 impl Tenant<'_> {
-    /// Decides what becomes of a volume.
+    /// Decides what becomes of the volume of this number.
     ///
     /// # Errors
     /// When it is refused, with what a person can do.
-    pub fn decide(&self, contents: &Contents) -> Result<Decision, Failure> {
-        let claim = format!("data-{}", self.pod_name);
+    pub fn decide(&self, number: u8, contents: &Contents) -> Result<Decision, Failure> {
+        let claim = format!("{}-{}", render::volume_name(number), self.pod_name);
         let Owner { cluster_id, node_id } = &self.owner;
         match contents {
             Contents::Logs(owner) if *owner == self.owner => Ok(Decision::Use),
@@ -106,6 +106,8 @@ impl Tenant<'_> {
 /// A log directory on a volume.
 #[derive(Clone, Debug)]
 pub struct Volume {
+    /// Which of the pod's, from 0 on.
+    pub number: u8,
     dir: PathBuf,
     /// The program that knows log directories.
     ottla: PathBuf,
@@ -122,10 +124,10 @@ pub struct Space {
 
 impl Volume {
     /// The log directory `dir`; `ottla` is taken from beside this program.
-    pub fn new(dir: &Path) -> Result<Self, Failure> {
+    pub fn new(number: u8, dir: &Path) -> Result<Self, Failure> {
         let here = std::env::current_exe()
             .map_err(|error| Failure::new(ExitCode::Other, format_args!("where this program is: {error}")))?;
-        Ok(Self { dir: dir.to_owned(), ottla: here.with_file_name("ottla") })
+        Ok(Self { number, dir: dir.to_owned(), ottla: here.with_file_name("ottla") })
     }
 
     /// Looks at what is there and changes nothing.
@@ -241,7 +243,7 @@ mod tests {
     /// What node 0 of cluster `ours` does with a volume; a refusal as its exit code and text.
     fn decide(contents: &Contents, is_formed: bool) -> Result<Decision, (ExitCode, String)> {
         let tenant = Tenant { pod_name: "demo-nodes-0", owner: owner("ours", 0), is_formed };
-        tenant.decide(contents).map_err(|failure| (failure.code, failure.to_string()))
+        tenant.decide(0, contents).map_err(|failure| (failure.code, failure.to_string()))
     }
 
     #[test]

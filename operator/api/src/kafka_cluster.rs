@@ -102,7 +102,7 @@ pub struct Pool {
     /// How many nodes it has.
     #[schemars(range(min = 1, max = 1000))]
     pub replicas: u32,
-    /// Each node's volume.
+    /// Each node's volumes.
     pub storage: Storage,
     /// The id of the pool's first node; further nodes count on from it. Cannot be changed.
     #[serde(default)]
@@ -138,17 +138,30 @@ pub enum Role {
     Controller,
 }
 
-/// A node's volume.
+/// A node's volumes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::STORAGE, rules::STORAGE_CHANGES)))]
 pub struct Storage {
-    /// The volume's size; can grow, never shrink.
+    /// The size of each; can grow, never shrink.
     pub size: Quantity,
     /// The storage class; the default one when missing. Cannot be changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub class: Option<String>,
+    /// How many each node has, each a log directory of its own; partitions are shared out among them. Cannot be changed.
+    #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[schemars(range(min = 1, max = 16))]
+    pub volumes: u8,
+}
+
+const fn one() -> u8 {
+    1
+}
+
+/// One volume is not written: what an approved plan stands for is the same as before there could be more.
+fn is_one(count: &u8) -> bool {
+    *count == 1
 }
 
 /// Where clients connect.

@@ -116,7 +116,7 @@ pub struct PlanStatus {
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub without_restart: Vec<String>,
-    /// Partitions that are to move between brokers.
+    /// Partitions that are to move between brokers, or between the volumes of one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moves: Option<MovesStatus>,
     /// Partitions that are unavailable while one of their brokers restarts, as in `moves.names`: they have no more replicas
@@ -179,7 +179,7 @@ pub struct RestartStatus {
     pub reasons: Vec<String>,
 }
 
-/// Partitions that are to move between brokers.
+/// Partitions that are to move between brokers, or between the volumes of one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct MovesStatus {

@@ -6,6 +6,7 @@
 mod lag;
 mod leaders;
 mod leave;
+mod log_dirs;
 mod moves;
 mod stop;
 mod view;
@@ -14,6 +15,7 @@ mod votes;
 pub use lag::lagging;
 pub use leaders::return_leaders;
 pub use leave::{Forgotten, MayLeave, Standing, forget, may_leave, standing};
+pub use log_dirs::{RELOCATION_RATE, direct_replicas, limit_relocations};
 pub use moves::{
     Layout, Partition, RATES, cordon, end_moves, layout, limit_copies, replication_factor, start_moves,
     unlimit_copies,

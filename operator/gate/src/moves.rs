@@ -5,9 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use client::{AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, ConfigSource, Reassignment};
+use client::{
+    AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, ConfigSource, LogDirReplica,
+    Reassignment,
+};
 use env::Env;
 use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
+
+use crate::RELOCATION_RATE;
 
 /// The rates of all brokers, for leaders and for followers.
 pub const RATES: [&str; 2] = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
@@ -24,6 +29,10 @@ pub struct Layout {
     pub registered: BTreeMap<NodeId, Option<String>>,
     /// All partitions.
     pub partitions: BTreeMap<TopicPartition, Partition>,
+    /// The brokers that have several log directories: the path of each, with the replicas that are in it or on their way there.
+    pub log_dirs: BTreeMap<NodeId, BTreeMap<String, BTreeSet<TopicPartition>>>,
+    /// What is left to copy of replicas that are on their way to another directory of their broker.
+    pub relocations: BTreeMap<(TopicPartition, NodeId), u64>,
 }
 
 /// A partition in a [`Layout`].
@@ -57,9 +66,26 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
     let ids: Vec<NodeId> = layout.brokers.keys().copied().collect();
     let mut sizes: BTreeMap<(TopicPartition, NodeId), u64> = BTreeMap::new();
     for (id, dirs) in client.describe_log_dirs(&ids).await {
-        for replica in dirs?.into_iter().flat_map(|dir| dir.replicas).filter(|replica| !replica.is_future) {
-            sizes.insert((replica.partition, id), u64::try_from(replica.size_bytes).unwrap_or_default());
+        let dirs = dirs?;
+        for replica in dirs.iter().flat_map(|dir| &dir.replicas) {
+            let sizes = if replica.is_future { &mut layout.relocations } else { &mut sizes };
+            sizes.insert(
+                (replica.partition.clone(), id),
+                u64::try_from(replica.size_bytes).unwrap_or_default(),
+            );
         }
+        if dirs.len() > 1 {
+            let stays = |replica: &LogDirReplica| {
+                replica.is_future || !layout.relocations.contains_key(&(replica.partition.clone(), id))
+            };
+            let dirs = dirs.into_iter().map(|dir| {
+                (dir.path, dir.replicas.into_iter().filter(stays).map(|replica| replica.partition).collect())
+            });
+            layout.log_dirs.insert(id, dirs.collect());
+        }
+    }
+    for (replica, bytes) in &mut layout.relocations {
+        *bytes = sizes.get(replica).map_or(0, |whole| whole.saturating_sub(*bytes));
     }
     for (name, topic) in &client.all_topics().await?.topics {
         for partition in &topic.partitions {
@@ -178,7 +204,8 @@ pub async fn unlimit_copies<E: Env>(
 ) -> Result<bool, ClientError> {
     let resources: Vec<ConfigResource> =
         topics.map(ConfigResource::topic).chain([ConfigResource::broker(None)]).collect();
-    let keys: Vec<String> = RATES.into_iter().chain([LEADERS, FOLLOWERS]).map(str::to_owned).collect();
+    let keys: Vec<String> =
+        RATES.into_iter().chain([LEADERS, FOLLOWERS, RELOCATION_RATE]).map(str::to_owned).collect();
     let mut deletions = BTreeMap::new();
     for (resource, entries) in client.describe_configs(&resources, Some(&keys), false).await {
         let entries = match entries {
@@ -220,7 +247,7 @@ pub async fn cordon<E: Env>(client: &Client<E>, brokers: &[NodeId], wanted: bool
     Ok(())
 }
 
-async fn alter<E: Env>(
+pub(crate) async fn alter<E: Env>(
     client: &Client<E>,
     configs: &BTreeMap<ConfigResource, Vec<AlterConfig>>,
 ) -> Result<(), ClientError> {

@@ -87,7 +87,7 @@ fn configure(
     rack: Option<String>,
 ) -> NodeConfig {
     let certificates = CertificateFiles::of_dir("/certificates");
-    let pod = render::Pod { name, host_ip: Ipv4Addr::LOCALHOST.into(), log_dir, certificates };
+    let pod = render::Pod { name, host_ip: Ipv4Addr::LOCALHOST.into(), log_dirs: &[log_dir], certificates };
     let facts = LocalFacts { rack, ..placement.local_facts(&pod).expect("a placement that fits") };
     let text = render::server_properties(spec, &facts).expect("a spec that fits");
     let properties = server::properties::parse(text.as_bytes()).expect("properties");

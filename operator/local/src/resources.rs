@@ -124,6 +124,9 @@ impl Resources {
             if pool.storage.class.is_some() {
                 fields.push(format!("spec.pools[{index}].storage.class"));
             }
+            if pool.storage.volumes > 1 {
+                fields.push(format!("spec.pools[{index}].storage.volumes"));
+            }
             if pool.resources.is_some() {
                 fields.push(format!("spec.pools[{index}].resources"));
             }

@@ -448,7 +448,7 @@ fn facts(id: NodeId, dir: &NodeDir, ports: &Ports, controllers: &[Address]) -> R
     Ok(LocalFacts {
         certificates: None,
         node_id: id,
-        log_dir: log_dir.to_owned(),
+        log_dirs: vec![log_dir.to_owned()],
         listeners: ports.listeners.keys().map(at).collect(),
         controllers: controllers.to_vec(),
         // All nodes are on one machine, and fail together.

@@ -6,11 +6,15 @@
 //!
 //! The steps: what has no place yet goes to the emptiest broker. Partitions with needlessly many replicas in one rack are
 //! spread. The fullest brokers give to the emptiest, first by bytes, then small replicas by their number. In the end
-//! preferred leaders are shared out, which copies nothing.
+//! preferred leaders are shared out, which copies nothing. Then brokers with several log directories share out among those.
+
+mod log_dirs;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{NodeId, TopicPartition};
+
+pub use self::log_dirs::{Destinations, LogDirs};
 
 /// How much more or less than its share a broker may have before something is moved.
 pub const TOLERANCE_PERCENT: u64 = 10;
@@ -42,6 +46,10 @@ pub struct TooFewBrokers {
 pub struct Moves {
     /// The replicas of each partition that changes, the preferred leader first.
     pub targets: BTreeMap<TopicPartition, Vec<NodeId>>,
+    /// The log directories of replicas that brokers get, once they are [chosen](Moves::choose_log_dirs).
+    pub arrivals: Destinations,
+    /// The same of replicas that they have in another one.
+    pub relocations: Destinations,
     /// What is to be copied.
     pub bytes: u64,
 }

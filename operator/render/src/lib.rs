@@ -17,5 +17,5 @@ pub use local_facts::{Address, CertificateFiles, ListenerFacts, LocalFacts};
 pub use node_spec::{
     CONTROLLER_LISTENER, NODE_SPEC_VERSION, NodeRole, NodeSpec, NodeSpecError, REPLICATION_LISTENER,
 };
-pub use placement::{ListenerPlacement, PLACEMENT_VERSION, Placement, PlacementError, Pod};
+pub use placement::{ListenerPlacement, PLACEMENT_VERSION, Placement, PlacementError, Pod, volume_name};
 pub use server_properties::{RenderError, server_properties};

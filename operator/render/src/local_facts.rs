@@ -79,8 +79,8 @@ impl CertificateFiles {
 pub struct LocalFacts {
     /// The node's id.
     pub node_id: NodeId,
-    /// The directory of its logs: an absolute path without commas, which would separate two.
-    pub log_dir: String,
+    /// The directories of its logs: absolute paths without commas, which would separate two.
+    pub log_dirs: Vec<String>,
     /// The listeners of the spec, by their names there, [`crate::CONTROLLER_LISTENER`] on a controller, and
     /// [`crate::REPLICATION_LISTENER`] where nodes have certificates.
     pub listeners: BTreeMap<String, ListenerFacts>,

@@ -64,8 +64,8 @@ pub struct Pod<'a> {
     pub name: &'a str,
     /// The address of the Kubernetes node that it runs on.
     pub host_ip: IpAddr,
-    /// The directory of the node's logs.
-    pub log_dir: &'a str,
+    /// The directories of the node's logs, one on each volume.
+    pub log_dirs: &'a [&'a str],
     /// By what it knows other nodes.
     pub certificates: CertificateFiles,
 }
@@ -150,13 +150,21 @@ impl Placement {
             .map(|text| Address::parse(text).ok_or_else(|| PlacementError::Controller(text.clone())));
         Ok(LocalFacts {
             node_id,
-            log_dir: pod.log_dir.to_owned(),
+            log_dirs: pod.log_dirs.iter().map(|dir| (*dir).to_owned()).collect(),
             listeners,
             controllers: controllers.collect::<Result<_, _>>()?,
             certificates: Some(pod.certificates.clone()),
             rack: None,
             http: Some(Address::new("", self.http_port)),
         })
+    }
+}
+
+/// The name of a pod's volume, with which that of its claim begins; they count from 0.
+pub fn volume_name(volume: u8) -> String {
+    match volume {
+        0 => "data".to_owned(),
+        _ => format!("data{volume}"),
     }
 }
 

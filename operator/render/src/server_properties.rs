@@ -73,8 +73,8 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
     if facts.controllers.is_empty() {
         return Err(RenderError::NoController);
     }
-    if facts.log_dir.contains(',') || facts.log_dir.trim() != facts.log_dir {
-        return Err(RenderError::LogDir(facts.log_dir.clone()));
+    if let Some(dir) = facts.log_dirs.iter().find(|dir| dir.contains(',') || dir.trim() != *dir) {
+        return Err(RenderError::LogDir(dir.clone()));
     }
     let roles: Vec<&str> = [(is_broker, "broker"), (is_controller, "controller")]
         .into_iter()
@@ -115,7 +115,7 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
     entries.extend([
         ("controller.listener.names", upper(CONTROLLER_LISTENER)),
         ("controller.quorum.bootstrap.servers", list(facts.controllers.iter().map(ToString::to_string))),
-        ("log.dirs", facts.log_dir.clone()),
+        ("log.dirs", facts.log_dirs.join(",")),
     ]);
     if let Some(http) = &facts.http {
         entries.push(("ottla.http.listener", http.to_string()));

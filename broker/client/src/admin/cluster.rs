@@ -1,8 +1,13 @@
 //! The cluster: its nodes and their log directories.
 
+use std::collections::BTreeMap;
+
 use env::Env;
 use futures::future::join_all;
 use model::{NodeId, PartitionIndex, TopicPartition};
+use wire::alter_replica_log_dirs_request::{
+    AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest,
+};
 use wire::describe_cluster_request::DescribeClusterRequest;
 use wire::describe_log_dirs_request::DescribeLogDirsRequest;
 use wire::describe_log_dirs_response::DescribeLogDirsResult;
@@ -111,6 +116,38 @@ impl<E: Env> Client<E> {
             (*broker, response.map(|response| response.results.into_iter().map(log_dir).collect()))
         });
         join_all(each).await
+    }
+
+    /// Asks a broker to have its replicas of partitions in the log directories of these paths (KIP-113); they move in the
+    /// background. Of a replica that it does not have it answers `REPLICA_NOT_AVAILABLE`, and remembers where it shall begin.
+    pub async fn alter_replica_log_dirs(
+        &self,
+        broker: NodeId,
+        paths: &BTreeMap<TopicPartition, String>,
+    ) -> Result<Vec<(TopicPartition, Result<(), ClientError>)>, ClientError> {
+        let mut dirs: BTreeMap<&String, Vec<AlterReplicaLogDirTopic>> = BTreeMap::new();
+        for (at, path) in paths {
+            let topics = dirs.entry(path).or_default();
+            match topics.last_mut() {
+                Some(topic) if topic.name == at.topic => topic.partitions.push(at.partition.0),
+                _ => topics.push(AlterReplicaLogDirTopic {
+                    name: at.topic.clone(),
+                    partitions: vec![at.partition.0],
+                }),
+            }
+        }
+        let dirs = dirs.into_iter().map(|(path, topics)| AlterReplicaLogDir { path: path.clone(), topics });
+        let request = AlterReplicaLogDirsRequest { dirs: dirs.collect() };
+        let response = self.call(Route::Broker(broker), i16::MAX, |_| request.clone(), |_| Ok(())).await?;
+        let outcomes = response.results.iter().flat_map(|topic| {
+            topic.partitions.iter().map(|partition| {
+                let at = TopicPartition::new(&topic.topic_name, PartitionIndex(partition.partition_index));
+                let subject = || format!("replica of {at} on broker {broker}");
+                let outcome = ClientError::check(subject, partition.error_code, None);
+                (at, outcome)
+            })
+        });
+        Ok(outcomes.collect())
     }
 }
 

@@ -1,10 +1,9 @@
-//! DescribeLogDirs: what each log takes on disk, and how much room there is. AlterReplicaLogDirs: where logs shall be,
-//! which with one directory is where they are.
+//! DescribeLogDirs: what each log takes on disk, and how much room there is. AlterReplicaLogDirs: where logs shall be (KIP-113).
 
 use std::collections::BTreeMap;
 
 use env::{Disk, Env};
-use model::ErrorCode;
+use model::{ErrorCode, PartitionIndex};
 use storage::LogAccess;
 use wire::alter_replica_log_dirs_response::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult,
@@ -16,28 +15,44 @@ use wire::{
     AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse, DescribeLogDirsRequest, DescribeLogDirsResponse,
 };
 
+use crate::broker::Broker;
 use crate::dispatch::Call;
+use crate::log_dirs::Directory;
 use crate::partition::Partition;
+
+/// The logs of one directory, by topic and partition.
+type Described = BTreeMap<String, BTreeMap<i32, DescribeLogDirsPartition>>;
 
 pub(crate) async fn describe<E: Env>(
     call: Call<E>,
     request: DescribeLogDirsRequest,
 ) -> DescribeLogDirsResponse {
-    let broker = &call.broker;
-    let mut topics: BTreeMap<String, BTreeMap<i32, DescribeLogDirsPartition>> = BTreeMap::new();
+    let (broker, log_dirs) = (&call.broker, &call.broker.log_dirs);
+    let mut described = vec![Described::new(); log_dirs.all.len()];
     let mut describe = |partition: &Partition<E>| {
-        let (topic, index) = (&partition.at.topic, partition.at.partition.0);
-        if topics.get(topic).is_some_and(|described| described.contains_key(&index)) {
+        let (topic, partition_index) = (&partition.at.topic, partition.at.partition.0);
+        let has = |dir: &Described| dir.get(topic).is_some_and(|known| known.contains_key(&partition_index));
+        if described.iter().any(has) {
             return;
         }
-        let described = DescribeLogDirsPartition {
-            partition_index: index,
-            partition_size: partition.with(|log| log.size_bytes()) as i64,
-            // The leader's own log lags behind nobody.
-            offset_lag: 0,
-            is_future_key: false,
+        let mut add = |dir: usize, size_bytes: u64, offset_lag, is_future_key| {
+            let partition_size = size_bytes as i64;
+            let log = DescribeLogDirsPartition { partition_index, partition_size, offset_lag, is_future_key };
+            described[dir].entry(topic.clone()).or_default().insert(partition_index, log);
         };
-        topics.entry(topic.clone()).or_default().insert(index, described);
+        let wanted = log_dirs.wanted.lock().get(&partition.key()).copied();
+        partition.with(|log| {
+            let home = log_dirs.of(log).index;
+            // The leader's own log lags behind nobody.
+            add(home, log.size_bytes(), 0, false);
+            if let Some(wanted) = wanted.filter(|wanted| *wanted != home) {
+                // A move that waits for its turn has copied nothing.
+                let future = log.future().filter(|_| log_dirs.naming(log).any(|dir| dir == wanted));
+                let (size_bytes, end) = future
+                    .map_or((0, log.log_start_offset()), |future| (future.size_bytes, future.end_offset));
+                add(wanted, size_bytes, (log.log_end_offset().0 - end.0).max(0), true);
+            }
+        });
     };
     match &request.topics {
         None => broker.partitions.all().iter().for_each(|partition| describe(partition)),
@@ -52,17 +67,24 @@ pub(crate) async fn describe<E: Env>(
             }
         }
     }
-    let dir = broker.log_dir.path();
-    let (usage, error) = match broker.env.disk().usage(dir).await {
+    let mut results = Vec::new();
+    for (dir, topics) in log_dirs.all.iter().zip(described) {
+        results.push(result(broker, dir, topics).await);
+    }
+    DescribeLogDirsResponse { results, ..DescribeLogDirsResponse::default() }
+}
+
+async fn result<E: Env>(broker: &Broker<E>, dir: &Directory<E>, topics: Described) -> DescribeLogDirsResult {
+    let (usage, error) = match broker.env.disk().usage(dir.log_dir.path()).await {
         Ok(usage) => (Some(usage), ErrorCode::None),
         Err(error) => {
             tracing::warn!(%error, "read the room on the volume");
             (None, ErrorCode::KafkaStorageError)
         }
     };
-    let result = DescribeLogDirsResult {
+    DescribeLogDirsResult {
         error_code: error.code(),
-        log_dir: dir.display().to_string(),
+        log_dir: dir.log_dir.path().display().to_string(),
         topics: topics
             .into_iter()
             .map(|(name, described)| DescribeLogDirsTopic {
@@ -72,9 +94,8 @@ pub(crate) async fn describe<E: Env>(
             .collect(),
         total_bytes: usage.map_or(-1, |usage| usage.total_bytes as i64),
         usable_bytes: usage.map_or(-1, |usage| usage.usable_bytes as i64),
-        is_cordoned: broker.is_cordoned(),
-    };
-    DescribeLogDirsResponse { results: vec![result], ..DescribeLogDirsResponse::default() }
+        is_cordoned: broker.is_cordoned(dir),
+    }
 }
 
 pub(crate) async fn alter_replicas<E: Env>(
@@ -82,20 +103,15 @@ pub(crate) async fn alter_replicas<E: Env>(
     request: AlterReplicaLogDirsRequest,
 ) -> AlterReplicaLogDirsResponse {
     let broker = &call.broker;
-    // By its text, as Kafka compares it: with a slash behind it, it is another.
-    let own = broker.log_dir.path().display().to_string();
     let mut topics: BTreeMap<String, BTreeMap<i32, ErrorCode>> = BTreeMap::new();
     for dir in &request.dirs {
+        // By its text, as Kafka compares it: with a slash behind it, it is another.
+        let own = broker.log_dirs.all.iter().find(|own| own.log_dir.path().as_os_str() == &*dir.path);
         for topic in &dir.topics {
             let results = topics.entry(topic.name.clone()).or_default();
             for index in &topic.partitions {
-                let error = if own != dir.path {
-                    ErrorCode::LogDirNotFound
-                } else if broker.partitions.by_name(&topic.name, *index).is_some() {
-                    ErrorCode::None
-                } else {
-                    ErrorCode::UnknownTopicOrPartition
-                };
+                let error =
+                    own.map_or(ErrorCode::LogDirNotFound, |own| want(broker, &topic.name, *index, own));
                 // A partition that is sent to two places goes to the last one.
                 results.insert(*index, error);
             }
@@ -111,4 +127,22 @@ pub(crate) async fn alter_replicas<E: Env>(
             partitions: partitions.into_iter().map(partition).collect(),
         };
     AlterReplicaLogDirsResponse { results: topics.into_iter().map(topic).collect(), ..Default::default() }
+}
+
+/// Takes note of where a replica shall be: also one that is not here yet, and that a reassignment may bring.
+fn want<E: Env>(broker: &Broker<E>, topic: &str, index: i32, dir: &Directory<E>) -> ErrorCode {
+    if broker.is_cordoned(dir) {
+        return ErrorCode::InvalidReplicaAssignment;
+    }
+    let image = broker.image();
+    let known = image.topic(topic).filter(|topic| topic.partitions.contains_key(&PartitionIndex(index)));
+    let Some(topic) = known else { return ErrorCode::UnknownTopicOrPartition };
+    if broker.log_dirs.all.len() > 1 {
+        broker.log_dirs.wanted.lock().insert((topic.id, index), dir.index);
+        broker.log_dirs.move_due.notify_one();
+    }
+    match broker.partitions.by_id(topic.id, index) {
+        Some(_) => ErrorCode::None,
+        None => ErrorCode::ReplicaNotAvailable,
+    }
 }

@@ -41,22 +41,21 @@ impl<E: Env> Broker<E> {
                     Err(error) => {
                         tracing::error!(partition = %partition.at, %error, "log cannot be cleaned, and keeps all its records");
                         self.failure.read_failed(&partition, &error);
-                        let key = (partition.topic_id, partition.at.partition.0);
-                        uncleanable.insert(key, self.env.now() + RETRY);
+                        uncleanable.insert(partition.key(), self.env.now() + RETRY);
                     }
                 }
             }
         }
     }
 
-    /// The log with the largest share of dirt, among those whose settings ask for a cleaning.
+    /// The log with the largest share of dirt, among those whose settings ask for a cleaning and that do not move.
     async fn dirtiest_log(&self, uncleanable: &Uncleanable) -> Option<Arc<Partition<E>>> {
         let now = self.env.wall_clock();
         let mut dirtiest = None;
         let mut ratio_max = 0.0;
         for partition in self.partitions.all() {
-            let is_compacted = partition.with(|log| log.config().cleanup_policy.compact);
-            if !is_compacted || uncleanable.contains_key(&(partition.topic_id, partition.at.partition.0)) {
+            let may = partition.with(|log| log.config().cleanup_policy.compact && log.future().is_none());
+            if !may || uncleanable.contains_key(&partition.key()) {
                 continue;
             }
             match storage::dirt(&*partition, now).await {

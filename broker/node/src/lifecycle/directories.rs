@@ -1,13 +1,15 @@
-//! Tells the controller where replicas are (AssignReplicasToDirs, KIP-858): it does not know where a broker came back with
-//! another disk, and lets nobody lead from a directory that is gone.
+//! Tells the controller where replicas are (AssignReplicasToDirs, KIP-858): it does not know where a broker has several log
+//! directories or came back with another disk, and lets nobody lead from a directory that is gone.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use controller::decide_assign_replicas_to_dirs;
 use env::Env;
 use image::MetadataVersion;
-use model::TopicPartition;
+use model::{TopicPartition, Uuid};
+use storage::LogAccess;
 use wire::AssignReplicasToDirsRequest;
 use wire::assign_replicas_to_dirs_request::{DirectoryData, PartitionData, TopicData};
 
@@ -38,14 +40,14 @@ impl<E: Env> Broker<E> {
                 }
             }
             if asked.is_none() {
-                self.env.sleep(INTERVAL).await;
+                env::timeout(&self.env, INTERVAL, self.log_dirs.report_due.notified()).await;
             }
         }
     }
 
     /// Replicas here that the controller believes in another directory, in order, from behind `after` on.
     fn misplaced_replicas(&self, after: Option<&TopicPartition>) -> Vec<Arc<Partition<E>>> {
-        let (image, own) = (self.image(), self.log_dir.directory_id());
+        let image = self.image();
         let versions = image.features.metadata_version().map(MetadataVersion::record_versions);
         // Before that, directories are in no record.
         if versions.is_none_or(|versions| versions.partition_change == 0) {
@@ -56,16 +58,21 @@ impl<E: Env> Broker<E> {
                 .topic_by_id(partition.topic_id)
                 .and_then(|topic| topic.partitions.get(&partition.at.partition));
             let known = registration.and_then(|registration| registration.directory_of(self.config.node_id));
-            known.is_some_and(|known| known != own)
+            known.is_some_and(|known| known != self.directory_of(partition))
         };
         let all = self.partitions.all().into_iter();
         let behind = all.skip_while(|partition| after.is_some_and(|after| partition.at <= *after));
         behind.filter(is_misplaced).take(PARTITION_COUNT_MAX).collect()
     }
 
+    fn directory_of(&self, partition: &Partition<E>) -> Uuid {
+        partition.with(|log| self.log_dirs.of(log).log_dir.directory_id())
+    }
+
     fn assign_request(&self, replicas: &[Arc<Partition<E>>]) -> AssignReplicasToDirsRequest {
-        let mut topics: Vec<TopicData> = Vec::new();
+        let mut directories: BTreeMap<Uuid, Vec<TopicData>> = BTreeMap::new();
         for partition in replicas {
+            let topics = directories.entry(self.directory_of(partition)).or_default();
             let data = PartitionData { partition_index: partition.at.partition.0 };
             match topics.last_mut() {
                 Some(topic) if topic.topic_id == partition.topic_id => topic.partitions.push(data),
@@ -75,7 +82,7 @@ impl<E: Env> Broker<E> {
         AssignReplicasToDirsRequest {
             broker_id: self.config.node_id.0,
             broker_epoch: self.epoch().0,
-            directories: vec![DirectoryData { id: self.log_dir.directory_id(), topics }],
+            directories: directories.into_iter().map(|(id, topics)| DirectoryData { id, topics }).collect(),
         }
     }
 }

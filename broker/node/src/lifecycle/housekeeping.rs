@@ -6,10 +6,11 @@ use std::time::Duration;
 use env::Env;
 use futures::StreamExt;
 use model::TopicPartition;
-use storage::{LogAccess, LogCheckpoint, OffsetCheckpoint, StorageError};
+use storage::{Log, LogAccess, LogCheckpoint, OffsetCheckpoint, StorageError};
 
 use crate::broker::Broker;
 use crate::checkpoints::Offsets;
+use crate::log_dirs::Directory;
 use crate::publish::open_again;
 
 /// How many logs are closed at the same time.
@@ -31,6 +32,9 @@ impl<E: Env> Broker<E> {
         self.spawn("longest-log", Arc::clone(self).find_longest_logs());
         self.spawn("heartbeat", Arc::clone(self).keep_in_touch());
         self.spawn("directories", Arc::clone(self).report_directories());
+        if self.log_dirs.all.len() > 1 {
+            self.spawn("move-logs", Arc::clone(self).move_logs());
+        }
         self.every("retention", config.retention_check_interval, |broker| async move {
             broker.apply_retention().await;
         });
@@ -120,24 +124,34 @@ impl<E: Env> Broker<E> {
         }
     }
 
-    /// Writes what the logs say now.
+    /// Writes what the logs say now, in all directories.
     pub(crate) async fn checkpoint(&self, which: OffsetCheckpoint) {
-        // It is in the log, and the next time may be better.
-        let _ = self.try_checkpoint(which).await;
+        for dir in &self.log_dirs.all {
+            // It is in the log, and the next time may be better.
+            let _ = self.try_checkpoint(dir, which).await;
+        }
     }
 
-    /// The same for who cannot do without.
-    pub(crate) async fn try_checkpoint(&self, which: OffsetCheckpoint) -> Result<(), StorageError> {
-        self.write_checkpoint(which, || self.checkpoints(which)).await
-    }
-
-    fn checkpoints(&self, which: OffsetCheckpoint) -> Offsets {
-        let all = self.partitions.all().into_iter();
-        select(which, all.map(|partition| (partition.at.clone(), partition.with(|log| log.checkpoint()))))
+    /// The same in one, for who cannot do without.
+    pub(crate) async fn try_checkpoint(
+        &self,
+        dir: &Directory<E>,
+        which: OffsetCheckpoint,
+    ) -> Result<(), StorageError> {
+        let offsets = || {
+            let here = self.partitions.all().into_iter().filter_map(|partition| {
+                let is_here = |log: &Log<E>| self.log_dirs.naming(log).any(|index| index == dir.index);
+                let checkpoint = partition.with(|log| is_here(log).then(|| log.checkpoint()))?;
+                Some((partition.at.clone(), checkpoint))
+            });
+            select(which, here)
+        };
+        self.write_checkpoint(dir, which, offsets).await
     }
 
     async fn write_checkpoint(
         &self,
+        dir: &Directory<E>,
         which: OffsetCheckpoint,
         offsets: impl FnOnce() -> Offsets,
     ) -> Result<(), StorageError> {
@@ -149,7 +163,7 @@ impl<E: Env> Broker<E> {
             kept.extend(offsets());
             kept
         };
-        let written = self.checkpoints.write(&self.log_dir, which, with_unopened).await;
+        let written = dir.checkpoints.write(&dir.log_dir, which, with_unopened).await;
         written.inspect_err(|error| tracing::warn!(file = which.file_name(), %error, "write checkpoint"))
     }
 
@@ -180,12 +194,13 @@ impl<E: Env> Broker<E> {
         let partitions = self.partitions.all();
         self.partitions.clear();
         let closing = futures::stream::iter(partitions).map(|partition| {
-            let env = self.env.clone();
+            let (env, log_dirs) = (self.env.clone(), &self.log_dirs);
             async move {
                 partition.resign();
-                let at = partition.at.clone();
                 storage::settled(&*partition).await;
-                let checkpoint = partition.with(|log| log.checkpoint());
+                let (dirs, checkpoint) =
+                    partition.with(|log| (log_dirs.naming(log).collect::<Vec<_>>(), log.checkpoint()));
+                let at = (partition.at.clone(), dirs);
                 let mut partition = partition;
                 // A request that is being answered may hold it a moment longer.
                 for _ in 0..RELEASE_WAIT_COUNT_MAX {
@@ -199,31 +214,29 @@ impl<E: Env> Broker<E> {
             }
         });
         let closed: Vec<_> = closing.buffer_unordered(CLOSE_CONCURRENCY).collect().await;
-        let mut checkpoints = Vec::new();
-        for (at, checkpoint, closed) in closed {
+        let mut checkpoints = vec![Vec::new(); self.log_dirs.all.len()];
+        for ((at, dirs), checkpoint, closed) in closed {
             // One that was not closed keeps what it had: without it, the next start would find deleted records again.
-            match closed {
-                Some(Ok(checkpoint)) => checkpoints.push((at, checkpoint)),
+            let checkpoint = match closed {
+                Some(Ok(checkpoint)) => checkpoint,
                 Some(Err(error)) => {
                     tracing::error!(partition = %at, %error, "close log");
-                    checkpoints.push((at, checkpoint));
                     is_clean = false;
+                    checkpoint
                 }
                 None => {
                     tracing::warn!(partition = %at, "log is still in use");
-                    checkpoints.push((at, checkpoint));
                     is_clean = false;
+                    checkpoint
                 }
-            }
+            };
+            dirs.into_iter().for_each(|dir| checkpoints[dir].push((at.clone(), checkpoint)));
         }
-        for which in [
-            OffsetCheckpoint::RecoveryPoint,
-            OffsetCheckpoint::LogStart,
-            OffsetCheckpoint::HighWatermark,
-            OffsetCheckpoint::Cleaner,
-        ] {
-            is_clean &=
-                self.write_checkpoint(which, || select(which, checkpoints.iter().cloned())).await.is_ok();
+        for (dir, checkpoints) in self.log_dirs.all.iter().zip(&checkpoints) {
+            for which in OffsetCheckpoint::ALL {
+                let offsets = || select(which, checkpoints.iter().cloned());
+                is_clean &= self.write_checkpoint(dir, which, offsets).await.is_ok();
+            }
         }
         for at in self.unopened.all() {
             tracing::warn!(partition = %at, "log was not opened for want of room");
@@ -234,11 +247,13 @@ impl<E: Env> Broker<E> {
             tracing::error!(%error, "close metadata log");
             is_clean = false;
         }
-        if is_clean && let Err(error) = self.log_dir.write_clean_shutdown(self.epoch()).await {
-            tracing::error!(%error, "mark the clean shutdown");
-            is_clean = false;
+        for dir in &self.log_dirs.all {
+            if is_clean && let Err(error) = dir.log_dir.write_clean_shutdown(self.epoch()).await {
+                tracing::error!(%error, "mark the clean shutdown");
+                is_clean = false;
+            }
         }
-        // What still holds the node holds the lock of its directory.
+        // What still holds the node holds the locks of its directories.
         for _ in 0..RELEASE_WAIT_COUNT_MAX {
             if Arc::strong_count(&self) == 1 {
                 break;

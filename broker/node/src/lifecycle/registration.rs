@@ -1,11 +1,9 @@
 //! Joining the cluster and leaving it, as the active controller records it.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use controller::config::ConfigValue;
 use controller::{
     decide_broker_heartbeat, decide_register_broker, decide_register_controller, supported_features,
 };
@@ -64,6 +62,11 @@ impl<E: Env> Broker<E> {
         &self,
         previous_epoch: Option<BrokerEpoch>,
     ) -> Result<(), StartError> {
+        let (image, log_dirs) = (self.image(), self.log_dirs.ids());
+        // Records may have gone with a directory, also of replicas that the controller did not know there.
+        let mut before =
+            image.cluster.brokers.get(&self.config.node_id).into_iter().flat_map(|own| &own.log_dirs);
+        let previous_epoch = previous_epoch.filter(|_| before.all(|dir| log_dirs.contains(dir)));
         let request = BrokerRegistrationRequest {
             broker_id: self.config.node_id.0,
             cluster_id: self.cluster_id().to_owned(),
@@ -75,7 +78,7 @@ impl<E: Env> Broker<E> {
                 max_supported_version: max,
             }),
             rack: self.config.rack.clone(),
-            log_dirs: vec![self.log_dir.directory_id()],
+            log_dirs,
             previous_broker_epoch: previous_epoch.map_or(-1, |epoch| epoch.0),
             ..BrokerRegistrationRequest::default()
         };
@@ -209,21 +212,13 @@ impl<E: Env> Broker<E> {
         from_active(response.error_code, response)
     }
 
-    /// Whether `cordoned.log.dirs` names this broker's directory, and the metadata can say so: then no new partitions are
-    /// placed on it (KIP-1066).
-    pub(crate) fn is_cordoned(&self) -> bool {
-        let image = self.image();
-        let named = self.configs(&image).effective_broker("cordoned.log.dirs");
-        let Some(ConfigValue::List(named)) = named else { return false };
-        named.iter().any(|dir| dir == "*" || Path::new(dir) == self.log_dir.path())
-            && image.features.metadata_version().is_some_and(|version| version.has_cordoned_log_dirs())
-    }
-
     /// The cordoned directories, as long as the registration says otherwise.
     fn untold_cordon(&self) -> Option<Vec<Uuid>> {
-        let is_cordoned = self.is_cordoned();
-        let is_news = self.image().cluster.brokers.get(&self.config.node_id)?.is_cordoned() != is_cordoned;
-        is_news.then(|| is_cordoned.then(|| self.log_dir.directory_id()).into_iter().collect())
+        let cordoned = self.log_dirs.all.iter().filter(|dir| self.is_cordoned(dir));
+        let cordoned: Vec<Uuid> = cordoned.map(|dir| dir.log_dir.directory_id()).collect();
+        let image = self.image();
+        let told = image.cluster.brokers.get(&self.config.node_id)?.cordoned_log_dirs.as_deref();
+        (told.unwrap_or_default() != cordoned).then_some(cordoned)
     }
 
     fn check_registered(&self, error_code: i16) -> Result<(), StartError> {

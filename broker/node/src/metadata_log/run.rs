@@ -43,15 +43,24 @@ pub(super) enum Notice {
 
 impl<E: Env> MetadataLog<E> {
     /// Takes part in the quorum until the node stops. `publish` makes the node act on an image; the quorum goes on
-    /// meanwhile, and of the images that are committed until then only the newest is published.
+    /// meanwhile, and of the images that are committed until then only the newest is published. None is before the node
+    /// has caught up once: its logs may be newer than its metadata, and would be taken for another topic's, or nobody's.
     pub(crate) async fn run<F>(self: Arc<Self>, mut publish: impl FnMut(Arc<MetadataImage>) -> F)
     where
         F: Future<Output = ()>,
     {
         let (commits, mut news) = watch::channel(());
         let publishing = async {
+            let mut has_caught_up = false;
             while news.changed().await.is_ok() {
-                let (end, image) = self.state.lock().committed.clone();
+                let (end, image) = {
+                    let state = self.state.lock();
+                    has_caught_up |= state.quorum.is_caught_up();
+                    state.committed.clone()
+                };
+                if !has_caught_up {
+                    continue;
+                }
                 publish(image).await;
                 self.committed.send_replace(end);
             }

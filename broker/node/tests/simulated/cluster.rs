@@ -62,10 +62,10 @@ async fn format(host: &Host, node: i32) {
 
 /// Formats a node for a quorum of these voters, or to join one when there are none.
 async fn format_with(host: &Host, node: i32, voters: &[i32]) {
-    format_at(DIR, host, node, voters).await;
+    format_at(&[DIR], host, node, voters).await;
 }
 
-async fn format_at(dir: &str, host: &Host, node: i32, voters: &[i32]) {
+async fn format_at(dirs: &[&str], host: &Host, node: i32, voters: &[i32]) {
     let controller = |node: i32| InitialController {
         node_id: NodeId(node),
         directory_id: Uuid([node as u8; 16]),
@@ -74,8 +74,8 @@ async fn format_at(dir: &str, host: &Host, node: i32, voters: &[i32]) {
     let format = Format {
         cluster_id: "MkU3OEVBNTcwNTJENDM2Qg".to_owned(),
         node_id: NodeId(node),
-        log_dirs: vec![dir.into()],
-        metadata_log_dir: Path::new(dir).to_owned(),
+        log_dirs: dirs.iter().map(Into::into).collect(),
+        metadata_log_dir: Path::new(dirs[0]).to_owned(),
         feature_levels: [("eligible.leader.replicas.version", 1), ("metadata.version", 30)]
             .map(|(name, level)| (name.to_owned(), level))
             .into(),

@@ -28,7 +28,7 @@ pub(super) async fn create(client: &Client<SimEnv>, configs: &[(&str, &str)]) {
     create_partitions(client, 1, configs).await;
 }
 
-async fn create_partitions(client: &Client<SimEnv>, count: i32, configs: &[(&str, &str)]) {
+pub(super) async fn create_partitions(client: &Client<SimEnv>, count: i32, configs: &[(&str, &str)]) {
     let topic = CreateTopic {
         name: TOPIC.to_owned(),
         partition_count: Some(count),
@@ -59,7 +59,7 @@ async fn produce_to(client: &Client<SimEnv>, index: i32) -> ErrorCode {
 }
 
 /// The log's start and its end as a consumer sees it.
-async fn bounds(client: &Client<SimEnv>) -> (i64, i64) {
+pub(super) async fn bounds(client: &Client<SimEnv>) -> (i64, i64) {
     bounds_of(client, 0).await
 }
 

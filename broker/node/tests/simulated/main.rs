@@ -3,6 +3,7 @@
 mod cleaner;
 mod cluster;
 mod groups;
+mod log_dirs;
 mod logs;
 mod memory;
 
@@ -44,10 +45,14 @@ fn config() -> NodeConfig {
 }
 
 async fn format(host: &Host) {
+    format_dirs(host, &[DIR]).await;
+}
+
+async fn format_dirs(host: &Host, dirs: &[&str]) {
     let format = Format {
         cluster_id: "MkU3OEVBNTcwNTJENDM2Qg".to_owned(),
         node_id: NodeId(1),
-        log_dirs: vec![DIR.into()],
+        log_dirs: dirs.iter().map(Into::into).collect(),
         metadata_log_dir: Path::new(DIR).to_owned(),
         feature_levels: [("eligible.leader.replicas.version", 1), ("metadata.version", 30)]
             .map(|(name, level)| (name.to_owned(), level))

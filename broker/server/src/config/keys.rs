@@ -72,7 +72,6 @@ const NOT_YET: &[&str] = &[
     "num.replica.fetchers",
     "offsets.commit.timeout.ms",
     "queued.max.requests",
-    "replica.alter.log.dirs.io.max.bytes.per.second",
     "replica.fetch.backoff.ms",
     "replica.fetch.max.bytes",
     "replica.fetch.min.bytes",
@@ -117,11 +116,12 @@ pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
     }
 }
 
-const APPLIED_LIVE: [&str; 4] = [
+const APPLIED_LIVE: [&str; 5] = [
     "cordoned.log.dirs",
     "follower.replication.throttled.rate",
     "leader.replication.throttled.rate",
     "producer.id.expiration.ms",
+    "replica.alter.log.dirs.io.max.bytes.per.second",
 ];
 
 /// Whether a change of a broker's key at run time is acted on in this version: of those that are defaults of topics,

@@ -148,10 +148,10 @@ fn what_is_not_served_is_refused() {
         "remote.log.storage.system.enable=TRUE",
         "line 5: remote.log.storage.system.enable: tiered storage is not served so far",
     );
-    refuse("log.dirs=/a,/b", "line 5: log.dirs names 2 directories; only one is served so far");
+    refuse("log.dirs=/a,/a/b", "line 5: log.dirs names /a and /a/b; none may be in another");
     refuse(
         "log.dirs=/a\nmetadata.log.dir=/b",
-        "line 6: metadata.log.dir is not the log directory; a directory of its own for the metadata log is not served \
+        "line 6: metadata.log.dir is none of the log directories; a directory of its own for the metadata log is not served \
          so far",
     );
     let voters = "controller.quorum.voters";
@@ -172,9 +172,13 @@ fn what_is_not_served_is_refused() {
 
 #[test]
 fn directories_and_their_older_name() {
-    assert_eq!(with("log.dir=/a").node.log_dir, Path::new("/a"));
+    assert_eq!(with("log.dir=/a").node.log_dirs, [Path::new("/a")]);
+    assert_eq!(
+        with("log.dirs=/a,/b,/c\nmetadata.log.dir=/c").node.log_dirs,
+        ["/c", "/a", "/b"].map(Path::new)
+    );
     let both = with("log.dir=/a\nlog.dirs=/b\nmetadata.log.dir=/b");
-    assert_eq!(both.node.log_dir, Path::new("/b"));
+    assert_eq!(both.node.log_dirs, [Path::new("/b")]);
     assert_eq!(both.remarks, [Remark::Warning("log.dir is not used: log.dirs is set".into())]);
     refuse("log.dirs=", "line 5: log.dirs names no directory");
 }

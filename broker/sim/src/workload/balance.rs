@@ -1,4 +1,4 @@
-//! An admin who moves partitions: other replicas, another order of them, and leaders elected by it.
+//! An admin who moves partitions: other replicas, another order of them, leaders elected by it, and other log directories.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -72,6 +72,22 @@ pub(crate) async fn move_replicas(desk: Desk, topics: Vec<SharedTopic>, nodes: V
             desk.succeeded("move-replicas");
         }
         desk.pause(&mut rng, PAUSE_MAX).await;
+    }
+}
+
+/// Sends replicas to other log directories of their brokers, also before they have arrived.
+pub(crate) async fn move_logs(desk: Desk, topics: Vec<SharedTopic>, nodes: Vec<NodeId>, log_dirs: &[&str]) {
+    let mut rng = desk.rng();
+    let client = desk.client_without_retries();
+    let partitions: Vec<TopicPartition> = topics.iter().flat_map(SharedTopic::partitions).collect();
+    while desk.is_running() {
+        let node = *rng.choose(&nodes);
+        let mut destination = || (rng.choose(&partitions).clone(), (*rng.choose(log_dirs)).to_owned());
+        let paths = (0..partitions.len()).map(|_| destination()).collect();
+        if client.alter_replica_log_dirs(node, &paths).await.is_ok() {
+            desk.succeeded("move-logs");
+        }
+        desk.pause(&mut rng, PAUSE_MAX / 8).await;
     }
 }
 

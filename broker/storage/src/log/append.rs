@@ -127,7 +127,9 @@ impl<E: Env> Log<E> {
 
     fn check_writable(&self) -> Result<(), AppendError> {
         match &self.condition {
-            Condition::Good if !self.is_created => Err(AppendError::Missing(Missing::Files)),
+            Condition::Good if !self.is_created || self.is_being_taken_over() => {
+                Err(AppendError::Missing(Missing::Files))
+            }
             Condition::Good => Ok(()),
             Condition::Truncating => Err(AppendError::Truncating),
             Condition::Failed(error) => Err(error.clone().into()),

@@ -78,7 +78,8 @@ impl<E: Env> Log<E> {
     /// it, or the log is being cut, or over.
     pub(crate) fn begin_mending(&mut self, at: Offset) -> Result<Option<MendingRound<E>>, ReadError> {
         let index = self.segment_of(at);
-        if !matches!(self.condition, Condition::Good) || self.segments[index].size_bytes == 0 {
+        let may = matches!(self.condition, Condition::Good) && self.future.is_none();
+        if !may || self.segments[index].size_bytes == 0 {
             return Ok(None);
         }
         if index + 1 == self.segments.len() {

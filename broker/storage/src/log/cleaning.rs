@@ -134,7 +134,7 @@ impl<E: Env> Log<E> {
         if is_valid { self.first_dirty_offset } else { self.log_start_offset }
     }
 
-    /// Begins a pass of the cleaner; `None` when there is nothing for it.
+    /// Begins a pass of the cleaner; `None` when there is nothing for it, or the log moves.
     pub(crate) fn begin_cleaning(
         &mut self,
         now: TimestampMs,
@@ -144,7 +144,7 @@ impl<E: Env> Log<E> {
         let first_dirty = self.valid_first_dirty();
         let count = self.first_uncleanable(first_dirty, now, pages)?;
         let end = self.segments[count].base;
-        if first_dirty >= end {
+        if first_dirty >= end || self.future.is_some() {
             return Ok(None);
         }
         let source = |index: usize| SourceSegment {

@@ -20,7 +20,7 @@ use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
 use super::replacement::{CLEANED_ENDING, finish_replacement};
 use super::retention::{DELETED_SUFFIX, ignore_missing};
 use super::scan::{ScanRange, rebuild_producers, scan_segment};
-use super::{Condition, FAILED_FSYNC_FILE_NAME, Log, Unsynced};
+use super::{Condition, FAILED_FSYNC_FILE_NAME, Log, SUPERSEDES_FILE_NAME, Unsynced};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
 use crate::error::{OpenError, StorageError};
@@ -112,6 +112,7 @@ impl<E: Env> OpenLog<E> {
             generation: 0,
             condition: Condition::Good,
             is_renaming: false,
+            future: None,
         };
         log.draw_jitter();
         if log.segments.is_empty() {
@@ -152,6 +153,10 @@ impl Listing {
             }
             if entry.name == FAILED_FSYNC_FILE_NAME {
                 listing.has_failed_fsync = true;
+                continue;
+            }
+            if entry.name == SUPERSEDES_FILE_NAME {
+                listing.leftovers.push(path());
                 continue;
             }
             let Some((stem, suffix)) = entry.name.split_once('.') else { continue };

@@ -37,13 +37,17 @@ impl<E: Env> Log<E> {
         Some(IndexRebuild { place, config, range, generation: self.generation })
     }
 
-    /// Puts the new indexes in place, unless the segment was cut, or grew, or the log was retired in the meantime:
+    /// Puts the new indexes in place, unless the segment was cut, or grew, or the log was moved or retired in the meantime:
     /// then it is for the next attempt.
     pub(crate) fn finish_index_rebuild(
         &mut self,
         rebuild: &IndexRebuild<E>,
-        scan: SegmentScan,
+        scan: Result<SegmentScan, StorageError>,
     ) -> Result<(), StorageError> {
+        if self.place.log != rebuild.place.log || self.is_being_taken_over() {
+            return Ok(());
+        }
+        let scan = scan?;
         let is_retired = self.is_retired();
         let range = &rebuild.range;
         let segment = self.segments.iter_mut().find(|segment| segment.base == range.base);

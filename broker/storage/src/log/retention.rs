@@ -12,7 +12,7 @@ use crate::error::{LogError, ReadError, StorageError};
 use crate::pages::Pages;
 
 /// The files of a segment, by suffix; the last two need not exist.
-const SUFFIXES: [&str; 5] = ["log", "index", "timeindex", "txnindex", "snapshot"];
+pub(super) const SUFFIXES: [&str; 5] = ["log", "index", "timeindex", "txnindex", "snapshot"];
 /// Put behind the names of files that are about to go.
 pub(super) const DELETED_SUFFIX: &str = ".deleted";
 

@@ -190,6 +190,11 @@ pub(super) const STORAGE_CHANGES: &[Transition] = &[
         message: "a volume cannot change its storage class: use the old one",
         cel: "has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)",
     },
+    Transition {
+        field: "volumes",
+        message: "the nodes of a pool keep their number of volumes: add a pool with the new one, and remove this one",
+        cel: "(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)",
+    },
 ];
 
 pub(super) const RESOURCES: &[Rule<Resources>] = &[Rule {

@@ -166,3 +166,55 @@ proptest! {
         prop_assert!(leads.iter().all(|count| count.abs_diff(share) <= share / 5), "leaders: {:?}", leads);
     }
 }
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        cases: 100, max_shrink_iters: 0, rng_seed: RngSeed::Fixed(0), ..ProptestConfig::default()
+    })]
+
+    /// Brokers whose log directories are filled unevenly, of which one may go and one may come.
+    #[test]
+    fn log_directories_get_their_shares_and_nothing_is_copied_twice(
+        sizes in vec((1..1_000u64, 0..16usize), 600..1_000),
+        (dir_count, going, coming, levels) in (2..=4usize, 0..2i32, 0..2i32, any::<bool>()),
+    ) {
+        let (bytes, draws): (Vec<u64>, Vec<usize>) = sizes.into_iter().unzip();
+        let mut partitions = place(&bytes, &brokers(0..4, 1), 2);
+        let brokers = brokers(going..4 + coming, 1);
+        let empty = || (0..dir_count).map(|dir| (format!("/{dir}"), BTreeSet::new())).collect();
+        let mut log_dirs: LogDirs = brokers.keys().map(|id| (*id, empty())).collect();
+        for ((at, placed), draw) in partitions.iter().zip(draws) {
+            for dirs in log_dirs.iter_mut().filter(|(id, _)| placed.replicas.contains(id)).map(|(_, dirs)| dirs) {
+                dirs.values_mut().nth(draw.isqrt() % dir_count).unwrap().insert(at.clone());
+            }
+        }
+        let mut moves = balance(&partitions, &brokers).unwrap();
+        let between_brokers = moves.bytes;
+        moves.choose_log_dirs(&partitions, &log_dirs, levels);
+        carry_out(&mut partitions, &moves);
+
+        let mut needed = 0;
+        for (id, dirs) in &mut log_dirs {
+            dirs.values_mut().for_each(|held| held.retain(|at| partitions[at].replicas.contains(id)));
+            let size = |held: &BTreeSet<TopicPartition>| held.iter().map(|at| partitions[at].bytes).sum::<u64>();
+            let share = loads(&partitions)[id] / dir_count as u64;
+            let (least, most) = (share - share / 10, share + share / 10);
+            let arriving = loads(&partitions)[id] - dirs.values().map(size).sum::<u64>();
+            let excess: u64 = dirs.values().map(|held| size(held).saturating_sub(most)).sum();
+            let lack: u64 = dirs.values().map(|held| least.saturating_sub(size(held))).sum();
+            needed += excess.max(lack.saturating_sub(arriving));
+            for (at, path) in [&moves.arrivals, &moves.relocations].iter().filter_map(|of| of.get(id)).flatten() {
+                dirs.values_mut().for_each(|held| held.retain(|other| other != at));
+                dirs.get_mut(path).unwrap().insert(at.clone());
+            }
+            prop_assert_eq!(dirs.values().map(size).sum::<u64>(), loads(&partitions)[id]);
+            prop_assert!(!levels || dirs.values().all(|held| (least..=most).contains(&size(held))));
+        }
+        let within = moves.bytes - between_brokers;
+        let needed = if levels { needed } else { 0 };
+        prop_assert!((needed..=needed + needed / 20).contains(&within), "{} for {}", within, needed);
+        let mut again = Moves::default();
+        again.choose_log_dirs(&partitions, &log_dirs, levels);
+        prop_assert_eq!(again, Moves::default());
+    }
+}

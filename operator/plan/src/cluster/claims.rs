@@ -7,7 +7,6 @@ use super::names::{CLUSTER_ID, FORMED, Names, node_ids};
 use super::pods::{find, is_ready};
 use super::{Concern, Facts, Identity, ObjectChange, Problem};
 use crate::object::{annotation, text};
-use crate::{Kind, ObjectId};
 
 /// The changes of claims. Without an identity they only grow.
 pub(super) fn changes(
@@ -17,9 +16,8 @@ pub(super) fn changes(
 ) -> Vec<ObjectChange> {
     let mut changes = Vec::new();
     for pool in &facts.cluster.spec.pools {
-        for node_id in node_ids(pool) {
-            let name = Names(&facts.cluster).claim(pool, node_id);
-            let id = ObjectId::new(Kind::PersistentVolumeClaim, name);
+        let claims = |node_id| Names(&facts.cluster).claims(pool, node_id).map(move |id| (node_id, id));
+        for (node_id, id) in node_ids(pool).flat_map(claims) {
             let Some(claim) = facts.objects.get(&id) else { continue };
             // What is on the volume is known to be this cluster's once a broker serves it.
             let is_served = find(facts, &Names(&facts.cluster).pod(pool, node_id)).is_some_and(is_ready);
@@ -41,6 +39,13 @@ pub(super) fn changes(
                         if annotation(claim, FORMED) != Some("true") {
                             patch["metadata"]["annotations"][FORMED] = json!("true");
                         }
+                    }
+                    // What is left of a node that begins anew must not keep its new volume from being formatted.
+                    if !is_served
+                        && facts.beginning_anew.contains(&node_id)
+                        && annotation(claim, FORMED) == Some("true")
+                    {
+                        patch["metadata"]["annotations"][FORMED] = json!("false");
                     }
                     if patch != json!({}) {
                         changes.push(ObjectChange { id: id.clone(), patch });

@@ -39,6 +39,9 @@ const PER_BROKER: [&str; 3] = ["principal.builder.class", "sasl.", "ssl."];
 const OF_PLUGINS: [&str; 4] =
     ["allow.everyone.if.no.acl.found", "rlmm.config.", "rsm.config.", "super.users"];
 
+/// What ends so limits the copies of partitions that move, and belongs to who moves them.
+const THROTTLES: [&str; 2] = [".replication.throttled.rate", ".log.dirs.io.max.bytes.per.second"];
+
 /// Once it is a default of the whole cluster, a cluster with eligible leader replicas refuses to remove it (KIP-966).
 const KEPT: &str = "min.insync.replicas";
 
@@ -144,7 +147,7 @@ pub(super) fn changes(facts: &Facts) -> Vec<ConfigChange> {
     keys.into_iter()
         .filter(|key| defaults.get(*key) != configs.defaults.get(*key))
         // Those of a reassignment that is under way.
-        .filter(|key| defaults.contains_key(*key) || !key.ends_with(".replication.throttled.rate"))
+        .filter(|key| defaults.contains_key(*key) || !THROTTLES.iter().any(|end| key.ends_with(end)))
         .filter(|key| !facts.refused_configs.contains_key(*key))
         .map(|key| ConfigChange { key: key.clone(), value: defaults.get(key).cloned() })
         .collect()

@@ -30,16 +30,20 @@ pub struct Identity {
 pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     let mut formed_nodes: BTreeSet<i32> = formed_nodes(facts).collect();
     let names = Names(&facts.cluster);
-    let nodes: BTreeMap<i32, String> = facts
-        .cluster
-        .spec
-        .pools
-        .iter()
-        .flat_map(|pool| node_ids(pool).map(move |id| (id, names.claim(pool, id))))
-        .collect();
-    let claims = nodes
-        .values()
-        .filter_map(|name| facts.objects.get_key_value(&ObjectId::new(Kind::PersistentVolumeClaim, name)));
+    let nodes: BTreeMap<i32, &Pool> = nodes(facts).map(|(pool, id)| (id, pool)).collect();
+    let claims = nodes.iter().flat_map(|(id, pool)| names.claims(pool, *id));
+    let claims: Vec<_> = claims.filter_map(|claim| facts.objects.get_key_value(&claim)).collect();
+    // A cluster that is applied again would begin without what is on it.
+    let beyond = nodes.iter().map(|(id, pool)| (names.claim(pool, *id, pool.storage.volumes), pool));
+    if let Some((id, pool)) = beyond.into_iter().find(|(id, _)| facts.objects.get(id).is_some_and(is_formed))
+    {
+        let message = format!(
+            "{id} has partitions, but pool {} has only {} volume(s) a node: delete the KafkaCluster and apply it with the \
+             storage.volumes that it had, or delete the claim to lose what is on it",
+            pool.name, pool.storage.volumes
+        );
+        return Err(Problem::stalled("ForeignVolume", message));
+    }
 
     if let Some((id, secret)) = secret(facts) {
         let Some(cluster_id) = decoded(secret, "/data/clusterId").filter(|id| !id.is_empty()) else {
@@ -61,11 +65,11 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     }
 
     // Their data goes with them, and with it the former cluster's identity.
-    if let Some((id, _)) = claims.clone().find(|(_, claim)| is_going(facts, claim)) {
+    if let Some((id, _)) = claims.iter().find(|(_, claim)| is_going(facts, claim)) {
         let message = format!("{id} of a former cluster of this name is still being deleted");
         return Err(Problem::passing("WaitingForDeletion", message));
     }
-    let ids: BTreeSet<&str> = claims.filter_map(|(_, claim)| annotation(claim, CLUSTER_ID)).collect();
+    let ids: BTreeSet<&str> = claims.iter().filter_map(|(_, claim)| annotation(claim, CLUSTER_ID)).collect();
     let initial_controllers = initial_controllers_of(facts, &formed_nodes);
     let identity = |cluster_id| Identity { cluster_id, formed_nodes, initial_controllers };
     match ids.len() {
@@ -82,21 +86,27 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     }
 }
 
-/// The nodes that have served and have a new claim, since somebody has deleted the one with their data.
+/// The nodes that have served and have a new claim, since somebody has deleted one with their data.
 pub fn renewed(facts: &Facts) -> BTreeSet<i32> {
     let names = Names(&facts.cluster);
     let listed =
         secret(facts).and_then(|(_, secret)| decoded(secret, "/data/formedNodes")).unwrap_or_default();
     let listed: BTreeSet<i32> = listed.split(',').filter_map(|id| id.parse().ok()).collect();
-    let nodes = facts.cluster.spec.pools.iter().flat_map(|pool| node_ids(pool).map(move |id| (pool, id)));
     let is_new = |(pool, id): &(&Pool, i32)| {
-        let claim = ObjectId::new(Kind::PersistentVolumeClaim, names.claim(pool, *id));
-        let claim =
-            facts.objects.get(&claim).filter(|claim| text(claim, "/metadata/deletionTimestamp").is_empty());
-        claim.is_some_and(|claim| annotation(claim, FORMED).is_none())
+        let claims = names.claims(pool, *id).filter_map(|claim| facts.objects.get(&claim));
+        let mut claims = claims.filter(|claim| text(claim, "/metadata/deletionTimestamp").is_empty());
+        claims.any(|claim| annotation(claim, FORMED).is_none())
             && !pods::find(facts, &names.pod(pool, *id)).is_some_and(pods::is_ready)
     };
-    nodes.filter(is_new).map(|(_, id)| id).filter(|id| listed.contains(id)).collect()
+    nodes(facts).filter(is_new).map(|(_, id)| id).filter(|id| listed.contains(id)).collect()
+}
+
+fn nodes(facts: &Facts) -> impl Iterator<Item = (&Pool, i32)> {
+    facts.cluster.spec.pools.iter().flat_map(|pool| node_ids(pool).map(move |id| (pool, id)))
+}
+
+fn is_formed(claim: &Value) -> bool {
+    annotation(claim, FORMED) == Some("true")
 }
 
 /// All controllers of a new cluster. Of one that has served, those that did: a quorum that is there can only be joined.
@@ -105,17 +115,15 @@ fn initial_controllers_of(facts: &Facts, formed_nodes: &BTreeSet<i32>) -> BTreeS
     all.filter(|id| formed_nodes.is_empty() || formed_nodes.contains(id)).collect()
 }
 
-/// The nodes that serve, and those whose claims say that they have.
+/// The nodes that serve, and those of which a claim says that they have, unless they begin anew.
 fn formed_nodes(facts: &Facts) -> impl Iterator<Item = i32> {
     let names = Names(&facts.cluster);
-    let nodes = facts.cluster.spec.pools.iter().flat_map(|pool| node_ids(pool).map(move |id| (pool, id)));
     let has_served = move |(pool, id): &(&Pool, i32)| {
-        let claim = ObjectId::new(Kind::PersistentVolumeClaim, names.claim(pool, *id));
-        let claim = facts.objects.get(&claim);
         pods::find(facts, &names.pod(pool, *id)).is_some_and(pods::is_ready)
-            || claim.is_some_and(|claim| annotation(claim, FORMED) == Some("true"))
+            || !facts.beginning_anew.contains(id)
+                && names.claims(pool, *id).any(|claim| facts.objects.get(&claim).is_some_and(is_formed))
     };
-    nodes.filter(has_served).map(|(_, id)| id)
+    nodes(facts).filter(has_served).map(|(_, id)| id)
 }
 
 /// Whether the API server has the id: a volume that is formatted with one that gets lost is nobody's.

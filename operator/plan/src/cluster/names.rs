@@ -143,8 +143,16 @@ impl Names<'_> {
         format!("{}-{node_id}", self.stateful_set(pool))
     }
 
-    pub(crate) fn claim(&self, pool: &Pool, node_id: i32) -> String {
-        format!("data-{}", self.pod(pool, node_id))
+    /// The claim of a node's volume; these count from 0.
+    pub(crate) fn claim(&self, pool: &Pool, node_id: i32, volume: u8) -> ObjectId {
+        let name = format!("{}-{}", render::volume_name(volume), self.pod(pool, node_id));
+        ObjectId::new(Kind::PersistentVolumeClaim, name)
+    }
+
+    pub(crate) fn claims(&self, pool: &Pool, node_id: i32) -> impl Iterator<Item = ObjectId> + use<> {
+        let claims: Vec<_> =
+            (0..pool.storage.volumes).map(|volume| self.claim(pool, node_id, volume)).collect();
+        claims.into_iter()
     }
 
     /// Where a node listens for other controllers.
@@ -190,7 +198,7 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
     for pool in &cluster.spec.pools {
         ids.push(ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
         for node_id in node_ids(pool) {
-            ids.push(ObjectId::new(Kind::PersistentVolumeClaim, names.claim(pool, node_id)));
+            ids.extend(names.claims(pool, node_id));
             ids.push(ObjectId::new(Kind::Pod, names.pod(pool, node_id)));
             for listener in listeners(cluster, ListenerType::NodePort) {
                 ids.push(ObjectId::new(Kind::Service, names.external(listener, node_id)));

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::names::PREVIEW;
 use super::{Facts, Plan, id_of, owned, services};
-use crate::balance::Placed;
+use crate::balance::{LogDirs, Placed};
 
 /// The value of the annotation [`PREVIEW`] that asks about a spec, and what the answer is marked with.
 pub fn question(spec: &KafkaClusterSpec) -> (String, String) {
@@ -52,7 +52,7 @@ pub fn preview(
     imagined: &mut Facts,
     mut plan: Plan,
     brokers: &BTreeMap<NodeId, Option<String>>,
-    partitions: &BTreeMap<TopicPartition, Placed>,
+    (partitions, log_dirs): (&BTreeMap<TopicPartition, Placed>, &LogDirs),
 ) -> PreviewStatus {
     // Brokers that are not there yet would serve by then; nobody knows in which rack.
     let mut all = brokers.clone();
@@ -62,14 +62,14 @@ pub fn preview(
     plan.problems.retain(|problem| !["Paused", "Fenced"].contains(&problem.reason.as_str()));
     imagined.moves = None;
     if super::scale::rebalances(imagined, partitions) {
-        let moves = super::scale::moves(imagined, &all, partitions);
+        let moves = super::scale::moves(imagined, &all, (partitions, log_dirs));
         match moves.and_then(|moves| super::lost_rack(imagined, &all, partitions).map_or(Ok(moves), Err)) {
-            Ok(moves) if moves.targets.is_empty() => {}
+            Ok(moves) if moves.partitions().is_empty() => {}
             Ok(moves) => {
-                let partitions = moves.targets.len() as u64;
+                let partitions = moves.partitions().len() as u64;
                 imagined.moves = Some(MovesStatus {
                     partitions,
-                    names: super::some_names(moves.targets.keys()),
+                    names: super::some_names(moves.partitions()),
                     bytes: moves.bytes,
                     rebalance: true,
                     ..MovesStatus::default()

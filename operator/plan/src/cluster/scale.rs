@@ -17,8 +17,8 @@ use super::names::{
     BROKER, CLUSTER_ID, DRAINED, FORMED, NODE_SPEC, Names, POOL, broker_pools, controller_pools, node_ids,
 };
 use super::{Facts, ObjectChange, Owner, Problem, is_whole, owner, pods};
-use crate::balance::{Moves, Placed, TooFewBrokers, balance, resize};
-use crate::object::{annotation, text};
+use crate::balance::{LogDirs, Moves, Placed, TooFewBrokers, balance, resize};
+use crate::object::{annotation, list, text};
 use crate::{Kind, ObjectId};
 
 /// A StatefulSet as it is without the nodes that leave it.
@@ -37,8 +37,10 @@ pub struct Shrink {
 pub struct Retired {
     /// Its id.
     pub node: NodeId,
-    /// The claim of its volume.
+    /// The claim of its first volume, which says what became of the node.
     pub claim: ObjectId,
+    /// Those of its other volumes.
+    pub other_claims: Vec<ObjectId>,
     /// Whether the volume may have data that counts.
     pub has_served: bool,
     /// Whether it kept partitions.
@@ -80,7 +82,7 @@ impl Facts {
             return running;
         }
         let claim = |id: i32| {
-            let id = ObjectId::new(Kind::PersistentVolumeClaim, Names(&self.cluster).claim(pool, id));
+            let id = Names(&self.cluster).claim(pool, id, 0);
             self.objects.get(&id).filter(|claim| annotation(claim, FORMED) == Some("true"))
         };
         let cluster_id = |claim| annotation(claim, CLUSTER_ID);
@@ -138,6 +140,7 @@ fn removed_pool(set: &Value) -> Option<Pool> {
         storage: Storage {
             size: serde_json::from_value(claim["resources"]["requests"]["storage"].clone()).ok()?,
             class: claim["storageClassName"].as_str().map(str::to_owned),
+            volumes: u8::try_from(list(set, "/spec/volumeClaimTemplates").len()).ok()?,
         },
         first_node_id: i32::try_from(set["spec"]["ordinals"]["start"].as_i64()?).ok()?,
         resources: serde_json::from_value(broker["resources"].clone()).ok()?,
@@ -172,19 +175,19 @@ pub(super) fn taken(facts: &Facts) -> Option<Problem> {
         let before = set_of(pool).filter(|set| owner(facts, set) == Owner::Us).and_then(removed_pool);
         let is_other = |before: &Pool| {
             let roles = |pool: &Pool| pool.roles.iter().copied().collect::<BTreeSet<Role>>();
-            (before.first_node_id, &before.storage.class, roles(before))
-                != (pool.first_node_id, &pool.storage.class, roles(pool))
+            (before.first_node_id, &before.storage.class, before.storage.volumes, roles(before))
+                != (pool.first_node_id, &pool.storage.class, pool.storage.volumes, roles(pool))
         };
         if before.is_some_and(|before| is_other(&before)) {
             return problem(format!(
-                "pool {} is still there from before, with other node ids, roles or another storage class: remove it \
-                 again until its StatefulSet is gone, or use another name",
+                "pool {} is still there from before, with other node ids, roles, volumes or another storage class: \
+                 remove it again until its StatefulSet is gone, or use another name",
                 pool.name
             ));
         }
         // The nodes of a pool that was removed, and what is left of them.
         let is_there = |other: &&Pool, id| {
-            let claim = ObjectId::new(Kind::PersistentVolumeClaim, names.claim(other, id));
+            let claim = names.claim(other, id, 0);
             node_ids(other).any(|taken| taken == id) || facts.objects.contains_key(&claim)
         };
         let others = pools.iter().filter(|other| !is_new(other));
@@ -203,17 +206,26 @@ pub(super) fn taken(facts: &Facts) -> Option<Problem> {
 /// What is left of nodes that have ended for good, the last one first: whose claims come right after those of a pool.
 pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
     let pools = &facts.cluster.spec.pools;
+    let is_ours = |claim: &Value| annotation(claim, CLUSTER_ID) == Some(cluster_id);
     let mut retired = Vec::new();
     for (index, pool) in pools.iter().enumerate() {
         let beyond = pool.first_node_id.saturating_add_unsigned(pool.replicas)..;
         let unused = beyond.take_while(|id| !pools.iter().flat_map(node_ids).any(|used| used == *id));
         retired.extend(unused.map_while(|id| {
-            let claim = ObjectId::new(Kind::PersistentVolumeClaim, Names(&facts.cluster).claim(pool, id));
+            let claim = Names(&facts.cluster).claim(pool, id, 0);
             let live = facts.objects.get(&claim)?;
-            let is_ours = annotation(live, CLUSTER_ID) == Some(cluster_id);
             let has_served = annotation(live, FORMED) == Some("true");
             let is_broker = pool.roles.contains(&Role::Broker);
-            is_ours.then_some(Retired { node: NodeId(id), claim, has_served, is_broker, pool: index })
+            let others = Names(&facts.cluster).claims(pool, id).skip(1);
+            let other_claims = others.filter(|claim| facts.objects.get(claim).is_some_and(is_ours)).collect();
+            is_ours(live).then_some(Retired {
+                node: NodeId(id),
+                claim,
+                other_claims,
+                has_served,
+                is_broker,
+                pool: index,
+            })
         }));
     }
     retired.reverse();
@@ -375,7 +387,7 @@ pub fn rebalances(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) 
 pub fn moves(
     facts: &Facts,
     brokers: &BTreeMap<NodeId, Option<String>>,
-    partitions: &BTreeMap<TopicPartition, Placed>,
+    (partitions, log_dirs): (&BTreeMap<TopicPartition, Placed>, &LogDirs),
 ) -> Result<Moves, Problem> {
     let mut racks = BTreeMap::new();
     for id in staying(facts) {
@@ -385,12 +397,15 @@ pub fn moves(
         };
         racks.insert(id, rack.clone());
     }
-    let place = if rebalances(facts, partitions) { balance } else { resize };
-    place(partitions, &racks).map_err(|TooFewBrokers { at, replication_factor, brokers }| {
+    let levels = rebalances(facts, partitions);
+    let place = if levels { balance } else { resize };
+    let mut moves = place(partitions, &racks).map_err(|TooFewBrokers { at, replication_factor, brokers }| {
         let message = format!(
             "partition {at} has {replication_factor} replicas, and {brokers} broker(s) would be left: keep more \
              brokers, or give the topic fewer replicas"
         );
         Problem::stalled("TooFewBrokers", message)
-    })
+    })?;
+    moves.choose_log_dirs(partitions, log_dirs, levels);
+    Ok(moves)
 }

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use api::{ClusterState, DeletionPolicy, KafkaCluster, ListenerType, Pool, Resources, Role};
 use model::NodeId;
-use render::{Address, ListenerPlacement, NodeSpec, PLACEMENT_VERSION, Placement, initial_controllers};
+use render::{
+    Address, ListenerPlacement, NodeSpec, PLACEMENT_VERSION, Placement, initial_controllers, volume_name,
+};
 use serde_json::{Value, json};
 
 use super::Facts;
@@ -40,6 +42,8 @@ pub(super) fn stateful_set(facts: &Facts, pool: &Pool, identity: &Identity) -> O
     if let Some(restart) = cluster.metadata.annotations.get(RESTART) {
         broker["restart"] = json!(restart);
     }
+    let claims =
+        (0..pool.storage.volumes).map(|volume| claim_template(cluster, (pool, volume), identity, live));
     // A cluster that is to stop keeps its pods until they may all end.
     let replicas = match cluster.spec.state {
         ClusterState::Running => json!(pool.replicas),
@@ -69,7 +73,7 @@ pub(super) fn stateful_set(facts: &Facts, pool: &Pool, identity: &Identity) -> O
                 },
                 "spec": with_pull_secrets(pod(cluster, pool, image), &facts.image_pull_secrets),
             },
-            "volumeClaimTemplates": [claim_template(cluster, pool, identity, live)],
+            "volumeClaimTemplates": claims.collect::<Vec<_>>(),
         },
     }))
 }
@@ -232,6 +236,18 @@ fn pod(cluster: &KafkaCluster, pool: &Pool, image: &str) -> Value {
     let file = |path: &str, annotation: &str| json!({"path": path, "fieldRef": {"fieldPath": format!("metadata.annotations['{annotation}']")}});
     let mount = |name: &str, path: &str| json!({"name": name, "mountPath": path});
     let certificates = mount("certificates", "/etc/ottla-certificates");
+    let volumes = (0..pool.storage.volumes).map(|volume| match volume {
+        0 => (volume_name(volume), "/var/lib/ottla".to_owned()),
+        _ => (volume_name(volume), format!("/var/lib/ottla-{volume}")),
+    });
+    let mounts = |others: &[Value]| -> Vec<Value> {
+        volumes.clone().map(|(name, path)| mount(&name, &path)).chain(others.iter().cloned()).collect()
+    };
+    let mut env = vec![field("POD_NAME", "metadata.name"), field("HOST_IP", "status.hostIP")];
+    if pool.storage.volumes > 1 {
+        let dirs: Vec<String> = volumes.clone().map(|(_, path)| format!("{path}/data")).collect();
+        env.push(json!({"name": "OTTLA_DATA_DIR", "value": dirs.join(",")}));
+    }
     // A wish, no condition: a pod whose volume is bound to its Kubernetes node must start there in any case.
     let apart = |topology_key: &str, weight: u8| {
         let pool = json!({"matchLabels": {CLUSTER: cluster.metadata.name, POOL: pool.name}});
@@ -273,7 +289,7 @@ fn pod(cluster: &KafkaCluster, pool: &Pool, image: &str) -> Value {
             "image": image,
             "imagePullPolicy": "IfNotPresent",
             "command": ["ottla-agent", "run"],
-            "env": [field("POD_NAME", "metadata.name"), field("HOST_IP", "status.hostIP")],
+            "env": env,
             "ports": [port("ottla-agent", AGENT_PORT)],
             // Holds the broker back until its configuration is there.
             "startupProbe": with(
@@ -283,12 +299,7 @@ fn pod(cluster: &KafkaCluster, pool: &Pool, image: &str) -> Value {
             "resources": {"requests": {"cpu": "10m", "memory": "16Mi"}},
             "securityContext": security,
             "terminationMessagePolicy": "FallbackToLogsOnError",
-            "volumeMounts": [
-                mount("data", "/var/lib/ottla"),
-                mount("run", "/run/ottla"),
-                mount("told", "/etc/ottla"),
-                certificates,
-            ],
+            "volumeMounts": mounts(&[mount("run", "/run/ottla"), mount("told", "/etc/ottla"), certificates.clone()]),
         }],
         "containers": [{
             "name": "broker",
@@ -308,7 +319,7 @@ fn pod(cluster: &KafkaCluster, pool: &Pool, image: &str) -> Value {
             "resources": resources(pool.resources.as_ref()),
             "securityContext": security,
             "terminationMessagePolicy": "FallbackToLogsOnError",
-            "volumeMounts": [mount("data", "/var/lib/ottla"), mount("run", "/run/ottla"), certificates],
+            "volumeMounts": mounts(&[mount("run", "/run/ottla"), certificates]),
         }],
         "volumes": [
             // On disk: it outlives a restart of the Kubernetes node, and with it that this pod had a formatted volume.
@@ -339,9 +350,14 @@ pub(super) fn resources(wanted: Option<&Resources>) -> Value {
     }
 }
 
-/// The claims' template. Kubernetes lets nobody change it, so a live one is sent as it is; claims grow one by one.
-fn claim_template(cluster: &KafkaCluster, pool: &Pool, identity: &Identity, live: Option<&Value>) -> Value {
-    let found = live.and_then(|live| live.pointer("/spec/volumeClaimTemplates/0"));
+/// The template of the claims of one volume. Kubernetes lets nobody change it, so a live one is sent as it is; claims grow one by one.
+fn claim_template(
+    cluster: &KafkaCluster,
+    (pool, volume): (&Pool, u8),
+    identity: &Identity,
+    live: Option<&Value>,
+) -> Value {
+    let found = live.and_then(|live| live["spec"]["volumeClaimTemplates"].get(usize::from(volume)));
     let mut template = match found {
         Some(found) => json!({
             "metadata": {
@@ -356,7 +372,7 @@ fn claim_template(cluster: &KafkaCluster, pool: &Pool, identity: &Identity, live
         }),
         None => json!({
             "metadata": {
-                "name": "data",
+                "name": volume_name(volume),
                 "labels": pool_labels(cluster, pool),
                 "annotations": {CLUSTER_ID: identity.cluster_id},
             },

@@ -160,10 +160,12 @@ impl World {
     /// What the StatefulSet's controller, a kubelet and a broker do.
     fn start(&mut self, set_name: &str, id: i32) {
         let set = self.get(Kind::StatefulSet, set_name).clone();
-        let mut claim = set["spec"]["volumeClaimTemplates"][0].clone();
-        claim["metadata"]["labels"] = set["spec"]["selector"]["matchLabels"].clone();
-        let (pod, claim_name) = (format!("{set_name}-{id}"), format!("data-{set_name}-{id}"));
-        self.facts.objects.entry(ObjectId::new(Kind::PersistentVolumeClaim, claim_name)).or_insert(claim);
+        let pod = format!("{set_name}-{id}");
+        for mut claim in set["spec"]["volumeClaimTemplates"].as_array().unwrap().clone() {
+            claim["metadata"]["labels"] = set["spec"]["selector"]["matchLabels"].clone();
+            let name = format!("{}-{pod}", text(&claim, "/metadata/name"));
+            self.facts.objects.entry(ObjectId::new(Kind::PersistentVolumeClaim, name)).or_insert(claim);
+        }
         let metadata = &set["spec"]["template"]["metadata"];
         let ready = json!({"type": "Ready", "status": "True"});
         self.put(
@@ -589,6 +591,43 @@ fn what_belongs_to_others_is_left_alone_and_named() {
     world.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", claim);
     world.reconcile();
     assert_eq!(world.health(), "False ForeignVolume Stalled");
+}
+
+#[test]
+fn each_volume_of_a_node_counts() {
+    let mut cluster = demo();
+    cluster.spec.pools[0].storage.volumes = 2;
+    let mut world = World::new(cluster);
+    world.reconcile();
+    world.start_pod("demo");
+    world.facts.cluster.spec.pools[0].storage.size = "3Gi".parse().unwrap();
+    world.reconcile();
+    let second = world.get(Kind::PersistentVolumeClaim, "data1-demo-nodes-0").clone();
+    assert_eq!(text(&second, "/spec/resources/requests/storage"), "3Gi");
+
+    // Another one takes the place of the second.
+    world.facts.objects.retain(|id, _| id.kind != Kind::Pod);
+    assert_eq!(renewed(&world.facts), [].into());
+    world.get(Kind::PersistentVolumeClaim, "data1-demo-nodes-0")["metadata"]["annotations"] = json!({});
+    assert_eq!(renewed(&world.facts), [0].into());
+    let formed = |world: &World| identity::identity(&world.facts).unwrap().formed_nodes;
+    world.reconcile();
+    assert_eq!(formed(&world), [0].into());
+    world.facts.beginning_anew.insert(0);
+    world.reconcile();
+    world.facts.beginning_anew.clear();
+    assert_eq!((formed(&world), renewed(&world.facts)), ([].into(), [].into()));
+
+    // The cluster is deleted, and applied again with three volumes: it is no new one. Then with one.
+    world.start_pod("demo");
+    world.reconcile();
+    world.facts.objects.retain(|id, _| id.kind == Kind::PersistentVolumeClaim);
+    world.facts.cluster.spec.pools[0].storage.volumes = 3;
+    assert_eq!(formed(&world), [0].into());
+    world.facts.cluster.spec.pools[0].storage.volumes = 1;
+    let plan = plan(&world.facts);
+    assert!(plan.problems[0].message.contains("data1-demo-nodes-0 has partitions"), "{:?}", plan.problems);
+    assert!(plan.objects.iter().all(|(id, _)| id.kind != Kind::StatefulSet));
 }
 
 #[test]

@@ -215,7 +215,7 @@ async fn move_partitions<E: Env>(
     }
     let layout = gate::layout(client).await.map_err(|error| unreachable(&error))?;
     let placed = placed(facts, &layout);
-    let moves = plan::cluster::moves(facts, &layout.brokers, &placed);
+    let moves = plan::cluster::moves(facts, &layout.brokers, (&placed, &layout.log_dirs));
     let (moves, is_refused) = match moves.and_then(|moves| lost_rack(facts, &layout).map_or(Ok(moves), Err)) {
         Ok(moves) => (moves, false),
         Err(problem) if !problem.is_stalled => return Err(problem),
@@ -227,9 +227,11 @@ async fn move_partitions<E: Env>(
     };
     let under_way: BTreeMap<&TopicPartition, u64> =
         layout.partitions.iter().filter_map(|(at, partition)| Some((at, partition.left_bytes?))).collect();
-    let waiting = moves.targets.keys().filter(|at| !under_way.contains_key(at));
-    let count = under_way.len() + waiting.clone().count();
-    if count == 0 {
+    let begun: BTreeSet<&TopicPartition> =
+        under_way.keys().copied().chain(layout.relocations.keys().map(|(at, _)| at)).collect();
+    let waiting = moves.partitions().into_iter().filter(|at| !begun.contains(at));
+    let moving: Vec<&TopicPartition> = begun.iter().copied().chain(waiting).collect();
+    if moving.is_empty() {
         if plan::cluster::is_moving(facts) || has_seen_moves(worker, key) {
             gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
         }
@@ -237,7 +239,8 @@ async fn move_partitions<E: Env>(
         (scaled.moves, scaled.have_arrived) = (None, !is_refused);
         return Ok(!is_refused);
     }
-    let (partitions, bytes) = (rounded(count as u64), rounded(moves.bytes + under_way.values().sum::<u64>()));
+    let left_bytes: u64 = under_way.values().chain(layout.relocations.values()).sum();
+    let (partitions, bytes) = (rounded(moving.len() as u64), rounded(moves.bytes + left_bytes));
     let rebalance = plan::cluster::rebalances(facts, &placed);
     let limit = facts.cluster.spec.rebalance.bytes_per_second.bytes();
     let (bytes_per_second, seconds, since) = {
@@ -247,11 +250,8 @@ async fn move_partitions<E: Env>(
             throttles.entry(key.clone()).or_insert_with(|| (now.to_string(), Throttle::default()));
         let (transfers, is_strained) = load(&layout, &moves, throttle);
         throttle.adapt(worker.context.env.now(), &transfers, is_strained);
-        (
-            throttle.bytes_per_second(limit),
-            rounded(throttle.seconds_left(limit, &transfers)),
-            Some(since.clone()),
-        )
+        let seconds = throttle.seconds_left(limit, &transfers) + relocated_bytes_max(&layout, &moves) / limit;
+        (throttle.bytes_per_second(limit), rounded(seconds), Some(since.clone()))
     };
     // The status tells before anything moves: the next operator has to know. It has to be one of this process: the last
     // one of another, which says that all has arrived, may be on its way, and is refused only after a newer one.
@@ -260,34 +260,91 @@ async fn move_partitions<E: Env>(
         // An older definition of the resource drops the field.
         None => told.seconds.is_some(),
     });
-    let names = plan::cluster::some_names(under_way.keys().copied().chain(waiting));
+    let names = plan::cluster::some_names(moving);
     let told = MovesStatus { partitions, names, bytes, seconds: Some(seconds), rebalance, since };
     scaled.moves = Some(steady(told, scaled.moves.as_ref()));
     let left = rounded(bytes.div_ceil(1 << 20));
-    let message = format!("{partitions} partition(s) move between brokers, {left} MiB are left to copy");
+    let message = format!("{partitions} partition(s) move, {left} MiB are left to copy");
     scaled.problems.push(Problem::passing("Rebalancing", message));
-    if may_start || !under_way.is_empty() {
+    if may_start || !begun.is_empty() {
         scaled.next = Next::AtOnce;
     }
-    if is_told && !facts.cluster.spec.paused && (may_start || !under_way.is_empty()) {
-        let batch = match may_start {
-            true => batch(facts, &layout, moves, limit.min(bytes_per_second).saturating_mul(BATCH_SECONDS)),
-            // What is under way has to arrive in any case.
-            false => BTreeMap::new(),
+    if is_told && !facts.cluster.spec.paused && (may_start || !begun.is_empty()) {
+        // What is under way has to arrive in any case, at the rate that counts now.
+        let bytes_max = may_start.then(|| limit.min(bytes_per_second).saturating_mul(BATCH_SECONDS));
+        // Which replicas a broker keeps is certain first.
+        let started = match under_way.is_empty() && moves.targets.is_empty() {
+            true => relocate(facts, &layout, moves, bytes_max, limit.min(bytes_per_second), client).await,
+            false => reassign(facts, &layout, moves, bytes_max, bytes_per_second, client).await,
         };
-        let rate = facts.configs.as_ref().and_then(|configs| configs.defaults.get(gate::RATES[0]));
-        if !batch.is_empty() || rate.is_some_and(|rate| *rate != bytes_per_second.to_string()) {
-            tracing::info!(
-                cluster = facts.cluster.metadata.name,
-                partitions = batch.len(),
-                bytes_per_second,
-                "move partitions"
-            );
-            let started = gate::start_moves(client, &layout, batch, bytes_per_second).await;
-            started.map_err(|error| unreachable(&error))?;
-        }
+        started.map_err(|error| unreachable(&error))?;
     }
     Ok(false)
+}
+
+/// Whether brokers have another rate by this key than they shall.
+fn is_outdated(facts: &Facts, key: &str, bytes_per_second: u64) -> bool {
+    let rate = facts.configs.as_ref().and_then(|configs| configs.defaults.get(key));
+    rate.is_some_and(|rate| *rate != bytes_per_second.to_string())
+}
+
+/// Begins moves between brokers of about `bytes_max`, if that is given.
+async fn reassign<E: Env>(
+    facts: &Facts,
+    layout: &Layout,
+    Moves { targets, mut arrivals, .. }: Moves,
+    bytes_max: Option<u64>,
+    bytes_per_second: u64,
+    client: &Client<E>,
+) -> Result<(), ClientError> {
+    let batch = bytes_max.map(|bytes_max| batch(facts, layout, targets, bytes_max)).unwrap_or_default();
+    if batch.is_empty() && !is_outdated(facts, gate::RATES[0], bytes_per_second) {
+        return Ok(());
+    }
+    let (cluster, partitions) = (&facts.cluster.metadata.name, batch.len());
+    tracing::info!(cluster, partitions, bytes_per_second, "move partitions");
+    arrivals.values_mut().for_each(|paths| paths.retain(|at, _| batch.contains_key(at)));
+    gate::direct_replicas(client, &arrivals).await?;
+    gate::start_moves(client, layout, batch, bytes_per_second).await
+}
+
+/// The same between the log directories of each broker that has ended those before.
+async fn relocate<E: Env>(
+    facts: &Facts,
+    layout: &Layout,
+    Moves { relocations: mut batch, .. }: Moves,
+    bytes_max: Option<u64>,
+    bytes_per_second: u64,
+    client: &Client<E>,
+) -> Result<(), ClientError> {
+    batch.retain(|broker, paths| {
+        let is_busy = layout.relocations.keys().any(|(_, busy)| busy == broker);
+        let Some(bytes_max) = bytes_max.filter(|_| !is_busy) else { return false };
+        let (mut count, mut bytes) = (0, 0);
+        paths.retain(|at, _| {
+            (count, bytes) = (count + 1, bytes + layout.partitions[at].bytes);
+            count == 1 || (bytes <= bytes_max && count <= BATCH_COUNT_MAX)
+        });
+        true
+    });
+    if batch.is_empty() && !is_outdated(facts, gate::RELOCATION_RATE, bytes_per_second) {
+        return Ok(());
+    }
+    let (cluster, replicas) =
+        (&facts.cluster.metadata.name, batch.values().map(BTreeMap::len).sum::<usize>());
+    tracing::info!(cluster, replicas, bytes_per_second, "move replicas between log directories");
+    gate::limit_relocations(client, bytes_per_second).await?;
+    gate::direct_replicas(client, &batch).await
+}
+
+/// The most that one broker has to copy between its log directories.
+fn relocated_bytes_max(layout: &Layout, moves: &Moves) -> u64 {
+    let of_broker = |broker: &NodeId| {
+        let waiting = moves.relocations.get(broker).into_iter().flat_map(BTreeMap::keys);
+        let under_way = layout.relocations.iter().filter(|((_, at), _)| at == broker).map(|(_, left)| *left);
+        waiting.map(|at| layout.partitions[at].bytes).chain(under_way).sum()
+    };
+    layout.log_dirs.keys().map(of_broker).max().unwrap_or_default()
 }
 
 /// What is copied now, and what will be; and whether a broker lags behind where no throttle holds it back.
@@ -314,13 +371,13 @@ fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool
 fn batch(
     facts: &Facts,
     layout: &Layout,
-    moves: Moves,
+    targets: BTreeMap<TopicPartition, Vec<NodeId>>,
     bytes_max: u64,
 ) -> BTreeMap<TopicPartition, Vec<NodeId>> {
     let under_way = layout.partitions.values().filter_map(|partition| partition.left_bytes);
     let (mut count, mut bytes) = under_way.fold((0, 0), |(count, all), left| (count + 1, all + left));
     let mut batch = BTreeMap::new();
-    for (at, target) in moves.targets {
+    for (at, target) in targets {
         let Some(partition) = layout.partitions.get(&at) else { continue };
         let goes_astray = partition.replicas.iter().any(|id| facts.leaving.contains(&id.0));
         if partition.left_bytes.is_some() {
@@ -445,7 +502,7 @@ fn occupied(facts: &Facts, held: &BTreeMap<NodeId, usize>) -> Problem {
     Problem::stalled("BrokerInUse", message)
 }
 
-/// Removes what is left of a node that has ended for good: its registration, then its claim. Whoever comes in between finds
+/// Removes what is left of a node that has ended for good: its registration, then its claims. Whoever comes in between finds
 /// the claim marked, and goes on. False while the node ends.
 async fn remove<E: Env>(
     worker: &Worker<E>,
@@ -467,7 +524,11 @@ async fn remove<E: Env>(
     }
     match gate::forget(client, proof).await {
         Ok(Some(forgotten)) => {
-            delete_claim(worker, key, facts, &retired.claim, forgotten).await.map_or(Ok(true), Err)
+            // The first one last: by that one the node is found.
+            for claim in retired.other_claims.iter().chain([&retired.claim]) {
+                delete_claim(worker, key, facts, claim, &forgotten).await.map_or(Ok(()), Err)?;
+            }
+            Ok(true)
         }
         // Its process ends, or it has to come back.
         Ok(None) => Ok(false),
@@ -475,13 +536,13 @@ async fn remove<E: Env>(
     }
 }
 
-/// Deletes the claim of a node that nobody remembers: the one place that does.
+/// Deletes a claim of a node that nobody remembers: the one place that does.
 async fn delete_claim<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
     claim: &ObjectId,
-    forgotten: Forgotten,
+    forgotten: &Forgotten,
 ) -> Option<Problem> {
     assert!(claim.name.ends_with(&format!("-{}", forgotten.node())), "a proof for another broker");
     let uid = facts.objects.get(claim)?["metadata"]["uid"].as_str()?.to_owned();

@@ -13,7 +13,7 @@ fn placement() -> Placement {
 fn pod(name: &str) -> Pod<'_> {
     let certificates =
         CertificateFiles { keystore: "/tls/node".to_owned(), truststore: "/tls/authorities".to_owned() };
-    Pod { name, host_ip: "10.0.0.7".parse().unwrap(), log_dir: "/var/lib/ottla/data", certificates }
+    Pod { name, host_ip: "10.0.0.7".parse().unwrap(), log_dirs: &["/var/lib/ottla/data"], certificates }
 }
 
 #[test]

@@ -41,7 +41,7 @@ fn facts() -> LocalFacts {
     LocalFacts {
         certificates: None,
         node_id: NodeId(0),
-        log_dir: "/var/lib/demo".to_owned(),
+        log_dirs: vec!["/var/lib/demo".to_owned()],
         listeners: listeners.map(|(name, at)| (name.to_owned(), at)).into(),
         controllers: vec![Address::new("127.0.0.1", 9093)],
         rack: None,
@@ -145,7 +145,7 @@ fn what_does_not_fit_is_named() {
     check(|_, facts| drop(facts.listeners.remove("external")), RenderError::NoAddress("external".into()));
     check(|_, facts| drop(facts.listeners.remove("controller")), RenderError::NoAddress("controller".into()));
     check(|_, facts| facts.controllers.clear(), RenderError::NoController);
-    check(|_, facts| facts.log_dir = "/a,b".into(), RenderError::LogDir("/a,b".into()));
+    check(|_, facts| facts.log_dirs.push("/a,b".into()), RenderError::LogDir("/a,b".into()));
     check(|spec, _| spec.roles.clear(), RenderError::Empty("role"));
     check(|spec, _| spec.listeners.clear(), RenderError::Empty("listener"));
 }

@@ -1,4 +1,6 @@
-//! Brokers that come back with another disk.
+//! Brokers that come back with another disk, or have several.
+
+use ::quorum::{RetentionPolicy, SnapshotPolicy};
 
 use super::quorum::config_with;
 use super::*;
@@ -22,10 +24,109 @@ fn a_broker_leads_again_with_another_disk() {
             create(&client, TOPIC, 1).await;
             write(&client, TOPIC, 0..60).await;
             broker.kill();
-            format_at("/other", &broker, 4, &[]).await;
-            start_with(&broker, NodeConfig { log_dir: "/other".into(), ..config_with(4, &ROLES) });
+            format_at(&["/other"], &broker, 4, &[]).await;
+            start_with(&broker, NodeConfig { log_dirs: vec!["/other".into()], ..config_with(4, &ROLES) });
             write(&client, TOPIC, 60..120).await;
             read(&client, TOPIC, 60..120).await;
+        });
+    }
+}
+
+/// Goal: a replica begins in the directory that was asked for before it came. When that one is replaced, the replica is copied
+/// again, and may lead.
+#[test]
+fn one_of_two_disks_is_replaced() {
+    let with = |other: &str| NodeConfig { log_dirs: vec![DIR.into(), other.into()], ..config(3) };
+    for seed in 0..5 {
+        let (world, hosts) = new_world(seed, 120);
+        world.block_on(async {
+            for (host, node) in hosts.iter().zip(NODES) {
+                format_at(&[DIR, "/second"], host, node, &NODES).await;
+                start_with(host, if node == 3 { with("/second") } else { config(node) });
+            }
+            let client = client_of_all(&world, &NODES).await;
+            create(&client, TOPIC, 1).await;
+            let at = TopicPartition::new(TOPIC, PartitionIndex(0));
+            let all = (0..PARTITION_COUNT).map(|index| TopicPartition::new(TOPIC, PartitionIndex(index)));
+            for at in all.clone() {
+                reassign(&world, &client, &at, &[1]).await;
+            }
+            write(&client, TOPIC, 0..60).await;
+            let paths = all.clone().map(|at| (at, "/second".to_owned())).collect();
+            for (_, asked) in client.alter_replica_log_dirs(NodeId(3), &paths).await.unwrap() {
+                assert_eq!(asked.unwrap_err().code(), Some(ErrorCode::ReplicaNotAvailable));
+            }
+            // Nothing gets from one directory to the other at this rate.
+            let (name, value) =
+                ("replica.alter.log.dirs.io.max.bytes.per.second".to_owned(), Some("1".to_owned()));
+            let rate = vec![client::AlterConfig { name, op: client::AlterConfigOp::Set, value }];
+            let configs = [(client::ConfigResource::broker(None), rate)].into();
+            client.incremental_alter_configs(&configs, false).await.remove(0).1.unwrap();
+            for at in all {
+                reassign(&world, &client, &at, &[1, 3]).await;
+            }
+            world.sleep(Duration::from_secs(5)).await;
+            let dirs = client.describe_log_dirs(&[NodeId(3)]).await.remove(0).1.unwrap();
+            assert_eq!([dirs[0].replicas.len(), dirs[1].replicas.len()], [0, 6]);
+
+            hosts[2].kill();
+            format_at(&["/third"], &hosts[2], 3, &[]).await;
+            start_with(&hosts[2], with("/third"));
+            world.sleep(Duration::from_secs(20)).await;
+            reassign(&world, &client, &at, &[3]).await;
+            read(&client, TOPIC, 0..60).await;
+        });
+    }
+}
+
+/// A broker has lost the disk with its metadata, and begins with a snapshot that is older than its logs on the other one. They
+/// were opened as if nothing were known of them, and had their deleted records again.
+#[test]
+fn logs_wait_until_new_metadata_has_caught_up() {
+    let with = |first: &str| NodeConfig {
+        log_dirs: vec![first.into(), "/second".into()],
+        log_start_checkpoint_interval: Duration::from_secs(1),
+        ..config_with(4, &[ListenerRole::Broker])
+    };
+    for seed in 0..5 {
+        let (world, controllers) = new_world(seed, 600);
+        let broker = world.host(&name(4));
+        world.block_on(async {
+            for (host, node) in controllers.iter().zip(NODES) {
+                format(host, node).await;
+                let config = NodeConfig {
+                    metadata_snapshot: SnapshotPolicy { record_bytes_max: 4 << 10, interval_max: None },
+                    metadata_retention: RetentionPolicy { bytes_max: Some(0), ..RetentionPolicy::default() },
+                    metadata_segment_bytes: 4 << 10,
+                    metadata_idle_max: None,
+                    ..config_with(node, &[ListenerRole::Controller])
+                };
+                start_with(host, config);
+            }
+            format_at(&[DIR, "/second"], &broker, 4, &[]).await;
+            start_with(&broker, with(DIR));
+            let client = client_of_all(&world, &[4]).await;
+            // Snapshots, at other distances from what follows.
+            for _ in 0..20 + seed {
+                create(&client, "earlier", 1).await;
+                client.delete_topics(&["earlier".to_owned()]).await.remove(0).1.unwrap();
+            }
+            create(&client, TOPIC, 1).await;
+            write(&client, TOPIC, 0..60).await;
+            let at = TopicPartition::new(TOPIC, PartitionIndex(0));
+            client
+                .alter_replica_log_dirs(NodeId(4), &[(at.clone(), "/second".to_owned())].into())
+                .await
+                .unwrap();
+            client.delete_records(&[(at.clone(), Some(Offset(1)))].into()).await.remove(0).1.unwrap();
+            world.sleep(2 * with(DIR).log_start_checkpoint_interval).await;
+            broker.kill();
+            format_at(&["/new"], &broker, 4, &[]).await;
+            start_with(&broker, with("/new"));
+            world.sleep(Duration::from_secs(20)).await;
+            let asked = [(at, OffsetSpec::Earliest)].into();
+            let start = client.list_offsets(&asked, IsolationLevel::ReadUncommitted).await.remove(0).1;
+            assert_eq!(start.unwrap().offset, Some(Offset(1)), "seed {seed}");
         });
     }
 }

@@ -4,7 +4,7 @@ use api::{RebalanceMode, Role};
 use model::{NodeId, PartitionIndex, TopicPartition};
 
 use super::*;
-use crate::balance::{Moves, Placed};
+use crate::balance::{LogDirs, Moves, Placed};
 use crate::cluster::names::POOL;
 
 /// Partitions of `orders`, each on these brokers.
@@ -71,8 +71,9 @@ fn a_broker_that_comes_restarts_nobody_and_one_that_goes_stays_until_it_is_empty
     assert_eq!(replicas(&mut world), 4);
     let spread = partitions(&[&[0, 1], &[1, 2], &[2, 0], &[0, 1], &[1, 2], &[2, 0]]);
     let serving = |ids: std::ops::Range<i32>| ids.map(|id| (NodeId(id), None)).collect();
-    let reason =
-        |world: &World, brokers| moves(&world.facts, &brokers, &spread).map_err(|problem| problem.reason);
+    let reason = |world: &World, brokers| {
+        moves(&world.facts, &brokers, (&spread, &LogDirs::new())).map_err(|problem| problem.reason)
+    };
     assert_eq!(reason(&world, serving(0..3)), Err("WaitingForBroker".to_owned()));
     world.start_node("demo", 3);
     world.reconcile();
@@ -89,7 +90,7 @@ fn a_broker_that_comes_restarts_nobody_and_one_that_goes_stays_until_it_is_empty
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     assert_eq!((replicas(&mut world), world.facts.status.pools[0].replicas), (json!(4), 3));
     let used = partitions(&[&[0, 3], &[1, 2]]);
-    let away = moves(&world.facts, &serving(0..4), &used).unwrap();
+    let away = moves(&world.facts, &serving(0..4), (&used, &LogDirs::new())).unwrap();
     assert_eq!((away.targets.len(), gets(&away, 3)), (1, 0));
     let [ending] = shrinks(&world.facts).try_into().unwrap();
     assert_eq!((&ending.nodes, &ending.object["spec"]["replicas"]), (&[NodeId(3)].into(), &json!(3)));
@@ -177,7 +178,10 @@ fn brokers_that_have_grown_apart_are_balanced_only_in_mode_always() {
     for (mode, count) in [(RebalanceMode::Off, 0), (RebalanceMode::OnScale, 0), (RebalanceMode::Always, 3)] {
         world.facts.cluster.spec.rebalance.mode = mode;
         assert_eq!(may_have_to_move(&world.facts), count > 0, "{mode:?}");
-        assert_eq!(moves(&world.facts, &in_racks(&["north"; 4]), &uneven).unwrap().targets.len(), count);
+        assert_eq!(
+            moves(&world.facts, &in_racks(&["north"; 4]), (&uneven, &LogDirs::new())).unwrap().targets.len(),
+            count
+        );
     }
 }
 
@@ -277,7 +281,7 @@ fn brokers_get_their_share_though_nobody_saw_them_start_and_a_new_topic_came_fir
     let serving = (0..3).map(|id| (NodeId(id), None)).collect();
     for _ in 0..2 {
         assert!(may_have_to_move(&world.facts));
-        assert_eq!(moves(&world.facts, &serving, &placed).unwrap().targets.len(), 2);
+        assert_eq!(moves(&world.facts, &serving, (&placed, &LogDirs::new())).unwrap().targets.len(), 2);
         world.reconcile();
     }
     world.facts.status.balanced_brokers = balanced_brokers(&world.facts, true);

@@ -64,7 +64,7 @@ fn made(mut cluster: KafkaCluster) -> Option<Made> {
     let spec = NodeSpec::from_json(annotation(template, names::NODE_SPEC).unwrap()).unwrap();
     let placement = Placement::from_json(annotation(template, names::PLACEMENT).unwrap()).unwrap();
     let certificates = CertificateFiles::of_dir("/certificates");
-    let pod = Pod { name: &name, host_ip: [10, 0, 0, 1].into(), log_dir: "/data", certificates };
+    let pod = Pod { name: &name, host_ip: [10, 0, 0, 1].into(), log_dirs: &["/data"], certificates };
     let properties = server_properties(&spec, &placement.local_facts(&pod).unwrap()).unwrap();
     Some(Made { processes: processes.collect(), properties })
 }

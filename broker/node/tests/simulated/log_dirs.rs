@@ -1,0 +1,229 @@
+//! A node with two log directories, and logs that move between them.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
+
+use client::{AlterConfig, AlterConfigOp, ConfigResource};
+use env::{Disk, Env};
+use model::{ErrorCode, Offset, PartitionIndex, TopicPartition};
+use ottla_node::StartError;
+use storage::LogDirError;
+
+use super::logs::{bounds, create, create_partitions, produce_one};
+use super::*;
+
+const OTHER: &str = "/other";
+const RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
+
+fn with_both() -> NodeConfig {
+    let mut config = NodeConfig { log_dirs: vec![DIR.into(), OTHER.into()], ..config() };
+    config.log_start_checkpoint_interval = Duration::from_secs(1);
+    config.static_config.insert("log.dirs".to_owned(), format!("{DIR},{OTHER}"));
+    config
+}
+
+/// Runs a test beside a node that has both.
+fn run<F: Future<Output = ()>>(seed: u64, test: impl FnOnce(World, Host, Client<SimEnv>) -> F) {
+    let world = World::new(seed);
+    world.limit_time(Duration::from_secs(600));
+    let host = world.host(HOST);
+    world.block_on(async {
+        format_dirs(&host, &[DIR, OTHER]).await;
+        start_with(&host, with_both());
+        test(world.clone(), host.clone(), client_of(&world)).await;
+    });
+}
+
+fn first() -> TopicPartition {
+    TopicPartition::new(TOPIC, PartitionIndex(0))
+}
+
+async fn send_to(client: &Client<SimEnv>, dir: &str) -> Option<ErrorCode> {
+    let answers = client.alter_replica_log_dirs(NodeId(1), &[(first(), dir.to_owned())].into()).await;
+    answers.unwrap().remove(0).1.err().and_then(|error| error.code())
+}
+
+/// The partitions in each directory, those on their way there with a `>`.
+async fn places(client: &Client<SimEnv>) -> [String; 2] {
+    let dirs = client.describe_log_dirs(&[NodeId(1)]).await.remove(0).1.unwrap();
+    [0, 1].map(|dir| {
+        let replicas = dirs[dir].replicas.iter();
+        replicas
+            .map(|log| format!("{}{}", if log.is_future { ">" } else { "" }, log.partition.partition))
+            .collect()
+    })
+}
+
+async fn wait_for(world: &World, client: &Client<SimEnv>, wanted: [&str; 2]) {
+    while places(client).await != wanted {
+        world.sleep(Duration::from_millis(10)).await;
+    }
+}
+
+async fn set(client: &Client<SimEnv>, name: &str, value: &str) {
+    let change = AlterConfig { name: name.to_owned(), op: AlterConfigOp::Set, value: Some(value.to_owned()) };
+    let configs = [(ConfigResource::broker(Some(NodeId(1))), vec![change])].into();
+    client.incremental_alter_configs(&configs, false).await.remove(0).1.unwrap();
+}
+
+/// The names of the topic's directories in both, whatever they are there for.
+async fn on_disk(host: &Host) -> Vec<String> {
+    let (env, mut names) = (host.boot(), Vec::new());
+    for dir in [DIR, OTHER] {
+        let entries = env.disk().list(Path::new(dir)).await.unwrap().into_iter();
+        names.extend(
+            entries
+                .filter(|entry| entry.name.starts_with(TOPIC))
+                .map(|entry| format!("{dir}/{}", entry.name)),
+        );
+    }
+    names
+}
+
+async fn fill(client: &Client<SimEnv>, count: usize) {
+    for _ in 0..count {
+        assert_eq!(produce_one(client).await, ErrorCode::None);
+    }
+}
+
+/// Writes until the node is gone; counts what was acknowledged.
+fn keep_writing(world: &World, client: &Client<SimEnv>) -> Arc<AtomicI64> {
+    let (count, client) = (Arc::new(AtomicI64::new(0)), client.clone());
+    let counted = Arc::clone(&count);
+    world.host("client").boot().spawn("write", async move {
+        let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
+        while let Ok(answer) = connection.request_at(&produce(), 9, Duration::from_secs(1)).await {
+            assert_eq!(answer.responses[0].partition_responses[0].error_code, 0, "a write is refused");
+            counted.fetch_add(1, Ordering::Relaxed);
+        }
+    });
+    count
+}
+
+#[test]
+fn new_logs_are_shared_out_and_stay_where_they_are() {
+    run(1, |world, host, client| async move {
+        create_partitions(&client, 6, &[]).await;
+        fill(&client, 1).await;
+        let before = places(&client).await;
+        assert_eq!(before.each_ref().map(String::len), [3, 3]);
+        // Only the controller knows where those without records are.
+        world.sleep(Duration::from_secs(1)).await;
+        host.kill();
+        start_with(&host, with_both());
+        assert_eq!(bounds(&client).await, (0, 1));
+        assert_eq!(places(&client).await, before);
+    });
+}
+
+#[test]
+fn a_cordoned_directory_gets_nothing() {
+    run(1, |_, _, client| async move {
+        set(&client, "cordoned.log.dirs", DIR).await;
+        create_partitions(&client, 3, &[]).await;
+        assert_eq!(places(&client).await, ["", "012"]);
+        assert_eq!(send_to(&client, DIR).await, Some(ErrorCode::InvalidReplicaAssignment));
+        assert_eq!(send_to(&client, "/nowhere").await, Some(ErrorCode::LogDirNotFound));
+    });
+}
+
+/// Goal: no write is refused while a log moves, and none is lost, or a deleted record back, at whichever moment of the move the
+/// process or the power goes.
+#[test]
+fn a_move_can_be_cut_off_at_any_moment() {
+    let superseded_count = Arc::new(AtomicI64::new(0));
+    for seed in 0..150 {
+        let superseded_count = Arc::clone(&superseded_count);
+        run(seed, |world, host, client| async move {
+            create(&client, &[("flush.messages", "1"), ("segment.ms", "1")]).await;
+            let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
+            for time in [10, 20, 30] {
+                connection.send(&produce_at(TimestampMs(time)), 9).unwrap().wait().await.unwrap();
+            }
+            client.delete_records(&[(first(), Some(Offset(1)))].into()).await.remove(0).1.unwrap();
+            // Until the checkpoint has it.
+            world.sleep(with_both().log_start_checkpoint_interval).await;
+            let written = keep_writing(&world, &client);
+            assert_eq!(send_to(&client, OTHER).await, None);
+            let cut = world.now() + Duration::from_micros(seed * 700);
+            // A third of them aim at the moment when there are two.
+            while world.now() < cut || seed % 3 == 0 {
+                if on_disk(&host).await.contains(&format!("{OTHER}/{TOPIC}-0")) && seed % 3 == 0 {
+                    break;
+                }
+            }
+            if seed % 2 == 0 {
+                host.lose_power()
+            } else {
+                host.kill()
+            }
+            let both = [DIR, OTHER].map(|dir| format!("{dir}/{TOPIC}-0"));
+            superseded_count.fetch_add(i64::from(on_disk(&host).await == both), Ordering::Relaxed);
+            start_with(&host, with_both());
+            let (start, end) = bounds(&client).await;
+            assert!(
+                start == 1 && end >= 3 + written.load(Ordering::Relaxed),
+                "seed {seed}: {start} to {end}"
+            );
+            assert_eq!(send_to(&client, OTHER).await, None);
+            wait_for(&world, &client, ["", "0"]).await;
+            fill(&client, 1).await;
+            world.sleep(Duration::from_secs(1)).await;
+            assert_eq!(on_disk(&host).await, both[1..], "seed {seed}");
+        });
+    }
+    assert!(superseded_count.load(Ordering::Relaxed) >= 10, "{superseded_count:?} seeds had two directories");
+}
+
+#[test]
+fn a_move_keeps_to_its_rate_outlives_a_restart_and_can_be_taken_back() {
+    run(1, |world, host, client| async move {
+        create(&client, &[("flush.messages", "1")]).await;
+        fill(&client, 100).await;
+        set(&client, RATE, "100").await;
+        assert_eq!(send_to(&client, OTHER).await, None);
+        world.sleep(Duration::from_secs(20)).await;
+        host.kill();
+        start_with(&host, with_both());
+        world.sleep(Duration::from_secs(30)).await;
+        assert_eq!(places(&client).await, ["0", ">0"]);
+
+        assert_eq!(send_to(&client, DIR).await, None);
+        world.sleep(Duration::from_secs(2)).await;
+        assert_eq!(on_disk(&host).await, [format!("{DIR}/{TOPIC}-0")]);
+
+        assert_eq!(send_to(&client, OTHER).await, None);
+        set(&client, RATE, "1000000").await;
+        world.sleep(Duration::from_secs(2)).await;
+        assert_eq!(places(&client).await, ["", "0"]);
+        assert_eq!(bounds(&client).await, (0, 100));
+    });
+}
+
+#[test]
+fn a_move_without_room_is_given_up() {
+    run(1, |world, host, client| async move {
+        create(&client, &[]).await;
+        fill(&client, 1000).await;
+        host.set_disk_capacity(host.disk_used_bytes() + (32 << 10));
+        assert_eq!(send_to(&client, OTHER).await, None);
+        wait_for(&world, &client, ["0", ""]).await;
+        world.sleep(Duration::from_secs(1)).await;
+        assert_eq!(on_disk(&host).await, [format!("{DIR}/{TOPIC}-0")]);
+        fill(&client, 1).await;
+    });
+}
+
+/// As when a disk is put back whose logs were copied from other replicas meanwhile.
+#[test]
+fn a_log_that_is_there_twice_is_left_to_a_person() {
+    run(1, |_, host, client| async move {
+        create(&client, &[]).await;
+        fill(&client, 1).await;
+        host.kill();
+        let env = host.boot();
+        env.disk().create_dir_all(&Path::new(OTHER).join(first().to_string())).await.unwrap();
+        let refused = Node::start(env, with_both()).await.err().unwrap();
+        assert!(matches!(refused, StartError::LogDir(LogDirError::Duplicate(..))), "{refused}");
+    });
+}

@@ -1,0 +1,9 @@
+# refused: spec.pools[0].storage.volumes: should be greater than or equal to 1
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi, volumes: 0}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
