@@ -314,7 +314,7 @@ spec:
                       type: array
                       x-kubernetes-list-type: set
                     storage:
-                      description: Each node's volume.
+                      description: Each node's volumes.
                       properties:
                         class:
                           description: The storage class; the default one when missing. Cannot be changed.
@@ -322,13 +322,18 @@ spec:
                           minLength: 1
                           type: string
                         size:
-                          description: The volume's size; can grow, never shrink.
+                          description: The size of each; can grow, never shrink.
                           maxLength: 32
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
                           - message: not a quantity of bytes, such as 10Gi, 500M or 1073741824
                             reason: FieldValueForbidden
                             rule: string(self).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
+                        volumes:
+                          description: How many each node has, each a log directory of its own; partitions are shared out among them. Cannot be changed.
+                          maximum: 16
+                          minimum: 1
+                          type: integer
                       required:
                       - size
                       type: object
@@ -345,6 +350,10 @@ spec:
                         message: 'a volume cannot change its storage class: use the old one'
                         reason: FieldValueForbidden
                         rule: has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)
+                      - fieldPath: .volumes
+                        message: 'the nodes of a pool keep their number of volumes: add a pool with the new one, and remove this one'
+                        reason: FieldValueForbidden
+                        rule: '(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)'
                   required:
                   - name
                   - roles
@@ -673,7 +682,7 @@ spec:
                     description: 'Names what is wanted, for `changes.mode: Approve`.'
                     type: string
                   moves:
-                    description: Partitions that are to move between brokers.
+                    description: Partitions that are to move between brokers, or between the volumes of one.
                     properties:
                       bytes:
                         description: What is left to copy for them.
@@ -787,7 +796,7 @@ spec:
                         description: 'Names what is wanted, for `changes.mode: Approve`.'
                         type: string
                       moves:
-                        description: Partitions that are to move between brokers.
+                        description: Partitions that are to move between brokers, or between the volumes of one.
                         properties:
                           bytes:
                             description: What is left to copy for them.

@@ -197,7 +197,7 @@ proptest! {
         for (id, dirs) in &mut log_dirs {
             dirs.values_mut().for_each(|held| held.retain(|at| partitions[at].replicas.contains(id)));
             let size = |held: &BTreeSet<TopicPartition>| held.iter().map(|at| partitions[at].bytes).sum::<u64>();
-            let share = loads(&partitions)[id] / dir_count as u64;
+            let share = loads(&partitions)[id].div_ceil(dir_count as u64);
             let (least, most) = (share - share / 10, share + share / 10);
             let arriving = loads(&partitions)[id] - dirs.values().map(size).sum::<u64>();
             let excess: u64 = dirs.values().map(|held| size(held).saturating_sub(most)).sum();
