@@ -25,7 +25,7 @@ const SETTLE: Duration = Duration::from_secs(10);
 /// Where topics are in the API.
 const TOPICS: &str = "/apis/ottla.dev/v1alpha1/namespaces/check/kafkatopics";
 /// How many objects the operator lists at once.
-const PAGE_SIZE: usize = 100;
+const PAGE_SIZE: usize = 500;
 /// The topic that is edited while others are made.
 const EDITED: &str = "edited";
 

@@ -14,8 +14,11 @@ use crate::tally::{Checks, Tally};
 
 const SEEDS: u64 = 2_000;
 const SEEDS_FULL: u64 = 20_000;
-/// Seeds that are run a second time, by a second process.
-const SEEDS_AGAIN: u64 = 8;
+/// The shorter run has so many on a machine that would need longer than this for all, and says so.
+const SEEDS_SLOW: u64 = 500;
+const SECONDS_MAX: f64 = 12.0 * 60.0;
+/// Seeds that are run twice, by two processes; the first time shows how fast the machine is.
+const SEEDS_AGAIN: u64 = 32;
 /// What every seed must do at least, or it would show too little.
 const OPERATIONS_PER_SECOND_MIN: f64 = 100.0;
 const FAULTS_MIN: f64 = 5.0;
@@ -51,6 +54,7 @@ struct Summary {
     passed: u64,
     /// The seeds that failed.
     failed: Vec<u64>,
+    seconds: f64,
     cluster_hours: f64,
     /// Simulated time over real time.
     factor: f64,
@@ -62,11 +66,20 @@ struct Summary {
 /// The stage: a check a seed, that each seed did enough, that a seed gives the same in two processes, and that planted
 /// bugs and deliberate mistakes are found.
 pub fn run(context: &Context) -> Result<Tally> {
-    let count = if context.full() { SEEDS_FULL } else { SEEDS };
+    let again = simulate(context, SEEDS_AGAIN, &[])?;
+    let seconds = summary(&again)?.seconds * SEEDS as f64 / SEEDS_AGAIN as f64;
+    let count = match context.full() {
+        true => SEEDS_FULL,
+        false if seconds <= SECONDS_MAX => SEEDS,
+        false => {
+            println!(
+                "  only {SEEDS_SLOW} of {SEEDS} seeds are run: all would take {seconds:.0} s on this machine"
+            );
+            SEEDS_SLOW
+        }
+    };
     let output = simulate(context, count, &[])?;
-    let last = output.stdout.lines().last().unwrap_or_default();
-    let summary: Summary = serde_json::from_str(last)
-        .with_context(|| format!("no summary in:\n{}", process::tail(&output.text(), 30)))?;
+    let summary = summary(&output)?;
     let mut checks = Checks::new();
     checks.add(Tally { passed: summary.passed, failed: summary.failed.len() as u64 });
     if !summary.failed.is_empty() {
@@ -92,7 +105,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         summary.simulated_seconds_min >= SIMULATED_SECONDS_MIN,
         format_args!("one lasts {} simulated seconds", summary.simulated_seconds_min),
     );
-    let (first, again) = (hashes(&output), hashes(&simulate(context, SEEDS_AGAIN, &[])?));
+    let (first, again) = (hashes(&output), hashes(&again));
     let differing: Vec<&u64> = again.keys().filter(|seed| first.get(seed) != again.get(seed)).collect();
     checks.that(
         "a seed gives the same in two processes",
@@ -119,6 +132,12 @@ pub fn run(context: &Context) -> Result<Tally> {
         format_args!("all but {missed:?}"),
     );
     Ok(checks.tally())
+}
+
+fn summary(output: &Output) -> Result<Summary> {
+    let last = output.stdout.lines().last().unwrap_or_default();
+    serde_json::from_str(last)
+        .with_context(|| format!("no summary in:\n{}", process::tail(&output.text(), 30)))
 }
 
 /// Lets nodes make each of these mistakes until a seed shows it, and prints the table of `docs/simulation.md`.

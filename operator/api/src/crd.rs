@@ -112,7 +112,7 @@ mod tests {
 
     #[test]
     fn the_files_are_fresh_and_small() {
-        let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crds");
+        let dir = Path::new("../../crds");
         for crd in crds() {
             let file = dir.join(format!("{}.yaml", crd["metadata"]["name"].as_str().unwrap()));
             let text = std::fs::read_to_string(&file).unwrap_or_default();

@@ -20,7 +20,7 @@ use crate::metrics::Metrics;
 use crate::options::Options;
 
 /// Objects read at once when all are listed; bounds the memory that it takes.
-const PAGE_SIZE: u32 = 100;
+const PAGE_SIZE: u32 = 500;
 /// How long a watch rests after its first failure, and after many in a row.
 const WATCH_PAUSE_MIN: Duration = Duration::from_millis(800);
 const WATCH_PAUSE_MAX: Duration = Duration::from_secs(30);

@@ -1,10 +1,81 @@
 //! The kinds of resources that the operator reads and writes.
 
-use kube::api::ApiResource;
-use kube::core::{GroupVersionKind, Object};
+use std::borrow::Cow;
 
-/// A `KafkaTopic` with Kubernetes' metadata.
-pub(crate) type KafkaTopic = Object<api::KafkaTopicSpec, api::KafkaTopicStatus>;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube::api::{ApiResource, ObjectMeta};
+use kube::core::{DynamicResourceScope, GroupVersionKind};
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+
+/// A `KafkaTopic` as it comes from the API server. Spec and status are understood later: one that is not must not spoil the list
+/// that it is in.
+#[derive(Clone, Debug, Deserialize)]
+pub(crate) struct KafkaTopic {
+    #[serde(deserialize_with = "what_matters")]
+    pub(crate) metadata: ObjectMeta,
+    #[serde(default)]
+    pub(crate) spec: Value,
+    #[serde(default)]
+    pub(crate) status: Value,
+}
+
+/// Passes over managed fields and annotations, which are most of a topic's bytes.
+fn what_matters<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(rename_all = "camelCase")]
+    struct Read {
+        namespace: Option<String>,
+        name: Option<String>,
+        uid: Option<String>,
+        resource_version: Option<String>,
+        generation: Option<i64>,
+        creation_timestamp: Option<Time>,
+        deletion_timestamp: Option<Time>,
+        finalizers: Option<Vec<String>>,
+    }
+    let read = Read::deserialize(deserializer)?;
+    Ok(ObjectMeta {
+        namespace: read.namespace,
+        name: read.name,
+        uid: read.uid,
+        resource_version: read.resource_version,
+        generation: read.generation,
+        creation_timestamp: read.creation_timestamp,
+        deletion_timestamp: read.deletion_timestamp,
+        finalizers: read.finalizers,
+        ..ObjectMeta::default()
+    })
+}
+
+impl kube::Resource for KafkaTopic {
+    type DynamicType = ApiResource;
+    type Scope = DynamicResourceScope;
+
+    fn kind(of: &ApiResource) -> Cow<'_, str> {
+        of.kind.as_str().into()
+    }
+
+    fn group(of: &ApiResource) -> Cow<'_, str> {
+        of.group.as_str().into()
+    }
+
+    fn version(of: &ApiResource) -> Cow<'_, str> {
+        of.version.as_str().into()
+    }
+
+    fn plural(of: &ApiResource) -> Cow<'_, str> {
+        of.plural.as_str().into()
+    }
+
+    fn meta(&self) -> &ObjectMeta {
+        &self.metadata
+    }
+
+    fn meta_mut(&mut self) -> &mut ObjectMeta {
+        &mut self.metadata
+    }
+}
 
 /// The kind `KafkaCluster`.
 pub(crate) fn kafka_clusters() -> ApiResource {

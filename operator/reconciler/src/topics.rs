@@ -14,7 +14,6 @@ use std::sync::Arc;
 
 use env::Env;
 use futures::stream::{self, BoxStream, FuturesUnordered, SelectAll, StreamExt};
-use kube::core::DeserializeGuard;
 use kube::runtime::watcher::{self, Event};
 use model::Instant;
 
@@ -71,7 +70,7 @@ async fn look<E: Env>(
     Done { cluster: key, outcomes }
 }
 
-type Change = Event<DeserializeGuard<KafkaTopic>>;
+type Change = Event<KafkaTopic>;
 
 /// All changes of all resources, each with the number of the watch that it comes from.
 fn watch<E: Env>(context: &Context<E>) -> SelectAll<BoxStream<'static, (usize, Change)>> {
@@ -112,17 +111,13 @@ impl<'a, E: Env> Worker<'a, E> {
         let listing = self.listings[source];
         match change {
             Event::Init => self.listings[source] += 1,
-            Event::Apply(object) | Event::InitApply(object) => match object.0 {
-                Ok(object) => {
-                    if let Some(resource) = Resource::of(object) {
-                        self.table.put(resource, listing, now);
-                    }
+            Event::Apply(object) | Event::InitApply(object) => {
+                if let Some(resource) = Resource::of(object) {
+                    self.table.put(resource, listing, now);
                 }
-                Err(error) => tracing::warn!(name = error.metadata.name, %error, "read a KafkaTopic"),
-            },
-            Event::Delete(object) => {
-                let metadata = kube::Resource::meta(&object);
-                if let (Some(namespace), Some(name)) = (metadata.namespace.clone(), metadata.name.clone()) {
+            }
+            Event::Delete(KafkaTopic { metadata, .. }) => {
+                if let (Some(namespace), Some(name)) = (metadata.namespace, metadata.name) {
                     self.table.remove(&Key { namespace, name }, now);
                 }
             }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use plan::topics::{FINALIZER, KafkaTopic};
+use serde_json::Value;
 
 use crate::clusters::Key;
 use crate::resources;
@@ -21,10 +22,14 @@ pub(super) struct Resource {
 }
 
 impl Resource {
-    /// `None` of an object that no API server sends: without a namespace, an id or a version.
+    /// `None` of an object that no API server sends: without a namespace, an id or a version. So too, with a warning, of one that
+    /// this version does not understand.
     pub(super) fn of(object: resources::KafkaTopic) -> Option<Resource> {
         let metadata = object.metadata;
         let (namespace, name) = (metadata.namespace?, metadata.name?);
+        let read = serde_json::from_value(Value::Array(vec![object.spec, object.status]));
+        let read = read.inspect_err(|error| tracing::warn!(namespace, name, %error, "read a KafkaTopic"));
+        let (spec, status): (_, Option<_>) = read.ok()?;
         let finalizers = metadata.finalizers.unwrap_or_default();
         Some(Resource {
             uid: metadata.uid?,
@@ -36,8 +41,8 @@ impl Resource {
                 generation: metadata.generation.unwrap_or_default(),
                 is_deleting: metadata.deletion_timestamp.is_some(),
                 is_owner: finalizers.iter().any(|finalizer| finalizer == FINALIZER),
-                spec: object.spec,
-                status: object.status.unwrap_or_default(),
+                spec,
+                status: status.unwrap_or_default(),
             },
             finalizers,
             key: Key { namespace, name },
