@@ -131,6 +131,11 @@ impl Context {
             println!("waiting: another run uses {}", target.display());
         }
         lock.lock().with_context(|| format!("lock of {}", target.display()))?;
+        // What .ci/keep-times knows of it will not be true any more.
+        match std::fs::remove_file(target.join(".ottla-sources")) {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
+            _ => {}
+        }
         // Kept open until this process ends.
         std::mem::forget(lock);
         Ok(())
