@@ -175,7 +175,8 @@ const TOGETHER: &[(&str, Fault)] = &[
 ];
 
 const ELECTION_COUNT_MAX: usize = 12;
-const COMPARISON_TIME: Duration = Duration::from_secs(15);
+/// How long the tool may compare; longer where it had not begun by then, as on a slow machine.
+const COMPARISON_TIMES: [Duration; 2] = [Duration::from_secs(15), Duration::from_secs(45)];
 
 /// How long a fault lasts that ends by itself: longer than any session.
 const FAULT_TIME: Duration = Duration::from_secs(6);
@@ -343,15 +344,21 @@ impl Cluster {
     /// Lets Apache Kafka's own tool compare the replicas of all partitions from their begin, while there is work.
     fn compare_replicas(&self, context: &Context) -> Result<()> {
         let java = context.kafka()?.java(256);
-        // It compares until it is told to end.
-        let mut tool = self.network.command("timeout");
-        tool.arg(COMPARISON_TIME.as_secs().to_string()).arg(java.get_program()).args(java.get_args());
-        tool.args(["org.apache.kafka.tools.ReplicaVerificationTool", "--broker-list", &self.bootstrap()]);
-        tool.args(["--topics-include", TOPIC, "--time", "-2", "--report-interval-ms", "1000"]);
-        let said = process::run("ReplicaVerificationTool", &mut tool, COMPARISON_TIME * 3)?.text();
-        let has_compared = said.lines().any(|line| line.contains("max lag is"));
+        let has_compared = |said: &str| said.contains("max lag is");
+        let mut said = String::new();
+        for time in COMPARISON_TIMES {
+            // It compares until it is told to end.
+            let mut tool = self.network.command("timeout");
+            tool.arg(time.as_secs().to_string()).arg(java.get_program()).args(java.get_args());
+            tool.args(["org.apache.kafka.tools.ReplicaVerificationTool", "--broker-list", &self.bootstrap()]);
+            tool.args(["--topics-include", TOPIC, "--time", "-2", "--report-interval-ms", "1000"]);
+            said += &process::run("ReplicaVerificationTool", &mut tool, time * 3)?.text();
+            if has_compared(&said) {
+                break;
+            }
+        }
         let differences = ["doesn't match", "unmatched"].iter().any(|word| said.contains(word));
-        ensure!(has_compared && !differences, "it says:\n{}", process::tail(&said, 20));
+        ensure!(has_compared(&said) && !differences, "it says:\n{}", process::tail(&said, 20));
         Ok(())
     }
 
