@@ -290,6 +290,9 @@ impl<E: Env> LogDir<E> {
 pub async fn retire_superseded<E: Env>(log_dirs: &[LogDir<E>]) -> Result<(), LogDirError> {
     let mut homes: BTreeMap<TopicPartition, &LogDir<E>> = BTreeMap::new();
     for one in log_dirs.iter().filter(|_| log_dirs.len() > 1) {
+        // The last process may have changed names in memory alone. What is decided by them here, and the mark that goes when a
+        // log is opened, must not outlive them.
+        one.env.disk().sync_dir(&one.path).await.map_err(StorageError::of("sync", &one.path))?;
         let current = one.list().await?.partitions.into_iter();
         for at in current.filter(|dir| dir.state == PartitionDirState::Current).map(|dir| dir.partition) {
             let Some(other) = homes.insert(at.clone(), one) else { continue };
@@ -298,8 +301,6 @@ pub async fn retire_superseded<E: Env>(log_dirs: &[LogDir<E>]) -> Result<(), Log
                 (false, true) => (other, one),
                 _ => return Err(LogDirError::Duplicate(other.partition_path(&at), one.partition_path(&at))),
             };
-            // The last process may have left its name in memory alone.
-            new.env.disk().sync_dir(&new.path).await.map_err(StorageError::of("sync", &new.path))?;
             old.retire(&at, PartitionDirState::Deleted).await.map_err(|error| error.source)?;
             homes.insert(at, new);
         }

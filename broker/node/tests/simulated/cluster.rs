@@ -103,9 +103,13 @@ type Nodes = Arc<Mutex<Vec<Node<SimEnv>>>>;
 
 /// Starts a node, which is among `nodes` once it is up.
 fn start_into(host: &Host, node: i32, nodes: &Nodes) {
+    start_with_into(host, config(node), nodes);
+}
+
+fn start_with_into(host: &Host, config: NodeConfig, nodes: &Nodes) {
     let nodes = Arc::clone(nodes);
     host.start(move |env| async move {
-        let node = Node::start(env, config(node)).await.unwrap();
+        let node = Node::start(env, config).await.unwrap();
         nodes.lock().unwrap().push(node);
         std::future::pending::<()>().await;
     });

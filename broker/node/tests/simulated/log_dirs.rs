@@ -101,18 +101,26 @@ fn keep_writing(world: &World, client: &Client<SimEnv>) -> Arc<AtomicI64> {
 }
 
 #[test]
-fn new_logs_are_shared_out_and_stay_where_they_are() {
-    run(1, |world, host, client| async move {
+fn new_logs_are_shared_out() {
+    run(1, |_, _, client| async move {
         create_partitions(&client, 6, &[]).await;
-        fill(&client, 1).await;
-        let before = places(&client).await;
-        assert_eq!(before.each_ref().map(String::len), [3, 3]);
-        // Only the controller knows where those without records are.
+        assert_eq!(places(&client).await.each_ref().map(String::len), [3, 3]);
+    });
+}
+
+/// They have no files: only the controller knows where they are.
+#[test]
+fn logs_without_records_stay_where_they_are() {
+    run(1, |world, host, client| async move {
+        set(&client, "cordoned.log.dirs", DIR).await;
+        create_partitions(&client, 4, &[]).await;
+        set(&client, "cordoned.log.dirs", "").await;
         world.sleep(Duration::from_secs(1)).await;
         host.kill();
+        assert_eq!(on_disk(&host).await, [""; 0]);
         start_with(&host, with_both());
-        assert_eq!(bounds(&client).await, (0, 1));
-        assert_eq!(places(&client).await, before);
+        assert_eq!(bounds(&client).await, (0, 0));
+        assert_eq!(places(&client).await, ["", "0123"]);
     });
 }
 
@@ -173,6 +181,60 @@ fn a_move_can_be_cut_off_at_any_moment() {
         });
     }
     assert!(superseded_count.load(Ordering::Relaxed) >= 10, "{superseded_count:?} seeds had two directories");
+}
+
+/// The process is killed before the old directory has lost its name for good. The next one took the mark from the new
+/// directory, and after a loss of power there were two of which nobody could tell.
+#[test]
+fn the_old_directory_does_not_come_back_with_the_power_after_a_restart() {
+    for seed in 0..30 {
+        run(seed, |world, host, client| async move {
+            create(&client, &[("flush.messages", "1")]).await;
+            fill(&client, 1).await;
+            // Out of the other one, since every start syncs that of the metadata.
+            assert_eq!(send_to(&client, OTHER).await, None);
+            wait_for(&world, &client, ["", "0"]).await;
+            assert_eq!(send_to(&client, DIR).await, None);
+            let is_there = async |dir: &str, name: &str| {
+                let entries = host.boot().disk().list(Path::new(dir)).await.unwrap();
+                entries.iter().any(|entry| entry.name == name)
+            };
+            let name = first().to_string();
+            while is_there(OTHER, &name).await {}
+            host.kill();
+            start_with(&host, with_both());
+            while is_there(&format!("{DIR}/{name}"), "supersedes").await {}
+            host.lose_power();
+            start_with(&host, with_both());
+            assert_eq!(bounds(&client).await, (0, 1), "seed {seed}");
+        });
+    }
+}
+
+/// With three times the rate written, the rounds take 10, 15 and 11 s; at one rate each would be three times the last.
+#[test]
+fn a_move_overtakes_who_writes_more_than_it_may_copy() {
+    run(1, |world, _, client| async move {
+        create(&client, &[]).await;
+        let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
+        let write = async || {
+            let request = produce_of(TimestampMs(1), &[0; 100_000]);
+            let answer = connection.send(&request, 9).unwrap().wait().await.unwrap();
+            assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
+        };
+        for _ in 0..10 {
+            write().await;
+        }
+        set(&client, RATE, "100000").await;
+        assert_eq!(send_to(&client, OTHER).await, None);
+        let began = world.now();
+        let seconds = || world.now().saturating_since(began).as_secs();
+        while places(&client).await != ["", "0"] && seconds() < 60 {
+            write().await;
+            world.sleep(Duration::from_millis(333)).await;
+        }
+        assert!((30..45).contains(&seconds()), "{} s", seconds());
+    });
 }
 
 #[test]

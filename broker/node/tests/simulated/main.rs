@@ -103,8 +103,12 @@ fn produce() -> ProduceRequest {
 }
 
 fn produce_at(timestamp: TimestampMs) -> ProduceRequest {
+    produce_of(timestamp, b"value")
+}
+
+fn produce_of(timestamp: TimestampMs, value: &[u8]) -> ProduceRequest {
     let mut batch = BatchBuilder::new();
-    batch.push(timestamp, None, Some(b"value"), &[]);
+    batch.push(timestamp, None, Some(value), &[]);
     let records = Some(wire::Records::Bytes(batch.build()));
     ProduceRequest {
         acks: -1,

@@ -79,6 +79,41 @@ fn one_of_two_disks_is_replaced() {
     }
 }
 
+/// Goal: a broker that has stopped in order stays eligible to lead (KIP-966) only with all directories that it had.
+#[test]
+fn a_start_without_a_directory_is_not_a_clean_one() {
+    let with = |node, dirs: &[&str]| NodeConfig {
+        log_dirs: dirs.iter().map(Into::into).collect(),
+        ..config_with(node, &[ListenerRole::Broker])
+    };
+    for (dirs, led_count) in [(&[DIR, "/second"][..], PARTITION_COUNT as usize), (&[DIR], 0)] {
+        let (world, controllers) = new_world(1, 120);
+        let (broker, other, nodes) = (world.host(&name(4)), world.host(&name(5)), Nodes::default());
+        world.block_on(async {
+            for (host, node) in controllers.iter().zip(NODES) {
+                format(host, node).await;
+                start_with(host, config_with(node, &[ListenerRole::Controller]));
+            }
+            format_at(&[DIR, "/second"], &broker, 4, &[]).await;
+            start_with_into(&broker, with(4, &[DIR, "/second"]), &nodes);
+            format_with(&other, 5, &[]).await;
+            start_with(&other, with(5, &[DIR]));
+            let client = client_of_all(&world, &[4, 5]).await;
+            create(&client, TOPIC, 2).await;
+            write(&client, TOPIC, 0..60).await;
+            let node = nodes.lock().unwrap().remove(0);
+            assert!(node.stop().await);
+            broker.kill();
+            other.kill();
+            start_with(&broker, with(4, dirs));
+            world.sleep(Duration::from_secs(30)).await;
+            let metadata = client.all_topics().await.unwrap();
+            let led = metadata.topics[TOPIC].partitions.iter().filter(|one| one.leader == NodeId(4));
+            assert_eq!(led.count(), led_count, "with {dirs:?}");
+        });
+    }
+}
+
 /// A broker has lost the disk with its metadata, and begins with a snapshot that is older than its logs on the other one. They
 /// were opened as if nothing were known of them, and had their deleted records again.
 #[test]
