@@ -61,10 +61,11 @@ public final class AnswersOracle {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
     private static final long SETTLED_MS = 3_000;
     private static final long AWAITED_MS = 20_000;
-    private static final Set<String> REPEATABLE = Set.of("ApiVersions", "DescribeCluster", "DescribeConfigs",
-        "DescribeGroups", "DescribeLogDirs", "DescribeQuorum", "DescribeTopicPartitions", "DescribeProducers",
-        "FindCoordinator", "ListConfigResources", "ListGroups", "ListOffsets", "ListPartitionReassignments",
-        "Metadata", "InitProducerId", "OffsetCommit", "OffsetFetch", "OffsetForLeaderEpoch");
+    private static final Set<String> REPEATABLE = Set.of("AlterReplicaLogDirs", "ApiVersions", "DescribeCluster",
+        "DescribeConfigs", "DescribeGroups", "DescribeLogDirs", "DescribeQuorum", "DescribeTopicPartitions",
+        "DescribeProducers", "FindCoordinator", "ListConfigResources", "ListGroups", "ListOffsets",
+        "ListPartitionReassignments", "Metadata", "InitProducerId", "OffsetCommit", "OffsetFetch",
+        "OffsetForLeaderEpoch");
     /** Not an API but many requests: every key of a resource with every value. */
     private static final String SWEEP = "ConfigValues";
     /** Sentences: each broker has its own. */

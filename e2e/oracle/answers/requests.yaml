@@ -596,6 +596,10 @@
 - {name: a partition on a cordoned broker, api: CreatePartitions, listener: controller, body: {validateOnly: true, timeoutMs: 10000, topics: [{name: led, count: 2, assignments: [{brokerIds: [7]}]}]}}
 - {name: a replica stays on a cordoned broker, api: AlterPartitionReassignments, listener: controller, body: {topics: [{name: led, partitions: [{partitionIndex: 0, replicas: [7]}]}]}}
 - {name: a replica goes to a cordoned broker, api: AlterPartitionReassignments, listener: controller, body: {topics: [{name: a, partitions: [{partitionIndex: 0, replicas: [1, 7]}]}]}}
+- {name: a replica that is elsewhere to a directory, api: AlterReplicaLogDirs, body: {dirs: [{path: "{dir}", topics: [{name: led, partitions: [0]}]}]}}
+- {name: the own directory is cordoned, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 4, resourceName: "1", configs: [{name: cordoned.log.dirs, configOperation: 0, value: "*"}]}]}}
+- {name: replicas to a cordoned directory, api: AlterReplicaLogDirs, body: {dirs: [{path: "{dir}", topics: [{name: a, partitions: [0]}, {name: led, partitions: [0]}, {name: nope, partitions: [0]}]}]}}
+- {name: the own directory is cordoned no more, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 4, resourceName: "1", configs: [{name: cordoned.log.dirs, configOperation: 1}]}]}}
 - {name: it is unregistered, api: UnregisterBroker, listener: controller, body: {brokerId: 7}, ignore: [errorMessage], because: an empty sentence is none}
 - {name: a controller without anything registers, api: ControllerRegistration, listener: controller, body: {controllerId: 8, incarnationId: "9QAAAAAAAAAAAAAAAAAAAA", listeners: [], features: []}, differs: a controller has to support what is finalized}
 
