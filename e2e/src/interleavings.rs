@@ -26,7 +26,7 @@ struct Size {
 }
 
 const SHORT: Size = Size { seeds: 8, replayed_seeds: 2, interleavings_min: 100 };
-const FULL: Size = Size { seeds: 3_100, replayed_seeds: 20, interleavings_min: 100_000 };
+const FULL: Size = Size { seeds: 3_300, replayed_seeds: 20, interleavings_min: 100_000 };
 
 /// What has to happen in some seed, or they would show too little.
 const HAPPENINGS: [&str; 9] = [

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::{
-    AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, ConfigSource, LogDirReplica,
+    AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, ConfigSource, LogDir, LogDirReplica,
     Reassignment,
 };
 use env::Env;
@@ -33,6 +33,20 @@ pub struct Layout {
     pub log_dirs: BTreeMap<NodeId, BTreeMap<String, BTreeSet<TopicPartition>>>,
     /// What is left to copy of replicas that are on their way to another directory of their broker.
     pub relocations: BTreeMap<(TopicPartition, NodeId), u64>,
+    /// The room in each log directory, by its broker and path, where that is told.
+    usable_bytes: BTreeMap<(NodeId, String), u64>,
+    /// The bytes of each replica.
+    sizes: BTreeMap<(TopicPartition, NodeId), u64>,
+}
+
+impl Layout {
+    /// Whether a broker's replica fits into one of its log directories, with a tenth more for indexes and what is written
+    /// meanwhile.
+    pub fn has_room(&self, at: &TopicPartition, broker: NodeId, path: &str) -> bool {
+        let size_bytes = self.sizes.get(&(at.clone(), broker)).copied().unwrap_or_default();
+        let usable = self.usable_bytes.get(&(broker, path.to_owned()));
+        usable.is_none_or(|usable| size_bytes + size_bytes / 10 <= *usable)
+    }
 }
 
 /// A partition in a [`Layout`].
@@ -75,6 +89,9 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
             );
         }
         if dirs.len() > 1 {
+            let usable =
+                |dir: &LogDir| Some(((id, dir.path.clone()), u64::try_from(dir.usable_bytes?).ok()?));
+            layout.usable_bytes.extend(dirs.iter().filter_map(usable));
             let stays = |replica: &LogDirReplica| {
                 replica.is_future || !layout.relocations.contains_key(&(replica.partition.clone(), id))
             };
@@ -109,7 +126,7 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
             layout.partitions.insert(at, entry);
         }
     }
-    Ok(layout)
+    Ok(Layout { sizes, ..layout })
 }
 
 /// How many replicas each partition of a topic has, given with the replicas listed of it; `None` when partitions differ, or

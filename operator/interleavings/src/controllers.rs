@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::call::{ACCOUNT, BUDGET, CLAIM, Kind, POD, SET, Verb};
 use crate::lab::Lab;
-use crate::object::{fields, is_going, is_ready, name, number, ordinal, ordinals, selects, text, uid};
+use crate::object::{fields, is_going, is_ready, list, name, number, ordinal, ordinals, selects, text, uid};
 use crate::pod;
 
 /// Starts them. Each follows changes with a delay of its own.
@@ -32,14 +32,16 @@ fn follow(lab: &Arc<Lab>, kind: Kind, look: fn(&Arc<Lab>, &Value)) {
 /// One with the policies `Parallel` and `OnDelete`, which retains claims.
 fn stateful_set(lab: &Arc<Lab>, set: &Value) {
     for pod_name in ordinals(set).map(|id| format!("{}-{id}", name(set))) {
-        let claim_name = format!("data-{pod_name}");
-        let claim = lab.get(CLAIM, &claim_name);
-        if lab.get(POD, &pod_name).is_some() || claim.as_deref().is_some_and(is_going) {
+        let templates = list(&set["spec"]["volumeClaimTemplates"]).iter();
+        let claims = templates.map(|template| (format!("{}-{pod_name}", name(template)), template));
+        let waits = claims.clone().any(|(name, _)| lab.get(CLAIM, &name).as_deref().is_some_and(is_going));
+        if lab.get(POD, &pod_name).is_some() || waits {
             continue;
         }
-        let claim = claim.unwrap_or_else(|| {
-            lab.create(CLAIM, &claim_name, set["spec"]["volumeClaimTemplates"][0].clone())
+        let claims = claims.map(|(name, template)| {
+            lab.get(CLAIM, &name).unwrap_or_else(|| lab.create(CLAIM, &name, template.clone()))
         });
+        let log_dirs = claims.map(|claim| format!("/{}", uid(&claim))).collect();
         let template = &set["spec"]["template"];
         let mut pod = json!({
             "metadata": template["metadata"],
@@ -55,7 +57,7 @@ fn stateful_set(lab: &Arc<Lab>, set: &Value) {
             json!([{"apiVersion": SET.api_version, "kind": SET.name, "name": name(set), "uid": uid(set)}]);
         if lab.get(ACCOUNT, text(&pod["spec"]["serviceAccountName"])).is_some() {
             let pod = lab.create(POD, &pod_name, pod);
-            lab.env.spawn("pod", pod::run(Arc::clone(lab), pod, uid(&claim).to_owned()));
+            lab.env.spawn("pod", pod::run(Arc::clone(lab), pod, log_dirs));
         }
     }
     let pods = pods_of(lab, set);
@@ -79,7 +81,8 @@ fn budget(lab: &Arc<Lab>, budget: &Value) {
 }
 
 fn claim(lab: &Arc<Lab>, claim: &Value) {
-    if is_going(claim) && lab.get(POD, name(claim).trim_start_matches("data-")).is_none() {
+    let (_, pod) = name(claim).split_once('-').expect("of a StatefulSet");
+    if is_going(claim) && lab.get(POD, pod).is_none() {
         lab.write(Verb::Merge, CLAIM, name(claim), json!({"metadata": {"finalizers": null}}));
     }
 }

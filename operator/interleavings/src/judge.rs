@@ -161,10 +161,11 @@ fn objects_are(lab: &Lab, wish: &Wish) -> Result<()> {
         *balanced == wish.nodes(&["broker"]).iter().map(|id| id.0).collect::<Value>(),
         "{balanced} have their share"
     );
-    for kind in [POD, CLAIM] {
-        let ids: BTreeSet<NodeId> =
-            lab.all(kind).iter().map(|object| NodeId(ordinal(name(object)))).collect();
-        ensure!(ids == wish.nodes(&["broker", "controller"]), "there are {} of {ids:?}", kind.plural);
+    for (kind, count_each) in [(POD, 1), (CLAIM, wish.volume_count.into())] {
+        let mut ids: Vec<NodeId> = lab.all(kind).iter().map(|object| NodeId(ordinal(name(object)))).collect();
+        ids.sort();
+        let wanted = wish.nodes(&["broker", "controller"]).into_iter().flat_map(|id| vec![id; count_each]);
+        ensure!(wanted.eq(ids.iter().copied()), "there are {} of {ids:?}", kind.plural);
     }
     ensure!(lab.all(SET).iter().all(|set| !ordinals(set).is_empty()), "a StatefulSet is left");
     ensure!(lab.get(SERVICE, BOOTSTRAP).is_some(), "a Service is missing");
@@ -195,7 +196,8 @@ fn metadata_is(lab: &Lab, wish: &Wish) -> Result<()> {
     let count = metadata.topic(NOTES).map(|topic| topic.partitions.len());
     ensure!(count == wish.notes.map(|(partitions, _)| partitions), "{NOTES} has {count:?} partitions");
     let mut keys = metadata.configs.values().flat_map(|config| config.keys());
-    ensure!(!keys.any(|key| key.contains("throttled")), "a throttle is left: {:?}", metadata.configs);
+    let is_throttle = |key: &str| key.contains("throttled") || key == gate::RELOCATION_RATE;
+    ensure!(!keys.any(|key| is_throttle(key)), "a throttle is left: {:?}", metadata.configs);
     let live = metadata.config(&ConfigResource::cluster_default()).get(LIVE_KEY).cloned();
     for pod in lab.all(POD) {
         let value = live.clone().unwrap_or_else(|| pod::node_spec(&pod).config[LIVE_KEY].clone());

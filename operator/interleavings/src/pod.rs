@@ -42,20 +42,20 @@ struct Pod {
     address: IpAddr,
 }
 
-/// A pod's whole life, on the volume of the claim with this uid.
-pub async fn run(lab: Arc<Lab>, object: Arc<Value>, volume: String) {
+/// A pod's whole life, with a log directory on each of its volumes.
+pub async fn run(lab: Arc<Lab>, object: Arc<Value>, log_dirs: Vec<String>) {
     let placement = text(&object["metadata"]["annotations"]["ottla.dev/placement"]);
     let (spec, placement) = (node_spec(&object), Placement::from_json(placement).expect("a placement"));
     let host = lab.world.host(&format!("{}.{}", name(&object), placement.domain));
     let agent = host.boot();
     let address = agent.net().listen("", 0).await.and_then(|any| any.local_addr()).expect("a free port").ip();
-    let log_dir = format!("/{volume}");
+    let log_dirs: Vec<&str> = log_dirs.iter().map(String::as_str).collect();
     let rack = if spec.rack.is_some() { rack(&lab, name(&object)).await } else { None };
-    let config = configure(name(&object), &spec, &placement, &log_dir, rack);
+    let config = configure(name(&object), &spec, &placement, &log_dirs, rack);
     let is_broker = spec.roles.contains(&NodeRole::Broker);
     let pod = Arc::new(Pod { lab: Arc::clone(&lab), object, placement, config, is_broker, address });
     lab.pause(100..2000).await;
-    if let Err(reason) = pod.prepare(&agent, &log_dir).await {
+    if let Err(reason) = pod.prepare(&agent, &log_dirs).await {
         pod.report("Pending", json!({"waiting": {"reason": reason}}), false);
         pod.deleted().await;
     }
@@ -83,11 +83,11 @@ fn configure(
     name: &str,
     spec: &NodeSpec,
     placement: &Placement,
-    log_dir: &str,
+    log_dirs: &[&str],
     rack: Option<String>,
 ) -> NodeConfig {
     let certificates = CertificateFiles::of_dir("/certificates");
-    let pod = render::Pod { name, host_ip: Ipv4Addr::LOCALHOST.into(), log_dirs: &[log_dir], certificates };
+    let pod = render::Pod { name, host_ip: Ipv4Addr::LOCALHOST.into(), log_dirs, certificates };
     let facts = LocalFacts { rack, ..placement.local_facts(&pod).expect("a placement that fits") };
     let text = render::server_properties(spec, &facts).expect("a spec that fits");
     let properties = server::properties::parse(text.as_bytes()).expect("properties");
@@ -95,8 +95,8 @@ fn configure(
 }
 
 impl Pod {
-    /// Formats a new volume. The error is what a kubelet says of a broker that will not start.
-    async fn prepare(&self, agent: &SimEnv, log_dir: &str) -> Result<(), &'static str> {
+    /// Formats new volumes. The error is what a kubelet says of a broker that will not start.
+    async fn prepare(&self, agent: &SimEnv, log_dirs: &[&str]) -> Result<(), &'static str> {
         let (node_id, placement) = (self.config.node_id, &self.placement);
         if image(&self.object) == BROKEN_IMAGE {
             return Err("ImagePullBackOff");
@@ -104,29 +104,29 @@ impl Pod {
         if placement.fenced_node == Some(node_id.0) {
             return Err("PodInitializing");
         }
-        if self.lab.judge.lock().is_formatted(log_dir) {
-            return Ok(());
-        }
-        if placement.formed_nodes.contains(&node_id.0) {
-            return Err("CrashLoopBackOff");
-        }
         let voters = placement.initial_controllers.iter().map(|text| voter(text).expect("a voter"));
         let voters: Vec<InitialController> = voters.collect();
         let levels = [("metadata.version", 30), ("eligible.leader.replicas.version", 1)];
-        let format = Format {
-            cluster_id: placement.cluster_id.clone(),
-            node_id,
-            log_dirs: vec![log_dir.into()],
-            metadata_log_dir: log_dir.into(),
-            feature_levels: levels.map(|(name, level)| (name.to_owned(), level)).into(),
-            controllers: match voters.iter().any(|voter| voter.node_id == node_id) {
-                true => InitialControllers::Listed(voters),
-                false => InitialControllers::Elsewhere,
-            },
-            ignore_formatted: false,
-        };
-        self.lab.judge.lock().formats(log_dir, &format);
-        format.run(agent).await.expect("an empty volume");
+        for log_dir in log_dirs.iter().filter(|log_dir| !self.lab.judge.lock().is_formatted(log_dir)) {
+            if placement.formed_nodes.contains(&node_id.0) {
+                return Err("CrashLoopBackOff");
+            }
+            let votes = *log_dir == log_dirs[0] && voters.iter().any(|voter| voter.node_id == node_id);
+            let format = Format {
+                cluster_id: placement.cluster_id.clone(),
+                node_id,
+                log_dirs: vec![log_dir.into()],
+                metadata_log_dir: log_dir.into(),
+                feature_levels: levels.map(|(name, level)| (name.to_owned(), level)).into(),
+                controllers: match votes {
+                    true => InitialControllers::Listed(voters.clone()),
+                    false => InitialControllers::Elsewhere,
+                },
+                ignore_formatted: false,
+            };
+            self.lab.judge.lock().formats(log_dir, &format);
+            format.run(agent).await.expect("an empty volume");
+        }
         Ok(())
     }
 

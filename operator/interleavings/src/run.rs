@@ -60,6 +60,7 @@ pub fn client(lab: &Lab) -> Client<SimEnv> {
 async fn live(lab: &Arc<Lab>) {
     let client = client(lab);
     let (mut wish, acknowledged) = (Wish::draw(lab), Acknowledged::default());
+    wish.volume_count = lab.choose(&[1, 1, 2]);
     wish.apply(lab);
     if lab.one_in(3) {
         // Before the cluster has formed.
@@ -72,7 +73,7 @@ async fn live(lab: &Arc<Lab>) {
     for _ in 0..ROUND_COUNT {
         lab.is_rough.store(true, Ordering::Relaxed);
         if lab.one_in(10) {
-            lose_volume(lab);
+            lose_volume(lab, &wish);
         } else {
             for _ in 0..lab.draw(1..6) {
                 disturb(lab, &mut wish);
@@ -123,11 +124,12 @@ fn disturb(lab: &Lab, wish: &mut Wish) {
 }
 
 /// As `docs/operations/replace-a-volume.md` says.
-fn lose_volume(lab: &Lab) {
+fn lose_volume(lab: &Lab, wish: &Wish) {
     let pod = format!("{NAME}-nodes-{}", lab.draw(0..3));
-    tracing::info!(at = ?lab.world.now().since_origin(), pod, "a volume is lost");
+    let volume = render::volume_name(lab.draw(0..wish.volume_count.into()) as u8);
+    tracing::info!(at = ?lab.world.now().since_origin(), pod, volume, "a volume is lost");
     lab.judge.lock().round.reason_count += 1;
-    lab.write(Verb::Delete, CLAIM, &format!("data-{pod}"), json!({}));
+    lab.write(Verb::Delete, CLAIM, &format!("{volume}-{pod}"), json!({}));
     lab.write(Verb::Delete, POD, &pod, json!({}));
 }
 

@@ -1,5 +1,6 @@
 //! What no seed draws, staged on a calm cluster with the real operator.
 
+mod moves;
 mod racks;
 mod wedges;
 
@@ -11,7 +12,6 @@ use serde_json::{Value, json};
 
 use crate::call::{CLAIM, CLUSTER, Call, Kind, POD, TOPIC, Verb};
 use crate::lab::Lab;
-use crate::object::text;
 use crate::run::{client, operated, settle};
 use crate::wish::{NAME, Wish};
 use crate::{STACK_BYTES, controllers, judge};
@@ -46,50 +46,8 @@ fn status(lab: &Lab) -> Value {
     lab.get(CLUSTER, NAME).unwrap()["status"].clone()
 }
 
-async fn moves_are_told(lab: &Lab) {
-    while status(lab)["plan"]["moves"]["partitions"].as_u64() < Some(1) {
-        lab.change().await;
-    }
-}
-
 fn has_replicas(lab: &Lab, id: i32) -> bool {
     lab.metadata().topics.partitions().any(|(.., partition)| partition.replicas.contains(&NodeId(id)))
-}
-
-#[test]
-fn moves_wait_while_the_cluster_is_paused_and_are_given_up_with_their_reason() {
-    stage(1, async |lab, mut wish| {
-        wish.more_brokers = 0;
-        wish.apply(lab);
-        operated(lab, moves_are_told(lab)).await;
-        let places =
-            || lab.metadata().topics.partitions().map(|(.., one)| one.replicas.clone()).collect::<Vec<_>>();
-        let before = places();
-        wish.is_paused = true;
-        wish.apply(lab);
-        operated(lab, lab.pause(60_000..60_001)).await;
-        let moves = &status(lab)["plan"]["moves"];
-        assert!(places() == before && text(&moves["names"][0]).starts_with("orders-"), "{moves}");
-        wish.more_brokers = 1;
-        operated(lab, settle(lab, &mut wish, &client(lab))).await;
-        assert_eq!(places(), before);
-    });
-}
-
-/// The last status of a dead operator, which said that nothing moves any more, arrived when the next one had begun to move
-/// partitions. That one died too, and nobody removed its throttle.
-#[test]
-fn an_operator_moves_nothing_before_a_status_of_its_own() {
-    stage(0, async |lab, mut wish| {
-        wish.more_brokers = 1;
-        wish.apply(lab);
-        operated(lab, moves_are_told(lab)).await;
-        *lab.forbids.lock() = |call| call.verb == Verb::MergeStatus;
-        operated(lab, lab.pause(20_000..20_001)).await;
-        assert!(!has_replicas(lab, 10));
-        *lab.forbids.lock() = |_| false;
-        operated(lab, settle(lab, &mut wish, &client(lab))).await;
-    });
 }
 
 #[test]

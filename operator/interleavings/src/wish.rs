@@ -37,6 +37,8 @@ pub struct Wish {
     pub has_racks: bool,
     /// Of [`ORDERS`], beside those that are written to.
     pub more_partitions: usize,
+    /// Of each node.
+    pub volume_count: u8,
     /// Of each volume.
     pub size_gib: u64,
     pub image: String,
@@ -60,6 +62,7 @@ impl Wish {
             brokers: 3,
             controllers,
             image: "ottla:1".to_owned(),
+            volume_count: 1,
             size_gib: 1,
             static_value: 1,
             live_value: 1 << 30,
@@ -100,7 +103,7 @@ impl Wish {
         let image = if self.is_broken { BROKEN_IMAGE } else { &self.image };
         let of_pods = json!([image, self.static_value, self.has_racks, self.restart, self.fenced]);
         lab.judge.lock().wishes(of_pods, self.live_value, self.is_stopped);
-        let storage = json!({"size": format!("{}Gi", self.size_gib)});
+        let storage = json!({"size": format!("{}Gi", self.size_gib), "volumes": self.volume_count});
         let pools = self.pools().map(|(name, roles, ids)| {
             json!({"name": name, "roles": roles, "firstNodeId": ids.start, "replicas": ids.len(), "storage": storage})
         });

@@ -37,7 +37,7 @@ pub struct Shrink {
 pub struct Retired {
     /// Its id.
     pub node: NodeId,
-    /// The claim of its first volume, which says what became of the node.
+    /// The first of its claims, which says what became of the node.
     pub claim: ObjectId,
     /// Those of its other volumes.
     pub other_claims: Vec<ObjectId>,
@@ -212,12 +212,13 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
         let beyond = pool.first_node_id.saturating_add_unsigned(pool.replicas)..;
         let unused = beyond.take_while(|id| !pools.iter().flat_map(node_ids).any(|used| used == *id));
         retired.extend(unused.map_while(|id| {
-            let claim = Names(&facts.cluster).claim(pool, id, 0);
-            let live = facts.objects.get(&claim)?;
+            // Kubernetes makes each by itself, and people delete them: the first one may be missing.
+            let mut claims = Names(&facts.cluster).claims(pool, id);
+            let claim = claims.find(|claim| facts.objects.contains_key(claim))?;
+            let live = &facts.objects[&claim];
             let has_served = annotation(live, FORMED) == Some("true");
             let is_broker = pool.roles.contains(&Role::Broker);
-            let others = Names(&facts.cluster).claims(pool, id).skip(1);
-            let other_claims = others.filter(|claim| facts.objects.get(claim).is_some_and(is_ours)).collect();
+            let other_claims = claims.filter(|claim| facts.objects.get(claim).is_some_and(is_ours)).collect();
             is_ours(live).then_some(Retired {
                 node: NodeId(id),
                 claim,
@@ -233,10 +234,12 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
     retired
 }
 
-/// Marks the claim of a node that has left as one that may go: its data is of no use any more.
-pub fn given_up(retired: &Retired) -> ObjectChange {
+/// Marks the claims of a node that has left as ones that may go: their data is of no use any more. The first one is last, and
+/// so says that all are marked.
+pub fn given_up(retired: &Retired) -> Vec<ObjectChange> {
     let patch = json!({"metadata": {"annotations": {FORMED: "false"}}});
-    ObjectChange { id: retired.claim.clone(), patch }
+    let claims = retired.other_claims.iter().chain([&retired.claim]);
+    claims.map(|id| ObjectChange { id: id.clone(), patch: patch.clone() }).collect()
 }
 
 /// The StatefulSets without the nodes that leave them.

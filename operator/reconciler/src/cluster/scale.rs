@@ -200,7 +200,7 @@ fn lost_rack(facts: &Facts, layout: &Layout) -> Option<Problem> {
     plan::cluster::lost_rack(facts, &layout.registered, &placed)
 }
 
-/// Moves some partitions, if any have to; whether all are where they shall be.
+/// Moves some partitions, if any have to; whether all are on the brokers that shall have them.
 async fn move_partitions<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -263,6 +263,12 @@ async fn move_partitions<E: Env>(
     let names = plan::cluster::some_names(moving);
     let told = MovesStatus { partitions, names, bytes, seconds: Some(seconds), rebalance, since };
     scaled.moves = Some(steady(told, scaled.moves.as_ref()));
+    if let Some(problem) = no_room(&layout, &moves).filter(|_| may_start && begun.is_empty()) {
+        // All else has arrived: neither throttles nor brokers that leave wait for that room.
+        gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
+        scaled.problems.push(problem);
+        return Ok(true);
+    }
     let left = rounded(bytes.div_ceil(1 << 20));
     let message = format!("{partitions} partition(s) move, {left} MiB are left to copy");
     scaled.problems.push(Problem::passing("Rebalancing", message));
@@ -280,6 +286,19 @@ async fn move_partitions<E: Env>(
         started.map_err(|error| unreachable(&error))?;
     }
     Ok(false)
+}
+
+/// Why nothing moves, if all that is left to move is too large for the log directories that it shall go to.
+fn no_room(layout: &Layout, moves: &Moves) -> Option<Problem> {
+    let all = moves.relocations.iter().flat_map(|(broker, paths)| paths.iter().map(move |to| (*broker, to)));
+    let (broker, (at, path)) = all.clone().next().filter(|_| moves.targets.is_empty())?;
+    let message = format!(
+        "broker {broker} has no room for partition {at} in {path}; if that lasts, raise storage.size of its pool, or \
+         set spec.rebalance.mode to \"Off\""
+    );
+    let fits = all.into_iter().any(|(broker, (at, path))| layout.has_room(at, broker, path));
+    // Replicas that have just moved away free their room a minute later.
+    (!fits).then(|| Problem::passing("VolumeFull", message))
 }
 
 /// Whether brokers have another rate by this key than they shall.
@@ -320,12 +339,13 @@ async fn relocate<E: Env>(
     batch.retain(|broker, paths| {
         let is_busy = layout.relocations.keys().any(|(_, busy)| busy == broker);
         let Some(bytes_max) = bytes_max.filter(|_| !is_busy) else { return false };
+        paths.retain(|at, path| layout.has_room(at, *broker, path));
         let (mut count, mut bytes) = (0, 0);
         paths.retain(|at, _| {
             (count, bytes) = (count + 1, bytes + layout.partitions[at].bytes);
             count == 1 || (bytes <= bytes_max && count <= BATCH_COUNT_MAX)
         });
-        true
+        !paths.is_empty()
     });
     if batch.is_empty() && !is_outdated(facts, gate::RELOCATION_RATE, bytes_per_second) {
         return Ok(());
@@ -519,8 +539,9 @@ async fn remove<E: Env>(
             Standing::Unknown if retired.is_broker => return Ok(true),
             Standing::Unknown | Standing::Silent => {}
         }
-        let marked = merge(worker, key, facts, &plan::cluster::given_up(retired)).await;
-        marked.map_err(|error| problem(&retired.claim.to_string(), &error))?;
+        for mark in plan::cluster::given_up(retired) {
+            merge(worker, key, facts, &mark).await.map_err(|error| problem(&mark.id.to_string(), &error))?;
+        }
     }
     match gate::forget(client, proof).await {
         Ok(Some(forgotten)) => {
