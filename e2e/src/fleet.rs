@@ -69,7 +69,8 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
         (0..size.topics).map(|number| topic(&format!("t{number}"), &name(number % size.clusters))),
     )?;
     let (started, is_over) = (Instant::now(), AtomicBool::new(false));
-    let cpu = usage::cpu(fixture.operator())?;
+    let api_seconds = || api.count(|line| line.starts_with("process_cpu_seconds_total "));
+    let (cpu, api_before) = (usage::cpu(fixture.operator())?, api_seconds()?);
     let mut edits = std::thread::scope(|scope| {
         let edits = scope.spawn(|| edit(&api, &is_over));
         let made = process::run("curl", &mut apply, LIMIT)
@@ -86,6 +87,7 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     );
     let used = usage::cpu(fixture.operator())?.total().saturating_sub(cpu.total());
     told("processor time of the operator for each", used.as_secs_f64() * 1e3 / size.topics as f64, "ms");
+    told("and of the API server", (api_seconds()? - api_before) * 1e3 / size.topics as f64, "ms");
     edits.sort();
     let percentile = |share: f64| edits[((edits.len() - 1) as f64 * share) as usize].as_secs_f64() * 1e3;
     told(&format!("an edit meanwhile is ready after, median of {}", edits.len()), percentile(0.5), "ms");

@@ -16,13 +16,15 @@ const FRAME_USERS: [&str; 3] = ["wire", "client", "node"];
 const MACHINE_USERS: [&str; 7] = ["process", "server", "cli", "local", "reconciler", "agent", "e2e"];
 /// The calls that take something away from a cluster, and the only files of the operator that make them, once each: there
 /// they need a proof of `gate`, but for the operator's own lease and Services.
-const ACTS: [(&str, &[&str]); 4] = [
+const ACTS: [(&str, &[&str]); 5] = [
     (".evict(", &["reconciler/src/cluster/roll.rs"]),
     (
         ".delete(",
         &["reconciler/src/cluster/roll.rs", "reconciler/src/cluster/scale.rs", "reconciler/src/lease.rs"],
     ),
     (".delete_opt(", &["reconciler/src/cluster/pass.rs"]),
+    // Fewer pods; the one in `pass.rs` refuses an object that would end any.
+    ("applied.apply(", &["reconciler/src/cluster/pass.rs", "reconciler/src/cluster/scale.rs"]),
     (".unregister_broker(", &["gate/src/leave.rs"]),
 ];
 

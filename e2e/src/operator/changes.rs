@@ -1,10 +1,16 @@
 //! What is foretold of a change, and changes of the larger cluster that the operator makes by several steps.
 
+use std::cell::Cell;
 use std::process::Command;
+use std::sync::Arc;
 use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::json;
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use client::{Connection, ConnectionConfig};
+use env::machine::{ClientAuth, Tls, TlsIdentity, TlsPolicy};
+use serde_json::{Value, json};
 
 use super::lab::{LIMIT, Lab, text};
 use super::replicated::{CLUSTER, ROLL_LIMIT, change, pods, restarted, wait_reason};
@@ -71,21 +77,43 @@ pub fn foretold(lab: &Lab) -> Result<()> {
 /// believed any more.
 pub fn renewed(lab: &Lab) -> Result<()> {
     let (cluster, secret) = (format!("kafkacluster/{CLUSTER}"), format!("secret/{CLUSTER}-certificates"));
-    let authorities =
-        || -> Result<String> { Ok(text(&lab.get(&secret)?["data"], "/authorities.pem").to_owned()) };
-    let (before, old, started) = (pods(lab)?, authorities()?, Instant::now());
+    let file = |name: &str| -> Result<Vec<u8>> {
+        Ok(BASE64_STANDARD.decode(text(&lab.get(&secret)?["data"], &format!("/{name}")))?)
+    };
+    let (before, started) = (pods(lab)?, Instant::now());
+    let (old, old_certificate) = (file("authorities.pem")?, file("node.pem")?);
     while_writing(lab, || {
         lab.kubectl(&["annotate", "--overwrite", &cluster, "ottla.dev/renew-certificates=now"])?;
         process::wait_for_slowly("the old authority to go", LIMIT * 3, || {
-            let now = authorities()?;
+            let now = file("authorities.pem")?;
             Ok((now != old && now.len() <= old.len() + 100).then_some(()))
         })?;
         lab.wait_ready(&cluster)
     })?;
     println!("         new certificates after {:.1} s", started.elapsed().as_secs_f64());
+    let (authority, certificate) = (file("authorities.pem")?, file("node.pem")?);
+    for name in before.keys() {
+        let pod = lab.get(&format!("pod/{name}"))?;
+        let address = (text(&pod, "/status/podIP"), if name.contains("brokers") { 9091 } else { 9090 });
+        // A kubelet takes its time with a Secret's files.
+        process::wait_for_slowly(&format!("{name} to refuse the old certificate"), LIMIT, || {
+            Ok((!is_let_in(address, &old_certificate, &authority)?).then_some(()))
+        })?;
+        ensure!(is_let_in(address, &certificate, &authority)?, "{name} refuses the new certificate");
+    }
     let now = pods(lab)?;
     ensure!(now.iter().all(|(name, pod)| before[name].uid == pod.uid), "pods were restarted");
     Ok(())
+}
+
+/// Whether a node answers who shows the certificate in `keystore`.
+fn is_let_in((host, port): (&str, u16), keystore: &[u8], truststore: &[u8]) -> Result<bool> {
+    let policy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };
+    let tls = Arc::new(Tls::new(policy, TlsIdentity { keystore, truststore })?);
+    let host = host.to_owned();
+    Ok(env::machine::run(1, |env| async move {
+        Connection::connect(&env.with_tls(tls), &host, port, &ConnectionConfig::default()).await.is_ok()
+    })?)
 }
 
 /// A pool of brokers with two volumes comes, gets its share, loses a volume, gives its share back and goes with all that it had.
@@ -143,14 +171,25 @@ pub fn fenced(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-/// A partition gets a third replica while clients write twice as much to it as may be copied.
+/// A partition gets a third replica while clients write twice as much to it as may be copied, and loses it again; all of that
+/// is there then.
 pub fn outrun(lab: &Lab) -> Result<()> {
     let topic = |replicas: u8| {
         let topic = super::topic("busy", 1).replace(super::CLUSTER, CLUSTER);
         lab.apply(&topic.replace("partitions: 1", &format!("partitions: 1, replicas: {replicas}")))
     };
-    let write =
-        |mebibytes: u64| lab.produce(CLUSTER, "busy", &vec!["x".repeat(1 << 10); (mebibytes << 10) as usize]);
+    let (line, count) = (|number: u64| format!("{number:01024}"), Cell::new(0));
+    let write = |mebibytes: u64| {
+        let first = count.replace(count.get() + (mebibytes << 10));
+        let lines: Vec<String> = (first..count.get()).map(line).collect();
+        if lines.is_empty() { Ok(()) } else { lab.produce(CLUSTER, "busy", &lines) }
+    };
+    let in_sync_count = || -> Result<usize> {
+        let described = lab.ottla(CLUSTER, &["topics", "describe", "busy", "-o", "json"], "")?.stdout;
+        let partition = serde_json::from_str::<Value>(&described)?["items"][0]["partitions"][0].take();
+        let [replicas, in_sync] = ["replicas", "isr"].map(|field| partition[field].as_array().map(Vec::len));
+        in_sync.filter(|_| in_sync == replicas).with_context(|| format!("not all are in sync: {partition}"))
+    };
     change(lab, json!({"rebalance": {"bytesPerSecond": "1Mi"}}))?;
     topic(2)?;
     lab.wait_ready("kafkatopic/busy")?;
@@ -172,8 +211,20 @@ pub fn outrun(lab: &Lab) -> Result<()> {
             foretold.unwrap_or_default()
         );
         ensure!(took >= 10, "nothing was throttled");
-        Ok(())
+        ensure!(in_sync_count()? == 3, "there is no third replica");
+        topic(2)?;
+        process::wait_for_slowly("the third replica to go", LIMIT, || {
+            write(1)?;
+            Ok(in_sync_count().ok().filter(|count| *count == 2))
+        })?;
+        lab.wait_ready("kafkatopic/busy")
     })?;
+    let read = lab.consume(CLUSTER, "busy")?;
+    ensure!(
+        read.iter().cloned().eq((0..count.get()).map(line)),
+        "{} of {count:?} records are there",
+        read.len()
+    );
     change(lab, json!({"rebalance": {"bytesPerSecond": null}}))?;
     lab.kubectl(&["delete", "kafkatopic/busy"]).map(drop)
 }

@@ -100,7 +100,7 @@ pub fn operator_gone(lab: &Lab) -> Result<()> {
 /// A cluster and its topics are made, changed and deleted, again and again, while the operator is killed at random
 /// moments; every round ends as if it had not been.
 pub fn operator_killed(lab: &Lab) -> Result<()> {
-    while_killed(lab, LIFE_MAX_MS, round)?;
+    while_killed(lab, LIFE_MAX_MS, |_| Ok(true), round)?;
     whole(lab)
 }
 
@@ -124,21 +124,29 @@ pub fn roll_interrupted(lab: &Lab) -> Result<()> {
         );
         Ok(())
     };
-    while_writing(lab, || while_killed(lab, LONGER_LIFE_MAX_MS, roll))
+    while_writing(lab, || while_killed(lab, LONGER_LIFE_MAX_MS, |_| Ok(true), roll))
 }
 
-/// And while its brokers come and go.
+/// And while its brokers come and go, until it was killed often enough while they went.
 pub fn scale_interrupted(lab: &Lab) -> Result<()> {
-    while_killed(lab, LONGER_LIFE_MAX_MS, |lab, _| replicated::scaled(lab))
+    while_killed(lab, LONGER_LIFE_MAX_MS, replicated::is_shrinking, |lab, _| replicated::scaled(lab))
 }
+
+/// Whether a kill counts now.
+type Counts = fn(&Lab) -> Result<bool>;
 
 /// Does rounds of something until the operator has been killed often enough.
-fn while_killed(lab: &Lab, life_max_ms: u64, round: fn(&Lab, u32) -> Result<()>) -> Result<()> {
+fn while_killed(
+    lab: &Lab,
+    life_max_ms: u64,
+    counts: Counts,
+    round: fn(&Lab, u32) -> Result<()>,
+) -> Result<()> {
     let seed = SystemTime::now().duration_since(UNIX_EPOCH)?.subsec_nanos();
     println!("         seed {seed}");
     let kills = AtomicU32::new(0);
     std::thread::scope(|scope| {
-        let killer = scope.spawn(|| kill_operator(lab, seed, life_max_ms, &kills));
+        let killer = scope.spawn(|| kill_operator(lab, seed, life_max_ms, counts, &kills));
         let mut rounds = 0;
         while !killer.is_finished() {
             rounds += 1;
@@ -151,7 +159,7 @@ fn while_killed(lab: &Lab, life_max_ms: u64, round: fn(&Lab, u32) -> Result<()>)
     })
 }
 
-fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, kills: &AtomicU32) -> Result<()> {
+fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, counts: Counts, kills: &AtomicU32) -> Result<()> {
     let mut random = seed | 1;
     let wanted = if lab.context.full() { KILLS_FULL } else { KILLS };
     while kills.load(Ordering::Relaxed) < wanted {
@@ -165,7 +173,7 @@ fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, kills: &AtomicU32) -> R
         // The moment is what is random here: nothing is waited for.
         std::thread::sleep(Duration::from_millis(u64::from(random) % life_max_ms));
         // One that has ended already is not killed, and does not count.
-        if lab.kill(&pod, "operator").is_ok() {
+        if lab.kill(&pod, "operator").is_ok() && counts(lab)? {
             kills.fetch_add(1, Ordering::Relaxed);
         }
     }

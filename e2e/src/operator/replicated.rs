@@ -146,7 +146,6 @@ pub fn three_brokers(lab: &Lab) -> Result<()> {
 /// go with them; nobody else restarts, and nobody is refused.
 pub fn scaled(lab: &Lab) -> Result<()> {
     let before = pods(lab)?;
-    let claim = |broker: usize| format!("pvc/data-{CLUSTER}-brokers-{}", FIRST_BROKER + broker);
     let replicas = || -> Result<Vec<u64>> {
         let listed = lab.ottla(CLUSTER, &["nodes", "list", "-o", "json"], "")?;
         let listed: Value = serde_json::from_str(&listed.stdout)?;
@@ -185,6 +184,19 @@ pub fn scaled(lab: &Lab) -> Result<()> {
     let is_same = now.len() == before.len() && now.iter().all(|(name, pod)| before[name].uid == pod.uid);
     ensure!(is_same, "other pods were restarted");
     Ok(())
+}
+
+/// Whether the two brokers of [`scaled`] shall go, and something is left of them.
+pub fn is_shrinking(lab: &Lab) -> Result<bool> {
+    let cluster = lab.get(&format!("kafkacluster/{CLUSTER}"))?;
+    let mut pools = cluster["spec"]["pools"].as_array().context("no pools")?.iter();
+    let shall_go = pools.any(|pool| pool["name"] == "brokers" && pool["replicas"] == BROKERS);
+    Ok(shall_go && lab.find(&claim(BROKERS))?.is_some())
+}
+
+/// The claim of the broker with this position in its pool.
+fn claim(broker: usize) -> String {
+    format!("pvc/data-{CLUSTER}-brokers-{}", FIRST_BROKER + broker)
 }
 
 /// A broker that is to go is cordoned while it still has partitions, and no more when it shall stay after all.

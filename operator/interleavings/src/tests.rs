@@ -2,6 +2,7 @@
 
 mod moves;
 mod racks;
+mod votes;
 mod wedges;
 
 use std::sync::Arc;
@@ -12,6 +13,7 @@ use serde_json::{Value, json};
 
 use crate::call::{CLAIM, CLUSTER, Call, Kind, POD, TOPIC, Verb};
 use crate::lab::Lab;
+use crate::object::readiness;
 use crate::run::{client, operated, settle};
 use crate::wish::{NAME, Wish};
 use crate::{STACK_BYTES, controllers, judge};
@@ -44,6 +46,16 @@ fn stage_with(
 
 fn status(lab: &Lab) -> Value {
     lab.get(CLUSTER, NAME).unwrap()["status"].clone()
+}
+
+fn change(lab: &Lab, spec: Value) {
+    lab.write(Verb::Merge, CLUSTER, NAME, json!({"spec": spec}));
+}
+
+/// Lets an operator run for a minute; what the cluster says of its readiness then.
+async fn said_after_a_minute(lab: &Arc<Lab>) -> Value {
+    operated(lab, lab.pause(60_000..60_001)).await;
+    readiness(&lab.get(CLUSTER, NAME).unwrap()).clone()
 }
 
 fn has_replicas(lab: &Lab, id: i32) -> bool {

@@ -31,7 +31,7 @@ pub const RACK_LABEL: &str = "topology.kubernetes.io/zone";
 pub struct Wish {
     /// Of the first pool. They are the controllers too, unless there is a pool of those.
     brokers: i32,
-    controllers: i32,
+    pub controllers: i32,
     /// Of a pool that comes and goes.
     pub more_brokers: i32,
     pub has_racks: bool,

@@ -231,7 +231,7 @@ pub struct Plan {
     pub features: Vec<FeatureChange>,
     /// Pods that must start again.
     pub restarts: Vec<Restart>,
-    /// Whether nodes may end, partitions and votes move, and features change, now.
+    /// Whether nodes may lose their votes and end, partitions move, and features change, now.
     pub may_scale: bool,
     /// What is not done, since changes wait or are paused; pods do not restart meanwhile either.
     pub held: Option<Held>,

@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use client::{Producer, ProducerConfig, ProducerRecord};
 use model::{NodeId, PartitionIndex, TopicPartition};
-use serde_json::{Value, json};
+use serde_json::json;
+use sim::Host;
 
-use super::{has_replicas, stage, stage_with, status};
+use super::{change, has_replicas, said_after_a_minute, stage, stage_with, status};
 use crate::api_server::NAMESPACE;
 use crate::call::{CLAIM, CLUSTER, Verb};
 use crate::lab::Lab;
-use crate::object::{readiness, text};
+use crate::object::text;
 use crate::run::{client, operated, settle};
 use crate::wish::{NAME, ORDERS, ORDERS_PARTITION_COUNT, Wish};
 
@@ -20,10 +21,6 @@ async fn moves_are_told(lab: &Lab) {
     while status(lab)["plan"]["moves"]["partitions"].as_u64() < Some(1) {
         lab.change().await;
     }
-}
-
-fn change(lab: &Lab, spec: Value) {
-    lab.write(Verb::Merge, CLUSTER, NAME, json!({"spec": spec}));
 }
 
 /// Writes so much to each partition.
@@ -87,12 +84,6 @@ fn lopsided(scene: impl AsyncFnOnce(&Arc<Lab>, Wish) + Send + 'static) {
 async fn shares(lab: &Lab) -> Vec<usize> {
     let dirs = client(lab).describe_log_dirs(&[NodeId(0)]).await.remove(0).1.unwrap();
     dirs.iter().map(|dir| dir.replicas.len()).collect()
-}
-
-/// Lets an operator run for a minute; what the cluster says of its readiness then.
-async fn said_after_a_minute(lab: &Arc<Lab>) -> Value {
-    operated(lab, lab.pause(60_000..60_001)).await;
-    readiness(&lab.get(CLUSTER, NAME).unwrap()).clone()
 }
 
 #[test]
@@ -191,17 +182,47 @@ fn nothing_is_left_of_a_node_whose_first_claim_has_gone_before() {
     );
 }
 
+/// Leaves the disk of broker 0 no room for another partition.
+fn cramp(lab: &Lab) -> Host {
+    let host = lab.world.host(&format!("{NAME}-nodes-0.{NAME}-pods.{NAMESPACE}.svc"));
+    host.set_disk_capacity(host.disk_used_bytes() + MEBIBYTE as u64);
+    host
+}
+
 /// The broker gave each such move up, and was asked again every second, while the status said that partitions move.
 #[test]
 fn a_volume_without_room_for_its_share_is_named() {
     lopsided(async |lab, mut wish| {
-        let host = lab.world.host(&format!("{NAME}-nodes-0.{NAME}-pods.{NAMESPACE}.svc"));
-        host.set_disk_capacity(host.disk_used_bytes() + MEBIBYTE as u64);
+        let host = cramp(lab);
         change(lab, json!({"rebalance": {"mode": "Always"}}));
         let said = said_after_a_minute(lab).await;
         assert!(said["reason"] == "VolumeFull" && text(&said["message"]).contains("broker 0"), "{said}");
         host.set_disk_capacity(1 << 30);
         operated(lab, settle(lab, &mut wish, &client(lab))).await;
         assert_eq!(shares(lab).await, [2, 2]);
+    });
+}
+
+#[test]
+fn a_volume_without_room_keeps_no_throttle_and_no_broker_from_going() {
+    lopsided(async |lab, mut wish| {
+        change(lab, json!({"rebalance": {"mode": "Off"}}));
+        wish.more_brokers = 1;
+        wish.apply(lab);
+        said_after_a_minute(lab).await;
+        let target = [0, 1, 10].map(NodeId).to_vec();
+        let targets = [(TopicPartition::new(ORDERS, PartitionIndex(0)), Some(target))].into();
+        client(lab).alter_partition_reassignments(&targets, false).await;
+        lab.pause(10_000..10_001).await;
+        assert_eq!(arrived_count(lab), 1);
+
+        cramp(lab);
+        change(lab, json!({"rebalance": {"mode": "OnScale"}}));
+        wish.more_brokers = 0;
+        wish.apply(lab);
+        assert_eq!(said_after_a_minute(lab).await["reason"], "VolumeFull");
+        assert!(lab.get(CLAIM, "data-demo-more-10").is_none());
+        let configs = &lab.metadata().configs;
+        assert!(!configs.values().flat_map(|config| config.keys()).any(|key| key.contains("throttled")));
     });
 }

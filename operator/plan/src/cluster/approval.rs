@@ -7,7 +7,7 @@ use api::{ChangesMode, PlanStatus, RestartStatus};
 use model::TopicPartition;
 use serde_json::{Value, json};
 
-use super::names::APPROVED;
+use super::names::{APPROVED, RESTART};
 use super::{
     ConfigChange, Facts, Held, ObjectChange, Plan, Problem, Restart, RestartReason, claims, features, id_of,
     restarts, windows,
@@ -160,8 +160,8 @@ pub(super) fn hold(facts: &Facts) -> Option<Problem> {
     Some(Problem::passing("WaitingForApproval", message))
 }
 
-/// Names what is wanted: the spec, but for how changes are made, and the image. It stays the same while a plan is carried
-/// out.
+/// Names what is wanted: the spec, but for how changes are made; the image; and the word that asks for a restart. It stays
+/// the same while a plan is carried out.
 fn hash(facts: &Facts) -> String {
     let mut spec = json!(facts.asked().spec);
     if let Some(fields) = spec.as_object_mut() {
@@ -169,6 +169,7 @@ fn hash(facts: &Facts) -> String {
         fields.remove("paused");
         fields.remove("topicNamespaces");
     }
-    let wanted = json!({"spec": spec, "image": facts.image()}).to_string();
+    let restart = facts.cluster.metadata.annotations.get(RESTART).map_or("", String::as_str);
+    let wanted = json!({"spec": spec, "image": facts.image()}).to_string() + restart;
     format!("{:08x}", crc32c::crc32c(wanted.as_bytes()))
 }

@@ -187,8 +187,8 @@ pub(super) fn taken(facts: &Facts) -> Option<Problem> {
         }
         // The nodes of a pool that was removed, and what is left of them.
         let is_there = |other: &&Pool, id| {
-            let claim = names.claim(other, id, 0);
-            node_ids(other).any(|taken| taken == id) || facts.objects.contains_key(&claim)
+            node_ids(other).any(|taken| taken == id)
+                || names.claims(other, id).any(|claim| facts.objects.contains_key(&claim))
         };
         let others = pools.iter().filter(|other| !is_new(other));
         if let Some(other) = others.into_iter().find(|other| node_ids(pool).any(|id| is_there(other, id))) {

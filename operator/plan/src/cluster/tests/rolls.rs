@@ -200,6 +200,28 @@ fn a_plan_waits_for_approval_and_a_paused_cluster_for_ever() {
     assert!(world.facts.objects == before);
 }
 
+/// Once a spec had been approved, every `ottla restart` went ahead by that approval.
+#[test]
+fn a_restart_by_hand_needs_an_approval_of_its_own() {
+    let mut cluster = demo();
+    cluster.spec.changes.mode = api::ChangesMode::Approve;
+    let mut world = World::new(cluster);
+    world.reconcile();
+    world.start_pod("demo");
+    world.reconcile();
+    for word in ["monday", "tuesday"] {
+        world.facts.cluster.metadata.annotations.insert(names::RESTART.to_owned(), word.to_owned());
+        world.reconcile();
+        assert_eq!(world.health(), "False WaitingForApproval Reconciling", "{word}");
+        let hash = world.facts.status.plan.clone().unwrap().hash;
+        world.facts.cluster.metadata.annotations.insert(names::APPROVED.to_owned(), hash);
+        world.reconcile();
+        assert_eq!(world.health(), "False Restarting Reconciling");
+        world.start_pod("demo");
+        world.reconcile();
+    }
+}
+
 #[test]
 fn changes_wait_for_their_window_but_repairs_do_not() {
     let mut cluster = demo();

@@ -192,7 +192,15 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
         let first = cluster.spec.pools[0].clone();
         let pool = |(name, first_node_id): &(&str, i32)| {
             let roles = if *name == "nodes" { first.roles.clone() } else { vec![Role::Broker] };
-            api::Pool { name: (*name).to_owned(), first_node_id: *first_node_id, roles, ..first.clone() }
+            let storage =
+                api::Storage { volumes: if *name == "nodes" { 1 } else { 2 }, ..first.storage.clone() };
+            api::Pool {
+                name: (*name).to_owned(),
+                first_node_id: *first_node_id,
+                roles,
+                storage,
+                ..first.clone()
+            }
         };
         cluster.spec.pools = pools.iter().map(pool).collect();
         cluster
@@ -233,8 +241,10 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
     let mut drained = ending.object;
     drained["status"]["replicas"] = json!(0);
     world.facts.objects.insert(ending.id.clone(), drained);
-    let left = ObjectId::new(Kind::PersistentVolumeClaim, "data-demo-large-100");
+    let left = ObjectId::new(Kind::PersistentVolumeClaim, "data1-demo-large-100");
     world.facts.objects.insert(left.clone(), claim);
+    // Any claim keeps the node's id taken, not only the first.
+    assert_eq!(change(&mut world, &[("nodes", 0), ("small", 100)]).problems[0].reason, "PoolTaken");
     let plan = change(&mut world, &[("nodes", 0)]);
     assert_eq!((world.facts.leaving.clone(), plan.deletions.clone()), (BTreeSet::new(), Vec::new()));
     let retired = retired(&world.facts, &plan.cluster_id.unwrap());
