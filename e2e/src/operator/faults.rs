@@ -144,14 +144,17 @@ fn while_killed(
 ) -> Result<()> {
     let seed = SystemTime::now().duration_since(UNIX_EPOCH)?.subsec_nanos();
     println!("         seed {seed}");
-    let kills = AtomicU32::new(0);
+    let wanted = if lab.context.full() { KILLS_FULL } else { KILLS };
+    let left = AtomicU32::new(wanted);
     std::thread::scope(|scope| {
-        let killer = scope.spawn(|| kill_operator(lab, seed, life_max_ms, counts, &kills));
+        let killer = scope.spawn(|| kill_operator(lab, seed, life_max_ms, counts, &left));
         let mut rounds = 0;
         while !killer.is_finished() {
             rounds += 1;
             round(lab, rounds).with_context(|| {
-                format!("round {rounds}, after {} kills{}", kills.load(Ordering::Relaxed), lab.describe())
+                // The killer ends too.
+                let kills = wanted - left.swap(0, Ordering::Relaxed);
+                format!("round {rounds}, after {kills} kills{}", lab.describe())
             })?;
         }
         println!("         {rounds} rounds");
@@ -159,10 +162,9 @@ fn while_killed(
     })
 }
 
-fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, counts: Counts, kills: &AtomicU32) -> Result<()> {
+fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, counts: Counts, left: &AtomicU32) -> Result<()> {
     let mut random = seed | 1;
-    let wanted = if lab.context.full() { KILLS_FULL } else { KILLS };
-    while kills.load(Ordering::Relaxed) < wanted {
+    while left.load(Ordering::Relaxed) > 0 {
         let runs =
             |pod: &Value| status(pod, "operator").is_ok_and(|status| !status["state"]["running"].is_null());
         let pod =
@@ -174,7 +176,7 @@ fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, counts: Counts, kills: 
         std::thread::sleep(Duration::from_millis(u64::from(random) % life_max_ms));
         // One that has ended already is not killed, and does not count.
         if lab.kill(&pod, "operator").is_ok() && counts(lab)? {
-            kills.fetch_add(1, Ordering::Relaxed);
+            left.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));
         }
     }
     Ok(())

@@ -231,8 +231,10 @@ pub struct Plan {
     pub features: Vec<FeatureChange>,
     /// Pods that must start again.
     pub restarts: Vec<Restart>,
-    /// Whether nodes may lose their votes and end, partitions move, and features change, now.
+    /// Whether nodes may end, partitions move, and features change, now.
     pub may_scale: bool,
+    /// Whether votes on metadata may follow the controllers now.
+    pub may_change_votes: bool,
     /// What is not done, since changes wait or are paused; pods do not restart meanwhile either.
     pub held: Option<Held>,
     /// What is in the way, the most important first.
@@ -293,6 +295,9 @@ fn plan_all(facts: &Facts) -> Plan {
     }
     let is_stuck = !refused.is_empty() || !waiting.is_empty();
     plan.may_scale = approval::hold(facts).is_none();
+    // A controller without its vote is one failure less that the quorum can stand, so only a pause holds that back. But where
+    // others leave, votes change as a whole or not at all: halfway there may be two.
+    plan.may_change_votes = plan.may_scale || !(facts.cluster.spec.paused || scale::loses_controllers(facts));
     let planned = objects(facts, identity.as_ref());
     let wanted: BTreeSet<ObjectId> = planned.iter().map(id_of).collect();
     // What pods run with, and what leads to them, changes as one: as long as some of it cannot, all that is there stays.

@@ -6,9 +6,11 @@ use client::QuorumReplica;
 use serde_json::json;
 
 use super::{change, said_after_a_minute, stage_with};
-use crate::call::{CLAIM, POD, Verb};
+use crate::call::{CLAIM, CLUSTER, POD, Verb};
 use crate::lab::Lab;
+use crate::object::is_ready;
 use crate::run::client;
+use crate::wish::NAME;
 
 async fn voters(lab: &Arc<Lab>) -> Vec<QuorumReplica> {
     client(lab).describe_quorum().await.unwrap().voters
@@ -30,6 +32,22 @@ fn a_controller_with_a_new_volume_votes_again_outside_of_the_windows() {
             said_after_a_minute(lab).await;
             assert_eq!(said_after_a_minute(lab).await["reason"], "Ready");
             assert!(disk().await.is_some_and(|now| Some(now) != lost));
+        },
+    );
+}
+
+/// With the vote of the new one alone there would be two, and the failure of either would stop the cluster.
+#[test]
+fn a_controller_that_takes_the_place_of_another_waits_for_approval() {
+    stage_with(
+        |_, wish| wish.controllers = 1,
+        async |lab, _| {
+            let mut pools = lab.get(CLUSTER, NAME).unwrap()["spec"]["pools"].clone();
+            (pools[1]["name"], pools[1]["firstNodeId"]) = ("other".into(), 200.into());
+            change(lab, json!({"changes": {"mode": "Approve"}, "pools": pools}));
+            assert_eq!(said_after_a_minute(lab).await["reason"], "WaitingForApproval");
+            assert!(is_ready(&lab.get(POD, "demo-other-200").unwrap()));
+            assert_eq!(voters(lab).await.len(), 1);
         },
     );
 }

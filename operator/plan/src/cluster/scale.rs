@@ -325,6 +325,10 @@ fn loses_brokers(facts: &Facts) -> bool {
     broker_pools(&facts.cluster).flat_map(node_ids).any(|id| facts.leaving.contains(&id))
 }
 
+pub(super) fn loses_controllers(facts: &Facts) -> bool {
+    controller_pools(&facts.cluster).flat_map(node_ids).any(|id| facts.leaving.contains(&id))
+}
+
 /// The controllers, those that leave too, and where each listens for others.
 pub fn controllers(facts: &Facts) -> BTreeMap<NodeId, Address> {
     let names = Names(&facts.cluster);

@@ -105,10 +105,9 @@ pub(super) async fn scale<E: Env>(
         true => move_partitions(worker, key, facts, plan.may_scale, client, &mut scaled).await,
         false => Ok(true),
     };
-    // A pod that is not ready says why by itself, and votes wait for it. They wait for no window and no approval: a
-    // controller without its vote is a failure less that the quorum can stand.
-    if !facts.cluster.spec.paused && plan::cluster::are_all_ready(facts) {
-        let changed = change_votes(facts, plan.may_scale, client, &mut scaled).await;
+    // A pod that is not ready says why by itself, and votes wait for it.
+    if plan.may_change_votes && plan::cluster::are_all_ready(facts) {
+        let changed = change_votes(facts, client, &mut scaled).await;
         scaled.problems.extend(changed.err());
     }
     match has_moved {
@@ -146,15 +145,9 @@ async fn cordon<E: Env>(facts: &Facts, plan: &Plan, client: &Client<E>) -> Resul
     Ok(())
 }
 
-/// Gives a vote to a controller that shall have one, or takes one from a node that `may_leave` now and has no partitions any
-/// more.
-async fn change_votes<E: Env>(
-    facts: &Facts,
-    may_leave: bool,
-    client: &Client<E>,
-    scaled: &mut Scaled,
-) -> Result<(), Problem> {
-    let leaving: BTreeSet<NodeId> = facts.leaving.iter().filter(|_| may_leave).copied().map(NodeId).collect();
+/// Gives a vote to a controller that shall have one, or takes one from a node that leaves and has no partitions any more.
+async fn change_votes<E: Env>(facts: &Facts, client: &Client<E>, scaled: &mut Scaled) -> Result<(), Problem> {
+    let leaving = facts.leaving.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
     let held = match leaving.is_empty() {
         true => BTreeMap::new(),
         false => gate::may_leave(client, &leaving).await.map_err(|error| unreachable(&error))?.1,
