@@ -8,6 +8,7 @@ mod cases;
 mod cluster;
 mod load;
 mod offsets;
+mod page;
 mod report;
 
 use std::time::Instant;
@@ -42,7 +43,8 @@ struct Reading {
     value: f64,
 }
 
-/// Runs the named cases (by number), or all; prints the table, and writes it to `docs/benchmarks.md` when asked.
+/// Runs the cases with the given numbers, or all, and prints the results. With `write`, also replaces the blocks of
+/// those cases in `docs/benchmarks.md`.
 pub fn run(context: &Context, names: &[String], scale: Scale, write: bool) -> Result<()> {
     let mut report = Report::new(scale);
     let measured = measure(context, names, &[Kind::Ottla, Kind::Kafka], &mut report);
@@ -50,7 +52,8 @@ pub fn run(context: &Context, names: &[String], scale: Scale, write: bool) -> Re
     println!("{}", report.table());
     measured?;
     if write {
-        std::fs::write(context.root().join("docs/benchmarks.md"), report.page()?)?;
+        let path = context.root().join("docs/benchmarks.md");
+        std::fs::write(&path, report.update_page(&std::fs::read_to_string(&path)?)?)?;
     }
     Ok(())
 }

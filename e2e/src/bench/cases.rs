@@ -28,12 +28,12 @@ pub struct Case {
 pub const CASES: &[Case] = &[
     Case {
         number: "1",
-        about: "bulk produce: 1 partition, acks=1, batches of 1 MB of 1,024-byte records",
+        about: "One broker, bulk produce: 1 partition, `acks=1`, 1 MB batches of 1,024-byte records.",
         run: |context, kind, scale| produce(context, kind, scale, 1, &["-a", "1"], 50, 1_000_000),
     },
     Case {
         number: "2",
-        about: "bulk produce: 16 partitions, acks=all, idempotent, batches of 128 KiB of 1,024-byte records",
+        about: "One broker, bulk produce: 16 partitions, `acks=all`, idempotent producer, 128 KiB batches of 1,024-byte records.",
         run: |context, kind, scale| {
             let options = ["-a", "-1", "-X", "enable.idempotence=true"];
             produce(context, kind, scale, 16, &options, 10, 131_072)
@@ -41,44 +41,52 @@ pub const CASES: &[Case] = &[
     },
     Case {
         number: "5",
-        about: "no batching: one 1,024-byte record a request, acks=1",
+        about: "One broker, no batching: one 1,024-byte record per request, `acks=1`.",
         run: one_record_requests,
     },
-    Case { number: "11", about: "catch-up: 4 GB read alone by fetches of 1 MiB", run: catch_up },
+    Case {
+        number: "11",
+        about: "One broker, catch-up read: one consumer reads 4 GB in 1 MiB fetches.",
+        run: catch_up,
+    },
     Case {
         number: "17",
-        about: "three brokers: bulk produce to 16 partitions with 3 replicas, acks=all",
+        about: "Three brokers, bulk produce: 16 partitions, replication factor 3, `acks=all`.",
         run: |context, kind, scale| cluster::produce(context, kind, scale, false),
     },
     Case {
         number: "17a",
-        about: "the same, where brokers replicate by TLS and know each other by certificates",
+        about: "Case 17 with mutual TLS between the nodes. Clients use plaintext in both cases.",
         run: |context, kind, scale| cluster::produce(context, kind, scale, true),
     },
     Case {
         number: "18",
-        about: "three brokers with 1,000 partitions of 1 GB: failures under 5,000 records a second, with Kafka's default times",
+        about: "Three brokers, failover with Kafka's default timeouts: 1,000 partitions that hold 1 GB in total, replication factor 3, 5,000 records per second.",
         run: |context, kind, scale| cluster::failover(context, kind, scale, cluster::KAFKA_TIMES),
     },
     Case {
         number: "18a",
-        about: "case 18 with the times that `ottla up` and the operator write (a broker is given up after 2 s without a heartbeat, a controller after 1 s, and an election takes 0.5 s)",
+        about: "Case 18 with the timeouts that `ottla up` and the operator configure: broker session 2 s, quorum fetch 1 s, quorum election 0.5 s.",
         run: |context, kind, scale| cluster::failover(context, kind, scale, SETTINGS),
     },
-    Case { number: "19", about: "start and idle", run: start_and_idle },
+    Case {
+        number: "19",
+        about: "One broker: startup time, idle CPU and memory, and memory after 5 GB produced and 5 GB fetched.",
+        run: start_and_idle,
+    },
     Case {
         number: "20",
-        about: "three brokers: 10,000 partitions with 3 replicas, of which 1,000 have records",
+        about: "Three brokers: 10,000 partitions in ten topics, replication factor 3. 1,000 of the partitions hold records.",
         run: cluster::many_partitions,
     },
     Case {
         number: "21",
-        about: "a coordinator that starts with three million committed offsets in its log",
+        about: "One broker: the group coordinator starts with three million uncompacted offset commits in its log.",
         run: offsets::load,
     },
     Case {
         number: "22",
-        about: "three brokers with the times of 18a: the active controller of 200,000 partitions with 3 replicas is killed; Ottla alone, since Apache Kafka would hold 600,000 files open",
+        about: "Three brokers with the timeouts of case 18a and 200,000 partitions, replication factor 3: the active controller is killed. Only Ottla runs at full load, because Apache Kafka would keep 600,000 files open.",
         run: |context, kind, scale| match kind {
             Kind::Kafka if scale.divisor == 1 => Ok(Vec::new()),
             _ => cluster::large_failover(context, kind, scale, SETTINGS),
@@ -111,7 +119,7 @@ fn produce(
     let measured = measure(&broker, load)?;
     let (volume, ..) = broker.stop(&[])?;
     let mut readings = measured.per_gigabyte(records * RECORD_BYTES, "produced");
-    readings.push(reading("mean batch", "KiB", mean_batch_bytes(&volume, partitions)? / 1024.0));
+    readings.push(reading("mean batch size", "KiB", mean_batch_bytes(&volume, partitions)? / 1024.0));
     volume.remove()?;
     Ok(readings)
 }
@@ -155,10 +163,10 @@ fn one_record_requests(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
     broker.stop(&[])?.0.remove()?;
     let micros = |time: Duration| time.as_secs_f64() * 1e6 / records as f64;
     Ok(vec![
-        reading("broker CPU a request", "µs", micros(measured.broker.total())),
-        reading("of it user", "µs", micros(measured.broker.user)),
-        reading("client CPU a request", "µs", micros(measured.client.total())),
-        reading("requests a second", "1/s", records as f64 / measured.took.as_secs_f64()),
+        reading("broker CPU per request", "µs", micros(measured.broker.total())),
+        reading("broker user CPU per request", "µs", micros(measured.broker.user)),
+        reading("client CPU per request", "µs", micros(measured.client.total())),
+        reading("request rate", "1/s", records as f64 / measured.took.as_secs_f64()),
     ])
 }
 
@@ -191,7 +199,7 @@ fn start_and_idle(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
 
     let (broker, metadata, ack) = timed_start(context, kind, volume)?;
     let mut readings = vec![
-        reading("start to first answered Metadata", "ms", metadata.as_secs_f64() * 1e3),
+        reading("start to first Metadata response", "ms", metadata.as_secs_f64() * 1e3),
         reading("start to first ack", "ms", ack.as_secs_f64() * 1e3),
     ];
 
@@ -219,7 +227,7 @@ fn start_and_idle(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
     measure(&broker, drain)?;
     let memory = broker.memory()?;
     readings.push(reading("VmRSS after 10 GB", "MiB", mebibytes(memory.resident)));
-    readings.push(reading("highest VmRSS", "MiB", mebibytes(memory.resident_peak)));
+    readings.push(reading("peak VmRSS", "MiB", mebibytes(memory.resident_peak)));
     broker.stop(&[])?.0.remove()?;
     Ok(readings)
 }
@@ -263,13 +271,13 @@ impl Measured {
         let gigabytes = bytes as f64 / 1e9;
         let seconds = |time: Duration| time.as_secs_f64() / gigabytes;
         let (user, system) = match verb {
-            "produced" => ("broker user CPU a GB produced", "broker system CPU a GB produced"),
-            _ => ("broker user CPU a GB fetched", "broker system CPU a GB fetched"),
+            "produced" => ("broker user CPU per GB produced", "broker system CPU per GB produced"),
+            _ => ("broker user CPU per GB fetched", "broker system CPU per GB fetched"),
         };
         vec![
             reading(user, "s", seconds(self.broker.user)),
             reading(system, "s", seconds(self.broker.system)),
-            reading("client CPU a GB", "s", seconds(self.client.total())),
+            reading("client CPU per GB", "s", seconds(self.client.total())),
             reading("throughput", "MB/s", bytes as f64 / 1e6 / self.took.as_secs_f64()),
         ]
     }

@@ -54,9 +54,13 @@ pub fn produce(context: &Context, kind: Kind, scale: Scale, is_guarded: bool) ->
     let (measured, load) = fill(context, &cluster, TOPIC, records)?;
     let mut readings = measured.per_gigabyte(records * RECORD_BYTES, "produced");
     let gigabytes = (records * RECORD_BYTES) as f64 / 1e9;
-    readings.push(reading("CPU of all brokers a GB", "s", measured.broker.total().as_secs_f64() / gigabytes));
+    readings.push(reading(
+        "CPU of all brokers per GB",
+        "s",
+        measured.broker.total().as_secs_f64() / gigabytes,
+    ));
     let round_trip_ms = load.round_trip_p99()?.as_secs_f64() * 1e3;
-    readings.push(reading("p99 of a request's round trip, in the worst interval", "ms", round_trip_ms));
+    readings.push(reading("p99 request round trip, worst interval", "ms", round_trip_ms));
     Ok(readings)
 }
 
@@ -140,17 +144,17 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
         workload::check_log(&acknowledged, partition, &log[filled_bytes..])?;
     }
     let waits = [
-        ("longest wait for an ack after kill -9 of a leader", after_leader),
-        ("the same of the active controller", after_controller),
-        ("the same after SIGTERM of a leader", after_stop),
-        ("the same before any fault", undisturbed),
+        ("max ack latency after kill -9 of a leader", after_leader),
+        ("max ack latency after kill -9 of the active controller", after_controller),
+        ("max ack latency after SIGTERM of a leader", after_stop),
+        ("max ack latency before any fault", undisturbed),
     ];
     for (name, when) in waits {
         readings.push(reading(name, "s", acknowledged.longest_wait(when).as_secs_f64()));
     }
-    readings.push(reading("another controller is active", "s", controller_after.as_secs_f64()));
-    readings.push(reading("SIGTERM to the end of the process", "ms", stopped_after.as_secs_f64() * 1e3));
-    readings.push(reading("restart until all is in sync", "s", in_sync_after.as_secs_f64()));
+    readings.push(reading("controller failover", "s", controller_after.as_secs_f64()));
+    readings.push(reading("SIGTERM to process exit", "ms", stopped_after.as_secs_f64() * 1e3));
+    readings.push(reading("restart to full ISR", "s", in_sync_after.as_secs_f64()));
     Ok(readings)
 }
 
@@ -201,9 +205,9 @@ pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
         }
     })?;
     Ok(vec![
-        reading("create until all is in sync", "s", created_after.as_secs_f64()),
-        reading("VmRSS a replica", "KiB", grown / (count * u64::from(COUNT)) as f64),
-        reading("restart of a node until its first ack", "s", started.elapsed().as_secs_f64()),
+        reading("topic creation to full ISR", "s", created_after.as_secs_f64()),
+        reading("VmRSS per replica", "KiB", grown / (count * u64::from(COUNT)) as f64),
+        reading("node restart to first ack", "s", started.elapsed().as_secs_f64()),
     ])
 }
 
@@ -226,10 +230,10 @@ pub fn large_failover(context: &Context, kind: Kind, scale: Scale, settings: &st
         Ok(leaders.is_ok_and(|leaders| !leaders.contains(&active)).then_some(()))
     })?;
     Ok(vec![
-        reading("partitions created", "1/s", rate),
-        reading("VmRSS a node", "MiB", resident),
-        reading("another controller is active", "s", controller_after.as_secs_f64()),
-        reading("the last topic has other leaders", "s", killed.elapsed().as_secs_f64()),
+        reading("partition creation rate", "1/s", rate),
+        reading("VmRSS per node", "MiB", resident),
+        reading("controller failover", "s", controller_after.as_secs_f64()),
+        reading("leader failover of the last topic", "s", killed.elapsed().as_secs_f64()),
     ])
 }
 

@@ -52,7 +52,7 @@ pub fn load(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
     };
     broker.stop(&[])?.0.remove()?;
     let seconds = load_ms as f64 / 1e3 * 1e6 / record_count as f64;
-    Ok(vec![reading("loading a million committed offsets", "s", seconds)])
+    Ok(vec![reading("load time per million committed offsets", "s", seconds)])
 }
 
 /// How long a broker says that it took to load that many records, or a few more.

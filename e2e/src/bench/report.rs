@@ -1,68 +1,71 @@
-//! The figures of a run: medians beside their targets, as a table and as `docs/benchmarks.md`.
+//! The results of a run: medians and their targets, as a table and as the blocks of `docs/benchmarks.md`.
 
 use std::fmt::Write;
 
 use anyhow::{Result, ensure};
 
-use super::Scale;
-use super::cases::Case;
+use super::cases::{CASES, Case};
+use super::{Scale, page};
 use crate::broker::Kind;
 
-/// What a figure is.
+/// The header of a table of results, and the line below it.
+const COLUMNS: &str = "| figure | unit | Ottla | Apache Kafka | target | met |";
+const RULE: &str = "|---|---|---|---|---|---|";
+
+/// The name and unit of a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Metric {
     pub name: &'static str,
     pub unit: &'static str,
 }
 
-/// What a figure of Ottla's is to be at most.
+/// The upper bound for one of Ottla's figures.
 #[derive(Clone, Copy, Debug)]
 enum Target {
-    /// So much.
+    /// An absolute value.
     Is(f64),
-    /// So many times Apache Kafka's.
+    /// A multiple of Apache Kafka's figure in the same run.
     TimesKafka(f64),
 }
 
 use Target::{Is, TimesKafka};
 
-/// By case and metric.
+/// The targets, by case number and metric name.
 const TARGETS: &[(&str, &str, Target)] = &[
-    ("2", "broker user CPU a GB produced", Is(0.10)),
-    ("5", "broker CPU a request", Is(12.0)),
-    ("11", "broker user CPU a GB fetched", Is(0.01)),
-    ("11", "broker system CPU a GB fetched", Is(0.35)),
-    ("17", "CPU of all brokers a GB", TimesKafka(0.5)),
-    ("18", "longest wait for an ack after kill -9 of a leader", TimesKafka(1.0)),
-    ("18", "another controller is active", Is(4.0)),
-    ("18a", "longest wait for an ack after kill -9 of a leader", Is(3.0)),
-    ("18a", "another controller is active", Is(2.0)),
-    ("18a", "the same after SIGTERM of a leader", Is(0.5)),
-    ("18a", "SIGTERM to the end of the process", TimesKafka(1.0)),
-    ("18a", "restart until all is in sync", Is(10.0)),
-    ("19", "start to first answered Metadata", Is(30.0)),
+    ("2", "broker user CPU per GB produced", Is(0.10)),
+    ("5", "broker CPU per request", Is(12.0)),
+    ("11", "broker user CPU per GB fetched", Is(0.01)),
+    ("11", "broker system CPU per GB fetched", Is(0.35)),
+    ("17", "CPU of all brokers per GB", TimesKafka(0.5)),
+    ("18", "max ack latency after kill -9 of a leader", TimesKafka(1.0)),
+    ("18", "controller failover", Is(4.0)),
+    ("18a", "max ack latency after kill -9 of a leader", Is(3.0)),
+    ("18a", "controller failover", Is(2.0)),
+    ("18a", "max ack latency after SIGTERM of a leader", Is(0.5)),
+    ("18a", "SIGTERM to process exit", TimesKafka(1.0)),
+    ("18a", "restart to full ISR", Is(10.0)),
+    ("19", "start to first Metadata response", Is(30.0)),
     ("19", "start to first ack", Is(60.0)),
     ("19", "idle CPU", Is(0.2)),
     ("19", "idle RssAnon", Is(4.0)),
     ("19", "idle VmRSS", Is(20.0)),
     ("19", "VmRSS after 10 GB", Is(40.0)),
-    ("20", "create until all is in sync", Is(20.0)),
-    ("20", "VmRSS a replica", Is(8.0)),
-    ("20", "restart of a node until its first ack", Is(3.0)),
-    ("21", "loading a million committed offsets", Is(1.0)),
+    ("20", "topic creation to full ISR", Is(20.0)),
+    ("20", "VmRSS per replica", Is(8.0)),
+    ("20", "node restart to first ack", Is(3.0)),
+    ("21", "load time per million committed offsets", Is(1.0)),
 ];
 
 /// Readings of one metric of one case.
 #[derive(Debug)]
 struct Row {
     case: &'static str,
-    about: &'static str,
     metric: Metric,
     ottla: Vec<f64>,
     kafka: Vec<f64>,
 }
 
-/// All readings.
+/// All readings of a run.
 #[derive(Debug)]
 pub struct Report {
     scale: Scale,
@@ -74,7 +77,7 @@ impl Report {
         Report { scale, rows: Vec::new() }
     }
 
-    /// How much load, and how often.
+    /// The load and the number of rounds.
     pub fn scale(&self) -> Scale {
         self.scale
     }
@@ -83,14 +86,13 @@ impl Report {
     pub fn add(&mut self, case: &Case, metric: Metric, kind: Kind, value: f64) {
         let at = self.rows.iter().position(|row| row.case == case.number && row.metric == metric);
         let at = at.unwrap_or_else(|| {
-            let (case, about) = (case.number, case.about);
-            self.rows.push(Row { case, about, metric, ottla: Vec::new(), kafka: Vec::new() });
+            self.rows.push(Row { case: case.number, metric, ottla: Vec::new(), kafka: Vec::new() });
             self.rows.len() - 1
         });
         self.rows[at].of(kind).push(value);
     }
 
-    /// An error when a figure of `kind` is missing or no number.
+    /// Fails if a figure of `kind` is missing or not finite.
     pub fn complete(mut self, kind: Kind) -> Result<()> {
         ensure!(!self.rows.is_empty(), "no figures");
         for row in &mut self.rows {
@@ -101,67 +103,68 @@ impl Report {
         Ok(())
     }
 
-    /// The medians as a Markdown table.
+    /// The medians of all cases as one Markdown table.
     pub fn table(&self) -> String {
-        let mut text = "| case | figure | unit | Ottla | Apache Kafka | target | reached |\n\
-                        |---|---|---|---|---|---|---|\n"
-            .to_owned();
+        let mut text = format!("| case {COLUMNS}\n|---{RULE}\n");
         for row in &self.rows {
-            let target = TARGETS.iter().find(|(case, name, _)| *case == row.case && *name == row.metric.name);
-            let (target, bound) = match target {
-                Some((_, _, Is(most))) => (format!("≤ {most}"), Some(*most)),
-                Some((_, _, TimesKafka(factor))) => {
-                    (format!("≤ {factor}x"), median(&row.kafka).map(|theirs| theirs * factor))
-                }
-                None => (String::new(), None),
-            };
-            let reached = match (bound, median(&row.ottla)) {
-                (None, _) => "",
-                (Some(bound), Some(ours)) if ours <= bound => "yes",
-                (Some(bound), Some(ours)) if ours <= 2.0 * bound => "no",
-                (Some(_), _) => "**no**",
-            };
-            let _ = writeln!(
-                text,
-                "| {} | {} | {} | {} | {} | {target} | {reached} |",
-                row.case,
-                row.metric.name,
-                row.metric.unit,
-                told(&row.ottla),
-                told(&row.kafka)
-            );
+            let _ = writeln!(text, "| {} {}", row.case, row.cells());
         }
         text
     }
 
-    /// The page of the documentation.
-    pub fn page(&self) -> Result<String> {
-        let mut text = format!(
-            "# Benchmarks\n\n\
-             Made by `cargo measure --write`; do not edit. Ottla and Apache Kafka {} ran on \
-             the same machine in the same run, interleaved, {} rounds each, both with their default settings (Apache \
-             Kafka with a heap of 1 GiB and a warm-up that is not counted); the table says the median and, in \
-             brackets, the range. Load is librdkafka's `rdkafka_performance` on the same machine. Nothing is synced to \
-             disk before it is acknowledged, on either side.\n\n\
-             The machine: {}.\n\n",
-            crate::kafka::VERSION,
-            self.scale.rounds,
-            machine()?
-        );
-        text.push_str(&self.table());
-        text.push_str("\nA no in bold is off by more than twice.\n\nThe cases:\n\n");
-        let mut told: Vec<&str> = Vec::new();
-        for row in &self.rows {
-            if !told.contains(&row.case) {
-                told.push(row.case);
-                let _ = writeln!(text, "- **{}** {}", row.case, row.about);
-            }
+    /// Updates `docs/benchmarks.md`, given as `text`: replaces the block of each measured case and keeps the rest.
+    pub fn update_page(&self, text: &str) -> Result<String> {
+        self.update_page_for(text, &hardware()?)
+    }
+
+    fn update_page_for(&self, text: &str, hardware: &str) -> Result<String> {
+        let mut text = text.to_owned();
+        for case in CASES.iter().filter(|case| self.rows.iter().any(|row| row.case == case.number)) {
+            text = page::set_block(&text, case.number, &self.block(case, hardware))?;
         }
         Ok(text)
+    }
+
+    /// The description of a case, its table, and how it was measured.
+    fn block(&self, case: &Case, hardware: &str) -> String {
+        let Case { number, about, .. } = case;
+        let mut text = format!("**Case {number}.** {about}\n\n{COLUMNS}\n{RULE}\n");
+        for row in self.rows.iter().filter(|row| row.case == case.number) {
+            let _ = writeln!(text, "{}", row.cells());
+        }
+        let Scale { rounds, divisor } = self.scale;
+        let load = if divisor == 1 { String::new() } else { format!(" --divisor {divisor}") };
+        let version = crate::kafka::VERSION;
+        let _ = writeln!(
+            text,
+            "\n`cargo measure --rounds {rounds}{load} {number}`; Apache Kafka {version}; {hardware}."
+        );
+        text
     }
 }
 
 impl Row {
+    /// The row of a Markdown table with the header [`COLUMNS`].
+    fn cells(&self) -> String {
+        let Metric { name, unit } = self.metric;
+        let target = TARGETS.iter().find(|(case, metric, _)| *case == self.case && *metric == name);
+        let (target, bound) = match target {
+            Some((_, _, Is(most))) => (format!("≤ {most}"), Some(*most)),
+            Some((_, _, TimesKafka(factor))) => {
+                (format!("≤ {factor}x"), median(&self.kafka).map(|theirs| theirs * factor))
+            }
+            None => (String::new(), None),
+        };
+        let met = match (bound, median(&self.ottla)) {
+            (None, _) => "",
+            (Some(bound), Some(ours)) if ours <= bound => "yes",
+            (Some(bound), Some(ours)) if ours <= 2.0 * bound => "no",
+            (Some(_), _) => "**no**",
+        };
+        let (ottla, kafka) = (summary(&self.ottla), summary(&self.kafka));
+        format!("| {name} | {unit} | {ottla} | {kafka} | {target} | {met} |")
+    }
+
     fn of(&mut self, kind: Kind) -> &mut Vec<f64> {
         match kind {
             Kind::Ottla => &mut self.ottla,
@@ -181,8 +184,8 @@ fn median(values: &[f64]) -> Option<f64> {
     }
 }
 
-/// `median (least–most)`
-fn told(values: &[f64]) -> String {
+/// Formats readings as `median (minimum–maximum)`.
+fn summary(values: &[f64]) -> String {
     let Some(median) = median(values) else { return "–".to_owned() };
     let (least, most) =
         values.iter().fold((f64::MAX, f64::MIN), |(a, b), value| (a.min(*value), b.max(*value)));
@@ -192,7 +195,7 @@ fn told(values: &[f64]) -> String {
     }
 }
 
-/// Three digits that matter.
+/// Formats a value with about three significant digits.
 fn figure(value: f64) -> String {
     let digits = match value.abs() {
         size if size >= 100.0 => 0,
@@ -203,8 +206,8 @@ fn figure(value: f64) -> String {
     format!("{value:.digits$}")
 }
 
-/// Processors, memory and kernel.
-fn machine() -> Result<String> {
+/// Describes this machine's CPUs, memory and kernel.
+fn hardware() -> Result<String> {
     let cpus = std::fs::read_to_string("/proc/cpuinfo")?;
     let model = cpus
         .lines()
@@ -221,7 +224,7 @@ fn machine() -> Result<String> {
     let kernel = std::fs::read_to_string("/proc/sys/kernel/osrelease")?;
     let count = std::thread::available_parallelism()?;
     Ok(format!(
-        "{count} processors ({model}), {:.0} GiB of memory, Linux {}",
+        "{count} cores ({model}), {:.0} GiB of memory, Linux {}",
         kib / f64::from(1 << 20),
         kernel.trim()
     ))
@@ -242,6 +245,22 @@ mod tests {
     fn figures_keep_three_digits() {
         assert_eq!(figure(0.0123), "0.012");
         assert_eq!(figure(12.34), "12.3");
-        assert_eq!(told(&[1.0, 3.0, 2.0]), "2.00 (1.00–3.00)");
+        assert_eq!(summary(&[1.0, 3.0, 2.0]), "2.00 (1.00–3.00)");
+    }
+
+    #[test]
+    fn only_the_blocks_of_measured_cases_are_written() {
+        let case = CASES.iter().find(|case| case.number == "5").unwrap();
+        let metric = Metric { name: "broker CPU per request", unit: "µs" };
+        let mut report = Report::new(Scale { rounds: 1, divisor: 4 });
+        report.add(case, metric, Kind::Ottla, 11.0);
+        report.add(case, metric, Kind::Kafka, 100.0);
+        let kept = "Method\n\n<!-- case 2 -->\nkept\n<!-- end of case 2 -->\n";
+        let old = format!("{kept}<!-- case 5 -->\nstale\n<!-- end of case 5 -->\n");
+        let new = report.update_page_for(&old, "2 cores").unwrap();
+        assert!(new.starts_with(kept) && !new.contains("stale"), "{new}");
+        assert!(new.contains("| broker CPU per request | µs | 11.0 | 100 | ≤ 12 | yes |\n"), "{new}");
+        assert!(new.contains("`cargo measure --rounds 1 --divisor 4 5`"), "{new}");
+        assert!(new.ends_with("; 2 cores.\n\n<!-- end of case 5 -->\n"), "{new}");
     }
 }
