@@ -28,17 +28,22 @@ pub const OWN_KEYS: &[OwnKey] = &[
     OwnKey {
         name: HTTP_LISTENER,
         default: "",
-        doc: "Where /metrics, /healthz and /readyz are served, as host:port; nowhere when empty.",
+        doc: "Address of the HTTP server for `/metrics`, `/healthz` and `/readyz`, as `host:port`. If empty, \
+              the server is disabled.",
     },
     OwnKey {
         name: REPLICATION_ONLY,
         default: "false",
-        doc: "Whether brokers replicate by the listener among brokers alone, true or false. Where that one asks for certificates, a client of another listener could else pretend to be a replica.",
+        doc: "If `true`, replica fetches are accepted only on the inter-broker listener. When that listener \
+              requires client certificates, this stops a client on another listener from impersonating a \
+              replica.",
     },
     OwnKey {
         name: LOG_CHECK_BYTES,
         default: "10485760",
-        doc: "How much a broker reads, after a start, of the records that it had before, to find damaged ones while other replicas have them; 0 for none. What clients read is checked in any case.",
+        doc: "Rate limit of the background scrub. After startup, the broker reads its existing records to \
+              find corruption while other replicas still have intact copies; 0 disables the scrub. Records \
+              that clients fetch are always verified.",
     },
 ];
 
