@@ -12,144 +12,156 @@ mod rules;
 
 pub(crate) use rules::{CLUSTER, SCHEMA, violations};
 
-/// What is wanted of a cluster.
+/// Desired state of a Kafka cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = rules::spec_validations()))]
 pub struct KafkaClusterSpec {
-    /// The nodes, in groups of the same kind. At least one broker and one controller role among them.
+    /// Node pools: groups of nodes with the same roles, storage and resources. At least one pool must have
+    /// the broker role, and at least one the controller role.
     #[schemars(length(min = 1, max = 16))]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub pools: Vec<Pool>,
-    /// Where clients connect. One of type internal is needed: brokers use it among themselves.
+    /// Listeners that clients connect to. At least one must be of type `internal`; under `ottla up`, the
+    /// brokers also use it as the inter-broker listener.
     #[schemars(length(min = 1, max = 16))]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub listeners: Vec<Listener>,
-    /// Tells Kafka in which failure domain each broker is (`broker.rack`), and spreads them over these.
+    /// Enables rack awareness: sets each broker's `broker.rack` from a label of its Kubernetes node, and
+    /// spreads the pods across those failure domains.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rack: Option<Rack>,
-    /// Keys of `server.properties`; booleans quoted.
+    /// Broker configuration, as keys of `server.properties`. Boolean values must be quoted.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 200))]
     pub config: BTreeMap<String, ConfigValue>,
-    /// The image of the nodes; another one restarts them, one after the other. Without it a new cluster gets the
-    /// operator's own, and keeps the one that it has last served with (`status.image`).
+    /// Container image of the Kafka nodes. Changing it triggers a rolling restart. If not set, a new cluster
+    /// uses the operator's image, and an existing cluster keeps the image with which all its nodes were last
+    /// ready (`status.image`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
     pub image: Option<String>,
-    /// Levels of Kafka's features, as `metadata.version: 30`; those that are not named stay as they are. A level is
-    /// raised once no node has to restart any more. After that an older image may not start.
+    /// Kafka feature levels, for example `metadata.version: 30`. Features that are not listed keep their
+    /// current level. A level is raised only after all pending restarts have finished. After that, an older
+    /// image may be unable to start.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 16))]
     pub features: BTreeMap<String, u8>,
-    /// The id of a broker whose process shall not run. Its pod and its volume stay, to be looked into; restarts of others
-    /// and moves of partitions wait meanwhile.
+    /// Node ID of a broker to keep stopped. Its pod and PersistentVolumeClaims (PVCs) remain, so that its
+    /// data can be inspected. While it is fenced, restarts of other nodes and partition reassignments wait.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 1_001_000))]
     pub fenced_broker: Option<i32>,
-    /// Other namespaces whose `KafkaTopic` resources may belong to this cluster; `*` stands for all.
+    /// Other namespaces whose `KafkaTopic` resources are allowed to reference this cluster. `*` allows all
+    /// namespaces.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub topic_namespaces: Vec<String>,
-    /// How changes are carried out.
+    /// Controls when changes to the running cluster are applied: approval, maintenance windows, and whether a
+    /// restart may make partitions unavailable.
     #[serde(default)]
     pub changes: Changes,
-    /// When partitions are moved, so that all brokers have their share.
+    /// Controls automatic partition reassignment, which balances partitions across the brokers.
     #[serde(default)]
     pub rebalance: Rebalance,
-    /// Leaves everything that runs as it is; `status.plan` says what would be done.
+    /// If true, the operator makes no changes to the running cluster, except to renew certificates.
+    /// `status.plan` lists the pending changes.
     #[serde(default)]
     pub paused: bool,
-    /// Whether the cluster runs.
+    /// Whether the cluster is running or stopped.
     #[serde(default)]
     pub state: ClusterState,
-    /// What becomes of the volumes when the cluster is deleted.
+    /// What happens to the PersistentVolumeClaims (PVCs) when the `KafkaCluster` is deleted.
     #[serde(default)]
     pub deletion_policy: DeletionPolicy,
 }
 
-/// Whether a cluster runs.
+/// Whether a cluster is running or stopped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum ClusterState {
-    /// It has all its pods.
+    /// All pods run.
     #[default]
     Running,
-    /// All pods end once every replica is in sync. The volumes stay, and a cluster that runs again goes on from them.
+    /// All pods are shut down once every replica is in sync. The PVCs are kept, and the cluster resumes with
+    /// its data when the state is set back to `Running`.
     Stopped,
 }
 
-/// What becomes of data when the resource is deleted that they belong to.
+/// What happens to the data when the resource that owns it is deleted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum DeletionPolicy {
-    /// They stay; the same resource applied again finds them.
+    /// The data is kept, and can be used again if the resource is recreated.
     #[default]
     Retain,
-    /// They are deleted.
+    /// The data is deleted.
     Delete,
 }
 
-/// Nodes of the same kind.
+/// A group of nodes with the same roles, storage and resources.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::POOL, rules::POOL_CHANGES)))]
 pub struct Pool {
-    /// The pool's name within its cluster: lower-case letters, digits and '-'. Cannot be changed.
+    /// Name of the pool, unique within the cluster: lowercase letters, digits and '-'. Immutable.
     #[schemars(length(min = 1, max = 40))]
     pub name: String,
-    /// What its nodes do.
+    /// Roles of the pool's nodes (`process.roles`).
     #[schemars(length(min = 1, max = 2), extend("x-kubernetes-list-type" = "set"))]
     pub roles: Vec<Role>,
-    /// How many nodes it has.
+    /// Number of nodes in the pool.
     #[schemars(range(min = 1, max = 1000))]
     pub replicas: u32,
-    /// Each node's volumes.
+    /// Persistent storage of each node.
     pub storage: Storage,
-    /// The id of the pool's first node; further nodes count on from it. Cannot be changed.
+    /// Node ID of the pool's first node. The other nodes are numbered consecutively from it. Immutable.
     #[serde(default)]
     #[schemars(range(min = 0, max = 1_000_000))]
     pub first_node_id: i32,
-    /// What each broker may use of its machine.
+    /// CPU and memory requests and limits of each node's broker container.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
 }
 
-/// What a broker may use of its machine, as in Kubernetes' own containers: `{memory: 1Gi, cpu: 500m}`.
+/// Resource requests and limits, as for a Kubernetes container: `{memory: 1Gi, cpu: 500m}`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::RESOURCES, &[])))]
 pub struct Resources {
-    /// What it is sure to get.
+    /// Resource requests for `cpu` and `memory`. A request that is not set defaults to its limit, or without
+    /// a limit to `cpu: 100m` and `memory: 128Mi`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 2, "x-kubernetes-validations" = validations(rules::AMOUNTS, &[])))]
     pub requests: BTreeMap<String, ConfigValue>,
-    /// What it can never exceed.
+    /// Resource limits for `cpu` and `memory`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 2, "x-kubernetes-validations" = validations(rules::AMOUNTS, &[])))]
     pub limits: BTreeMap<String, ConfigValue>,
 }
 
-/// What a node does.
+/// The role of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub enum Role {
-    /// Keeps partitions and serves clients.
+    /// Stores partitions and handles client requests.
     Broker,
-    /// Votes on the cluster's metadata.
+    /// Is a voter in the KRaft quorum that manages the cluster metadata.
     Controller,
 }
 
-/// A node's volumes.
+/// Persistent storage of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::STORAGE, rules::STORAGE_CHANGES)))]
 pub struct Storage {
-    /// The size of each; can grow, never shrink.
+    /// Size of each PersistentVolumeClaim (PVC). It can be increased if the StorageClass allows volume
+    /// expansion, but not decreased.
     pub size: Quantity,
-    /// The storage class; the default one when missing. Cannot be changed.
+    /// Name of the StorageClass. If not set, the default StorageClass is used. Immutable.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub class: Option<String>,
-    /// How many each node has, each a log directory of its own; partitions are shared out among them. Cannot be changed.
+    /// Number of PVCs per node (JBOD). Each is a separate log directory, and the node's partitions are
+    /// distributed across them. Immutable.
     #[serde(default = "one", skip_serializing_if = "is_one")]
     #[schemars(range(min = 1, max = 16))]
     pub volumes: u8,
@@ -164,85 +176,88 @@ fn is_one(count: &u8) -> bool {
     *count == 1
 }
 
-/// Where clients connect.
+/// A listener that clients connect to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::LISTENER, &[])))]
 pub struct Listener {
-    /// The listener's name within its cluster: lower-case letters and digits, a letter first.
+    /// Name of the listener, unique within the cluster: lowercase letters and digits, starting with a letter.
     #[schemars(length(min = 1, max = 11))]
     pub name: String,
-    /// The port of the brokers. 9090, 9091, 9404 and 9405 are Ottla's own.
+    /// Port that the brokers listen on. Ports 9090, 9091, 9404 and 9405 are reserved by Ottla.
     #[schemars(range(min = 1))]
     pub port: u16,
-    /// How it is reached.
+    /// How the listener is exposed.
     #[serde(rename = "type")]
     pub kind: ListenerType,
-    /// Encrypts the connections. Not built yet.
+    /// Enables TLS encryption. Not implemented yet.
     #[serde(default)]
     pub tls: bool,
-    /// How clients prove who they are. Not built yet.
+    /// Client authentication. Not implemented yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authentication: Option<Unbuilt>,
 }
 
-/// How a listener is reached.
+/// How a listener is exposed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ListenerType {
-    /// From inside the Kubernetes cluster, by the pods' names.
+    /// Inside the Kubernetes cluster, through the DNS names of the pods.
     Internal,
-    /// From inside, by a Service each. Not built yet.
+    /// Inside the Kubernetes cluster, through a ClusterIP Service per broker. Not implemented yet.
     #[serde(rename = "cluster-ip")]
     ClusterIp,
-    /// From outside, by ports of the Kubernetes nodes.
+    /// Outside the Kubernetes cluster, through NodePort Services.
     NodePort,
-    /// From outside, by load balancers. Not built yet.
+    /// Outside the Kubernetes cluster, through LoadBalancer Services. Not implemented yet.
     LoadBalancer,
-    /// From outside, by the Gateway API. Not built yet.
+    /// Outside the Kubernetes cluster, through the Gateway API. Not implemented yet.
     Gateway,
 }
 
-/// Where the brokers' racks come from.
+/// Rack awareness settings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::RACK, &[])))]
 pub struct Rack {
-    /// The label of the Kubernetes nodes that names their failure domain, as in `topology.kubernetes.io/zone`.
+    /// Key of the Kubernetes node label that identifies the failure domain, for example
+    /// `topology.kubernetes.io/zone`.
     #[schemars(length(min = 1, max = 317))]
     pub topology_key: String,
 }
 
-/// How changes are carried out.
+/// Controls when changes to a running cluster are applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Changes {
-    /// At once, or after approval.
+    /// Whether changes are applied automatically or need approval.
     #[serde(default)]
     pub mode: ChangesMode,
-    /// Whether partitions may be unavailable while a broker restarts that have no more replicas than a write needs
-    /// (`min.insync.replicas`). If not, such a restart waits. The default is true for clusters of one broker, else
-    /// false.
+    /// Allows a broker restart that makes partitions unavailable because they have no more replicas than
+    /// `min.insync.replicas`. If false, such a restart waits. Defaults to true for a single-broker cluster
+    /// and to false otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub allow_unavailable: Option<bool>,
-    /// When changes of what runs may be made; at any time when there are none. Pods that do not get on are mended at once.
+    /// Maintenance windows in which changes to the running cluster are applied. If empty, changes are applied
+    /// at any time. A pod that fails to start is restarted with the corrected spec immediately, even outside
+    /// a maintenance window.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16), extend("x-kubernetes-list-type" = "atomic"))]
     pub windows: Vec<Window>,
 }
 
-/// A time that comes again and again.
+/// A recurring maintenance window.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::WINDOW, &[])))]
 pub struct Window {
-    /// When it begins, as in a CronJob: minute, hour, day of the month, month, day of the week.
+    /// Start of the window, as a CronJob schedule: minute, hour, day of month, month, day of week.
     #[schemars(length(min = 9, max = 100))]
     pub cron: String,
-    /// How long it is, as in `90m` or `4h`.
+    /// Length of the window, for example `90m` or `4h`. At least 10 minutes.
     #[schemars(length(min = 2, max = 5))]
     pub duration: String,
-    /// Where the clock is that counts, as in `Europe/Prague`; UTC when missing.
+    /// IANA time zone of the schedule, for example `Europe/Prague`. Defaults to UTC.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub time_zone: Option<String>,
@@ -261,25 +276,27 @@ impl Window {
     }
 }
 
-/// Whether a plan waits for somebody.
+/// Whether planned changes need approval.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum ChangesMode {
-    /// Plans are carried out at once.
+    /// Changes are applied without approval.
     #[default]
     Automatic,
-    /// A plan waits in `status.plan` until the annotation `ottla.dev/approved-plan` of the cluster is its hash.
+    /// Changes wait in `status.plan` until the cluster's `ottla.dev/approved-plan` annotation is set to
+    /// `status.plan.hash`.
     Approve,
 }
 
-/// When partitions are moved, so that all brokers have their share.
+/// Controls automatic partition reassignment, which balances partitions across the brokers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::REBALANCE, &[])))]
 pub struct Rebalance {
-    /// What makes partitions move.
+    /// When the operator reassigns partitions.
     pub mode: RebalanceMode,
-    /// How many bytes a second each broker may send and receive for it, beside what clients write to the partitions that
-    /// move. It is less while other replicas are not in sync.
+    /// Replication throttle for reassignments: the bytes per second that each broker may send and receive, in
+    /// addition to what clients produce to the partitions being reassigned. The operator lowers the rate
+    /// while replicas of other partitions are out of sync.
     pub bytes_per_second: Quantity,
 }
 
@@ -291,15 +308,17 @@ impl Default for Rebalance {
     }
 }
 
-/// What makes partitions move.
+/// When the operator reassigns partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum RebalanceMode {
-    /// Nothing: new brokers stay empty until partitions are created on them or moved by hand, and a broker that is to go
-    /// stays until it is empty. In YAML it needs quotes, or kubectl takes it for false.
+    /// No automatic rebalancing. New brokers stay empty until partitions are created on them or reassigned
+    /// manually, and a scale-down waits until the brokers to be removed are empty. Quote the value in YAML
+    /// (`"Off"`), or kubectl parses it as false.
     Off,
-    /// Brokers that come and go.
+    /// When brokers are added or removed.
     #[default]
     OnScale,
-    /// Any difference between the brokers that is worth it.
+    /// When brokers are added or removed, and whenever the brokers, or the volumes of one broker, are more
+    /// than 10% out of balance.
     Always,
 }

@@ -12,71 +12,72 @@ use crate::rule::{Rule, Transition, check, validations};
 use crate::schema::{misfits, schema_of};
 use crate::{ConfigValue, DeletionPolicy, KafkaTopic, Violation};
 
-/// What is wanted of a topic.
+/// Desired state of a Kafka topic.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(SPEC, &[])))]
 pub struct KafkaTopicSpec {
-    /// The `KafkaCluster` it belongs to. Cannot be changed once the topic exists.
+    /// Name of the `KafkaCluster` that the topic belongs to. Immutable once the topic exists.
     #[schemars(length(min = 1, max = 253))]
     pub cluster: String,
-    /// The cluster's namespace when it is another one; the cluster has to take topics of this one
-    /// (`spec.topicNamespaces`). Cannot be changed once the topic exists.
+    /// Namespace of the `KafkaCluster`, if it differs from this resource's. The cluster must allow this
+    /// resource's namespace in its `spec.topicNamespaces`. Immutable once the topic exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 63))]
     pub cluster_namespace: Option<String>,
-    /// The topic's name when it is not the resource's: Kafka allows more characters than Kubernetes. Cannot be changed
-    /// once the topic exists.
+    /// Name of the topic in Kafka. Defaults to `metadata.name`; set it for a name that is valid in Kafka but
+    /// not in Kubernetes. Immutable once the topic exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 249))]
     pub topic_name: Option<String>,
-    /// How many partitions it has; can grow, never shrink.
+    /// Number of partitions. It can be increased, but not decreased.
     #[serde(default = "one_partition")]
     #[schemars(range(min = 1, max = 100_000))]
     pub partitions: i32,
-    /// How many brokers keep each partition; as many as `default.replication.factor` says when missing, which is 3 where
-    /// there are 3 brokers.
+    /// Replication factor. Defaults to the cluster's `default.replication.factor`, which is 3 in a cluster of
+    /// three or more brokers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub replicas: Option<i16>,
-    /// The topic's configuration; booleans quoted.
+    /// Topic configuration, for example `retention.ms`. Boolean values must be quoted.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 100))]
     pub config: BTreeMap<String, ConfigValue>,
-    /// Take over a topic of that name that exists already, and make it what this says; with `drift.mode: Observe` it stays
-    /// as it is until this changes.
+    /// If true, the resource adopts an existing Kafka topic of the same name and updates it to match this
+    /// spec. With `drift.mode: Observe`, the adopted topic is left unchanged until the spec changes.
     #[serde(default)]
     pub adopt: bool,
-    /// What becomes of changes that others make in Kafka.
+    /// How the operator handles drift: changes made to the topic directly in Kafka.
     #[serde(default, skip_serializing_if = "Drift::is_default")]
     pub drift: Drift,
-    /// What becomes of the topic when this is deleted.
+    /// What happens to the topic and its records when the `KafkaTopic` is deleted. Defaults to `Delete`. To
+    /// manage a retained topic with a new resource, set `adopt: true`.
     #[serde(default = "delete", skip_serializing_if = "is_delete")]
     pub deletion_policy: DeletionPolicy,
 }
 
-/// What becomes of changes that others make in Kafka.
+/// How the operator handles drift: changes made to a topic directly in Kafka.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Drift {
-    /// Of all that `keys` does not name.
+    /// Drift mode for all settings that are not listed in `keys`.
     #[serde(default)]
     pub mode: DriftMode,
-    /// Of single keys of `config`, and of `partitions` and `replicas`.
+    /// Drift modes for individual settings: keys of `config`, `partitions` and `replicas`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 100))]
     pub keys: BTreeMap<String, DriftMode>,
 }
 
-/// What becomes of a change that others make in Kafka.
+/// How the operator handles a change made directly in Kafka.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum DriftMode {
-    /// It is set back.
+    /// The change is reverted.
     #[default]
     Enforce,
-    /// It is told, and stays until the resource changes.
+    /// The change is reported in the status, and is kept until the spec changes.
     Observe,
-    /// It stays; what the resource says counts when the topic is created.
+    /// The change is kept. The value in the spec applies only when the topic is created.
     Ignore,
 }
 

@@ -5,126 +5,131 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// One aspect of a resource's state, as in all of Kubernetes.
+/// A standard Kubernetes status condition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Condition {
-    /// `Ready`, `Reconciling`, `Stalled`, or one of the domain's.
+    /// Type of the condition: `Ready`, `Reconciling`, `Stalled`, or a more specific type such as `Available`
+    /// or `StorageReady`.
     #[serde(rename = "type")]
     pub kind: String,
-    /// `True`, `False` or `Unknown`.
+    /// Status of the condition: `True`, `False` or `Unknown`.
     pub status: String,
-    /// Why, in one CamelCase word.
+    /// Machine-readable reason for the status, in CamelCase.
     pub reason: String,
-    /// Why, for people, and what to do next.
+    /// Human-readable explanation of the status, and what to do next.
     pub message: String,
-    /// When `status` changed last, in RFC 3339.
+    /// Time at which `status` last changed, in RFC 3339 format.
     pub last_transition_time: String,
-    /// The generation of the resource that this is about.
+    /// The `metadata.generation` that the condition is based on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
 }
 
-/// What the operator says of a `KafkaCluster`.
+/// Observed state of a `KafkaCluster`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaClusterStatus {
-    /// The generation that the rest is about; -1 until the operator has looked.
+    /// The `metadata.generation` that this status is based on; -1 until the first reconciliation.
     #[serde(default = "not_observed")]
     pub observed_generation: i64,
-    /// `Ready` always; `Reconciling` while something changes; `Stalled` when a person must act.
+    /// Status conditions. `Ready` is always present, `Reconciling` while a change is in progress, and
+    /// `Stalled` when manual intervention is required.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
-    /// Kafka's id of the cluster.
+    /// Kafka cluster ID.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<String>,
-    /// Where clients connect.
+    /// Bootstrap addresses of the listeners.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub listeners: Vec<ListenerStatus>,
-    /// The pools' nodes.
+    /// Node counts of each pool.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub pools: Vec<PoolStatus>,
-    /// Ready nodes of all, as `1/1`.
+    /// Number of ready nodes and total number of nodes, for example `1/1`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nodes: Option<String>,
-    /// The image that all nodes have last served with.
+    /// The image with which all nodes were last ready.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,
-    /// Kafka's features, by name.
+    /// Kafka feature levels, by feature name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub features: BTreeMap<String, FeatureStatus>,
-    /// What is still to be done to what runs.
+    /// Pending changes to the running cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<PlanStatus>,
-    /// What another spec would change, for whoever asks by the annotation `ottla.dev/preview`, as `ottla plan` does.
+    /// Dry-run result for the spec in the `ottla.dev/preview` annotation, which `ottla plan` sets.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preview: Option<PreviewStatus>,
-    /// The operator's new image that the cluster has not served with yet. Clusters that follow it get it one after the other.
+    /// The operator's new image, while this cluster is being upgraded to it. Clusters that follow the
+    /// operator's image (the chart's `upgradeClusters`) are upgraded one at a time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub upgrading_to: Option<String>,
-    /// The brokers that have got their share of the partitions. Others get theirs once all nodes are ready.
+    /// IDs of the brokers that have received their share of the partitions. Partitions are reassigned to the
+    /// other brokers once all nodes are ready.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub balanced_brokers: Vec<i32>,
 }
 
-/// Where clients connect.
+/// The bootstrap address of a listener.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ListenerStatus {
-    /// The listener's name in the spec.
+    /// Name of the listener in `spec.listeners`.
     pub name: String,
-    /// `host:port`, several separated by commas.
+    /// Value for the clients' `bootstrap.servers`: a comma-separated list of `host:port`.
     pub bootstrap: String,
 }
 
-/// One of Kafka's features.
+/// The levels of a Kafka feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct FeatureStatus {
-    /// The level that the cluster uses.
+    /// Finalized level that the cluster uses.
     pub level: i16,
-    /// The highest that `spec.features` can ask for with this image.
+    /// Highest level that the current image supports, and so the maximum for `spec.features`.
     pub supported: i16,
 }
 
-/// A pool's nodes.
+/// The node counts of a pool.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PoolStatus {
-    /// The pool's name in the spec.
+    /// Name of the pool in `spec.pools`.
     pub name: String,
-    /// How many nodes there are.
+    /// Number of nodes in the pool.
     pub replicas: u32,
-    /// How many of them are ready.
+    /// Number of ready nodes in the pool.
     pub ready: u32,
 }
 
-/// What is still to be done to a running cluster.
+/// Pending changes to a running cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PlanStatus {
-    /// Names what is wanted, for `changes.mode: Approve`.
+    /// Hash of the desired state. With `spec.changes.mode: Approve`, set the `ottla.dev/approved-plan`
+    /// annotation to this value to approve the plan.
     pub hash: String,
-    /// Restarts that are to come, with their reasons.
+    /// Pending pod restarts, with their reasons.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pod"]))]
     pub restarts: Vec<RestartStatus>,
-    /// What changes without a restart, as far as it waits.
+    /// Pending changes that do not require a restart.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub without_restart: Vec<String>,
-    /// Partitions that are to move between brokers, or between the volumes of one.
+    /// Pending and ongoing partition reassignments, between brokers or between the volumes of one broker.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moves: Option<MovesStatus>,
-    /// Partitions that are unavailable while one of their brokers restarts, as in `moves.names`: they have no more replicas
-    /// than a write needs.
+    /// Partitions that will be unavailable while one of their brokers restarts, because they have no more
+    /// replicas than `min.insync.replicas`. The format is that of `moves.names`.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub unavailable: Vec<String>,
-    /// What else clients will notice.
+    /// Other effects of the plan on clients.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub clients: Vec<String>,
@@ -153,51 +158,53 @@ impl PlanStatus {
     }
 }
 
-/// What another spec would change.
+/// The dry-run result for a proposed spec.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PreviewStatus {
-    /// The CRC-32C of the annotation that is answered.
+    /// CRC-32C of the `ottla.dev/preview` annotation that this result belongs to.
     pub of: String,
-    /// What would be done to what runs; nothing when it would stay as it is.
+    /// Changes that the proposed spec would make to the running cluster. Absent if there are none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<PlanStatus>,
-    /// What would be in the way.
+    /// Problems that would block the proposed spec.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub problems: Vec<String>,
 }
 
-/// A restart that is to come.
+/// A pending pod restart.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RestartStatus {
-    /// The pod.
+    /// Name of the pod.
     pub pod: String,
-    /// Why, most urgent first.
+    /// Reasons for the restart, most urgent first.
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub reasons: Vec<String>,
 }
 
-/// Partitions that are to move between brokers, or between the volumes of one.
+/// Pending and ongoing partition reassignments, between brokers or between the volumes of one broker.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct MovesStatus {
-    /// How many have not arrived yet.
+    /// Number of partitions whose reassignment has not completed.
     pub partitions: u64,
-    /// Which ones, by topic, as `orders-0,3,4`; of many only the first.
+    /// The partitions, with one entry per topic, for example `orders-0,3,4`. Long lists are truncated.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub names: Vec<String>,
-    /// What is left to copy for them.
+    /// Number of bytes left to copy.
     pub bytes: u64,
-    /// How long that takes at least, as fast as brokers may copy now.
+    /// Minimum remaining time in seconds, at the current replication throttle.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seconds: Option<u64>,
-    /// Whether brokers get or lose their share, and not only topics some replicas.
+    /// True if partitions are being rebalanced across brokers; false if the reassignments only change the
+    /// replication factor of topics.
     #[serde(default = "yes")]
     pub rebalance: bool,
-    /// Since when the operator that wrote this looks after them, in RFC 3339.
+    /// Time at which the operator process that wrote this status started to manage the reassignments, in RFC
+    /// 3339 format.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<String>,
 }
@@ -206,30 +213,31 @@ const fn yes() -> bool {
     true
 }
 
-/// What the operator says of a `KafkaTopic`.
+/// Observed state of a `KafkaTopic`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaTopicStatus {
-    /// The generation that the rest is about; -1 until the operator has looked.
+    /// The `metadata.generation` that this status is based on; -1 until the first reconciliation.
     #[serde(default = "not_observed")]
     pub observed_generation: i64,
-    /// `Ready` always; `Reconciling` while something changes; `Stalled` when a person must act.
+    /// Status conditions. `Ready` is always present, `Reconciling` while a change is in progress, and
+    /// `Stalled` when manual intervention is required.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
-    /// The topic's name in Kafka.
+    /// Name of the topic in Kafka.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topic_name: Option<String>,
-    /// Kafka's id of the topic.
+    /// Kafka topic ID.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topic_id: Option<String>,
-    /// The last generation that was carried out.
+    /// The last `metadata.generation` that was applied to the topic in Kafka.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub applied_generation: Option<i64>,
-    /// How many partitions the topic has.
+    /// Current number of partitions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub partitions: Option<i32>,
-    /// How many replicas each partition has.
+    /// Current replication factor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replicas: Option<i16>,
 }
