@@ -1,24 +1,29 @@
-# A Kafka cluster of one broker, and a topic in it.
+# A single-broker Kafka cluster with one topic.
 #
-#   On this machine:     ottla up -f examples/quickstart.yaml
-#   Then, in a second terminal:
-#                        echo hello | ottla produce greetings
-#                        ottla consume greetings --from-beginning
+# Run it locally:
+#   ottla up
+# Then, in a second terminal:
+#   echo hello | ottla produce greetings
+#   ottla consume greetings --from-beginning
+# Ctrl-C stops the cluster. Its data is kept for the next `ottla up`.
 #
-# Ctrl-C stops it; the next `ottla up` finds its data again.
+# Run an edited copy:
+#   ottla example quickstart > cluster.yaml
+#   ottla up -f cluster.yaml
 #
-#   On Kubernetes:       kubectl apply -f examples/quickstart.yaml
+# Run it on Kubernetes, with the operator installed:
+#   ottla example quickstart | kubectl apply -f -
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata:
   name: quickstart
 spec:
-  pools:                              # groups of nodes of the same kind
+  pools:                              # groups of nodes with the same roles and storage
   - name: nodes
-    roles: [broker, controller]       # keeps the records, and the cluster's metadata too
+    roles: [broker, controller]       # stores both the partitions and the KRaft metadata
     replicas: 1
-    storage: {size: 10Gi}             # each node's volume; without a meaning on a laptop
-  listeners:                          # where clients connect
+    storage: {size: 10Gi}             # size of each node's PVC; ignored by `ottla up`
+  listeners:                          # the ports that clients connect to
   - {name: internal, port: 9092, type: internal}
 ---
 apiVersion: ottla.dev/v1alpha1
@@ -26,7 +31,7 @@ kind: KafkaTopic
 metadata:
   name: greetings
 spec:
-  cluster: quickstart                 # the KafkaCluster above
-  partitions: 3                       # can grow later, never shrink
-  config:                             # Kafka's topic settings; booleans quoted
-    retention.ms: 604800000           # keep records for a week
+  cluster: quickstart                 # name of the KafkaCluster above
+  partitions: 3                       # can be increased later, but not decreased
+  config:                             # Kafka topic configs; quote boolean values
+    retention.ms: 604800000           # retain records for 7 days

@@ -1,8 +1,13 @@
-# A Kafka cluster whose metadata has nodes of its own: brokers come, go and are busy without an effect on who votes. For
-# clusters of many brokers; three-brokers.yaml is enough for small ones.
+# A Kafka cluster with dedicated KRaft controllers, so that broker load and scaling do not affect the metadata
+# quorum. Use this layout for clusters with many brokers; for small ones, `ottla example three-brokers` is
+# enough.
 #
-#   On this machine:     ottla up -f examples/separate-controllers.yaml
-#   On Kubernetes:       kubectl apply -f examples/separate-controllers.yaml
+# Run it locally:
+#   ottla example separate-controllers > cluster.yaml
+#   ottla up -f cluster.yaml
+#
+# Run it on Kubernetes, with the operator installed:
+#   ottla example separate-controllers | kubectl apply -f -
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata:
@@ -11,7 +16,7 @@ spec:
   pools:
   - name: controllers
     roles: [controller]
-    replicas: 3                         # an odd number, so that a majority is left without one
+    replicas: 3                         # an odd number; 3 voters keep a majority if one fails
     storage: {size: 1Gi}
   - name: brokers
     roles: [broker]

@@ -1,12 +1,15 @@
-# A Kafka cluster that goes on when one of its three brokers is gone, and a topic in it.
+# A three-broker Kafka cluster with one replicated topic. It stays available if one broker fails.
 #
-#   On this machine:     ottla up -f examples/three-brokers.yaml
-#   Then, in a second terminal:
-#                        echo hello | ottla produce orders
-#                        ottla consume orders --from-beginning
-#                        kill -9 the process of a node: nothing is lost, and `up` starts it again
+# Run it locally:
+#   ottla example three-brokers > cluster.yaml
+#   ottla up -f cluster.yaml
+# Then, in a second terminal:
+#   echo hello | ottla produce orders
+#   ottla consume orders --from-beginning
+# To test failover, `kill -9` the process of one node. No records are lost, and `ottla up` restarts the node.
 #
-#   On Kubernetes:       kubectl apply -f examples/three-brokers.yaml
+# Run it on Kubernetes, with the operator installed:
+#   ottla example three-brokers | kubectl apply -f -
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata:
@@ -14,7 +17,7 @@ metadata:
 spec:
   pools:
   - name: nodes
-    roles: [broker, controller]       # each keeps records, and votes on the cluster's metadata
+    roles: [broker, controller]       # each node stores partitions and is a KRaft voter
     replicas: 3
     storage: {size: 10Gi}
   listeners:
@@ -26,4 +29,4 @@ metadata:
   name: orders
 spec:
   cluster: three
-  partitions: 6                       # on three brokers each, since there are three
+  partitions: 6                       # the replication factor defaults to 3 with three brokers
