@@ -1,6 +1,6 @@
 apiVersion: v2
 name: ottla
-description: Kafka for Kubernetes without the JVM. Installs the operator that runs KafkaCluster and KafkaTopic resources.
+description: Kafka for Kubernetes without the JVM. Installs the Ottla operator and the CRDs for KafkaCluster and KafkaTopic resources.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,32 +1,33 @@
-# Of the operator, and of new clusters that name none.
+# Image of the operator, and of new clusters that do not set spec.image.
 image:
   repository: docker.io/library/ottla
-  # The chart's appVersion when empty.
+  # Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
-# Gives it to the clusters that run too, one after the other, unless they have spec.image. Else an upgrade of the operator
-# restarts none of their pods.
+# If true, existing clusters without spec.image are also upgraded to this image, one cluster at a time. If
+# false, upgrading the operator does not restart any Kafka pods.
 upgradeClusters: false
-# For the operator's pod and the brokers': [{name: my-registry}]. The Secret must be in the namespaces of the clusters
-# too.
+# Image pull secrets for the operator and the Kafka pods, for example [{name: my-registry}]. Each Secret must
+# also exist in the namespace of every cluster.
 imagePullSecrets: []
 
-# The namespaces whose resources count; all of them when empty. With a list the operator gets a Role in each of these
-# namespaces, which must exist, and no ClusterRole.
+# Namespaces that the operator watches. If empty, it watches all namespaces. If set, the operator gets a Role
+# in each listed namespace instead of a ClusterRole. The namespaces must already exist.
 watchNamespaces: []
-# With such a list: lets the operator read all Kubernetes nodes, by a ClusterRole for that alone. Clusters with spec.rack
-# need it. Without a list it may in any case.
+# With watchNamespaces, adds a ClusterRole that only allows the operator to get Nodes and CRDs. Clusters with
+# spec.rack require it. Without watchNamespaces, the operator always has these permissions.
 readNodes: false
 
 crds:
-  # The custom resource definitions: upgraded with the chart, kept when it is uninstalled. Turn it off when they are
-  # installed by other means, as from crds/.
+  # Installs the CRDs. They are upgraded with the chart and kept on uninstall. Set to false if you manage the
+  # CRDs separately, for example from the repository's crds/ directory.
   enabled: true
 
-# One leads; a second takes over within seconds when the first one's node fails.
+# Number of operator pods. One is elected leader; a standby takes over within seconds if the leader's node
+# fails.
 replicas: 1
 
-# Which log lines to write: a level, or target=level pairs separated by commas.
+# Log filter: a level, or comma-separated target=level pairs.
 log: info
 
 resources:
@@ -44,7 +45,7 @@ affinity: {}
 priorityClassName: ""
 
 metrics:
-  # A PodMonitor of the Prometheus operator, whose definitions must be installed.
+  # Creates a PodMonitor for the operator's metrics. Requires the Prometheus Operator CRDs.
   podMonitor:
     enabled: false
     labels: {}

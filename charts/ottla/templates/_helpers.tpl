@@ -6,7 +6,7 @@
 {{- end -}}
 {{- end -}}
 
-{{- /* Of what lies outside of the release's namespace, where other releases are too. */}}
+{{- /* Name for objects outside the release namespace. It includes the namespace to be unique across releases. */}}
 {{- define "ottla.clusterwide" -}}
 {{ include "ottla.fullname" . }}-of-{{ .Release.Namespace }}
 {{- end -}}
