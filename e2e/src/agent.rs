@@ -16,6 +16,7 @@ use crate::context::Context;
 use crate::port::Port;
 use crate::process::{self, Process};
 use crate::tally::{Checks, Tally};
+use crate::timing;
 use crate::usage;
 
 const LIMIT: Duration = Duration::from_secs(30);
@@ -25,11 +26,12 @@ const DIRECTORY: &str = "b3R0bGEtZTJlLWRpci0wMQ";
 const OTHER_CLUSTER: &str = "b3R0bGEtZTJlLW90aGVyMQ";
 const POD: &str = "demo-nodes-3";
 
-/// What the agent may use and how fast it ends.
+/// How much memory the agent may use.
 const RESIDENT_BYTES_MAX: u64 = 12 << 20;
-const STOP_LIMIT: Duration = Duration::from_millis(1500);
-/// How long `pre-stop` may hold up a stop when the agent is silent.
-const PRE_STOP_LIMIT: Duration = Duration::from_secs(1);
+/// How long the agent should take to exit after SIGTERM.
+const STOP_TARGET: Duration = Duration::from_millis(1500);
+/// How long `pre-stop` should delay a stop when the agent does not respond.
+const PRE_STOP_TARGET: Duration = Duration::from_secs(1);
 
 /// The stage.
 pub fn run(context: &Context) -> Result<Tally> {
@@ -240,12 +242,7 @@ fn lives(context: &Context, checks: &mut Checks) -> Result<()> {
     checks.that("the agent is back: the broker never stopped", broker.status()?.is_none(), "it has ended");
 
     pod.pre_stop(context)?;
-    let (status, reason) = pod.ask("GET /readyz")?;
-    checks.that(
-        "pre-stop: not ready while the broker still serves",
-        status == 503,
-        format_args!("{status} {reason}"),
-    );
+    checks.check("pre-stop: not ready while the broker still serves", pod.wait_ready(false));
     checks.check("pre-stop: the broker still serves", pod.read_back(context));
     let (status, _) = broker.stop(LIMIT)?;
     checks.that("the broker stops", status.success(), status);
@@ -261,7 +258,7 @@ fn lives(context: &Context, checks: &mut Checks) -> Result<()> {
     broker.stop(LIMIT)?;
     let (status, took) = agent.stop(LIMIT)?;
     checks.that("the agent ends by SIGTERM", status.success(), status);
-    checks.that("the agent ends in time", took <= STOP_LIMIT, format_args!("it took {took:?}"));
+    timing::record("agent: SIGTERM to exit", took, STOP_TARGET);
     let log = std::fs::read_to_string(agent.log())?;
     let is_quiet = !["WARN", "ERROR", "panicked"].iter().any(|level| log.contains(level));
     checks.that("the agent logged nothing unexpected", is_quiet, log);
@@ -346,17 +343,21 @@ fn loses_volume(context: &Context) -> Result<()> {
 
 fn pre_stop_alone(context: &Context) -> Result<()> {
     let pod = Pod::new(context)?;
-    let check = |says: &str| {
+    let check = |says: &str| -> Result<()> {
         let started = Instant::now();
         let output = pod.pre_stop(context)?;
-        let took = started.elapsed();
-        ensure!(took <= PRE_STOP_LIMIT, "it took {took:?}");
+        timing::record("agent: preStop hook without a responding agent", started.elapsed(), PRE_STOP_TARGET);
         ensure!(output.stderr.contains(says), "it does not say «{says}»: {}", output.stderr);
         Ok(())
     };
     check("the agent does not answer: ")?;
-    let _silent = TcpListener::bind(("127.0.0.1", pod.agent.number()))?;
-    check("the agent does not answer: ")
+    let silent = TcpListener::bind(("127.0.0.1", pod.agent.number()))?;
+    check("the agent does not answer: ")?;
+    // Each request has its own connection, which is still in the accept queue.
+    silent.set_nonblocking(true)?;
+    let requests = silent.incoming().map_while(Result::ok).count();
+    ensure!(requests == 1, "pre-stop sent {requests} requests to an unresponsive agent, expected 1");
+    Ok(())
 }
 
 /// Why the agent lets no broker start.

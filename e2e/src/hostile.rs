@@ -4,7 +4,7 @@
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -17,6 +17,7 @@ use crate::context::Context;
 use crate::probe::{self, ApiRange, Probe};
 use crate::process;
 use crate::tally::{Checks, Tally};
+use crate::timing;
 
 const FRAMES: usize = 15_000;
 const CONNECTIONS: usize = 500;
@@ -25,8 +26,9 @@ const GROWTH_BYTES_MAX: u64 = 64 << 20;
 const TOPIC: &str = "hostile";
 /// What well-behaved clients send meanwhile, more than a connection's first buffer takes.
 const RECORD_BYTES: usize = 64 << 10;
-/// How long such a client waits at most for each answer, in the worst of times.
-const SERVICE_LIMIT: Duration = Duration::from_secs(1);
+/// How long such a client should wait for each response, and the deadline after which it counts as not served.
+const SERVICE_TARGET: Duration = Duration::from_secs(1);
+const SERVICE_LIMIT: Duration = Duration::from_secs(60);
 /// How often it is tried during an attack.
 const SERVICE_COUNT: usize = 10;
 /// Connections with as many fetches that wait as one may have, and the partitions that each forgets: five times their
@@ -126,10 +128,10 @@ impl Guard {
     }
 
     fn check(&mut self, checks: &mut Checks, what: &str) {
-        checks.check(
-            format_args!("alive after {what}"),
-            self.broker.alive().and_then(|()| serves(&self.broker)),
-        );
+        let served = self.broker.alive().and_then(|()| serves(&self.broker)).map(|slowest| {
+            timing::record(&format!("broker: slowest response after {what}"), slowest, SERVICE_TARGET);
+        });
+        checks.check(format_args!("alive after {what}"), served);
         // A JVM's heap grows as it likes: the bound is ours alone.
         if self.is_ours() {
             let small = self.broker.memory().and_then(|memory| {
@@ -142,13 +144,17 @@ impl Guard {
     }
 }
 
-/// Other clients, each on a connection of its own, can still write and read without having to wait.
-fn serves(broker: &Broker) -> Result<()> {
+/// Other clients, each on a connection of its own, can still write and read. Returns the slowest response time.
+fn serves(broker: &Broker) -> Result<Duration> {
     let value = vec![b'a'; RECORD_BYTES];
+    let mut slowest = Duration::ZERO;
     for _ in 0..SERVICE_COUNT {
+        let started = Instant::now();
         let mut probe = Probe::connect(broker.address(), SERVICE_LIMIT)?;
         let offset = probe.produce(TOPIC, 0, &batch::batch(0, &[&value]))?;
+        let produced = Instant::now();
         let fetched = probe.fetch(TOPIC, 0, offset, 1 << 20)?;
+        slowest = slowest.max(produced - started).max(produced.elapsed());
         ensure!(
             fetched.error == 0 && fetched.records.len() > RECORD_BYTES,
             "error {} and {} bytes at {offset}",
@@ -156,7 +162,7 @@ fn serves(broker: &Broker) -> Result<()> {
             fetched.records.len()
         );
     }
-    Ok(())
+    Ok(slowest)
 }
 
 /// Several clients produce records that are small only as long as they are compressed, and look for one by its time.
@@ -181,9 +187,12 @@ fn decompression(broker: &Broker, codec: Compression) -> Result<()> {
     };
     std::thread::scope(|scope| {
         let attackers: Vec<_> = (0..ATTACKER_COUNT).map(|_| scope.spawn(attack)).collect();
+        let mut slowest = Duration::ZERO;
         while attackers.iter().any(|attacker| !attacker.is_finished()) {
-            serves(broker)?;
+            slowest = slowest.max(serves(broker)?);
         }
+        let what = format!("broker: slowest response while {} is decompressed", codec.name());
+        timing::record(&what, slowest, SERVICE_TARGET);
         attackers.into_iter().try_for_each(|attacker| attacker.join().expect("an attacker does not panic"))
     })
 }

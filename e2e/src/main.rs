@@ -41,6 +41,7 @@ mod simulation;
 mod stage;
 mod steps;
 mod tally;
+mod timing;
 mod up;
 mod usage;
 

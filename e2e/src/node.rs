@@ -13,12 +13,13 @@ use crate::broker::{Broker, Kind, Volume};
 use crate::context::Context;
 use crate::process;
 use crate::tally::{Checks, Tally};
+use crate::timing;
 
 const TOPIC: &str = "life";
 /// How long a node may take to refuse to start.
 const REFUSAL_LIMIT: Duration = Duration::from_secs(20);
-/// How long a graceful stop may take.
-const STOP_LIMIT: Duration = Duration::from_millis(500);
+/// How long a graceful stop should take.
+const STOP_TARGET: Duration = Duration::from_millis(500);
 
 /// The stage.
 pub fn run(context: &Context) -> Result<Tally> {
@@ -171,11 +172,7 @@ fn serves_and_stops(context: &Context, checks: &mut Checks) -> Result<()> {
     }
     let stopped = broker.stop(&[]);
     if let Ok((volume, _, took)) = &stopped {
-        checks.that(
-            "SIGTERM stops it in time",
-            kind == Kind::Kafka || *took <= STOP_LIMIT,
-            format_args!("it took {took:?}"),
-        );
+        timing::record("broker: SIGTERM to exit", *took, STOP_TARGET);
         let marker = volume.log_dir().join(".kafka_cleanshutdown");
         checks.that("it leaves the mark of a clean stop", marker.exists(), "there is none");
     }

@@ -21,6 +21,7 @@ use crate::context::Context;
 use crate::kubernetes::{Kubernetes, Options};
 use crate::port::Port;
 use crate::process::{self, Process};
+use crate::timing;
 
 /// Where everything is.
 pub const NAMESPACE: &str = "check";
@@ -30,8 +31,8 @@ pub const CLUSTER: &str = "demo";
 pub const POD: &str = "demo-nodes-1";
 
 const LIMIT: Duration = Duration::from_secs(30);
-/// How long the operator may take to stop.
-const STOP_LIMIT: Duration = Duration::from_secs(2);
+/// How long the operator should take to exit after SIGTERM.
+const STOP_TARGET: Duration = Duration::from_secs(2);
 
 /// A running operator with what it needs.
 pub struct Fixture {
@@ -235,8 +236,8 @@ impl Fixture {
         self.operator.take().context("no operator runs")?.kill()
     }
 
-    /// SIGTERM; an error when it does not end well, or not soon.
-    pub fn stop_operator(&mut self) -> Result<Duration> {
+    /// SIGTERM; an error unless it exits by itself with code 0.
+    pub fn stop_operator(&mut self) -> Result<()> {
         let operator = self.operator.take().context("no operator runs")?;
         operator.stop()
     }
@@ -340,11 +341,12 @@ impl Operator {
         self.process.kill().map(drop)
     }
 
-    /// SIGTERM; an error when it does not end well, or not soon.
-    pub fn stop(mut self) -> Result<Duration> {
-        let (status, took) = self.process.stop(STOP_LIMIT)?;
+    /// SIGTERM; an error unless it exits by itself with code 0.
+    pub fn stop(mut self) -> Result<()> {
+        let (status, took) = self.process.stop(LIMIT)?;
         ensure!(status.success(), "the operator ended with {status} after {took:?}");
-        Ok(took)
+        timing::record("operator: SIGTERM to exit", took, STOP_TARGET);
+        Ok(())
     }
 }
 

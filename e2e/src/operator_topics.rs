@@ -20,13 +20,16 @@ use crate::node;
 use crate::operator_fixture::{CLUSTER, Fixture, NAMESPACE};
 use crate::process::{self, Process};
 use crate::tally::{Checks, Tally};
+use crate::timing;
 use crate::usage;
 
 const LIMIT: Duration = Duration::from_secs(60);
 /// The operator looks at every topic once a minute, and up to ten seconds earlier.
-const LOOK_LIMIT: Duration = Duration::from_secs(80);
+const DRIFT_TARGET: Duration = Duration::from_secs(80);
 
 const MANY: usize = 1000;
+/// 100 topics a second.
+const MANY_TARGET: Duration = Duration::from_secs(10);
 const RESIDENT_MAX: u64 = 30 << 20;
 
 /// How often the operator is killed.
@@ -249,11 +252,9 @@ fn many(lab: &mut Lab<'_>) -> Result<()> {
     })?;
     let took = started.elapsed();
     let (memory, cpu) = (usage::memory(lab.fixture.operator())?, usage::cpu(lab.fixture.operator())?);
-    let rate = MANY as f64 / took.as_secs_f64();
+    timing::record(&format!("operator: start to {MANY} Ready topics"), took, MANY_TARGET);
     println!(
-        "  ready {:.1} s after the operator's start, {rate:.0} a second; it used {:.1} s of processor time and has \
-         {:.1} MiB",
-        took.as_secs_f64(),
+        "  the operator used {:.1} s of processor time and has {:.1} MiB",
         cpu.total().as_secs_f64(),
         memory.resident as f64 / f64::from(1 << 20)
     );
@@ -349,10 +350,12 @@ fn drift(lab: &mut Lab<'_>) -> Result<()> {
     lab.delete("replaced")?;
     lab.create("replaced", 2)?;
 
-    process::wait_for_slowly("the next look", LOOK_LIMIT, || {
+    let started = Instant::now();
+    process::wait_for_slowly("the next look", DRIFT_TARGET + LIMIT, || {
         let grown = lab.find("grown")?.context("no resource")?;
         Ok(condition(&grown, "Stalled"))
     })?;
+    timing::record("operator: topic drift to its detection", started.elapsed(), DRIFT_TARGET);
     lab.wait_refused("grown", "NotPossible", &["5 partitions", "shrink to 2"])?;
     for (name, reason) in [("changed", "Drift"), ("lost", "TopicLost"), ("replaced", "TopicReplaced")] {
         lab.wait_event(name, reason)?;

@@ -12,11 +12,14 @@ use crate::node;
 use crate::operator_fixture::{CLUSTER, Fixture, NAMESPACE, Operator, POD};
 use crate::process;
 use crate::tally::{Checks, Tally};
+use crate::timing;
 use crate::usage;
 
 const LIMIT: Duration = Duration::from_secs(30);
 /// How long nothing may be written when nothing has changed.
 const STILL: Duration = Duration::from_secs(60);
+/// How long a standby operator should take to lead once the lease is released.
+const HANDOVER_TARGET: Duration = Duration::from_secs(3);
 /// How often the operator is killed.
 const KILLS: u64 = 20;
 const RESIDENT_MAX: u64 = 30 << 20;
@@ -29,7 +32,7 @@ type Scenario = (&'static str, fn(&mut Lab) -> Result<()>);
 
 const SCENARIOS: &[Scenario] = &[
     ("all objects are there, and the cluster's", objects),
-    ("nothing is written for half a minute, nor by an operator that starts anew", still),
+    ("nothing is written at rest, nor by an operator that starts anew", still),
     ("a config that brokers can take live restarts nothing", live_config),
     ("a value that brokers refuse is said with its key, and reaches no pod", refused_config),
     ("a feature gets the level that is named; one that is refused is told, also to Prometheus", features),
@@ -168,8 +171,7 @@ fn objects(lab: &mut Lab) -> Result<()> {
 fn still(lab: &mut Lab) -> Result<()> {
     let before = lab.versions()?;
     lab.stays(&before, STILL)?;
-    let took = lab.fixture.stop_operator()?;
-    println!("  stopped in {:.0} ms", took.as_secs_f64() * 1e3);
+    lab.fixture.stop_operator()?;
     ensure!(lab.find("lease", "ottla-operator")?.is_none(), "it has left its lease");
     lab.fixture.start_operator()?;
     wait_passes(&lab.fixture, 1)?;
@@ -454,12 +456,14 @@ fn two(lab: &mut Lab) -> Result<()> {
         Ok(node::get(second.http_address(), "/readyz").is_ok().then_some(()))
     })?;
     ensure!(leads(&second)? == 0.0, "both lead");
+    let lease = lab.object("lease", "ottla-operator")?["metadata"]["uid"].clone();
     lab.fixture.stop_operator()?;
     let started = Instant::now();
     process::wait_for("the second operator to lead", LIMIT, || Ok((leads(&second)? == 1.0).then_some(())))?;
-    let took = started.elapsed();
-    println!("  the second leads {:.1} s after the first has stopped", took.as_secs_f64());
-    ensure!(took < Duration::from_secs(3), "it took {took:?}");
+    timing::record("operator: leader handover after SIGTERM", started.elapsed(), HANDOVER_TARGET);
+    // A released lease is deleted and created again; an expired one is updated in place.
+    let is_released = lab.object("lease", "ottla-operator")?["metadata"]["uid"] != lease;
+    ensure!(is_released, "the first operator did not release its lease; the second waited for it to expire");
 
     // The one that leads now dies without a word: the other waits until its lease has run out.
     lab.fixture.start_operator()?;

@@ -17,10 +17,14 @@ use crate::context::Context;
 use crate::image::Image;
 use crate::process::{self, Process};
 use crate::tally::{Checks, Tally};
+use crate::timing;
 
 /// How long any of it may take; on a slow machine Kubernetes takes its time.
 const LIMIT: Duration = Duration::from_secs(180);
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
+/// How long a control plane alone, and one with two Ready nodes, should take to start.
+const CONTROL_PLANE_TARGET: Duration = Duration::from_secs(6);
+const NODES_TARGET: Duration = Duration::from_secs(15);
 const POD_IMAGE: &str = "docker.io/ottla.local/pod:1";
 /// Two servers, one a zone, with a volume each, under the rules of the restricted profile.
 const MANIFEST: &str = "
@@ -93,7 +97,7 @@ pub fn run(context: &Context) -> Result<Tally> {
 
     let started = Instant::now();
     let kubernetes = Kubernetes::up(context, Options { nodes: 2, ..Options::default() })?;
-    println!("  two Ready nodes after {:.1} s", started.elapsed().as_secs_f64());
+    timing::record("test Kubernetes: start to two Ready nodes", started.elapsed(), NODES_TARGET);
     let check = Check(&kubernetes);
     checks.check("two servers run, one a zone", check.deploy(&tar));
     checks.check("a pod that is not root writes to its volume", check.journal("pod-0", 1));
@@ -291,7 +295,7 @@ fn beside(context: &Context) -> Result<()> {
     let third = Kubernetes::up(context, Options::default())?;
     let started = Instant::now();
     let fourth = Kubernetes::up(context, Options::default())?;
-    println!("  a control plane after {:.1} s", started.elapsed().as_secs_f64());
+    timing::record("test Kubernetes: start of a control plane", started.elapsed(), CONTROL_PLANE_TARGET);
     fourth.kubectl(&["create", "configmap", "one"])?.success("kubectl create")?;
     ensure!(third.get(&["configmap", "one"])?.is_none(), "two instances are one");
     for control_plane in [third, fourth] {

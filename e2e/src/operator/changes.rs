@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::lab::{LIMIT, Lab, text};
 use super::replicated::{CLUSTER, ROLL_LIMIT, change, pods, restarted, wait_reason};
-use super::writer::while_writing;
+use super::writer::{while_writing, with_writer};
 use crate::process::{self, Output};
 
 /// `ottla` with the rights of the kubeconfig.
@@ -157,12 +157,13 @@ pub fn repooled(lab: &Lab) -> Result<()> {
 /// A broker's process ends and stays away while its files can be looked at; then it catches up. No other pod restarts.
 pub fn fenced(lab: &Lab) -> Result<()> {
     let (before, name) = (pods(lab)?, format!("{CLUSTER}-brokers-101"));
-    while_writing(lab, || {
+    with_writer(lab, |writer| {
         change(lab, json!({"fencedBroker": 101}))?;
         wait_reason(lab, "Fenced")?;
         let look = format!("exec {name} -c agent -- ottla storage info --log-dir /var/lib/ottla/data");
         lab.kubectl(&look.split(' ').collect::<Vec<_>>())?;
         ensure!(lab.process(&lab.get(&format!("pod/{name}"))?, "broker").is_err(), "the broker runs");
+        writer.wait_for_progress().context("while the broker is fenced")?;
         change(lab, json!({"fencedBroker": null}))?;
         wait_reason(lab, "Ready")
     })?;
@@ -190,6 +191,9 @@ pub fn outrun(lab: &Lab) -> Result<()> {
         let [replicas, in_sync] = ["replicas", "isr"].map(|field| partition[field].as_array().map(Vec::len));
         in_sync.filter(|_| in_sync == replicas).with_context(|| format!("not all are in sync: {partition}"))
     };
+    let has_config = |kind: &str, name: &str, key: &str| -> Result<bool> {
+        Ok(lab.ottla(CLUSTER, &["configs", "describe", kind, name], "")?.stdout.contains(key))
+    };
     change(lab, json!({"rebalance": {"bytesPerSecond": "1Mi"}}))?;
     topic(2)?;
     lab.wait_ready("kafkatopic/busy")?;
@@ -197,7 +201,11 @@ pub fn outrun(lab: &Lab) -> Result<()> {
     while_writing(lab, || {
         topic(3)?;
         let (started, mut written, mut foretold) = (Instant::now(), 0, None);
+        let mut was_throttled = false;
         process::wait_for_slowly("the third replica", ROLL_LIMIT, || {
+            was_throttled = was_throttled
+                || (has_config("topic", "busy", "follower.replication.throttled.replicas")?
+                    && has_config("broker", "default", "follower.replication.throttled.rate")?);
             let due = started.elapsed().as_secs() * 2;
             write(due - std::mem::replace(&mut written, due))?;
             let status = lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].take();
@@ -210,7 +218,7 @@ pub fn outrun(lab: &Lab) -> Result<()> {
             "         it took {took} s; the most that the status foretold were {} s",
             foretold.unwrap_or_default()
         );
-        ensure!(took >= 10, "nothing was throttled");
+        ensure!(was_throttled, "the operator set no replication throttle for the reassignment");
         ensure!(in_sync_count()? == 3, "there is no third replica");
         topic(2)?;
         process::wait_for_slowly("the third replica to go", LIMIT, || {

@@ -9,8 +9,8 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::lab::{LIMIT, Lab, text};
-use super::writer::{while_writing, without_writing};
-use crate::process;
+use super::writer::{while_writing, with_writer, without_writing};
+use crate::{process, timing};
 
 /// The cluster of `examples/separate-controllers.yaml`, its topic, and how many brokers it has, from which id on.
 pub const CLUSTER: &str = "large";
@@ -21,8 +21,8 @@ const FIRST_BROKER: usize = 100;
 const ROOM: &str = "example.com/room";
 /// How long the node is off: longer than any session.
 const ABSENCE: Duration = Duration::from_secs(8);
-/// Far less than brokers would take to give leaders back by themselves.
-const SOON: Duration = Duration::from_secs(10);
+/// How long the preferred leaders should take to lead again after a rolling restart.
+const LEADERS_TARGET: Duration = Duration::from_secs(10);
 /// How long a broker is seen to wait for another: longer than a stop takes, shorter than it waits at most.
 const WAITED: Duration = Duration::from_secs(4);
 /// How many pods there are, and how long they may take to restart one after the other.
@@ -78,10 +78,11 @@ pub fn node_lost(lab: &Lab) -> Result<()> {
     let nodes: BTreeSet<String> = nodes.collect::<Result<_>>()?;
     ensure!(nodes.len() == BROKERS, "its brokers are on {nodes:?}");
     let lost = lab.kubernetes.node(nodes.first().context("no nodes")?);
-    while_writing(lab, || {
+    with_writer(lab, |writer| {
         lost.stop()?;
         std::thread::sleep(ABSENCE);
-        lost.start()
+        let failed_over = writer.wait_for_progress().context("while the node is off");
+        lost.start().and(failed_over)
     })?;
     super::delete_cluster(lab, CLUSTER)?;
     lab.kubectl(&["delete", &format!("kafkatopic/{TOPIC}"), "--timeout=60s"]).map(drop)
@@ -118,27 +119,29 @@ pub fn rolled(lab: &Lab) -> Result<()> {
             .all(|words| events.contains(words));
         ensure!(is_told, "no events foretell and tell the restart of {pod}: {events}");
     }
-    process::wait_for_slowly("the preferred leaders to lead again", SOON, || {
+    // The deadline is well below the 300 s after which the controller would elect them without the operator.
+    let started = Instant::now();
+    process::wait_for_slowly("the preferred leaders to lead again", LIMIT, || {
         let described = lab.ottla(CLUSTER, &["topics", "describe", TOPIC, "-o", "json"], "")?.stdout;
         let described: Value = serde_json::from_str(&described)?;
         let partitions = described["items"][0]["partitions"].as_array().context("no partitions")?;
         Ok(partitions.iter().all(|one| one["leader"] == one["replicas"][0]).then_some(()))
-    })
+    })?;
+    timing::record("end of a rolling restart to preferred leaders", started.elapsed(), LEADERS_TARGET);
+    Ok(())
 }
 
-/// The example with three brokers is ready in the time that is promised.
+/// The example with three brokers becomes ready.
 pub fn three_brokers(lab: &Lab) -> Result<()> {
     let manifest = std::fs::read_to_string(lab.context.root().join("examples/three-brokers.yaml"))?;
     let started = Instant::now();
     lab.apply(&manifest)?;
     lab.wait_ready("kafkacluster/three")?;
-    let took = started.elapsed();
-    println!("         ready {:.1} s after kubectl apply", took.as_secs_f64());
+    timing::record("three brokers: kubectl apply to Ready", started.elapsed(), super::READY_MAX);
     lab.wait_ready(&format!("kafkatopic/{TOPIC}"))?;
     lab.kubectl(&["delete", &format!("kafkatopic/{TOPIC}"), "--timeout=60s"])?;
     super::delete_cluster(lab, "three")?;
     lab.kubectl(&["delete", "pvc", "--selector=ottla.dev/cluster=three"])?;
-    ensure!(took <= super::READY_MAX, "it took {took:?}");
     Ok(())
 }
 

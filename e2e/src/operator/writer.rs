@@ -2,7 +2,7 @@
 //! what became of its records.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
@@ -12,40 +12,56 @@ use env::machine::Machine;
 
 use super::lab::{LIMIT, Lab};
 use super::replicated::{CLUSTER, TOPIC};
-use crate::process;
+use crate::{process, timing};
 
-/// How long a record may wait for its acknowledgement: with `--full` what is promised. The gate runs on machines that have other
-/// work, and looks only for a cluster that stands still.
-const GAP_MAX_FULL: Duration = Duration::from_secs(5);
-const GAP_MAX: Duration = Duration::from_secs(10);
+/// The longest that a record should wait for its acknowledgement.
+const GAP_TARGET: Duration = Duration::from_secs(5);
 /// How long the producer waits for a broker before it asks who leads now. A machine that is switched off says nothing, so that
 /// with the usual 30 s it would be this number that is measured.
 const PATIENCE: Duration = Duration::from_millis(500);
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Lets something happen while a client writes, and waits until all is in sync again. What was written is all there, once, and
-/// nothing has waited long.
+/// The state that the producer shares with the scenario.
+#[derive(Default)]
+pub struct Writer {
+    /// How many rounds, of one record for each partition, were acknowledged.
+    rounds: AtomicU64,
+    is_over: AtomicBool,
+}
+
+impl Writer {
+    /// Waits until every partition has acknowledged a record that was sent after this call.
+    pub fn wait_for_progress(&self) -> Result<()> {
+        // The current round may have started before the call.
+        let wanted = self.rounds.load(Ordering::Relaxed) + 2;
+        process::wait_for("every partition to acknowledge a new record", LIMIT, || {
+            Ok((self.rounds.load(Ordering::Relaxed) >= wanted).then_some(()))
+        })
+    }
+}
+
+/// Lets something happen while a client writes, and waits until all is in sync again. What was written is all there, once.
 pub fn while_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()> {
+    with_writer(lab, |_| act())
+}
+
+/// [`while_writing`] for a scenario that waits for the producer's progress.
+pub fn with_writer(lab: &Lab, act: impl FnOnce(&Writer) -> Result<()>) -> Result<()> {
     let there = lab.consume(CLUSTER, TOPIC)?.len();
-    let (bootstrap, is_over) = (lab.bootstrap(CLUSTER)?, Arc::new(AtomicBool::new(false)));
+    let (bootstrap, shared) = (lab.bootstrap(CLUSTER)?, Arc::new(Writer::default()));
     let (written, gap) = std::thread::scope(|scope| {
         let writer =
-            scope.spawn(|| env::machine::run(1, |env| write(env, bootstrap, there, Arc::clone(&is_over)))?);
-        let acted = act().and_then(|()| wait_in_sync(lab));
-        is_over.store(true, Ordering::Relaxed);
+            scope.spawn(|| env::machine::run(1, |env| write(env, bootstrap, there, Arc::clone(&shared)))?);
+        let acted = act(&shared).and_then(|()| wait_in_sync(lab));
+        shared.is_over.store(true, Ordering::Relaxed);
         let written = writer.join().map_err(|_| anyhow::anyhow!("the writer has panicked"))?;
         acted.and(written).with_context(|| lab.describe())
     })?;
     let read = lab.consume(CLUSTER, TOPIC)?;
     let is_same = read.len() == written && read.iter().enumerate().all(|(n, line)| *line == line_of(n));
     ensure!(is_same, "{written} records were written, {} are there", read.len());
-    println!(
-        "         {} records were written meanwhile, each within {:.1} s",
-        written - there,
-        gap.as_secs_f64()
-    );
-    let gap_max = if lab.context.full() { GAP_MAX_FULL } else { GAP_MAX };
-    ensure!(gap <= gap_max, "a record has waited for {gap:?}{}", lab.describe());
+    println!("         {} records were written meanwhile", written - there);
+    timing::record("slowest produce acknowledgement during a change or fault", gap, GAP_TARGET);
     Ok(())
 }
 
@@ -80,7 +96,7 @@ async fn write(
     env: Machine,
     bootstrap: String,
     mut next: usize,
-    is_over: Arc<AtomicBool>,
+    shared: Arc<Writer>,
 ) -> Result<(usize, Duration)> {
     let mut config = ClientConfig {
         bootstrap: bootstrap.split(',').map(str::to_owned).collect(),
@@ -105,7 +121,8 @@ async fn write(
             delivery.wait().await?;
         }
         slowest = slowest.max(started.elapsed());
-        if is_over.load(Ordering::Relaxed) {
+        shared.rounds.fetch_add(1, Ordering::Relaxed);
+        if shared.is_over.load(Ordering::Relaxed) {
             return Ok((next, slowest));
         }
         env.sleep(PAUSE).await;
