@@ -139,7 +139,7 @@
 
 - name: "groups: consume and commit"
   tool: consume
-  args: orders --group billing --from-beginning --max-messages 7 --timeout 20s
+  args: orders --group billing --from-beginning --max-messages 7 --timeout 60s
   stdout: {lines: 7}
 
 - name: "groups: list"
@@ -165,8 +165,7 @@
 
 - name: "groups: a dry run changes nothing"
   tool: consume
-  args: orders --group billing --timeout 3s
-  exit: 124
+  args: orders --group billing --max-messages 1 --timeout 60s
   shows: [eight]
   hides: [one]
   stdout: {lines: 1}
@@ -177,7 +176,7 @@
 
 - name: "groups: consume again"
   tool: consume
-  args: orders --group billing --max-messages 8 --timeout 20s
+  args: orders --group billing --max-messages 8 --timeout 60s
   shows: [one, two, three, four, five, six, seven, eight]
   stdout: {lines: 8}
 

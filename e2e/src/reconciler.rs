@@ -23,6 +23,8 @@ const HANDOVER_TARGET: Duration = Duration::from_secs(3);
 /// How often the operator is killed.
 const KILLS: u64 = 20;
 const RESIDENT_MAX: u64 = 30 << 20;
+/// The path of the custom resources' API group and version.
+const OTTLA_API: &str = "/apis/ottla.dev/v1alpha1";
 /// All kinds of objects that the operator makes, or has made.
 const KINDS: &str = "kafkacluster,secret,serviceaccount,service,poddisruptionbudget,networkpolicy,statefulset,\
                      controllerrevision,persistentvolumeclaim,pod";
@@ -95,6 +97,36 @@ impl Lab {
         process::wait_for_slowly(&what, LIMIT, || Ok(self.find(kind, name)?.is_none().then_some(())))
     }
 
+    /// The API server's current resource version.
+    fn current_version(&self) -> Result<u64> {
+        let list = self.kubectl(&["get", "--raw", &format!("/api/v1/namespaces/{NAMESPACE}/pods")])?;
+        resource_version(&serde_json::from_str(&list)?)
+    }
+
+    /// Waits for the first watch event after resource version `since` that `matches`, and returns its object. Unlike
+    /// polling, this cannot miss a short-lived state. `api` is the path of the resource's API group and version.
+    fn wait_change(
+        &self,
+        api: &str,
+        resource: &str,
+        since: u64,
+        matches: impl Fn(&Value) -> bool,
+    ) -> Result<Value> {
+        let watch = format!(
+            "{api}/namespaces/{NAMESPACE}/{resource}?watch=1&resourceVersion={since}&timeoutSeconds=1"
+        );
+        process::wait_for_slowly(&format!("a change of {resource}"), LIMIT, || {
+            for line in self.kubectl(&["get", "--raw", &watch])?.lines() {
+                let mut event: Value = serde_json::from_str(line)?;
+                ensure!(event["type"] != "ERROR", "the watch of {resource} failed: {event}");
+                if matches(&event) {
+                    return Ok(Some(event["object"].take()));
+                }
+            }
+            Ok(None)
+        })
+    }
+
     /// Changes the cluster's spec; `more` are further lines of it.
     fn apply(&self, more: &str) -> Result<()> {
         self.fixture.kubernetes().apply(&self.fixture.cluster(more))
@@ -135,6 +167,10 @@ impl Lab {
         self.fixture.start_pod()?;
         self.fixture.wait_cluster("Ready").map(drop)
     }
+}
+
+fn resource_version(object: &Value) -> Result<u64> {
+    Ok(object["metadata"]["resourceVersion"].as_str().context("no resourceVersion")?.parse()?)
 }
 
 fn objects(lab: &mut Lab) -> Result<()> {
@@ -260,12 +296,19 @@ fn features(lab: &mut Lab) -> Result<()> {
 }
 
 fn restart(lab: &mut Lab) -> Result<()> {
-    let uid = lab.pod_uid()?;
+    let (uid, since) = (lab.pod_uid()?, lab.current_version()?);
     lab.apply("  config: {auto.create.topics.enable: \"false\"}")?;
-    let told =
-        lab.wait("kafkacluster", CLUSTER, |cluster| !cluster["status"]["plan"]["restarts"][0].is_null())?;
+    let told = lab.wait_change(OTTLA_API, "kafkaclusters", since, |event| {
+        !event["object"]["status"]["plan"]["restarts"][0].is_null()
+    })?;
+    let deleted = lab.wait_change("/api/v1", "pods", since, |event| {
+        let metadata = &event["object"]["metadata"];
+        metadata["uid"] == uid && (event["type"] == "DELETED" || !metadata["deletionTimestamp"].is_null())
+    })?;
     let restart = &told["status"]["plan"]["restarts"][0];
-    ensure!(lab.pod_uid()? == uid, "the pod was gone before anybody could read why");
+    // Both are revisions of the same etcd.
+    let is_announced = resource_version(&told)? < resource_version(&deleted)?;
+    ensure!(is_announced, "the pod was deleted before the status announced its restart");
     ensure!(restart["pod"] == POD, "{restart}");
     ensure!(restart["reasons"][0] == "config auto.create.topics.enable", "{restart}");
     lab.wait_restart(&uid)?;
@@ -416,10 +459,12 @@ fn upgrade(lab: &mut Lab) -> Result<()> {
     let first = 1 - waits;
     lab.wait("pod", &pod(first), |pod| pod["metadata"]["uid"] != before[first])?;
     // The next operator knows whose turn it is.
+    let since = lab.current_version()?;
     lab.fixture.upgrade_operator("ottla:2")?;
-    for said in ["Restarting", "WaitingForUpgrade"] {
-        lab.wait("kafkacluster", CLUSTERS[waits], |cluster| reason(cluster) == said)?;
-    }
+    lab.wait_change(OTTLA_API, "kafkaclusters", since, |event| {
+        event["object"]["metadata"]["name"] == CLUSTERS[waits] && reason(&event["object"]) == "Restarting"
+    })?;
+    lab.wait("kafkacluster", CLUSTERS[waits], |cluster| reason(cluster) == "WaitingForUpgrade")?;
     ensure!(uid(lab, waits)? == before[waits], "both restart at once");
     lab.fixture.start_pod_of(CLUSTERS[first])?;
     lab.wait("pod", &pod(waits), |pod| pod["metadata"]["uid"] != before[waits])?;

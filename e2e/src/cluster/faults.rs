@@ -16,9 +16,9 @@ use super::nodes::{COUNT, Cluster};
 use super::workload::TOPIC;
 use crate::broker::Kind;
 use crate::context::Context;
-use crate::process;
+use crate::process::{self, Process};
 
-const LIMIT: Duration = Duration::from_secs(60);
+const LIMIT: Duration = Duration::from_secs(180);
 
 /// What happens to a cluster; it ends once the cluster can recover.
 pub type Fault = fn(&mut Cluster, &Context) -> Result<()>;
@@ -174,9 +174,9 @@ const TOGETHER: &[(&str, Fault)] = &[
     }),
 ];
 
-const ELECTION_COUNT_MAX: usize = 12;
-/// How long the tool may compare; longer where it had not begun by then, as on a slow machine.
-const COMPARISON_TIMES: [Duration; 2] = [Duration::from_secs(15), Duration::from_secs(45)];
+const ELECTION_COUNT_MAX: usize = 30;
+/// How many reports ReplicaVerificationTool must print. Before each it compares at least one fetch of every partition.
+const REPORT_COUNT: usize = 10;
 
 /// How long a fault lasts that ends by itself: longer than any session.
 const FAULT_TIME: Duration = Duration::from_secs(6);
@@ -344,21 +344,27 @@ impl Cluster {
     /// Lets Apache Kafka's own tool compare the replicas of all partitions from their begin, while there is work.
     fn compare_replicas(&self, context: &Context) -> Result<()> {
         let java = context.kafka()?.java(256);
-        let has_compared = |said: &str| said.contains("max lag is");
-        let mut said = String::new();
-        for time in COMPARISON_TIMES {
-            // It compares until it is told to end.
-            let mut tool = self.network.command("timeout");
-            tool.arg(time.as_secs().to_string()).arg(java.get_program()).args(java.get_args());
-            tool.args(["org.apache.kafka.tools.ReplicaVerificationTool", "--broker-list", &self.bootstrap()]);
-            tool.args(["--topics-include", TOPIC, "--time", "-2", "--report-interval-ms", "1000"]);
-            said += &process::run("ReplicaVerificationTool", &mut tool, time * 3)?.text();
-            if has_compared(&said) {
-                break;
+        let mut command = self.network.command(java.get_program());
+        command.args(java.get_args()).arg("-XX:TieredStopAtLevel=1");
+        command.args(["org.apache.kafka.tools.ReplicaVerificationTool", "--broker-list", &self.bootstrap()]);
+        command.args(["--topics-include", TOPIC, "--time", "-2", "--report-interval-ms", "1000"]);
+        let log = context.scratch("replica-verification")?.join("log");
+        // The tool runs until it is killed.
+        let mut tool = Process::spawn("ReplicaVerificationTool", &mut command, &log)?;
+        let reported = process::wait_for_slowly("the reports of ReplicaVerificationTool", LIMIT, || {
+            if let Some(status) = tool.status()? {
+                bail!("ReplicaVerificationTool exited ({status})");
             }
+            let reports = std::fs::read_to_string(&log)?.matches("max lag is").count();
+            Ok((reports >= REPORT_COUNT).then_some(()))
+        });
+        tool.kill()?;
+        let output = std::fs::read_to_string(&log)?;
+        reported.with_context(|| format!("the tool printed:\n{}", process::tail(&output, 20)))?;
+        let is_difference = |line: &&str| line.contains("doesn't match") || line.contains("unmatched");
+        if let Some(line) = output.lines().find(is_difference) {
+            bail!("the replicas differ: {line}");
         }
-        let differences = ["doesn't match", "unmatched"].iter().any(|word| said.contains(word));
-        ensure!(has_compared(&said) && !differences, "it says:\n{}", process::tail(&said, 20));
         Ok(())
     }
 

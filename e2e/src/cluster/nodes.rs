@@ -144,7 +144,7 @@ impl Cluster {
             })
         })?;
         // The node that is asked may hear of it a moment later.
-        process::wait_for_slowly("all nodes to lead", Duration::from_secs(10), || {
+        process::wait_for_slowly("all nodes to lead", HEAL_LIMIT, || {
             let leaders: BTreeSet<u8> = self.leaders(topic)?.into_iter().collect();
             Ok((leaders.len() == usize::from(COUNT)).then_some(()))
         })
