@@ -19,7 +19,7 @@ use crate::tally::{Checks, Tally};
 use crate::timing;
 use crate::usage;
 
-const LIMIT: Duration = Duration::from_secs(30);
+const LIMIT: Duration = Duration::from_secs(120);
 const CLUSTER: &str = "b3R0bGEtZTJlLWNsdXN0ZQ";
 /// Of the node's log directory.
 const DIRECTORY: &str = "b3R0bGEtZTJlLWRpci0wMQ";

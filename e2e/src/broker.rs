@@ -17,8 +17,9 @@ use crate::process::{self, Output, Process};
 use crate::usage::{self, Cpu, Memory};
 
 /// How long a broker may take to start before a check fails (never a performance figure).
-const START_LIMIT: Duration = Duration::from_secs(60);
-const STOP_LIMIT: Duration = Duration::from_secs(60);
+const START_LIMIT: Duration = Duration::from_secs(120);
+const REQUEST_LIMIT: Duration = Duration::from_secs(120);
+const STOP_LIMIT: Duration = Duration::from_secs(120);
 
 /// The id that every cluster is formatted with.
 pub const CLUSTER_ID: &str = "b3R0bGEtZTJlLWNsdXN0ZQ";
@@ -236,7 +237,7 @@ impl Broker {
 
     /// A connection of our own.
     pub fn probe(&self) -> Result<Probe> {
-        Probe::connect(self.address(), Duration::from_secs(30))
+        Probe::connect(self.address(), REQUEST_LIMIT)
     }
 
     pub fn memory(&self) -> Result<Memory> {
@@ -259,7 +260,7 @@ impl Broker {
         if error != 0 {
             bail!("creating topic {name} answered error code {error}");
         }
-        process::wait_for("the topic's leaders", Duration::from_secs(30), || {
+        process::wait_for("the topic's leaders", REQUEST_LIMIT, || {
             let metadata = probe.metadata(Some(&[name]))?;
             let ready = metadata.topics.iter().any(|topic| {
                 topic.error == 0

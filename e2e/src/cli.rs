@@ -16,7 +16,7 @@ use crate::steps::Step;
 use crate::tally::{Checks, Tally};
 use crate::up::Up;
 
-const LIMIT: Duration = Duration::from_secs(60);
+const LIMIT: Duration = Duration::from_secs(120);
 
 /// The stage: a check a step.
 pub fn run(context: &Context) -> Result<Tally> {

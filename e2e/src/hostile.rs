@@ -276,9 +276,9 @@ fn answer(stream: &mut TcpStream) -> Answer {
 }
 
 fn connect(address: SocketAddr) -> Result<TcpStream> {
-    let stream = TcpStream::connect_timeout(&address, Duration::from_secs(10)).context("connect")?;
+    let stream = TcpStream::connect_timeout(&address, SERVICE_LIMIT).context("connect")?;
     stream.set_read_timeout(Some(ANSWER_LIMIT))?;
-    stream.set_write_timeout(Some(Duration::from_secs(10)))?;
+    stream.set_write_timeout(Some(SERVICE_LIMIT))?;
     Ok(stream)
 }
 

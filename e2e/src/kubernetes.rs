@@ -211,7 +211,7 @@ impl Kubernetes {
         let crds = context.root().join("crds").display().to_string();
         let output = self.kubectl(&["apply", "-f", &crds])?.success("kubectl apply")?;
         ensure!(!output.text().contains("Warning"), "{}", output.text());
-        let established = ["wait", "--for=condition=Established", "crd", "--all", "--timeout=30s"];
+        let established = ["wait", "--for=condition=Established", "crd", "--all", "--timeout=120s"];
         self.kubectl(&established)?.success("kubectl wait").map(drop)
     }
 

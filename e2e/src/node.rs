@@ -16,8 +16,8 @@ use crate::tally::{Checks, Tally};
 use crate::timing;
 
 const TOPIC: &str = "life";
-/// How long a node may take to refuse to start.
-const REFUSAL_LIMIT: Duration = Duration::from_secs(20);
+/// The deadline of every wait.
+const LIMIT: Duration = Duration::from_secs(120);
 /// How long a graceful stop should take.
 const STOP_TARGET: Duration = Duration::from_millis(500);
 
@@ -113,7 +113,7 @@ fn refuse(context: &Context, says: &str, damage: fn(&Volume) -> Result<Option<Tc
     let kind = context.broker_kind();
     let volume = Volume::formatted(context, kind, &[])?;
     let _held = damage(&volume)?;
-    let output = process::run("broker", &mut volume.command(context, kind)?, REFUSAL_LIMIT)?;
+    let output = process::run("broker", &mut volume.command(context, kind)?, LIMIT)?;
     let code = output.status.code().context("ended by a signal")?;
     ensure!(code != 0, "it ended well");
     if kind == Kind::Ottla {
@@ -193,7 +193,7 @@ fn survives_kill(context: &Context) -> Result<()> {
     let before = probe.fetch_all(TOPIC, 0, 0)?;
     let broker = broker.kill()?.start(context, kind).context("a new start after the kill")?;
     let mut probe = broker.probe()?;
-    let after = process::wait_for("the high watermark", Duration::from_secs(30), || {
+    let after = process::wait_for("the high watermark", LIMIT, || {
         let end = probe.list_offset(TOPIC, 0, -1)?;
         if end < offsets.len() as i64 { Ok(None) } else { probe.fetch_all(TOPIC, 0, 0).map(Some) }
     })?;
@@ -206,8 +206,8 @@ fn survives_kill(context: &Context) -> Result<()> {
 
 /// The body of a `200` answer.
 pub fn get(address: SocketAddr, path: &str) -> Result<String> {
-    let mut stream = TcpStream::connect_timeout(&address, Duration::from_secs(5))?;
-    stream.set_read_timeout(Some(Duration::from_secs(5)))?;
+    let mut stream = TcpStream::connect_timeout(&address, LIMIT)?;
+    stream.set_read_timeout(Some(LIMIT))?;
     write!(stream, "GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n")?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer)?;

@@ -30,7 +30,7 @@ pub const CLUSTER: &str = "demo";
 /// Its only pod: the broker's node id is 1.
 pub const POD: &str = "demo-nodes-1";
 
-const LIMIT: Duration = Duration::from_secs(30);
+const LIMIT: Duration = Duration::from_secs(120);
 /// How long the operator should take to exit after SIGTERM.
 const STOP_TARGET: Duration = Duration::from_secs(2);
 

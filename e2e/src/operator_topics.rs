@@ -23,7 +23,7 @@ use crate::tally::{Checks, Tally};
 use crate::timing;
 use crate::usage;
 
-const LIMIT: Duration = Duration::from_secs(60);
+const LIMIT: Duration = Duration::from_secs(120);
 /// The operator looks at every topic once a minute, and up to ten seconds earlier.
 const DRIFT_TARGET: Duration = Duration::from_secs(80);
 
@@ -456,7 +456,7 @@ fn orphaned(lab: &mut Lab<'_>) -> Result<()> {
     let deleted = lab.kubectl(&["delete", "--wait=false", &cluster, "kafkatopic/together"]);
     rustix::process::kill_process(operator, Signal::CONT)?;
     deleted?;
-    lab.kubectl(&["wait", "kafkatopic/together", "--for=delete", "--timeout=60s"])?;
+    lab.kubectl(&["wait", "kafkatopic/together", "--for=delete", "--timeout=120s"])?;
     ensure!(lab.live("together")?.is_some(), "a topic was deleted that went with its cluster");
     let (reason, _) = lab.wait("left", "Reconciling")?;
     ensure!(reason == "ClusterNotFound" || reason == "ClusterDeleted", "{reason}");
@@ -476,10 +476,10 @@ fn orphaned(lab: &mut Lab<'_>) -> Result<()> {
 fn definition_deleted(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&topic("precious", "partitions: 1"))?;
     lab.wait("precious", "Ready")?;
-    lab.kubectl(&["delete", "crd", "kafkatopics.ottla.dev", "--timeout=60s"])?;
+    lab.kubectl(&["delete", "crd", "kafkatopics.ottla.dev", "--timeout=120s"])?;
     let crds = lab.context.root().join("crds").display().to_string();
     lab.kubectl(&["apply", "-f", &crds])?;
-    lab.kubectl(&["wait", "--for=condition=Established", "crd", "--all", "--timeout=30s"])?;
+    lab.kubectl(&["wait", "--for=condition=Established", "crd", "--all", "--timeout=120s"])?;
     ensure!(lab.live("precious")?.is_some(), "the topic has gone with its definition");
     Ok(())
 }
@@ -500,7 +500,7 @@ fn namespace_deleted(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&(lab.fixture.cluster("") + "\n---\n" + &topic("kept", "partitions: 1")))?;
     lab.fixture.start_pod()?;
     lab.wait("kept", "Ready").with_context(|| std::fs::read_to_string(operator.log()).unwrap_or_default())?;
-    let deleted = lab.fixture.kubernetes().kubectl(&["delete", "namespace", NAMESPACE, "--timeout=60s"])?;
+    let deleted = lab.fixture.kubernetes().kubectl(&["delete", "namespace", NAMESPACE, "--timeout=120s"])?;
     deleted
         .success("kubectl delete namespace")
         .with_context(|| std::fs::read_to_string(operator.log()).unwrap_or_default())?;

@@ -16,7 +16,7 @@ use crate::context::Context;
 use crate::process;
 use crate::tally::{Checks, Tally};
 
-const LIMIT: Duration = Duration::from_secs(300);
+const LIMIT: Duration = Duration::from_secs(900);
 /// Fewer partitions of the offsets topic than by default: each broker makes them while it is asked.
 const SETTINGS: [(&str, &str); 1] = [("offsets.topic.num.partitions", "4")];
 

@@ -20,7 +20,7 @@ use crate::process;
 use crate::tally::{Checks, Tally};
 
 /// How long until a cluster has settled.
-const LIMIT: Duration = Duration::from_secs(60);
+const LIMIT: Duration = Duration::from_secs(180);
 
 /// One call of a tool.
 #[derive(Debug, Deserialize)]

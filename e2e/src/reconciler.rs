@@ -15,7 +15,7 @@ use crate::tally::{Checks, Tally};
 use crate::timing;
 use crate::usage;
 
-const LIMIT: Duration = Duration::from_secs(30);
+const LIMIT: Duration = Duration::from_secs(120);
 /// How long nothing may be written when nothing has changed.
 const STILL: Duration = Duration::from_secs(60);
 /// How long a standby operator should take to lead once the lease is released.

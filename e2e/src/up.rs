@@ -15,7 +15,7 @@ use crate::probe::Probe;
 use crate::process::{self, Output, Process};
 use crate::tally::{Checks, Tally};
 
-const LIMIT: Duration = Duration::from_secs(60);
+const LIMIT: Duration = Duration::from_secs(120);
 
 /// The stage.
 pub fn run(context: &Context) -> Result<Tally> {

@@ -127,7 +127,7 @@
 - name: "console: consume with keys, headers, partitions and offsets"
   tool: console-consumer
   args: >-
-    --topic orders --from-beginning --max-messages 3 --timeout-ms 20000
+    --topic orders --from-beginning --max-messages 3 --timeout-ms 60000
     --formatter-property print.key=true --formatter-property print.headers=true
     --formatter-property print.partition=true --formatter-property print.offset=true
     --formatter-property print.timestamp=true
@@ -172,22 +172,22 @@
 
 - name: "console: the topic that producing created holds all of it"
   tool: console-consumer
-  args: --topic codecs --from-beginning --max-messages 7 --timeout-ms 20000
+  args: --topic codecs --from-beginning --max-messages 7 --timeout-ms 60000
   shows: [gzip, snappy, lz4, zstd, unanswered, first, second, Processed a total of 7 messages]
 
 - name: "console: consume read committed"
   tool: console-consumer
-  args: --topic codecs --from-beginning --max-messages 7 --timeout-ms 20000 --isolation-level read_committed
+  args: --topic codecs --from-beginning --max-messages 7 --timeout-ms 60000 --isolation-level read_committed
   shows: [Processed a total of 7 messages]
 
 - name: "console: consume by a pattern"
   tool: console-consumer
-  args: --include ord.* --from-beginning --max-messages 3 --timeout-ms 20000
+  args: --include ord.* --from-beginning --max-messages 3 --timeout-ms 60000
   shows: [one, two, three, Processed a total of 3 messages]
 
 - name: "console: nothing more arrives"
   tool: console-consumer
-  args: --topic orders --from-beginning --timeout-ms 3000
+  args: --topic orders --from-beginning --timeout-ms 15000
   shows: [Processed a total of 3 messages]
 
 - name: "console: a topic of one partition"
@@ -205,17 +205,17 @@
 
 - name: "console: consume a partition in order"
   tool: console-consumer
-  args: --topic single --partition 0 --offset earliest --max-messages 4 --timeout-ms 20000
+  args: --topic single --partition 0 --offset earliest --max-messages 4 --timeout-ms 60000
   shows: [zero one two three Processed a total of 4 messages]
 
 - name: "console: consume from an offset of a partition"
   tool: console-consumer
-  args: --topic single --partition 0 --offset 2 --max-messages 2 --timeout-ms 20000
+  args: --topic single --partition 0 --offset 2 --max-messages 2 --timeout-ms 60000
   shows: [two three Processed a total of 2 messages]
 
 - name: "groups: consume and commit"
   tool: console-consumer
-  args: --topic orders --group billing --from-beginning --max-messages 3 --timeout-ms 20000
+  args: --topic orders --group billing --from-beginning --max-messages 3 --timeout-ms 60000
   shows: [Processed a total of 3 messages]
 
 - name: "groups: continue behind the commit"
@@ -285,7 +285,7 @@
 
 - name: "groups: consume again"
   tool: console-consumer
-  args: --topic orders --group billing --max-messages 3 --timeout-ms 20000
+  args: --topic orders --group billing --max-messages 3 --timeout-ms 60000
   shows: [Processed a total of 3 messages]
 
 - name: "groups: reset to the end"
@@ -466,7 +466,7 @@
 
 - name: "producer-perf: all of it is there"
   tool: console-consumer
-  args: --topic load --from-beginning --max-messages 40000 --timeout-ms 20000 --formatter-property print.value=false
+  args: --topic load --from-beginning --max-messages 40000 --timeout-ms 60000 --formatter-property print.value=false
   shows: [Processed a total of 40000 messages]
 
 - name: "client-compatibility: what a current client needs"

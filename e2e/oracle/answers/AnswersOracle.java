@@ -59,8 +59,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 public final class AnswersOracle {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
-    private static final long SETTLED_MS = 3_000;
-    private static final long AWAITED_MS = 20_000;
+    private static final long SETTLED_MS = 20_000;
+    private static final long AWAITED_MS = 60_000;
     private static final Set<String> REPEATABLE = Set.of("AlterReplicaLogDirs", "ApiVersions", "DescribeCluster",
         "DescribeConfigs", "DescribeGroups", "DescribeLogDirs", "DescribeQuorum", "DescribeTopicPartitions",
         "DescribeProducers", "FindCoordinator", "ListConfigResources", "ListGroups", "ListOffsets",

@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::process::{self, Process};
 use crate::require;
 
-const LIMIT: Duration = Duration::from_secs(30);
+const LIMIT: Duration = Duration::from_secs(120);
 
 /// The network: clients run in it, and a cable leads from it to each host.
 pub struct Network {

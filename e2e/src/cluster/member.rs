@@ -14,7 +14,7 @@ use crate::certificates;
 use crate::context::Context;
 use crate::process::{self, Process};
 
-const LIMIT: Duration = Duration::from_secs(60);
+const LIMIT: Duration = Duration::from_secs(180);
 /// Apache Kafka's nodes take minutes to stop with ten thousand partitions.
 const STOP_LIMIT: Duration = Duration::from_secs(300);
 

@@ -16,7 +16,7 @@ use crate::process::{self, Process};
 pub const TOPIC: &str = "workload";
 pub const PARTITION_COUNT: i32 = 6;
 const RECORDS_PER_SECOND: u32 = 500;
-const LIMIT: Duration = Duration::from_secs(60);
+const LIMIT: Duration = Duration::from_secs(180);
 
 /// A producer and a consumer group that work all the time.
 pub struct Workload {

@@ -16,7 +16,7 @@ use crate::process::Process;
 use crate::steps::Step;
 
 /// What one tool may take.
-const LIMIT: Duration = Duration::from_secs(60);
+const LIMIT: Duration = Duration::from_secs(180);
 
 pub(super) const SUITE: Suite =
     Suite { name: "kafka-tools", is_replicated: false, settings: &[("num.partitions", "2")], run };

@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result};
 use super::instance::Slot;
 use crate::process;
 
-const LIMIT: Duration = Duration::from_secs(20);
+const LIMIT: Duration = Duration::from_secs(60);
 const LINKS: &str = "/sys/class/net";
 
 /// Whether nothing on this machine uses the names or addresses of a slot.

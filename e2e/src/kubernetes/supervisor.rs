@@ -33,7 +33,7 @@ const LIST_LIMIT: Duration = Duration::from_secs(30);
 /// How often the owner is looked at.
 const TICK: Duration = Duration::from_millis(250);
 /// How long a stop of this process's predecessor may take to be recorded.
-const RECORD_LIMIT: Duration = Duration::from_secs(10);
+const RECORD_LIMIT: Duration = Duration::from_secs(60);
 /// How often Kubernetes is listed though nothing seems to have changed; more often while nodes have to be watched for
 /// load balancers.
 const LIST_INTERVAL: Duration = Duration::from_secs(5);

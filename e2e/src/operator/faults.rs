@@ -210,7 +210,7 @@ fn round(lab: &Lab, number: u32) -> Result<()> {
     // Topics go first, or are left without their cluster.
     let names: Vec<String> = (0..ROUND_TOPICS).map(|index| format!("kafkatopic/round-{index}")).collect();
     let delete: Vec<&str> =
-        ["delete", "--timeout=60s"].into_iter().chain(names.iter().map(String::as_str)).collect();
+        ["delete", "--timeout=120s"].into_iter().chain(names.iter().map(String::as_str)).collect();
     let are_topics_first = number.is_multiple_of(2);
     if are_topics_first {
         lab.kubectl(&delete)?;

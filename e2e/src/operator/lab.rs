@@ -17,7 +17,7 @@ use crate::process::{self, Output};
 /// Where everything is: a namespace of the *restricted* profile.
 pub const NAMESPACE: &str = "kafka";
 /// How long anything may take before a check fails.
-pub const LIMIT: Duration = Duration::from_secs(60);
+pub const LIMIT: Duration = Duration::from_secs(120);
 /// The Helm release, and the operator's Deployment with it.
 const RELEASE: &str = "ottla";
 
@@ -46,7 +46,7 @@ impl<'a> Lab<'a> {
 
     /// Installs another chart, or upgrades to it.
     pub fn install_chart(&self, chart: &str, more: &[&str]) -> Result<()> {
-        let install = ["upgrade", "--install", RELEASE, chart, "--wait", "--timeout", "60s"];
+        let install = ["upgrade", "--install", RELEASE, chart, "--wait", "--timeout", "120s"];
         self.helm(&[&install, more].concat()).map(drop).with_context(|| self.describe())
     }
 

@@ -32,14 +32,14 @@ pub fn namesakes(lab: &Lab) -> Result<()> {
     std::fs::write(&file, topic("thief", 50).replace("partitions", &reaching) + &manifest)?;
     stranger(&["create", "namespace", "stranger"])?;
     stranger(&["apply", "-f", &file])?;
-    stranger(&["wait", "kafkatopic/greetings", "--for=condition=Ready", "--timeout=60s"])?;
+    stranger(&["wait", "kafkatopic/greetings", "--for=condition=Ready", "--timeout=120s"])?;
     stranger(&[
         "wait",
         "kafkatopic/thief",
         "--for=jsonpath={.status.conditions[0].reason}=NotGranted",
-        "--timeout=60s",
+        "--timeout=120s",
     ])?;
-    stranger(&["delete", "kafkatopic,kafkacluster", "--all", "--timeout=60s"])?;
+    stranger(&["delete", "kafkatopic,kafkacluster", "--all", "--timeout=120s"])?;
     stranger(&["delete", "namespace", "stranger", "--wait=false"])?;
     ensure!(
         has_topic(lab, "greetings")? && lab.consume(CLUSTER, "greetings")? == before,

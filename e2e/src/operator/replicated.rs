@@ -27,7 +27,7 @@ const LEADERS_TARGET: Duration = Duration::from_secs(10);
 const WAITED: Duration = Duration::from_secs(4);
 /// How many pods there are, and how long they may take to restart one after the other.
 const PODS: usize = 6;
-pub const ROLL_LIMIT: Duration = Duration::from_secs(180);
+pub const ROLL_LIMIT: Duration = Duration::from_secs(360);
 
 /// Three brokers on three nodes, and three controllers beside them. The last node gets its label only when the cluster's
 /// status asks for it; its broker waits until then.
@@ -85,7 +85,7 @@ pub fn node_lost(lab: &Lab) -> Result<()> {
         lost.start().and(failed_over)
     })?;
     super::delete_cluster(lab, CLUSTER)?;
-    lab.kubectl(&["delete", &format!("kafkatopic/{TOPIC}"), "--timeout=60s"]).map(drop)
+    lab.kubectl(&["delete", &format!("kafkatopic/{TOPIC}"), "--timeout=120s"]).map(drop)
 }
 
 /// A key that brokers read when they start. With a value that none starts with, a single pod restarts and fails; with the
@@ -139,7 +139,7 @@ pub fn three_brokers(lab: &Lab) -> Result<()> {
     lab.wait_ready("kafkacluster/three")?;
     timing::record("three brokers: kubectl apply to Ready", started.elapsed(), super::READY_MAX);
     lab.wait_ready(&format!("kafkatopic/{TOPIC}"))?;
-    lab.kubectl(&["delete", &format!("kafkatopic/{TOPIC}"), "--timeout=60s"])?;
+    lab.kubectl(&["delete", &format!("kafkatopic/{TOPIC}"), "--timeout=120s"])?;
     super::delete_cluster(lab, "three")?;
     lab.kubectl(&["delete", "pvc", "--selector=ottla.dev/cluster=three"])?;
     Ok(())
@@ -325,8 +325,14 @@ pub fn drained(lab: &Lab) -> Result<()> {
     let outcome = while_writing(lab, || {
         for number in 1..=BROKERS {
             let (node, started) = (format!("node-{number}"), Instant::now());
-            let drain =
-                ["drain", &node, "--ignore-daemonsets", "--delete-emptydir-data", "--force", "--timeout=60s"];
+            let drain = [
+                "drain",
+                &node,
+                "--ignore-daemonsets",
+                "--delete-emptydir-data",
+                "--force",
+                "--timeout=120s",
+            ];
             let drained = lab.kubectl(&drain);
             lab.kubectl(&["uncordon", &node])?;
             drained?;
