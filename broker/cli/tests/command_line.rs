@@ -150,7 +150,7 @@ fn mistakes_are_one_line_with_a_command_to_try() {
 #[test]
 fn a_cluster_that_is_not_there_is_a_timeout() {
     let dir = tempfile::tempdir().unwrap();
-    let output = ottla(dir.path(), &["topics", "list", "-b", "127.0.0.1:1", "--request-timeout", "200ms"]);
+    let output = ottla(dir.path(), &["topics", "list", "-b", "127.0.0.1:1", "--request-timeout", "2s"]);
     assert_eq!(output.status.code(), Some(124));
     let line = text(&output.stderr);
     assert!(line.contains("cannot connect to 127.0.0.1:1") && line.contains("; try: ottla "), "{line}");

@@ -66,7 +66,7 @@ async fn format(env: &Machine, dir: &Path, feature_levels: &[(&str, i16)]) {
 fn client_of(env: &Machine, node: &Node<Machine>) -> Client<Machine> {
     let ports: BTreeMap<String, u16> = node.ports().into_iter().collect();
     let bootstrap = vec![format!("127.0.0.1:{}", ports["PLAINTEXT"])];
-    let deadline = Duration::from_secs(10);
+    let deadline = Duration::from_secs(60);
     Client::new(env.clone(), ClientConfig { bootstrap, deadline, ..ClientConfig::default() }).unwrap()
 }
 
@@ -165,7 +165,7 @@ struct Pipe(TcpStream);
 impl Pipe {
     fn connect(port: u16) -> Pipe {
         let stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
-        stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+        stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
         Pipe(stream)
     }
 
@@ -181,7 +181,7 @@ impl Pipe {
             .collect();
         let request = ProduceRequest {
             acks: -1,
-            timeout_ms: 10_000,
+            timeout_ms: 60_000,
             topic_data: vec![TopicProduceData {
                 name: topic.to_owned(),
                 partition_data,

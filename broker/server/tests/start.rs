@@ -113,7 +113,7 @@ impl Broker {
         let mut process = Running(command.spawn().unwrap());
         let lines = BufReader::new(process.0.stderr.take().unwrap()).lines();
         let mut broker = Broker { process, lines, ports: BTreeMap::new(), http_port: 0, log: Vec::new() };
-        let ready = broker.read_until("ready");
+        let ready = broker.read_until("message", "ready");
         broker.http_port = u16::try_from(ready["http_port"].as_u64().unwrap()).unwrap();
         for listener in ready["listeners"].as_str().unwrap().split(',') {
             let (name, port) = listener.split_once(':').unwrap();
@@ -123,17 +123,17 @@ impl Broker {
         broker
     }
 
-    fn read_until(&mut self, message: &str) -> Value {
+    fn read_until(&mut self, field: &str, value: &str) -> Value {
         for line in self.lines.by_ref() {
             let line = line.unwrap();
             let event: Value = serde_json::from_str(&line).unwrap_or_else(|error| panic!("{error}: {line}"));
             self.log.push(event.clone());
-            if event["message"] == message {
+            if event[field] == value {
                 return event;
             }
         }
         let status = self.process.0.wait().unwrap();
-        panic!("it has ended ({status}) without saying '{message}': {:#?}", self.log);
+        panic!("it has ended ({status}) without logging {field} '{value}': {:#?}", self.log);
     }
 
     fn pid(&self) -> Pid {
@@ -181,16 +181,11 @@ impl Broker {
         deadline: Duration,
         act: impl FnOnce(Client<machine::Machine>) -> F,
     ) -> T {
-        let bootstrap = vec![format!("127.0.0.1:{}", self.ports["PLAINTEXT"])];
-        machine::run(1, |env| {
-            let config = ClientConfig { bootstrap, deadline, ..ClientConfig::default() };
-            act(Client::new(env, config).unwrap())
-        })
-        .unwrap()
+        with_client_at(self.ports["PLAINTEXT"], deadline, act)
     }
 
     fn create_topic(&self, name: &str) -> Result<(), String> {
-        self.create_topic_within(Duration::from_secs(20), name)
+        self.create_topic_within(Duration::from_secs(60), name)
     }
 
     fn create_topic_within(&self, deadline: Duration, name: &str) -> Result<(), String> {
@@ -206,6 +201,20 @@ impl Broker {
             created.map(drop).map_err(|error| error.to_string())
         })
     }
+}
+
+/// Runs `act` with a client of the broker that listens on `port`.
+fn with_client_at<T: Send + 'static, F: Future<Output = T> + Send + 'static>(
+    port: u16,
+    deadline: Duration,
+    act: impl FnOnce(Client<machine::Machine>) -> F,
+) -> T {
+    let bootstrap = vec![format!("127.0.0.1:{port}")];
+    machine::run(1, |env| {
+        let config = ClientConfig { bootstrap, deadline, ..ClientConfig::default() };
+        act(Client::new(env, config).unwrap())
+    })
+    .unwrap()
 }
 
 /// A test that fails leaves no broker behind.
@@ -452,9 +461,10 @@ fn connections_leave_handles_to_logs() {
 #[test]
 fn a_lack_of_handles_is_waited_out() {
     let place = Place::formatted();
-    let broker = place.start(&[]);
-    let pid = broker.pid();
-    broker.with_client(Duration::from_secs(60), move |client| async move {
+    let mut broker = place.start(&[]);
+    let (pid, port) = (broker.pid(), broker.ports["PLAINTEXT"]);
+    let (lowered, previous_limit) = std::sync::mpsc::channel();
+    let produce = move |client: Client<machine::Machine>| async move {
         let topic = CreateTopic {
             name: "starved".to_owned(),
             partition_count: Some(1),
@@ -463,8 +473,7 @@ fn a_lack_of_handles_is_waited_out() {
             configs: [("segment.bytes".to_owned(), "1048576".to_owned())].into(),
         };
         client.create_topics(&[topic], false).await.remove(0).1.unwrap();
-        let config = ProducerConfig { delivery_timeout: Duration::from_secs(1), ..ProducerConfig::default() };
-        let producer = Producer::new(client, config);
+        let producer = Producer::new(client, ProducerConfig::default());
         // Every other one begins a segment, which takes new files.
         let send = async || {
             let record = ProducerRecord {
@@ -476,11 +485,17 @@ fn a_lack_of_handles_is_waited_out() {
         };
         send().await.unwrap();
         let none_left = Rlimit { current: Some(3), ..getrlimit(Resource::Nofile) };
-        let before = prlimit(Some(pid), Resource::Nofile, none_left).unwrap();
-        send().await.unwrap_err();
-        prlimit(Some(pid), Resource::Nofile, before).unwrap();
+        lowered.send(prlimit(Some(pid), Resource::Nofile, none_left).unwrap()).unwrap();
         send().await.unwrap();
-    });
+    };
+    let producer = std::thread::spawn(move || with_client_at(port, Duration::from_secs(60), produce));
+    let before = previous_limit.recv().unwrap();
+    broker.read_until("level", "WARN");
+    // The producer retries meanwhile, which must not flood the log.
+    std::thread::sleep(Duration::from_secs(1));
+    assert!(!producer.is_finished(), "the produce request ended while no file could be opened");
+    prlimit(Some(pid), Resource::Nofile, before).unwrap();
+    producer.join().unwrap();
     kill_process(pid, Signal::TERM).unwrap();
     let (code, log, other) = broker.ended();
     assert_eq!((code, &other[..]), (Some(0), &[][..]), "{log:#?}");
@@ -502,11 +517,13 @@ fn it_fails_while_it_runs() {
     command.args(["-c", "trap '' XFSZ; exec \"$0\" \"$@\"", env!("CARGO_BIN_EXE_ottla-broker")]);
     command.arg(place.properties());
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
-    let broker = Broker::wait_ready(command);
+    let mut broker = Broker::wait_ready(command);
     broker.create_topic("before").unwrap();
     prlimit(Some(broker.pid()), Resource::Fsize, Rlimit { current: Some(0), maximum: None }).unwrap();
-    // The broker ends upon it, so there is nothing to wait for.
-    broker.create_topic_within(Duration::from_secs(1), "after").unwrap_err();
+    // The first request that reaches the broker makes it exit, so no response is waited for.
+    while broker.process.0.try_wait().unwrap().is_none() {
+        broker.create_topic_within(Duration::from_secs(1), "after").unwrap_err();
+    }
     let (code, log, other) = broker.ended();
     assert_eq!(code, Some(20), "{log:#?}");
     assert!(

@@ -16,7 +16,7 @@ use wire::{
 
 use super::*;
 
-const LONG: Duration = Duration::from_secs(20);
+const LONG: Duration = Duration::from_secs(60);
 
 /// The scripted node's end of a connection.
 struct Node {

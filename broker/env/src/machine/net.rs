@@ -33,6 +33,12 @@ pub(super) const GATHERED_BYTES_MAX: usize = 256 * 1024;
 /// How many buffers go into one system call.
 const BUFFERS_MAX: usize = 64;
 
+#[cfg(test)]
+tokio::task_local! {
+    /// Whether the task's last `sendmsg` had `MSG_MORE`, which lets the kernel hold the bytes back.
+    pub(super) static IS_CORKED: std::cell::Cell<bool>;
+}
+
 /// The TCP of this machine.
 #[derive(Clone, Debug, Default)]
 pub struct MachineNet {
@@ -240,6 +246,8 @@ impl MachineWriter {
             let batch = &slices[..slices.len().min(BUFFERS_MAX)];
             let more = if batch.len() < slices.len() { SendFlags::MORE } else { last_flags };
             let flags = SendFlags::NOSIGNAL | more;
+            #[cfg(test)]
+            let _ = IS_CORKED.try_with(|is_corked| is_corked.set(flags.contains(SendFlags::MORE)));
             let sent = stream
                 .async_io(Interest::WRITABLE, || {
                     uninterrupted(|| {

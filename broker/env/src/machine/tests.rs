@@ -1,5 +1,6 @@
 //! The machine on loopback sockets and scratch directories.
 
+use std::cell::Cell;
 use std::io::IoSlice;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -7,6 +8,7 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 
+use super::net::IS_CORKED;
 use super::{Machine, MachineConn, MachineReader, MachineWriter, run};
 use crate::{Conn, ConnReader, ConnWriter, Disk, Env, File, Listener, Net, OpenMode, Part};
 
@@ -106,13 +108,12 @@ fn many_small_ranges_are_pushed_out_at_once() {
         // Exactly the bound: the flush falls on the last part.
         let count = super::net::GATHERED_BYTES_MAX / contents.len();
         let part = Part::File { file, position: 0, size_bytes: contents.len() as u64 };
-        let started = machine.now();
-        for _ in 0..8 {
-            send(&mut writer, vec![part.clone(); count]).await;
-            assert_eq!(read_exact(&mut reader, count * contents.len()).await, contents.repeat(count));
-        }
-        // The kernel holds corked bytes for 200 ms, each round.
-        assert!(machine.now().saturating_since(started) < Duration::from_secs(1));
+        let sent = IS_CORKED.scope(Cell::new(true), async {
+            send(&mut writer, vec![part; count]).await;
+            IS_CORKED.with(Cell::get)
+        });
+        assert!(!sent.await, "the last bytes were sent with MSG_MORE");
+        assert_eq!(read_exact(&mut reader, count * contents.len()).await, contents.repeat(count));
     });
 }
 
