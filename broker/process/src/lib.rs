@@ -7,7 +7,9 @@ mod certificates;
 mod failure;
 pub mod http;
 mod log;
+mod panic;
 
 pub use certificates::{Certificates, TlsFiles};
 pub use failure::Failure;
 pub use log::LogOptions;
+pub use panic::abort_on_panic;

@@ -47,6 +47,7 @@ fn key_and_value(text: &str) -> Result<(String, String), String> {
 
 fn main() -> ExitCode {
     let started = Instant::now();
+    process::abort_on_panic();
     let arguments = Arguments::parse();
     match start(arguments, started) {
         Ok(()) => ExitCode::SUCCESS,

@@ -35,6 +35,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
+    process::abort_on_panic();
     match Arguments::parse().command {
         Command::Run(run) => run.main(),
         Command::PreStop(pre_stop) => pre_stop.main(),

@@ -13,6 +13,7 @@ use tokio::signal::unix::{SignalKind, signal};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    process::abort_on_panic();
     let options = Options::parse();
     match options.log.start().and_then(|()| env::machine::run(1, |machine| run(machine, options))?) {
         Ok(()) => ExitCode::SUCCESS,
