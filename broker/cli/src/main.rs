@@ -9,6 +9,7 @@ mod connect;
 mod consume;
 mod dump_log;
 mod elect;
+mod example;
 mod export;
 mod failure;
 mod groups;
@@ -44,7 +45,7 @@ const WORKER_THREADS: usize = 2;
 #[derive(Debug, Parser)]
 #[command(name = "ottla", version, max_term_width = 110, arg_required_else_help = true)]
 #[command(after_help = "Examples:
-  ottla up -f examples/quickstart.yaml
+  ottla up
   ottla topics create orders --partitions 6
   echo '42:{\"total\":9}' | ottla produce orders --key-separator :
   ottla consume orders --from-beginning --exit-at-end
@@ -79,6 +80,7 @@ enum Command {
     Storage(storage_command::Storage),
     DumpLog(dump_log::DumpLog),
     Up(up::Up),
+    Example(example::Example),
     Plan(plan::Plan),
     Restart(restart::Restart),
     Completion(Completion),
@@ -126,6 +128,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Storage(command) => storage_command::run(env, command).await,
         Command::DumpLog(command) => dump_log::run(env, command).await,
         Command::Up(command) => up::run(env, command).await,
+        Command::Example(command) => example::run(&command),
         Command::Plan(command) => plan::run(command).await,
         Command::Restart(command) => restart::run(command).await,
         Command::Completion(Completion { shell }) => {

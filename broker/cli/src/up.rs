@@ -5,22 +5,24 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use env::machine::Machine;
-use local::{Event, Ready, UpError, UpOptions};
+use local::{Event, Input, Ready, UpError, UpOptions};
 use serde_json::json;
 
+use crate::example::Manifest;
 use crate::failure::{self, Failure, Outcome, note};
 use crate::output;
 use crate::time::parse_duration;
 
-/// Run the cluster and the topics of a file on this machine until Ctrl-C. The next time it finds its data again.
+/// Run a cluster and its topics on this machine until Ctrl-C. The data is kept for the next run.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
-  ottla up -f examples/quickstart.yaml
+  ottla up
+  ottla example three-brokers > cluster.yaml
   ottla up -f cluster.yaml --data-dir data --free-ports -o json")]
 pub struct Up {
-    /// The file: a KafkaCluster and its KafkaTopics, as for a Kubernetes
+    /// A manifest with a KafkaCluster and its KafkaTopics; the built-in quickstart when left out
     #[arg(short, long, value_name = "FILE")]
-    file: PathBuf,
+    file: Option<PathBuf>,
     /// Where data is kept; .ottla/CLUSTER when left out
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
@@ -48,8 +50,9 @@ pub enum Shape {
 }
 
 pub async fn run(env: Machine, args: Up) -> Outcome {
+    let quickstart = Input::Text { name: "built-in quickstart", text: Manifest::Quickstart.text() };
     let options = UpOptions {
-        file: args.file,
+        input: args.file.map_or(quickstart, Input::File),
         data_dir: args.data_dir,
         free_ports: args.free_ports,
         ready_limit: args.ready_timeout,

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 40] = [
+const COMMANDS: [&str; 41] = [
     "",
     "topics",
     "topics create",
@@ -46,6 +46,7 @@ const COMMANDS: [&str; 40] = [
     "storage random-uuid",
     "dump-log",
     "up",
+    "example",
     "completion",
 ];
 
@@ -84,7 +85,7 @@ const MISTAKES: [&str; 36] = [
     "reassign execute --all-topics --throttle fast",
     "reassign execute --all-topics --timeout 5m",
     "reassign verify /nonexistent/plan.json",
-    "up",
+    "example quickstrat",
     "up -f /nonexistent/cluster.yaml",
 ];
 
@@ -145,6 +146,19 @@ fn mistakes_are_one_line_with_a_command_to_try() {
         let _ = write!(all, "$ ottla {mistake}\nexit {}\n{line}\n", output.status.code().unwrap_or(-1));
     }
     check_golden("mistakes.txt", &all);
+}
+
+#[test]
+fn every_example_file_is_listed_and_printed_without_a_checkout() {
+    let dir = tempfile::tempdir().unwrap();
+    let list = ottla(dir.path(), &["example"]).stdout;
+    let listed: Vec<&str> = text(&list).lines().filter_map(|line| line.split(' ').next()).collect();
+    let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples");
+    assert_eq!(listed.len(), std::fs::read_dir(&examples).unwrap().count(), "{listed:?}");
+    for name in listed {
+        let file = std::fs::read_to_string(examples.join(format!("{name}.yaml"))).unwrap();
+        assert_eq!(text(&ottla(dir.path(), &["example", name]).stdout), file);
+    }
 }
 
 #[test]

@@ -19,5 +19,6 @@ mod topics;
 mod up;
 
 pub use error::UpError;
+pub use resources::Input;
 pub use signals::Signals;
 pub use up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, up};

@@ -1,7 +1,7 @@
 //! What a file asks for: one cluster and its topics, which fit together.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::PathBuf;
 
 use api::{
     AnyResource, Changes, ClusterState, DeletionPolicy, Drift, FileError, KafkaCluster, KafkaTopic, Place,
@@ -9,6 +9,20 @@ use api::{
 };
 
 use crate::UpError;
+
+/// Where the resources come from.
+#[derive(Clone, Debug)]
+pub enum Input {
+    /// A manifest file.
+    File(PathBuf),
+    /// A manifest that is built into the program.
+    Text {
+        /// What error messages call it, in place of a file name.
+        name: &'static str,
+        /// Its YAML.
+        text: &'static str,
+    },
+}
 
 /// The resources of a file.
 #[derive(Debug)]
@@ -32,11 +46,15 @@ pub(crate) struct Topic {
 }
 
 impl Resources {
-    /// Reads a file.
+    /// Reads and validates a manifest.
     ///
     /// # Errors
     /// It cannot be read, or what is wrong in it.
-    pub(crate) fn read(file: &Path) -> Result<Self, UpError> {
+    pub(crate) fn read(input: &Input) -> Result<Self, UpError> {
+        let file = match input {
+            Input::File(file) => file,
+            Input::Text { name, text } => return Self::parse(name, text).map_err(UpError::File),
+        };
         let name = file.display().to_string();
         let text = std::fs::read_to_string(file).map_err(|error| {
             UpError::other(format!("cannot read {name}: {error}"), format!("ls -l {name}"))

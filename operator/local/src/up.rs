@@ -18,7 +18,7 @@ use crate::binaries::Binaries;
 use crate::broker::{self, Broker};
 use crate::data_dir::{DataDir, NodeDir};
 use crate::ports::{HOST, Ports};
-use crate::resources::{Resources, Topic};
+use crate::resources::{Input, Resources, Topic};
 use crate::signals::Signals;
 use crate::{UpError, topics};
 
@@ -32,8 +32,8 @@ const RESTART_PAUSE: Duration = Duration::from_secs(1);
 /// What to bring up, and how.
 #[derive(Clone, Debug)]
 pub struct UpOptions {
-    /// The file of resources: one `KafkaCluster` and its `KafkaTopic`s.
-    pub file: PathBuf,
+    /// The resources: one `KafkaCluster` and its `KafkaTopic`s.
+    pub input: Input,
     /// Where the data is kept; `.ottla/<cluster>` in the current directory when `None`.
     pub data_dir: Option<PathBuf>,
     /// Take any free ports instead of those that follow from the file.
@@ -250,7 +250,7 @@ impl Cluster {
         options: &UpOptions,
         tell: &(dyn Fn(Event) + Send + Sync),
     ) -> Result<(Self, DataDir), UpError> {
-        let resources = Resources::read(&options.file)?;
+        let resources = Resources::read(&options.input)?;
         let cluster = &resources.cluster;
         let node_count = cluster.node_count();
         let binaries = Binaries::find()?;

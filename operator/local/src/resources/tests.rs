@@ -89,8 +89,8 @@ fn what_does_not_fit_names_file_line_and_field() {
 
 #[test]
 fn the_quickstart_is_valid() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/quickstart.yaml");
-    let resources = Resources::read(&path).unwrap();
+    let text = include_str!("../../../../examples/quickstart.yaml");
+    let resources = Resources::read(&Input::Text { name: "quickstart", text }).unwrap();
     assert_eq!(resources.cluster.metadata.name, "quickstart");
     assert_eq!(resources.cluster.spec.listeners[0].port, 9092);
     assert_eq!(resources.topics.keys().collect::<Vec<_>>(), ["greetings"]);
@@ -98,6 +98,6 @@ fn the_quickstart_is_valid() {
 
 #[test]
 fn a_file_that_cannot_be_read_is_named() {
-    let error = Resources::read(Path::new("/nowhere.yaml")).unwrap_err();
+    let error = Resources::read(&Input::File("/nowhere.yaml".into())).unwrap_err();
     assert!(error.to_string().contains("/nowhere.yaml"), "{error}");
 }

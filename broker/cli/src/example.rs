@@ -1,0 +1,55 @@
+//! `ottla example`: the manifests of `examples/`, built into the program so that no checkout is needed.
+
+use clap::{Args, ValueEnum};
+
+use crate::failure::Outcome;
+use crate::output;
+
+/// Print an example manifest for `ottla up` or kubectl, or list the examples.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla example
+  ottla example three-brokers > cluster.yaml
+  ottla example quickstart | kubectl apply -f -")]
+pub struct Example {
+    /// The example to print; without a name the examples are listed
+    #[arg(value_enum)]
+    name: Option<Manifest>,
+}
+
+/// A file of `examples/`.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum Manifest {
+    /// One broker and one topic
+    Quickstart,
+    /// Three nodes that are both brokers and controllers
+    ThreeBrokers,
+    /// Three brokers and three dedicated controllers
+    SeparateControllers,
+}
+
+impl Manifest {
+    /// The file's content.
+    pub fn text(self) -> &'static str {
+        match self {
+            Manifest::Quickstart => include_str!("../../../examples/quickstart.yaml"),
+            Manifest::ThreeBrokers => include_str!("../../../examples/three-brokers.yaml"),
+            Manifest::SeparateControllers => include_str!("../../../examples/separate-controllers.yaml"),
+        }
+    }
+}
+
+pub fn run(args: &Example) -> Outcome {
+    match args.name {
+        Some(manifest) => output::write(manifest.text())?,
+        None => output::write(&list())?,
+    }
+    Ok(0)
+}
+
+fn list() -> String {
+    let values = Manifest::value_variants().iter().filter_map(ValueEnum::to_possible_value);
+    values
+        .map(|value| format!("{:<22}{}\n", value.get_name(), value.get_help().cloned().unwrap_or_default()))
+        .collect()
+}
