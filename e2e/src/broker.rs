@@ -263,7 +263,8 @@ impl Broker {
         process::wait_for("the topic's leaders", REQUEST_LIMIT, || {
             let metadata = probe.metadata(Some(&[name]))?;
             let ready = metadata.topics.iter().any(|topic| {
-                topic.error == 0
+                topic.name == name
+                    && topic.error == 0
                     && topic.partitions.len() == partitions as usize
                     && topic.partitions.iter().all(|(_, error, leader)| *error == 0 && *leader >= 0)
             });

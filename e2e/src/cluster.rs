@@ -16,7 +16,7 @@ use crate::broker::Kind;
 use crate::context::Context;
 use crate::process;
 use crate::tally::{Checks, Tally};
-use faults::{FAULTS, Fault, QUORUM_CHANGES, replacements};
+use faults::{FAULTS, Fault, KILLED_LEADER, QUORUM_CHANGES, replacements};
 use nodes::{Cluster, Plan, Voters};
 use workload::{Acknowledged, PARTITION_COUNT, TOPIC, Workload};
 
@@ -48,6 +48,11 @@ pub fn run(context: &Context) -> Result<Tally> {
         checks.add(withstand(context, kind, voters, is_guarded, &faults)?);
     }
     Ok(checks.tally())
+}
+
+/// The stage `failover`: one fault only.
+pub fn failover(context: &Context) -> Result<Tally> {
+    withstand(context, Kind::Ottla, Voters::Recorded, true, &[KILLED_LEADER])
 }
 
 /// Lets a cluster work under faults, and judges what its clients were told and what is on its disks.

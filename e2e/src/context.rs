@@ -12,22 +12,26 @@ use tempfile::TempDir;
 use crate::broker::Kind;
 use crate::kafka::Kafka;
 use crate::process;
+use crate::programs::{Build, PROGRAMS};
 
-pub const BUILD_LIMIT: Duration = Duration::from_secs(3000);
-/// Our programs, each with its package.
-pub const PROGRAMS: [(&str, &str); 4] = [
-    ("ottla", "ottla-cli"),
-    ("ottla-agent", "ottla-agent"),
-    ("ottla-broker", "ottla-server"),
-    ("ottla-operator", "ottla-reconciler"),
-];
+/// How thoroughly stages check.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Depth {
+    #[default]
+    Standard,
+    /// `--full`: all scenarios and larger counts, within about 20 minutes a stage.
+    Full,
+    /// `--soak`: counts that take hours.
+    Soak,
+}
 
 /// The surroundings of a run; its scratch directory goes with it.
 #[derive(Debug)]
 pub struct Context {
     root: PathBuf,
     scratch: TempDir,
-    full: bool,
+    depth: Depth,
+    build: Build,
     broker_kind: Kind,
     /// Where our programs are taken from instead of being built.
     programs: Option<PathBuf>,
@@ -37,15 +41,24 @@ pub struct Context {
 }
 
 impl Context {
-    /// `full` also runs what takes longer than the gate allows; `broker_kind` is whose broker is tested; `programs` is
-    /// where ours are taken from instead of being built.
-    pub fn new(full: bool, broker_kind: Kind, programs: Option<PathBuf>) -> Result<Context> {
+    /// `programs` is a directory from which our programs are taken instead of being built.
+    pub fn new(build: Build, programs: Option<PathBuf>) -> Result<Context> {
         let root = workspace()?;
         let scratch = tempfile::Builder::new().prefix("ottla-e2e-").tempdir()?;
         process::remove_on_signal(scratch.path());
         let bin = scratch.path().join("bin");
         std::fs::create_dir(&bin)?;
-        Ok(Context { root, scratch, full, broker_kind, programs, bin, kafka: OnceLock::new() })
+        let (depth, broker_kind) = (Depth::Standard, Kind::Ottla);
+        Ok(Context { root, scratch, depth, build, broker_kind, programs, bin, kafka: OnceLock::new() })
+    }
+
+    pub fn with_depth(self, depth: Depth) -> Context {
+        Context { depth, ..self }
+    }
+
+    /// Sets whose broker is tested.
+    pub fn with_broker(self, broker_kind: Kind) -> Context {
+        Context { broker_kind, ..self }
     }
 
     /// The workspace's directory.
@@ -60,7 +73,16 @@ impl Context {
 
     /// Whether the longer version of a check is asked for.
     pub fn full(&self) -> bool {
-        self.full
+        self.depth >= Depth::Full
+    }
+
+    /// The value for this run's depth.
+    pub fn by_depth<T>(&self, standard: T, full: T, soak: T) -> T {
+        match self.depth {
+            Depth::Standard => standard,
+            Depth::Full => full,
+            Depth::Soak => soak,
+        }
     }
 
     /// Whose broker is tested: ours, or Apache Kafka's to prove a check.
@@ -72,6 +94,16 @@ impl Context {
     pub fn cargo(&self, arguments: &[&str]) -> Command {
         let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
         cargo.current_dir(&self.root).args(arguments);
+        // `cargo run` set these for us. Build scripts that watch them would run again at every change between a build
+        // that we start and one from a shell.
+        for (name, _) in std::env::vars_os() {
+            if ["CARGO_PKG_", "CARGO_MANIFEST_"]
+                .iter()
+                .any(|prefix| name.to_string_lossy().starts_with(prefix))
+            {
+                cargo.env_remove(name);
+            }
+        }
         cargo
     }
 
@@ -83,24 +115,24 @@ impl Context {
         Ok(serde_json::from_str(&output.stdout)?)
     }
 
-    /// `ottla-broker` as released, built at the first call.
+    /// `ottla-broker`, built at the first call.
     pub fn broker(&self) -> Result<PathBuf> {
         self.program("ottla-broker")
     }
 
-    /// `ottla` as released, built at the first call.
+    /// `ottla`, built at the first call.
     pub fn cli(&self) -> Result<PathBuf> {
         self.program("ottla")
     }
 
-    /// `ottla-agent` as released, built at the first call.
+    /// `ottla-agent`, built at the first call.
     pub fn agent(&self) -> Result<PathBuf> {
         self.program("ottla-agent")
     }
 
-    /// All of our programs as released.
+    /// All of our programs that users get.
     pub fn programs(&self) -> Result<Vec<PathBuf>> {
-        PROGRAMS.iter().map(|(name, _)| self.program(name)).collect()
+        self.programs_named(&PROGRAMS.map(|(name, _)| name))
     }
 
     /// Where [`Context::programs`] are.
@@ -119,7 +151,7 @@ impl Context {
     }
 
     /// Takes the target directory for the rest of this run: clones that share one would test each other's programs,
-    /// since `release/ottla` is one path for all of them.
+    /// since a program has the same path for all of them.
     pub fn hold_target_directory(&self) -> Result<()> {
         if std::env::var_os("OTTLA_TARGET_HELD").is_some() {
             return Ok(()); // .ci/run has taken it for us
@@ -141,30 +173,30 @@ impl Context {
         Ok(())
     }
 
-    fn target_directory(&self) -> Result<PathBuf> {
+    /// Cargo's target directory.
+    pub fn target_directory(&self) -> Result<PathBuf> {
         Ok(self.metadata()?["target_directory"].as_str().context("no target directory")?.into())
     }
 
-    /// Static, as everybody gets them: they are put into an image without anything else.
-    fn program(&self, name: &str) -> Result<PathBuf> {
-        let program = self.bin.join(name);
-        if program.exists() {
-            return Ok(program);
-        }
-        let from = match &self.programs {
-            Some(dir) => dir.clone(),
-            None => {
-                println!("  building {name}");
-                let package = PROGRAMS.iter().find(|(known, _)| *known == name).context("no such program")?.1;
-                let mut cargo = self.cargo(&["rustc", "--release", "--package", package, "--bin", name]);
-                // Of the last step alone: nothing is compiled a second time for it.
-                cargo.args(["--", "-C", "target-feature=+crt-static"]);
-                process::run("cargo rustc", &mut cargo, BUILD_LIMIT)?.success("cargo rustc")?;
-                self.target_directory()?.join("release")
+    /// The named programs, side by side. Those that this run has not used yet are built together.
+    pub fn programs_named(&self, names: &[&str]) -> Result<Vec<PathBuf>> {
+        let missing: Vec<&str> = names.iter().copied().filter(|name| !self.bin.join(name).exists()).collect();
+        if !missing.is_empty() {
+            let from = match &self.programs {
+                Some(dir) => dir.clone(),
+                None => self.build.run(self, &missing)?,
+            };
+            for name in missing {
+                let source = from.join(name);
+                std::fs::copy(&source, self.bin.join(name)).with_context(|| source.display().to_string())?;
             }
-        };
-        std::fs::copy(from.join(name), &program).with_context(|| from.join(name).display().to_string())?;
-        Ok(program)
+        }
+        Ok(names.iter().map(|name| self.bin.join(name)).collect())
+    }
+
+    fn program(&self, name: &str) -> Result<PathBuf> {
+        self.programs_named(&[name])?;
+        Ok(self.bin.join(name))
     }
 }
 

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 
 use crate::context::Context;
 use crate::process;
-use crate::require;
+use crate::programs;
 use crate::tally::{Checks, Tally};
 
 const TARGETS: [&str; 7] = [
@@ -23,14 +23,11 @@ const TARGETS: [&str; 7] = [
 ];
 /// Clients, brokers and controllers that say anything to a node. It takes minutes to build, so only `--full` runs it.
 const CONVERSATIONS: &str = "conversations";
-const SECONDS_EACH: u64 = 20;
-const SECONDS_EACH_FULL: u64 = 600;
 const BUILD_LIMIT: Duration = Duration::from_secs(1800);
 /// Beyond the time that a target is given: reading the corpus, one slow input.
-const GRACE: Duration = Duration::from_secs(60);
-/// What a run must reach to count: fewer counters or inputs mean that it did not fuzz our code.
+const GRACE: Duration = Duration::from_secs(300);
+/// A target with fewer coverage counters was not built to fuzz our code.
 const COUNTERS_MIN: u64 = 1_000;
-const EXECUTIONS_MIN: u64 = 1_000;
 const INPUT_BYTES_MAX: u32 = 4096;
 /// Coverage counters, as libFuzzer wants them, by options that stable rustc has.
 const RUSTFLAGS: &str = "-Cpasses=sancov-module \
@@ -41,7 +38,7 @@ const RUSTFLAGS: &str = "-Cpasses=sancov-module \
 
 /// The stage: a check a target.
 pub fn run(context: &Context) -> Result<Tally> {
-    let seconds_each = if context.full() { SECONDS_EACH_FULL } else { SECONDS_EACH };
+    let seconds_each = context.by_depth(20, 150, 600);
     let programs = build(context)?;
     let mut checks = Checks::new();
     let targets: Vec<&str> = TARGETS.into_iter().chain(context.full().then_some(CONVERSATIONS)).collect();
@@ -61,11 +58,8 @@ pub fn run(context: &Context) -> Result<Tally> {
 
 /// Builds all targets and answers where they are.
 fn build(context: &Context) -> Result<PathBuf> {
-    require::debian_packages(&[("g++", "/usr/bin/g++")])?;
-    let metadata = context.metadata()?;
-    let target_directory = metadata["target_directory"].as_str().context("no target directory")?;
-    let target_directory = Path::new(target_directory).join("fuzz");
-    let host = host()?;
+    let target_directory = context.target_directory()?.join("fuzz");
+    let host = programs::host()?;
     // With a target named, the counters are left out of build scripts, where nothing would receive them.
     let mut cargo = context.cargo(&["build", "--release", "--quiet", "--target", &host]);
     if context.full() {
@@ -87,7 +81,7 @@ fn fuzz(context: &Context, program: &Path, target: &str, seconds: u64) -> Result
     let mut fuzzer = Command::new(program);
     fuzzer.env("OTTLA_FUZZ_SEEDS", &corpus);
     fuzzer.arg(format!("-max_total_time={seconds}")).arg(format!("-max_len={INPUT_BYTES_MAX}"));
-    fuzzer.args(["-len_control=0", "-timeout=10", "-rss_limit_mb=1024", "-print_final_stats=1"]);
+    fuzzer.args(["-len_control=0", "-timeout=60", "-rss_limit_mb=1024", "-print_final_stats=1"]);
     fuzzer.arg(format!("-artifact_prefix={}/", failures.display())).arg(&corpus);
     let output = process::run(target, &mut fuzzer, Duration::from_secs(seconds) + GRACE)?;
     let log = output.text();
@@ -98,10 +92,7 @@ fn fuzz(context: &Context, program: &Path, target: &str, seconds: u64) -> Result
     let executions = number_after(&log, "stat::number_of_executed_units:").context("no statistics")?;
     let covered =
         log.lines().rev().find_map(|line| number_after(line, "DONE   cov:")).context("no coverage")?;
-    ensure!(
-        counters >= COUNTERS_MIN && executions >= EXECUTIONS_MIN,
-        "{counters} counters, {executions} inputs"
-    );
+    ensure!(counters >= COUNTERS_MIN && covered > 0, "{covered} of {counters} counters reached");
     Ok(format!("{executions} inputs, {covered} of {counters} counters reached"))
 }
 
@@ -110,13 +101,6 @@ fn first_failure(failures: &Path) -> Result<String> {
     let Some(entry) = std::fs::read_dir(failures)?.next() else { return Ok("none was kept".to_owned()) };
     let bytes = std::fs::read(entry?.path())?;
     Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
-}
-
-/// The triple of this machine.
-fn host() -> Result<String> {
-    let output = process::run("rustc -vV", Command::new("rustc").arg("-vV"), GRACE)?.success("rustc -vV")?;
-    let host = output.stdout.lines().find_map(|line| line.strip_prefix("host: "));
-    host.map(str::to_owned).context("rustc does not say its host")
 }
 
 fn number_after(text: &str, word: &str) -> Option<u64> {

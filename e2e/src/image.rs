@@ -3,7 +3,7 @@
 
 pub mod ottla;
 pub mod previous;
-mod tar;
+pub mod tar;
 
 use std::fs;
 use std::io::Write;
@@ -46,9 +46,7 @@ impl Image<'_> {
     /// Writes the image as one file.
     pub fn write(&self, to: &Path) -> Result<Written> {
         let layer = self.layer()?;
-        let mut gzip = GzBuilder::new().write(Vec::new(), Compression::best());
-        gzip.write_all(&layer)?;
-        let compressed = gzip.finish()?;
+        let compressed = gzip(&layer)?;
         let labels: serde_json::Map<String, Value> = self
             .labels
             .iter()
@@ -112,7 +110,15 @@ impl Image<'_> {
     }
 }
 
-fn sha256(bytes: &[u8]) -> String {
+/// Compresses without a name or time in the header.
+pub fn gzip(bytes: &[u8]) -> Result<Vec<u8>> {
+    let mut encoder = GzBuilder::new().write(Vec::new(), Compression::default());
+    encoder.write_all(bytes)?;
+    Ok(encoder.finish()?)
+}
+
+/// The digest in hexadecimal.
+pub fn sha256(bytes: &[u8]) -> String {
     digest(&SHA256, bytes).as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
 }
 

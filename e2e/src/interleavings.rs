@@ -11,6 +11,7 @@ use serde::Deserialize;
 use crate::context::Context;
 use crate::kubernetes::{Kubernetes, Options};
 use crate::process::{self, Output};
+use crate::programs::Build;
 use crate::simulation::{hashes, verdicts};
 use crate::tally::{Checks, Tally};
 
@@ -26,7 +27,8 @@ struct Size {
 }
 
 const SHORT: Size = Size { seeds: 8, replayed_seeds: 2, interleavings_min: 100 };
-const FULL: Size = Size { seeds: 3_300, replayed_seeds: 20, interleavings_min: 100_000 };
+const FULL: Size = Size { seeds: 600, replayed_seeds: 10, interleavings_min: 15_000 };
+const SOAK: Size = Size { seeds: 3_300, replayed_seeds: 20, interleavings_min: 100_000 };
 
 /// What has to happen in some seed, or they would show too little.
 const HAPPENINGS: [&str; 9] = [
@@ -50,7 +52,7 @@ struct Summary {
 
 /// The stage: a check a seed, and that there was enough of everything.
 pub fn run(context: &Context) -> Result<Tally> {
-    let (size, program) = (if context.full() { FULL } else { SHORT }, build(context)?);
+    let (size, program) = (context.by_depth(SHORT, FULL, SOAK), build(context)?);
     let mut checks = Checks::new();
     let (first, summary) = seeds(&mut checks, &mut Command::new(&program), size.seeds)?;
     println!("  {:?}", summary.counts);
@@ -80,15 +82,13 @@ pub fn run(context: &Context) -> Result<Tally> {
 
 /// An optimised program is ten times as fast, and takes longer to build than a few seeds to run.
 fn build(context: &Context) -> Result<PathBuf> {
-    let (dir, arguments): (&str, &[&str]) = match context.full() {
-        true => ("sim", &["--profile", "sim", "-p", PROGRAM]),
-        // With a test among the targets, all crates are used as the stage `test` has built them.
-        false => ("debug", &["--workspace", "--bin", PROGRAM, "--test", "chart"]),
-    };
-    process::run("cargo build", context.cargo(&["build", "--quiet"]).args(arguments), LIMIT)?
-        .success("cargo build")?;
-    let metadata = context.metadata()?;
-    Ok([metadata["target_directory"].as_str().context("no target directory")?, dir, PROGRAM].iter().collect())
+    if context.full() {
+        return Ok(Build::Verify.run(context, &[PROGRAM])?.join(PROGRAM));
+    }
+    // With a test among the targets, all crates are used as the stage `test` has built them.
+    let mut cargo = context.cargo(&["build", "--workspace", "--bin", PROGRAM, "--test", "chart"]);
+    process::run_visibly("cargo build", &mut cargo, LIMIT)?;
+    Ok(context.target_directory()?.join("debug").join(PROGRAM))
 }
 
 fn seeds(checks: &mut Checks, command: &mut Command, count: u64) -> Result<(Output, Summary)> {

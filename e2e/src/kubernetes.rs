@@ -33,6 +33,7 @@ use clap::{Subcommand, ValueEnum};
 
 use crate::context::Context;
 use crate::process::{self, Output};
+use crate::require;
 
 pub use self::stage::{down, run as stage};
 pub use self::tools::{helm, kubectl};
@@ -161,7 +162,7 @@ pub struct Kubernetes {
 impl Kubernetes {
     /// Boots one and waits until its nodes are Ready. What killed runs have left is removed first.
     pub fn up(context: &Context, options: Options) -> Result<Kubernetes> {
-        ensure!(rustix::process::getuid().is_root(), "Kubernetes on this machine needs root");
+        require::root().context("cannot boot Kubernetes on this machine")?;
         let tools = tools::prepare(context)?;
         let pause = image::pause(context)?;
         let started = Instant::now();

@@ -217,11 +217,11 @@ fn names_frame(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::broker::Kind;
+    use crate::programs::Build;
 
     #[test]
     fn the_workspace_is_as_the_architecture_says() {
-        let tally = run(&Context::new(false, Kind::Ottla, None).expect("workspace")).expect("readable");
+        let tally = run(&Context::new(Build::Verify, None).expect("workspace")).expect("readable");
         assert_eq!(tally.failed, 0);
         assert!(tally.passed > 0);
     }

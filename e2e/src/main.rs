@@ -1,4 +1,4 @@
-//! End-to-end checks of Ottla, and the commands `cargo demo` and `cargo verify`.
+//! End-to-end checks of Ottla, and the commands `cargo demo`, `cargo verify`, `cargo measure` and `cargo dist`.
 //!
 //! Everything a check needs is started by the check, on free ports and in a scratch directory, and ends with it; what
 //! is slow to build is kept in `$HOME/.cache/ottla`.
@@ -15,14 +15,17 @@ mod compat;
 mod context;
 mod crds;
 mod demo;
+mod dist;
 mod fleet;
 mod fuzz;
 mod hostile;
 mod image;
+mod install;
 mod interleavings;
 mod kafka;
 mod kubernetes;
 mod layering;
+mod need;
 mod node;
 mod operator;
 mod operator_fixture;
@@ -34,7 +37,9 @@ mod oracle_tools;
 mod port;
 mod probe;
 mod process;
+mod programs;
 mod reconciler;
+mod released_data;
 mod require;
 mod rust;
 mod simulation;
@@ -52,7 +57,8 @@ use anyhow::Result;
 use clap::{Parser, Subcommand};
 
 use crate::broker::Kind;
-use crate::context::Context;
+use crate::context::{Context, Depth};
+use crate::programs::Build;
 
 #[derive(Debug, Parser)]
 #[command(name = "ottla-e2e", about = "End-to-end checks of Ottla", version)]
@@ -68,11 +74,20 @@ struct Arguments {
 enum Command {
     /// Run the checks; the last line says how many passed and failed
     Verify {
-        /// Stages to run; all when none is named
+        /// Stages to run; the gate when none is named
         stages: Vec<String>,
-        /// Also what takes longer
+        /// Run every stage, not only the gate
+        #[arg(long, conflicts_with = "stages")]
+        all: bool,
+        /// All scenarios and larger counts, up to about 20 minutes a stage; every stage when none is named
         #[arg(long)]
         full: bool,
+        /// Like --full, with counts that take hours
+        #[arg(long)]
+        soak: bool,
+        /// Test the fully optimised programs that are released
+        #[arg(long)]
+        release: bool,
         /// Only list the stages
         #[arg(long)]
         list: bool,
@@ -105,6 +120,9 @@ enum Command {
         /// Write what was measured to `docs/benchmarks.md`
         #[arg(long)]
         write: bool,
+        /// Instead of cases, run this stage of `verify` with the released programs and print its timings
+        #[arg(long, value_name = "STAGE", conflicts_with_all = ["cases", "rounds", "divisor", "write"])]
+        stage: Vec<String>,
     },
     /// Measure one operator with many clusters and topics
     Fleet(fleet::Size),
@@ -126,6 +144,12 @@ enum Command {
         /// Its name in a registry; docker.io/library/ottla:VERSION by default
         #[arg(long)]
         reference: Option<String>,
+    },
+    /// Write a release: a tarball of the static programs, the image, the packaged chart, and their checksums
+    Dist {
+        /// The directory to write to
+        #[arg(long, value_name = "DIR", default_value = "dist")]
+        output: PathBuf,
     },
     /// A Kubernetes on this machine
     Kubernetes {
@@ -165,38 +189,61 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             stage::list();
             Ok(true)
         }
-        Command::Verify { stages, full, broker, .. } => {
-            let context = Context::new(full, broker, programs)?;
+        Command::Verify { stages, all, full, soak, release, broker, .. } => {
+            let stages = stage::select(&stages, all || full || soak)?;
+            let depth = match (soak, full) {
+                (true, _) => Depth::Soak,
+                (false, true) => Depth::Full,
+                (false, false) => Depth::Standard,
+            };
+            let build = if release { Build::Release } else { Build::Verify };
+            let context = Context::new(build, programs)?.with_depth(depth).with_broker(broker);
             context.hold_target_directory()?;
-            stage::verify(&context, &stages)
+            Ok(stage::verify(&context, &stages))
         }
         Command::Demo { keep, kubernetes, image } => {
-            let context = Context::new(false, Kind::Ottla, programs)?;
+            let context = Context::new(if kubernetes { Build::DemoImage } else { Build::Demo }, programs)?;
             match kubernetes {
                 true => demo::kubernetes::run(&context, image.as_deref(), keep)?,
                 false => demo::run(&context, keep)?,
             }
             Ok(true)
         }
-        Command::Bench { cases, rounds, divisor, write } => {
+        Command::Bench { stage, .. } if !stage.is_empty() => {
+            let stages = stage::select(&stage, false)?;
+            let passed =
+                stage::verify(&Context::new(Build::Release, programs)?.with_depth(Depth::Full), &stages);
+            println!("\n{}", timing::table());
+            Ok(passed)
+        }
+        Command::Bench { cases, rounds, divisor, write, .. } => {
             let scale = bench::Scale { rounds: rounds.max(1), divisor: divisor.max(1) };
-            bench::run(&Context::new(true, Kind::Ottla, programs)?, &cases, scale, write)?;
+            bench::run(
+                &Context::new(Build::Release, programs)?.with_depth(Depth::Full),
+                &cases,
+                scale,
+                write,
+            )?;
             Ok(true)
         }
         Command::Fleet(size) => {
-            fleet::run(&Context::new(true, Kind::Ottla, programs)?, size)?;
+            fleet::run(&Context::new(Build::Release, programs)?.with_depth(Depth::Full), size)?;
             Ok(true)
         }
         Command::Image { output, reference } => {
-            image::ottla::command(&Context::new(false, Kind::Ottla, programs)?, reference, &output)?;
+            image::ottla::command(&Context::new(Build::Release, programs)?, reference, &output)?;
+            Ok(true)
+        }
+        Command::Dist { output } => {
+            dist::command(&Context::new(Build::Release, programs)?, &output)?;
             Ok(true)
         }
         Command::Kubernetes { command } => {
-            kubernetes::command(command, || Context::new(false, Kind::Ottla, programs))?;
+            kubernetes::command(command, || Context::new(Build::Verify, programs))?;
             Ok(true)
         }
         Command::Compat { suites, broker, write_scores } => {
-            compat::run(&Context::new(false, broker, programs)?, &suites, write_scores)
+            compat::run(&Context::new(Build::Verify, programs)?.with_broker(broker), &suites, write_scores)
         }
     }
 }

@@ -1,5 +1,5 @@
-//! What users do with Ottla on Kubernetes, from `helm install` to `helm uninstall`, and what happens to them meanwhile:
-//! each scenario goes on where the one before has ended.
+//! What users do with Ottla on Kubernetes, from `helm install` to `helm uninstall`, and what happens to them meanwhile.
+//! [`stages`] puts the scenarios in order.
 
 mod changes;
 mod clients;
@@ -7,6 +7,7 @@ mod faults;
 mod lab;
 mod neighbours;
 mod replicated;
+pub mod stages;
 mod upgrades;
 mod volumes;
 mod writer;
@@ -18,12 +19,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 
 use self::lab::{LIMIT, Lab, NAMESPACE, text};
-use self::neighbours::beside_quickstart;
-use crate::context::Context;
-use crate::image;
-use crate::kubernetes::{self, Kubernetes, Options};
-use crate::process;
-use crate::tally::{Checks, Tally};
+use crate::{dist, image, process};
 
 /// The quickstart's cluster, and the pod and the claim of its only node.
 const CLUSTER: &str = "quickstart";
@@ -31,109 +27,6 @@ const POD: &str = "pod/quickstart-nodes-0";
 const CLAIM: &str = "data-quickstart-nodes-0";
 /// From `kubectl apply` to Ready, with the image on the node.
 const READY_MAX: Duration = Duration::from_secs(15);
-
-struct Scenario {
-    name: &'static str,
-    run: fn(&Lab) -> Result<()>,
-    /// Whether it runs with `--full` alone.
-    is_extra: bool,
-}
-
-const fn scenario(name: &'static str, run: fn(&Lab) -> Result<()>) -> Scenario {
-    Scenario { name, run, is_extra: false }
-}
-
-const fn extra(name: &'static str, run: fn(&Lab) -> Result<()>) -> Scenario {
-    Scenario { name, run, is_extra: true }
-}
-
-const SCENARIOS: &[Scenario] = &[
-    scenario("cargo demo runs on the kubeconfig's Kubernetes and leaves nothing there", demo),
-    scenario("the chart has no fault, refuses typos, and needs no ClusterRole for some namespaces", chart),
-    scenario("Helm installs the operator into a restricted namespace", installs),
-    scenario("the quickstart is ready within 15 s", quickstart),
-    scenario("Kafka's clients send and read from outside; the operator writes nothing", clients),
-    scenario("what a change would do is said before; a restart is asked for by hand", changes::foretold),
-    scenario("a deleted pod comes back, its group goes on where it was", faults::pod_deleted),
-    scenario("a killed broker is started again in its pod", faults::broker_killed),
-    scenario("a killed agent does not restart the broker", faults::agent_killed),
-    scenario("a node that was switched off comes back with its broker", faults::node_stopped),
-    extra("three brokers are ready within 15 s", replicated::three_brokers),
-    scenario(
-        "three brokers get their racks from a label of their nodes; a node without it is named",
-        replicated::racks,
-    ),
-    scenario(
-        "a config that no broker starts with takes one pod; the right one restarts all, one by one",
-        |lab| beside_quickstart(lab, replicated::rolled),
-    ),
-    scenario("an operator of another image restarts no pod", upgrades::operator_upgraded),
-    scenario("a broken image takes one pod; a roll that is taken back spares the rest", upgrades::taken_back),
-    extra(
-        "all nodes go to the previous build and back; a feature's level is a step of its own",
-        upgrades::back_and_forth,
-    ),
-    scenario("a broker is fenced, and let go again", changes::fenced),
-    scenario("two more brokers get their share, and give it back before they go", |lab| {
-        beside_quickstart(lab, replicated::scaled)
-    }),
-    extra("a replica catches up though clients write more than may be copied", changes::outrun),
-    extra("an operator that is killed again and again restarts each pod once", faults::roll_interrupted),
-    extra("an operator that is killed again and again lets brokers come and go", faults::scale_interrupted),
-    scenario("three controllers become one, three, five and three again", replicated::reformed),
-    scenario("all nodes get new certificates; nobody notices", changes::renewed),
-    extra("a pool of brokers comes and goes", changes::repooled),
-    extra("the pages of docs/operations are true word by word", replicated::followed),
-    scenario("nodes that have lost their volumes begin anew", replicated::replaced),
-    extra("every Kubernetes node is drained while no operator runs", replicated::drained),
-    extra("a broker that is deleted past the budget waits for another", replicated::deleted_together),
-    scenario("three brokers on three nodes lose one of them while clients write", replicated::node_lost),
-    scenario("without the operator all goes on; its return changes nothing", faults::operator_gone),
-    scenario("an operator that is killed again and again still ends right", faults::operator_killed),
-    scenario("a topic is altered and deleted", topic_altered),
-    scenario(
-        "a topic of another namespace waits until the cluster takes it, and outlives that one",
-        topic_elsewhere,
-    ),
-    scenario("namesakes in another namespace change nothing here", |lab| {
-        beside_quickstart(lab, neighbours::namesakes)
-    }),
-    scenario("the operator may list no Secret and enter no pod; brokers may do nothing", neighbours::rights),
-    scenario("a cluster that was deleted finds its data when it is applied again", applied_again),
-    scenario("another cluster's volume is refused and not written", volumes::foreign),
-    scenario("a volume grows under its broker", volumes::grown),
-    scenario("the volumes of a broker get equal shares", volumes::levelled),
-    scenario("an upgrade of the chart brings its definitions, and restarts nothing", upgraded),
-    scenario("Helm uninstalls the operator; the cluster serves on", uninstalled),
-    scenario("all deleted: definitions and claims are left, and nothing holds the namespace", removed),
-];
-
-/// The stage.
-pub fn run(context: &Context) -> Result<Tally> {
-    let tar = context.scratch("operator")?.join("ottla.tar");
-    let image = image::ottla::write(context, &image::ottla::reference(), &tar)?;
-    println!("  the image has {:.1} MB compressed", image.compressed_bytes as f64 / 1e6);
-    let kubernetes = Kubernetes::up(context, Options { nodes: 3, ..Options::default() })?;
-    kubernetes.load_image(&tar)?;
-    let lab = Lab::new(context, &kubernetes)?;
-
-    let mut checks = Checks::new();
-    let mut left = SCENARIOS.iter().filter(|scenario| context.full() || !scenario.is_extra);
-    for scenario in left.by_ref() {
-        let started = Instant::now();
-        let passed = checks.check(scenario.name, (scenario.run)(&lab));
-        println!("  {:5.1} s  {}", started.elapsed().as_secs_f64(), scenario.name);
-        if !passed {
-            break;
-        }
-    }
-    for scenario in left {
-        checks.that(scenario.name, false, "did not run: what it stands on has failed");
-    }
-    let traces = ["process", "link", "route", "cgroup", "namespace"];
-    checks.check("nothing is left of the Kubernetes", kubernetes::down(kubernetes, &traces));
-    Ok(checks.tally())
-}
 
 /// The quickstart with a listener that is reached from outside, as the README has it.
 fn manifest(lab: &Lab) -> Result<String> {
@@ -195,7 +88,8 @@ fn installs(lab: &Lab) -> Result<()> {
         "apiVersion: v1\nkind: Namespace\nmetadata:\n  name: {NAMESPACE}\n  \
          labels: {{pod-security.kubernetes.io/enforce: restricted}}\n"
     ))?;
-    lab.install(&[])
+    let chart = dist::package_chart(lab.context, &lab.context.scratch("chart")?)?;
+    lab.install_chart(&chart.display().to_string(), &[])
 }
 
 fn quickstart(lab: &Lab) -> Result<()> {

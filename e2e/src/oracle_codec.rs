@@ -119,7 +119,8 @@ fn judged(instances: &[&str], judgements: &Path) -> Result<Vec<String>> {
 }
 
 fn ours(context: &Context, arguments: &[&str]) -> Result<String> {
-    let mut cargo = context.cargo(&["run", "--quiet", "-p", "ottla-wire", "--example", "codec-oracle", "--"]);
+    // Without `-p` it is the build of the stage `test`.
+    let mut cargo = context.cargo(&["run", "--quiet", "--example", "codec-oracle", "--"]);
     cargo.args(arguments);
     Ok(process::run("codec-oracle", &mut cargo, LIMIT)?.success("codec-oracle")?.stdout)
 }

@@ -26,13 +26,19 @@ impl Port {
         let start = std::process::id() as u16 % COUNT;
         for step in 0..COUNT {
             let number = FIRST + ((u32::from(start) * 7 + u32::from(step)) % u32::from(COUNT)) as u16;
-            let name = SocketAddr::from_abstract_name(format!("ottla-e2e-port-{number}"))?;
-            let Ok(reservation) = UnixListener::bind_addr(&name) else { continue };
-            if TcpListener::bind(("127.0.0.1", number)).is_ok() {
-                return Ok(Port { number, _reservation: reservation });
+            if let Some(port) = Port::try_reserve(number) {
+                return Ok(port);
             }
         }
         bail!("no free port between {FIRST} and {}", FIRST + COUNT)
+    }
+
+    /// Reserves this port, unless it is reserved or in use.
+    pub fn try_reserve(number: u16) -> Option<Port> {
+        let name = SocketAddr::from_abstract_name(format!("ottla-e2e-port-{number}")).ok()?;
+        let reservation = UnixListener::bind_addr(&name).ok()?;
+        TcpListener::bind(("127.0.0.1", number)).ok()?;
+        Some(Port { number, _reservation: reservation })
     }
 
     pub fn number(&self) -> u16 {

@@ -193,6 +193,23 @@ pub fn run_with_input(name: &str, command: &mut Command, input: Stdio, limit: Du
     }
 }
 
+/// Runs `command` with its output on ours, so that the user sees its progress; an error unless it succeeds in `limit`.
+pub fn run_visibly(name: &str, command: &mut Command, limit: Duration) -> Result<()> {
+    let child = spawn(name, command.stdin(Stdio::null()))?;
+    let status = Process { name: name.to_owned(), child, log: PathBuf::new(), status: None }.wait(limit)?;
+    if !status.success() {
+        bail!("{name} failed ({status}); see its output above");
+    }
+    Ok(())
+}
+
+/// Unpacks a `.tar.gz` file into the directory `to`.
+pub fn unpack(archive: &Path, to: &Path) -> Result<()> {
+    let mut tar = Command::new("tar");
+    tar.args(["--no-same-owner", "-xzf"]).arg(archive).arg("-C").arg(to);
+    run("tar", &mut tar, Duration::from_secs(120))?.success("tar").map(drop)
+}
+
 /// A text as the standard input of [`run_with_input`].
 pub fn input(text: &str) -> Result<Stdio> {
     use std::io::{Seek, SeekFrom};

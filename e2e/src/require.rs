@@ -1,5 +1,5 @@
 //! What the machine must have. A missing Debian package is installed when we may (root, apt); what we cannot install
-//! is an error that says what to do. Nothing here ever turns into a skipped check.
+//! is an error that says what to do.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -64,6 +64,60 @@ pub fn cmake() -> Result<()> {
     Ok(())
 }
 
+/// The libraries that librdkafka is built with.
+pub fn librdkafka_headers() -> Result<()> {
+    debian_packages(&[
+        ("zlib1g-dev", "/usr/include/zlib.h"),
+        ("libzstd-dev", "/usr/include/zstd.h"),
+        ("libssl-dev", "/usr/include/openssl/ssl.h"),
+    ])
+}
+
+/// Root with the capability to create namespaces, which root in an ordinary container lacks.
+pub fn root() -> Result<()> {
+    if !rustix::process::getuid().is_root() {
+        bail!("run it as root");
+    }
+    let mut unshare = Command::new("unshare");
+    unshare.args(["--net", "--mount", "true"]);
+    process::run("unshare", &mut unshare, Duration::from_secs(60))
+        .and_then(|output| output.success("unshare"))
+        .context("run it where root can create namespaces, such as a VM or a privileged container")
+        .map(drop)
+}
+
+/// What connects network namespaces, filters their packets and creates their disks.
+pub fn namespace_tools() -> Result<()> {
+    debian_packages(&[
+        ("iproute2", "/usr/sbin/ip"),
+        ("nftables", "/usr/sbin/nft"),
+        ("xfsprogs", "/usr/sbin/mkfs.xfs"),
+        ("e2fsprogs", "/usr/sbin/mkfs.ext4"),
+        ("mount", "/usr/sbin/losetup"),
+        ("util-linux", "/usr/bin/nsenter"),
+    ])
+}
+
+/// What a kubelet runs pods with.
+pub fn container_runtime() -> Result<()> {
+    debian_packages(&[
+        ("containerd", "/usr/bin/containerd"),
+        ("runc", "/usr/sbin/runc"),
+        ("containernetworking-plugins", "/usr/lib/cni/ptp"),
+    ])?;
+    namespace_tools()
+}
+
+/// The static C library, which some distributions package separately.
+pub fn static_libc() -> Result<()> {
+    // The compiler prints the bare name when it does not find the file.
+    let found = version("cc", &["-print-file-name=libc.a"], "a C compiler")?;
+    if !found.starts_with('/') {
+        bail!("install the static C library (Debian: libc6-dev, Fedora: glibc-static)");
+    }
+    Ok(())
+}
+
 /// A component of the Rust toolchain, installed by rustup when it is missing.
 pub fn rust_component(component: &str, subcommand: &str) -> Result<()> {
     let mut probe = Command::new("cargo");
@@ -103,7 +157,7 @@ pub fn find(program: &str) -> Option<PathBuf> {
 }
 
 /// A program, from its Debian package when it is missing.
-fn on_path(program: &str, package: &str) -> Result<()> {
+pub fn on_path(program: &str, package: &str) -> Result<()> {
     match find(program) {
         Some(_) => Ok(()),
         None => install(&[package]),

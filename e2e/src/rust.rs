@@ -1,4 +1,4 @@
-//! The checks that cargo makes: formatting, lints, tests.
+//! The checks that cargo makes: formatting, lints, tests, the build.
 
 use std::time::Duration;
 
@@ -6,20 +6,19 @@ use anyhow::Result;
 
 use crate::context::Context;
 use crate::process;
-use crate::require;
+use crate::programs::{Build, PROGRAMS};
+use crate::simulation;
 use crate::tally::{Checks, Tally};
 
 const LIMIT: Duration = Duration::from_secs(3600);
 
 /// `cargo fmt --check`.
 pub fn fmt(context: &Context) -> Result<Tally> {
-    require::rust_component("rustfmt", "fmt")?;
     one(context, "cargo fmt", &["fmt", "--all", "--check"])
 }
 
 /// `cargo clippy` without a warning.
 pub fn clippy(context: &Context) -> Result<Tally> {
-    require::rust_component("clippy", "clippy")?;
     one(
         context,
         "cargo clippy",
@@ -30,6 +29,8 @@ pub fn clippy(context: &Context) -> Result<Tally> {
 /// `cargo test`, its tests counted one by one; an ignored test is a failure. With `--full`, `OTTLA_FULL` is set: some
 /// tests are larger then.
 pub fn test(context: &Context) -> Result<Tally> {
+    let mut compile = context.cargo(&["test", "--workspace", "--no-run"]);
+    process::run_visibly("cargo test --no-run", &mut compile, LIMIT)?;
     let mut cargo = context.cargo(&["test", "--workspace", "--no-fail-fast"]);
     cargo.envs(context.full().then_some(("OTTLA_FULL", "1")));
     let output = process::run("cargo test", &mut cargo, LIMIT)?;
@@ -42,6 +43,14 @@ pub fn test(context: &Context) -> Result<Tally> {
         println!("{}", failures(&output.stdout));
         println!("{}", process::tail(&output.stderr, 30));
     }
+    Ok(checks.tally())
+}
+
+/// Builds all programs in one run of cargo, which keeps the processors busier than building each when a stage needs it.
+pub fn build(context: &Context) -> Result<Tally> {
+    let names = [&PROGRAMS.map(|(name, _)| name)[..], &[simulation::PROGRAM]].concat();
+    let mut checks = Checks::new();
+    checks.check("cargo build", Build::Verify.run(context, &names).map(drop));
     Ok(checks.tally())
 }
 

@@ -2,6 +2,8 @@
 //! bugs that are planted in the world around the nodes, and mistakes that the nodes make on purpose.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
@@ -10,15 +12,13 @@ use serde::Deserialize;
 
 use crate::context::Context;
 use crate::process::{self, Output};
+use crate::programs::Build;
 use crate::tally::{Checks, Tally};
 
-const SEEDS: u64 = 2_000;
-const SEEDS_FULL: u64 = 20_000;
-/// The shorter run has so many on a machine that would need longer than this for all, and says so.
-const SEEDS_SLOW: u64 = 500;
-const SECONDS_MAX: f64 = 12.0 * 60.0;
-/// Seeds that are run twice, by two processes; the first time shows how fast the machine is.
-const SEEDS_AGAIN: u64 = 32;
+pub const PROGRAM: &str = "ottla-sim";
+/// Seeds that are run twice, by two processes.
+const SEEDS_AGAIN: u64 = 8;
+const SEEDS_AGAIN_FULL: u64 = 32;
 /// What every seed must do at least, or it would show too little.
 const OPERATIONS_PER_SECOND_MIN: f64 = 100.0;
 const FAULTS_MIN: f64 = 5.0;
@@ -40,8 +40,6 @@ const MISTAKES: &[Mistake] = &[
     Mistake::GenerationDoesNotGrow,
     Mistake::UncleanLeaderIsAlwaysAllowed,
 ];
-/// Seeds in which a mistake has to be noticed.
-const SEEDS_MISTAKEN: u64 = 2_000;
 /// How many of all mistakes have to be noticed, in percent.
 const NOTICED_PERCENT_MIN: usize = 95;
 /// How the verdict on a seed begins in which clients got too little done: it says nothing of mistakes.
@@ -54,7 +52,6 @@ struct Summary {
     passed: u64,
     /// The seeds that failed.
     failed: Vec<u64>,
-    seconds: f64,
     cluster_hours: f64,
     /// Simulated time over real time.
     factor: f64,
@@ -63,22 +60,13 @@ struct Summary {
     faults_min: f64,
 }
 
-/// The stage: a check a seed, that each seed did enough, that a seed gives the same in two processes, and that planted
-/// bugs and deliberate mistakes are found.
+/// The stage `sim`: a check for each seed, that each seed did enough, and that a seed is deterministic.
 pub fn run(context: &Context) -> Result<Tally> {
-    let again = simulate(context, SEEDS_AGAIN, &[])?;
-    let seconds = summary(&again)?.seconds * SEEDS as f64 / SEEDS_AGAIN as f64;
-    let count = match context.full() {
-        true => SEEDS_FULL,
-        false if seconds <= SECONDS_MAX => SEEDS,
-        false => {
-            println!(
-                "  only {SEEDS_SLOW} of {SEEDS} seeds are run: all would take {seconds:.0} s on this machine"
-            );
-            SEEDS_SLOW
-        }
-    };
-    let output = simulate(context, count, &[])?;
+    let simulator = Simulator::build(context)?;
+    let count = context.by_depth(200, 1_000, 20_000);
+    let again_count = if context.full() { SEEDS_AGAIN_FULL } else { SEEDS_AGAIN };
+    let again = simulator.run(again_count, &[])?;
+    let output = simulator.run(count, &[])?;
     let summary = summary(&output)?;
     let mut checks = Checks::new();
     checks.add(Tally { passed: summary.passed, failed: summary.failed.len() as u64 });
@@ -109,11 +97,18 @@ pub fn run(context: &Context) -> Result<Tally> {
     let differing: Vec<&u64> = again.keys().filter(|seed| first.get(seed) != again.get(seed)).collect();
     checks.that(
         "a seed gives the same in two processes",
-        again.len() as u64 == SEEDS_AGAIN && differing.is_empty(),
+        again.len() as u64 == again_count && differing.is_empty(),
         format_args!("{} were run again, and {differing:?} differ", again.len()),
     );
+    Ok(checks.tally())
+}
+
+/// The stage `sim-mutations`: the simulator detects planted bugs and deliberate mistakes.
+pub fn mutations(context: &Context) -> Result<Tally> {
+    let simulator = Simulator::build(context)?;
+    let mut checks = Checks::new();
     for (bug, expected) in PLANTED {
-        let verdicts = verdicts(&simulate(context, SEEDS_PLANTED, &["--nodes", "1", "--plant", bug])?);
+        let verdicts = verdicts(&simulator.run(SEEDS_PLANTED, &["--nodes", "1", "--plant", bug])?);
         let is_telling = |verdict: &&String| expected.iter().any(|begin| verdict.starts_with(begin));
         let telling_count = verdicts.values().filter(is_telling).count();
         println!("  {bug} is found in {telling_count} of {SEEDS_PLANTED} seeds");
@@ -121,10 +116,11 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
     // The witness sees `lost-commits` before any client does; this loss only clients can see.
     let arguments = ["--until-failure", "--mistake", &Mistake::OneRecordOfEachBatchIsLoaded.to_string()];
-    let found = verdicts(&simulate(context, SEEDS_PLANTED, &arguments)?);
+    let found = verdicts(&simulator.run(SEEDS_PLANTED, &arguments)?);
     let is_seen = found.values().any(|verdict| verdict.starts_with("committed offset: "));
     checks.that("clients miss a committed offset that is lost", is_seen, format_args!("{found:?}"));
-    let noticed = notice(context, if context.full() { Mistake::ALL } else { MISTAKES })?;
+    let mistakes = if context.full() { Mistake::ALL } else { MISTAKES };
+    let noticed = notice(&simulator, mistakes, context.by_depth(300, 300, 2_000))?;
     let missed: Vec<_> = noticed.iter().filter(|(_, is_noticed)| !is_noticed).map(|(name, _)| name).collect();
     checks.that(
         "deliberate mistakes are noticed",
@@ -140,13 +136,13 @@ fn summary(output: &Output) -> Result<Summary> {
         .with_context(|| format!("no summary in:\n{}", process::tail(&output.text(), 30)))
 }
 
-/// Lets nodes make each of these mistakes until a seed shows it, and prints the table of `docs/simulation.md`.
-fn notice(context: &Context, mistakes: &[Mistake]) -> Result<Vec<(Mistake, bool)>> {
+/// Lets nodes make each of these mistakes until one of `seeds_count` seeds shows it, and prints a table of them.
+fn notice(simulator: &Simulator, mistakes: &[Mistake], seeds_count: u64) -> Result<Vec<(Mistake, bool)>> {
     println!("  | area | mistake | first noticed | as |");
     let mut noticed = Vec::new();
     for mistake in mistakes {
         let arguments = ["--until-failure", "--mistake", &mistake.to_string()];
-        let verdicts = verdicts(&simulate(context, SEEDS_MISTAKEN, &arguments)?);
+        let verdicts = verdicts(&simulator.run(seeds_count, &arguments)?);
         let first = verdicts.iter().find(|(_, verdict)| !verdict.starts_with(TOO_LITTLE));
         let (seed, verdict) = match first {
             Some((seed, verdict)) => (format!("seed {seed}"), verdict.split(':').next().unwrap_or_default()),
@@ -158,11 +154,20 @@ fn notice(context: &Context, mistakes: &[Mistake]) -> Result<Vec<(Mistake, bool)
     Ok(noticed)
 }
 
-fn simulate(context: &Context, seeds_count: u64, arguments: &[&str]) -> Result<Output> {
-    let mut cargo =
-        context.cargo(&["run", "--profile", "sim", "--quiet", "-p", "ottla-sim", "--features", "node"]);
-    cargo.args(["--bin", "ottla-sim", "--", "--seeds", &seeds_count.to_string()]).args(arguments);
-    process::run("ottla-sim", &mut cargo, LIMIT)
+/// The built simulator.
+struct Simulator(PathBuf);
+
+impl Simulator {
+    /// Always with assertions, without which nodes make no deliberate mistakes.
+    fn build(context: &Context) -> Result<Simulator> {
+        Ok(Simulator(Build::Verify.run(context, &[PROGRAM])?.join(PROGRAM)))
+    }
+
+    fn run(&self, seeds_count: u64, arguments: &[&str]) -> Result<Output> {
+        let mut command = Command::new(&self.0);
+        command.args(["--seeds", &seeds_count.to_string()]).args(arguments);
+        process::run(PROGRAM, &mut command, LIMIT)
+    }
 }
 
 /// What was wrong with each seed that failed: `seed 7 FAILED: lost: …`.

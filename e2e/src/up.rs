@@ -36,16 +36,21 @@ pub fn run(context: &Context) -> Result<Tally> {
 /// A cluster that runs.
 pub struct Up {
     process: Process,
+    /// The `ottla` that started it.
+    cli: PathBuf,
     /// What it said once it was ready.
     ready: Value,
 }
 
 impl Up {
     pub fn start(context: &Context, file: &Path, data: &Path) -> Result<Up> {
+        Up::spawn(context, up(context, file, data)?.arg("--free-ports"))
+    }
+
+    /// Runs an `ottla up` command and waits until it is ready.
+    pub fn spawn(context: &Context, command: &mut Command) -> Result<Up> {
         let log = context.scratch("up")?.join("log");
-        let mut command = up(context, file, data)?;
-        command.args(["--free-ports", "-o", "json"]);
-        let mut process = Process::spawn("ottla up", &mut command, &log)?;
+        let mut process = Process::spawn("ottla up", command.args(["-o", "json"]), &log)?;
         let ready = process::wait_for("the cluster", LIMIT, || {
             let text = std::fs::read_to_string(&log)?;
             if let Some(status) = process.status()? {
@@ -55,7 +60,7 @@ impl Up {
             let whole = text.split_inclusive('\n').find(|line| line.starts_with('{') && line.ends_with('\n'));
             whole.map(serde_json::from_str::<Value>).transpose().map_err(Into::into)
         })?;
-        Ok(Up { process, ready })
+        Ok(Up { process, cli: command.get_program().into(), ready })
     }
 
     /// A part of what it said.
@@ -65,10 +70,10 @@ impl Up {
     }
 
     /// `ottla` against this cluster.
-    fn ottla(&self, context: &Context, arguments: &[&str], input: &str) -> Result<Output> {
+    pub fn ottla(&self, context: &Context, arguments: &[&str], input: &str) -> Result<Output> {
         let file = context.scratch("up")?.join("input");
         std::fs::write(&file, input)?;
-        let mut command = Command::new(context.cli()?);
+        let mut command = Command::new(&self.cli);
         command.args(arguments).env("OTTLA_BOOTSTRAP", self.text("/bootstrap")?);
         let name = arguments.join(" ");
         process::run_with_input(&name, &mut command, std::fs::File::open(file)?.into(), LIMIT)?.success(&name)
@@ -81,11 +86,17 @@ impl Up {
     }
 
     /// Waits until every replica is in sync.
-    fn in_sync(&self, context: &Context) -> Result<()> {
+    pub fn in_sync(&self, context: &Context) -> Result<()> {
         process::wait_for("all replicas to be in sync", LIMIT, || {
             let describe = self.ottla(context, &["topics", "describe", "--under-replicated"], "");
             Ok(describe.is_ok().then_some(()))
         })
+    }
+
+    /// Waits until it exits by itself, and returns the end of its output.
+    pub fn wait(mut self) -> Result<String> {
+        self.process.wait(Duration::MAX)?;
+        Ok(process::tail(&std::fs::read_to_string(self.process.log())?, 20))
     }
 
     /// Ends it by `signal`, and waits until its broker is gone too.

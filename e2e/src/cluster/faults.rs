@@ -23,13 +23,16 @@ const LIMIT: Duration = Duration::from_secs(180);
 /// What happens to a cluster; it ends once the cluster can recover.
 pub type Fault = fn(&mut Cluster, &Context) -> Result<()>;
 
+/// A partition's leader that is not the active controller is killed and started again.
+pub const KILLED_LEADER: (&str, Fault) = ("kill -9 of a leader", |cluster, context| {
+    let active = cluster.active_controller()?;
+    let leader = cluster.leaders(TOPIC)?.into_iter().find(|leader| *leader != active);
+    cluster.crash(&[leader.context("the active controller leads everything")?], context)
+});
+
 /// Whatever happens to machines.
 pub const FAULTS: &[(&str, Fault)] = &[
-    ("kill -9 of a leader", |cluster, context| {
-        let active = cluster.active_controller()?;
-        let leader = cluster.leaders(TOPIC)?.into_iter().find(|leader| *leader != active);
-        cluster.crash(&[leader.context("the active controller leads everything")?], context)
-    }),
+    KILLED_LEADER,
     ("kill -9 of the active controller", crash_active_controller),
     ("kill -9 of all", |cluster, context| cluster.crash(&[1, 2, 3], context)),
     ("SIGTERM of one after the other", |cluster, context| {

@@ -23,11 +23,7 @@ pub struct Network {
 
 impl Network {
     pub fn new(context: &Context) -> Result<Network> {
-        require::debian_packages(&[
-            ("iproute2", "/usr/sbin/ip"),
-            ("nftables", "/usr/sbin/nft"),
-            ("xfsprogs", "/usr/sbin/xfs_io"),
-        ])?;
+        require::namespace_tools()?;
         let network = Network { holder: hold(context, "network")? };
         let lines = "link set lo up\nlink add bridge type bridge\naddress add 10.0.0.254/24 dev bridge\n\
                      link set bridge up\n";

@@ -62,11 +62,7 @@ fn source(dir: &Path) -> PathBuf {
 
 fn build(dir: &Path) -> Result<()> {
     require::cmake()?;
-    require::debian_packages(&[
-        ("zlib1g-dev", "/usr/include/zlib.h"),
-        ("libzstd-dev", "/usr/include/zstd.h"),
-        ("libssl-dev", "/usr/include/openssl/ssl.h"),
-    ])?;
+    require::librdkafka_headers()?;
     let manifest = format!(
         "[package]\nname = \"fetch\"\nversion = \"0.0.0\"\nedition = \"2024\"\n\n[workspace]\n\n\
          [dependencies]\nrdkafka-sys = {{ version = \"={}\", default-features = false }}\n",

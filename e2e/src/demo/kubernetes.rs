@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 
 use crate::context::Context;
 use crate::kubernetes::{self, Kubernetes, Options};
+use crate::need::Need;
 use crate::process::{self, Output};
 use crate::{image, require};
 
@@ -31,9 +32,8 @@ struct Cluster {
 pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
     if let Some(cluster) = Cluster::current(context)? {
         let image = image.context(
-            "the Kubernetes of your kubeconfig answers, but it needs Ottla's image from a registry: write it with \
-             `cargo run -p ottla-e2e -- image`, push it, and name it with --image REGISTRY/ottla:TAG; or \
-             boot a Kubernetes for the demo with KUBECONFIG=/dev/null",
+            "the cluster of your kubeconfig needs Ottla's image in a registry: write it with `cargo dist`, push \
+             it, and pass --image REGISTRY/ottla:TAG; or set KUBECONFIG=/dev/null to boot a cluster for the demo",
         )?;
         // Two operators would work on the same resources.
         let installed =
@@ -51,7 +51,14 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
         image.is_none(),
         "--image is for a Kubernetes of your own, and no kubeconfig names one that answers"
     );
-    println!("no kubeconfig names a Kubernetes that answers: booting one");
+    println!("no kubeconfig names a reachable cluster; booting one on this machine");
+    // Before the build, which takes minutes.
+    let missing = Need::Kubernetes.missing();
+    ensure!(
+        missing.is_empty(),
+        "cannot boot Kubernetes on this machine: {}. To use your own cluster instead, set KUBECONFIG and pass --image",
+        missing.join("; ")
+    );
     run_on_own(context, keep)
 }
 

@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::{Image, Written};
 use crate::context::Context;
-use crate::process;
+use crate::{process, require};
 
 /// Docker's own images are here: nobody else can give one this name, and `docker load` shows it as `ottla`.
 const REPOSITORY: &str = "docker.io/library/ottla";
@@ -22,23 +22,13 @@ pub fn reference() -> String {
 
 /// Writes the image to a file, its programs built when they are not.
 pub fn write(context: &Context, reference: &str, to: &Path) -> Result<Written> {
+    require::static_libc().context("cannot build the image's static programs")?;
     write_of(context, &context.programs()?, reference, to)
 }
 
 /// The same of the programs of any build.
 pub fn write_of(context: &Context, built: &[PathBuf], reference: &str, to: &Path) -> Result<Written> {
-    let dir = context.scratch("image")?;
-    let mut programs = Vec::new();
-    for program in built {
-        let stripped = dir.join(program.file_name().context("a program without a name")?);
-        ensure!(
-            is_static(&std::fs::read(program)?),
-            "{} needs a C library, which the image does not have: build it with -C target-feature=+crt-static",
-            program.display()
-        );
-        strip(program, &stripped)?;
-        programs.push(stripped);
-    }
+    let programs = stripped(context, built)?;
     let image = Image {
         reference,
         entrypoint: &["ottla"],
@@ -67,6 +57,23 @@ pub fn command(context: &Context, reference: Option<String>, to: &Path) -> Resul
     println!("{}", written.digest);
     println!("{} ({:.1} MB compressed)", to.display(), written.compressed_bytes as f64 / 1e6);
     Ok(())
+}
+
+/// Copies of static programs, without debug information.
+pub fn stripped(context: &Context, built: &[PathBuf]) -> Result<Vec<PathBuf>> {
+    let dir = context.scratch("stripped")?;
+    let mut programs = Vec::new();
+    for program in built {
+        let stripped = dir.join(program.file_name().context("a program without a name")?);
+        ensure!(
+            is_static(&std::fs::read(program)?),
+            "{} needs a C library, which the image does not have: build it with -C target-feature=+crt-static",
+            program.display()
+        );
+        strip(program, &stripped)?;
+        programs.push(stripped);
+    }
+    Ok(programs)
 }
 
 /// Without what only a debugger reads; names of functions stay, for backtraces.

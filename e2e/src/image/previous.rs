@@ -5,7 +5,8 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result};
 
-use crate::context::{BUILD_LIMIT, Context, PROGRAMS};
+use crate::context::Context;
+use crate::programs::{BUILD_LIMIT, PROGRAMS};
 use crate::{cache, process};
 
 /// The oldest commit whose nodes can be in one cluster with today's; it becomes the last release's once there is one.

@@ -50,16 +50,7 @@ impl Tools {
 
 /// Everything to boot with; about 10 minutes of two cores when all has to be built.
 pub fn prepare(context: &Context) -> Result<Tools> {
-    require::debian_packages(&[
-        ("containerd", "/usr/bin/containerd"),
-        ("runc", "/usr/sbin/runc"),
-        ("containernetworking-plugins", "/usr/lib/cni/ptp"),
-        ("nftables", "/usr/sbin/nft"),
-        ("iproute2", "/usr/sbin/ip"),
-        ("xfsprogs", "/usr/sbin/mkfs.xfs"),
-        ("mount", "/usr/sbin/losetup"),
-        ("util-linux", "/usr/bin/nsenter"),
-    ])?;
+    require::container_runtime()?;
     Ok(Tools {
         kube: group(context, "kube")?,
         etcd: group(context, "etcd")?,

@@ -13,9 +13,7 @@ use super::writer::while_writing;
 use super::{CLUSTER, POD, difference, manifest, topic};
 use crate::{broker, process};
 
-/// How often the operator is killed, in the gate and in full, and how long it may live in between.
-const KILLS: u32 = 8;
-const KILLS_FULL: u32 = 30;
+/// How long the operator may live between two kills.
 const LIFE_MAX_MS: u64 = 2500;
 /// Where it waits for two seconds before it ends a pod or deletes a claim.
 const LONGER_LIFE_MAX_MS: u64 = 5000;
@@ -144,7 +142,7 @@ fn while_killed(
 ) -> Result<()> {
     let seed = SystemTime::now().duration_since(UNIX_EPOCH)?.subsec_nanos();
     println!("         seed {seed}");
-    let wanted = if lab.context.full() { KILLS_FULL } else { KILLS };
+    let wanted = lab.context.by_depth(8, 16, 30);
     let left = AtomicU32::new(wanted);
     std::thread::scope(|scope| {
         let killer = scope.spawn(|| kill_operator(lab, seed, life_max_ms, counts, &left));
