@@ -53,46 +53,52 @@ spec:
                 type: string
             type: object
           spec:
-            description: What is wanted of a cluster.
+            description: Desired state of a Kafka cluster.
             properties:
               changes:
                 default:
                   mode: Automatic
-                description: How changes are carried out.
+                description: |-
+                  Controls when changes to the running cluster are applied: approval, maintenance windows, and whether a
+                  restart may make partitions unavailable.
                 properties:
                   allowUnavailable:
                     description: |-
-                      Whether partitions may be unavailable while a broker restarts that have no more replicas than a write needs
-                      (`min.insync.replicas`). If not, such a restart waits. The default is true for clusters of one broker, else
-                      false.
+                      Allows a broker restart that makes partitions unavailable because they have no more replicas than
+                      `min.insync.replicas`. If false, such a restart waits. Defaults to true for a single-broker cluster
+                      and to false otherwise.
                     type: boolean
                   mode:
                     default: Automatic
                     description: |-
-                      At once, or after approval.
-                      Automatic: Plans are carried out at once.
-                      Approve: A plan waits in `status.plan` until the annotation `ottla.dev/approved-plan` of the cluster is its hash.
+                      Whether changes are applied automatically or need approval.
+                      Automatic: Changes are applied without approval.
+                      Approve: Changes wait in `status.plan` until the cluster's `ottla.dev/approved-plan` annotation is set to
+                      `status.plan.hash`.
                     enum:
                     - Automatic
                     - Approve
                     type: string
                   windows:
-                    description: When changes of what runs may be made; at any time when there are none. Pods that do not get on are mended at once.
+                    description: |-
+                      Maintenance windows in which changes to the running cluster are applied. If empty, changes are applied
+                      at any time. A pod that fails to start is restarted with the corrected spec immediately, even outside
+                      a maintenance window.
                     items:
-                      description: A time that comes again and again.
+                      description: A recurring maintenance window.
                       properties:
                         cron:
-                          description: 'When it begins, as in a CronJob: minute, hour, day of the month, month, day of the week.'
+                          description: 'Start of the window, as a CronJob schedule: minute, hour, day of month, month, day of week.'
                           maxLength: 100
                           minLength: 9
                           type: string
                         duration:
-                          description: How long it is, as in `90m` or `4h`.
+                          description: Length of the window, for example `90m` or `4h`. At least 10 minutes.
                           maxLength: 5
                           minLength: 2
                           type: string
                         timeZone:
-                          description: Where the clock is that counts, as in `Europe/Prague`; UTC when missing.
+                          description: IANA time zone of the schedule, for example `Europe/Prague`. Defaults to UTC.
                           maxLength: 64
                           minLength: 1
                           type: string
@@ -117,15 +123,15 @@ spec:
                 additionalProperties:
                   maxLength: 4096
                   x-kubernetes-int-or-string: true
-                description: Keys of `server.properties`; booleans quoted.
+                description: Broker configuration, as keys of `server.properties`. Boolean values must be quoted.
                 maxProperties: 200
                 type: object
               deletionPolicy:
                 default: Retain
                 description: |-
-                  What becomes of the volumes when the cluster is deleted.
-                  Retain: They stay; the same resource applied again finds them.
-                  Delete: They are deleted.
+                  What happens to the PersistentVolumeClaims (PVCs) when the `KafkaCluster` is deleted.
+                  Retain: The data is kept, and can be used again if the resource is recreated.
+                  Delete: The data is deleted.
                 enum:
                 - Retain
                 - Delete
@@ -136,56 +142,60 @@ spec:
                   minimum: 0
                   type: integer
                 description: |-
-                  Levels of Kafka's features, as `metadata.version: 30`; those that are not named stay as they are. A level is
-                  raised once no node has to restart any more. After that an older image may not start.
+                  Kafka feature levels, for example `metadata.version: 30`. Features that are not listed keep their
+                  current level. A level is raised only after all pending restarts have finished. After that, an older
+                  image may be unable to start.
                 maxProperties: 16
                 type: object
               fencedBroker:
                 description: |-
-                  The id of a broker whose process shall not run. Its pod and its volume stay, to be looked into; restarts of others
-                  and moves of partitions wait meanwhile.
+                  Node ID of a broker to keep stopped. Its pod and PersistentVolumeClaims (PVCs) remain, so that its
+                  data can be inspected. While it is fenced, restarts of other nodes and partition reassignments wait.
                 format: int32
                 maximum: 1001000
                 minimum: 0
                 type: integer
               image:
                 description: |-
-                  The image of the nodes; another one restarts them, one after the other. Without it a new cluster gets the
-                  operator's own, and keeps the one that it has last served with (`status.image`).
+                  Container image of the Kafka nodes. Changing it triggers a rolling restart. If not set, a new cluster
+                  uses the operator's image, and an existing cluster keeps the image with which all its nodes were last
+                  ready (`status.image`).
                 maxLength: 512
                 minLength: 1
                 type: string
               listeners:
-                description: 'Where clients connect. One of type internal is needed: brokers use it among themselves.'
+                description: |-
+                  Listeners that clients connect to. At least one must be of type `internal`; under `ottla up`, the
+                  brokers also use it as the inter-broker listener.
                 items:
-                  description: Where clients connect.
+                  description: A listener that clients connect to.
                   properties:
                     authentication:
-                      description: How clients prove who they are. Not built yet.
+                      description: Client authentication. Not implemented yet.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     name:
-                      description: 'The listener''s name within its cluster: lower-case letters and digits, a letter first.'
+                      description: 'Name of the listener, unique within the cluster: lowercase letters and digits, starting with a letter.'
                       maxLength: 11
                       minLength: 1
                       type: string
                     port:
-                      description: The port of the brokers. 9090, 9091, 9404 and 9405 are Ottla's own.
+                      description: Port that the brokers listen on. Ports 9090, 9091, 9404 and 9405 are reserved by Ottla.
                       maximum: 65535
                       minimum: 1
                       type: integer
                     tls:
                       default: false
-                      description: Encrypts the connections. Not built yet.
+                      description: Enables TLS encryption. Not implemented yet.
                       type: boolean
                     type:
                       description: |-
-                        How it is reached.
-                        internal: From inside the Kubernetes cluster, by the pods' names.
-                        cluster-ip: From inside, by a Service each. Not built yet.
-                        nodeport: From outside, by ports of the Kubernetes nodes.
-                        loadbalancer: From outside, by load balancers. Not built yet.
-                        gateway: From outside, by the Gateway API. Not built yet.
+                        How the listener is exposed.
+                        internal: Inside the Kubernetes cluster, through the DNS names of the pods.
+                        cluster-ip: Inside the Kubernetes cluster, through a ClusterIP Service per broker. Not implemented yet.
+                        nodeport: Outside the Kubernetes cluster, through NodePort Services.
+                        loadbalancer: Outside the Kubernetes cluster, through LoadBalancer Services. Not implemented yet.
+                        gateway: Outside the Kubernetes cluster, through the Gateway API. Not implemented yet.
                       enum:
                       - internal
                       - cluster-ip
@@ -231,38 +241,42 @@ spec:
                 x-kubernetes-list-type: map
               paused:
                 default: false
-                description: Leaves everything that runs as it is; `status.plan` says what would be done.
+                description: |-
+                  If true, the operator makes no changes to the running cluster, except to renew certificates.
+                  `status.plan` lists the pending changes.
                 type: boolean
               pools:
-                description: The nodes, in groups of the same kind. At least one broker and one controller role among them.
+                description: |-
+                  Node pools: groups of nodes with the same roles, storage and resources. At least one pool must have
+                  the broker role, and at least one the controller role.
                 items:
-                  description: Nodes of the same kind.
+                  description: A group of nodes with the same roles, storage and resources.
                   properties:
                     firstNodeId:
                       default: 0
-                      description: The id of the pool's first node; further nodes count on from it. Cannot be changed.
+                      description: Node ID of the pool's first node. The other nodes are numbered consecutively from it. Immutable.
                       format: int32
                       maximum: 1000000
                       minimum: 0
                       type: integer
                     name:
-                      description: 'The pool''s name within its cluster: lower-case letters, digits and ''-''. Cannot be changed.'
+                      description: 'Name of the pool, unique within the cluster: lowercase letters, digits and ''-''. Immutable.'
                       maxLength: 40
                       minLength: 1
                       type: string
                     replicas:
-                      description: How many nodes it has.
+                      description: Number of nodes in the pool.
                       maximum: 1000
                       minimum: 1
                       type: integer
                     resources:
-                      description: What each broker may use of its machine.
+                      description: CPU and memory requests and limits of each node's broker container.
                       properties:
                         limits:
                           additionalProperties:
                             maxLength: 4096
                             x-kubernetes-int-or-string: true
-                          description: What it can never exceed.
+                          description: Resource limits for `cpu` and `memory`.
                           maxProperties: 2
                           type: object
                           x-kubernetes-validations:
@@ -279,7 +293,9 @@ spec:
                           additionalProperties:
                             maxLength: 4096
                             x-kubernetes-int-or-string: true
-                          description: What it is sure to get.
+                          description: |-
+                            Resource requests for `cpu` and `memory`. A request that is not set defaults to its limit, or without
+                            a limit to `cpu: 100m` and `memory: 128Mi`.
                           maxProperties: 2
                           type: object
                           x-kubernetes-validations:
@@ -299,12 +315,12 @@ spec:
                         reason: FieldValueForbidden
                         rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string(self.requests[name])) || !isQuantity(string(self.limits[name])) || quantity(string(self.requests[name])).compareTo(quantity(string(self.limits[name]))) <= 0)'
                     roles:
-                      description: What its nodes do.
+                      description: Roles of the pool's nodes (`process.roles`).
                       items:
                         description: |-
-                          What a node does.
-                          broker: Keeps partitions and serves clients.
-                          controller: Votes on the cluster's metadata.
+                          The role of a node.
+                          broker: Stores partitions and handles client requests.
+                          controller: Is a voter in the KRaft quorum that manages the cluster metadata.
                         enum:
                         - broker
                         - controller
@@ -314,15 +330,17 @@ spec:
                       type: array
                       x-kubernetes-list-type: set
                     storage:
-                      description: Each node's volumes.
+                      description: Persistent storage of each node.
                       properties:
                         class:
-                          description: The storage class; the default one when missing. Cannot be changed.
+                          description: Name of the StorageClass. If not set, the default StorageClass is used. Immutable.
                           maxLength: 253
                           minLength: 1
                           type: string
                         size:
-                          description: The size of each; can grow, never shrink.
+                          description: |-
+                            Size of each PersistentVolumeClaim (PVC). It can be increased if the StorageClass allows volume
+                            expansion, but not decreased.
                           maxLength: 32
                           x-kubernetes-int-or-string: true
                           x-kubernetes-validations:
@@ -330,7 +348,9 @@ spec:
                             reason: FieldValueForbidden
                             rule: string(self).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
                         volumes:
-                          description: How many each node has, each a log directory of its own; partitions are shared out among them. Cannot be changed.
+                          description: |-
+                            Number of PVCs per node (JBOD). Each is a separate log directory, and the node's partitions are
+                            distributed across them. Immutable.
                           maximum: 16
                           minimum: 1
                           type: integer
@@ -380,10 +400,14 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               rack:
-                description: Tells Kafka in which failure domain each broker is (`broker.rack`), and spreads them over these.
+                description: |-
+                  Enables rack awareness: sets each broker's `broker.rack` from a label of its Kubernetes node, and
+                  spreads the pods across those failure domains.
                 properties:
                   topologyKey:
-                    description: The label of the Kubernetes nodes that names their failure domain, as in `topology.kubernetes.io/zone`.
+                    description: |-
+                      Key of the Kubernetes node label that identifies the failure domain, for example
+                      `topology.kubernetes.io/zone`.
                     maxLength: 317
                     minLength: 1
                     type: string
@@ -399,13 +423,14 @@ spec:
                 default:
                   bytesPerSecond: 50Mi
                   mode: OnScale
-                description: When partitions are moved, so that all brokers have their share.
+                description: Controls automatic partition reassignment, which balances partitions across the brokers.
                 properties:
                   bytesPerSecond:
                     default: 50Mi
                     description: |-
-                      How many bytes a second each broker may send and receive for it, beside what clients write to the partitions that
-                      move. It is less while other replicas are not in sync.
+                      Replication throttle for reassignments: the bytes per second that each broker may send and receive, in
+                      addition to what clients produce to the partitions being reassigned. The operator lowers the rate
+                      while replicas of other partitions are out of sync.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -415,11 +440,13 @@ spec:
                   mode:
                     default: OnScale
                     description: |-
-                      What makes partitions move.
-                      Off: Nothing: new brokers stay empty until partitions are created on them or moved by hand, and a broker that is to go
-                      stays until it is empty. In YAML it needs quotes, or kubectl takes it for false.
-                      OnScale: Brokers that come and go.
-                      Always: Any difference between the brokers that is worth it.
+                      When the operator reassigns partitions.
+                      Off: No automatic rebalancing. New brokers stay empty until partitions are created on them or reassigned
+                      manually, and a scale-down waits until the brokers to be removed are empty. Quote the value in YAML
+                      (`"Off"`), or kubectl parses it as false.
+                      OnScale: When brokers are added or removed.
+                      Always: When brokers are added or removed, and whenever the brokers, or the volumes of one broker, are more
+                      than 10% out of balance.
                     enum:
                     - "Off"
                     - OnScale
@@ -434,15 +461,18 @@ spec:
               state:
                 default: Running
                 description: |-
-                  Whether the cluster runs.
-                  Running: It has all its pods.
-                  Stopped: All pods end once every replica is in sync. The volumes stay, and a cluster that runs again goes on from them.
+                  Whether the cluster is running or stopped.
+                  Running: All pods run.
+                  Stopped: All pods are shut down once every replica is in sync. The PVCs are kept, and the cluster resumes with
+                  its data when the state is set back to `Running`.
                 enum:
                 - Running
                 - Stopped
                 type: string
               topicNamespaces:
-                description: Other namespaces whose `KafkaTopic` resources may belong to this cluster; `*` stands for all.
+                description: |-
+                  Other namespaces whose `KafkaTopic` resources are allowed to reference this cluster. `*` allows all
+                  namespaces.
                 items:
                   maxLength: 63
                   minLength: 1
@@ -573,40 +603,46 @@ spec:
               rule: '!has(self.config) || !(''ottla.http.listener'' in self.config)'
           status:
             default: {}
-            description: What the operator says of a `KafkaCluster`.
+            description: Observed state of a `KafkaCluster`.
             properties:
               balancedBrokers:
-                description: The brokers that have got their share of the partitions. Others get theirs once all nodes are ready.
+                description: |-
+                  IDs of the brokers that have received their share of the partitions. Partitions are reassigned to the
+                  other brokers once all nodes are ready.
                 items:
                   format: int32
                   type: integer
                 type: array
               clusterId:
-                description: Kafka's id of the cluster.
+                description: Kafka cluster ID.
                 type: string
               conditions:
-                description: '`Ready` always; `Reconciling` while something changes; `Stalled` when a person must act.'
+                description: |-
+                  Status conditions. `Ready` is always present, `Reconciling` while a change is in progress, and
+                  `Stalled` when manual intervention is required.
                 items:
-                  description: One aspect of a resource's state, as in all of Kubernetes.
+                  description: A standard Kubernetes status condition.
                   properties:
                     lastTransitionTime:
-                      description: When `status` changed last, in RFC 3339.
+                      description: Time at which `status` last changed, in RFC 3339 format.
                       type: string
                     message:
-                      description: Why, for people, and what to do next.
+                      description: Human-readable explanation of the status, and what to do next.
                       type: string
                     observedGeneration:
-                      description: The generation of the resource that this is about.
+                      description: The `metadata.generation` that the condition is based on.
                       format: int64
                       type: integer
                     reason:
-                      description: Why, in one CamelCase word.
+                      description: Machine-readable reason for the status, in CamelCase.
                       type: string
                     status:
-                      description: '`True`, `False` or `Unknown`.'
+                      description: 'Status of the condition: `True`, `False` or `Unknown`.'
                       type: string
                     type:
-                      description: '`Ready`, `Reconciling`, `Stalled`, or one of the domain''s.'
+                      description: |-
+                        Type of the condition: `Ready`, `Reconciling`, `Stalled`, or a more specific type such as `Available`
+                        or `StorageReady`.
                       type: string
                   required:
                   - type
@@ -621,15 +657,15 @@ spec:
                 x-kubernetes-list-type: map
               features:
                 additionalProperties:
-                  description: One of Kafka's features.
+                  description: The levels of a Kafka feature.
                   properties:
                     level:
-                      description: The level that the cluster uses.
+                      description: Finalized level that the cluster uses.
                       maximum: 32767
                       minimum: -32768
                       type: integer
                     supported:
-                      description: The highest that `spec.features` can ask for with this image.
+                      description: Highest level that the current image supports, and so the maximum for `spec.features`.
                       maximum: 32767
                       minimum: -32768
                       type: integer
@@ -637,21 +673,21 @@ spec:
                   - level
                   - supported
                   type: object
-                description: Kafka's features, by name.
+                description: Kafka feature levels, by feature name.
                 type: object
               image:
-                description: The image that all nodes have last served with.
+                description: The image with which all nodes were last ready.
                 type: string
               listeners:
-                description: Where clients connect.
+                description: Bootstrap addresses of the listeners.
                 items:
-                  description: Where clients connect.
+                  description: The bootstrap address of a listener.
                   properties:
                     bootstrap:
-                      description: '`host:port`, several separated by commas.'
+                      description: 'Value for the clients'' `bootstrap.servers`: a comma-separated list of `host:port`.'
                       type: string
                     name:
-                      description: The listener's name in the spec.
+                      description: Name of the listener in `spec.listeners`.
                       type: string
                   required:
                   - name
@@ -662,67 +698,73 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               nodes:
-                description: Ready nodes of all, as `1/1`.
+                description: Number of ready nodes and total number of nodes, for example `1/1`.
                 type: string
               observedGeneration:
                 default: -1
-                description: The generation that the rest is about; -1 until the operator has looked.
+                description: The `metadata.generation` that this status is based on; -1 until the first reconciliation.
                 format: int64
                 type: integer
               plan:
-                description: What is still to be done to what runs.
+                description: Pending changes to the running cluster.
                 properties:
                   clients:
-                    description: What else clients will notice.
+                    description: Other effects of the plan on clients.
                     items:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
                   hash:
-                    description: 'Names what is wanted, for `changes.mode: Approve`.'
+                    description: |-
+                      Hash of the desired state. With `spec.changes.mode: Approve`, set the `ottla.dev/approved-plan`
+                      annotation to this value to approve the plan.
                     type: string
                   moves:
-                    description: Partitions that are to move between brokers, or between the volumes of one.
+                    description: Pending and ongoing partition reassignments, between brokers or between the volumes of one broker.
                     properties:
                       bytes:
-                        description: What is left to copy for them.
+                        description: Number of bytes left to copy.
                         minimum: 0
                         type: integer
                       names:
-                        description: Which ones, by topic, as `orders-0,3,4`; of many only the first.
+                        description: The partitions, with one entry per topic, for example `orders-0,3,4`. Long lists are truncated.
                         items:
                           type: string
                         type: array
                         x-kubernetes-list-type: atomic
                       partitions:
-                        description: How many have not arrived yet.
+                        description: Number of partitions whose reassignment has not completed.
                         minimum: 0
                         type: integer
                       rebalance:
                         default: true
-                        description: Whether brokers get or lose their share, and not only topics some replicas.
+                        description: |-
+                          True if partitions are being rebalanced across brokers; false if the reassignments only change the
+                          replication factor of topics.
                         type: boolean
                       seconds:
-                        description: How long that takes at least, as fast as brokers may copy now.
+                        description: Minimum remaining time in seconds, at the current replication throttle.
                         minimum: 0
                         type: integer
                       since:
-                        description: Since when the operator that wrote this looks after them, in RFC 3339.
+                        description: |-
+                          Time at which the operator process that wrote this status started to manage the reassignments, in RFC
+                          3339 format.
                         type: string
                     required:
                     - partitions
                     - bytes
                     type: object
                   restarts:
-                    description: Restarts that are to come, with their reasons.
+                    description: Pending pod restarts, with their reasons.
                     items:
-                      description: A restart that is to come.
+                      description: A pending pod restart.
                       properties:
                         pod:
-                          description: The pod.
+                          description: Name of the pod.
                           type: string
                         reasons:
-                          description: Why, most urgent first.
+                          description: Reasons for the restart, most urgent first.
                           items:
                             type: string
                           type: array
@@ -737,14 +779,14 @@ spec:
                     x-kubernetes-list-type: map
                   unavailable:
                     description: |-
-                      Partitions that are unavailable while one of their brokers restarts, as in `moves.names`: they have no more replicas
-                      than a write needs.
+                      Partitions that will be unavailable while one of their brokers restarts, because they have no more
+                      replicas than `min.insync.replicas`. The format is that of `moves.names`.
                     items:
                       type: string
                     type: array
                     x-kubernetes-list-type: atomic
                   withoutRestart:
-                    description: What changes without a restart, as far as it waits.
+                    description: Pending changes that do not require a restart.
                     items:
                       type: string
                     type: array
@@ -753,19 +795,19 @@ spec:
                 - hash
                 type: object
               pools:
-                description: The pools' nodes.
+                description: Node counts of each pool.
                 items:
-                  description: A pool's nodes.
+                  description: The node counts of a pool.
                   properties:
                     name:
-                      description: The pool's name in the spec.
+                      description: Name of the pool in `spec.pools`.
                       type: string
                     ready:
-                      description: How many of them are ready.
+                      description: Number of ready nodes in the pool.
                       minimum: 0
                       type: integer
                     replicas:
-                      description: How many nodes there are.
+                      description: Number of nodes in the pool.
                       minimum: 0
                       type: integer
                   required:
@@ -778,65 +820,71 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               preview:
-                description: What another spec would change, for whoever asks by the annotation `ottla.dev/preview`, as `ottla plan` does.
+                description: Dry-run result for the spec in the `ottla.dev/preview` annotation, which `ottla plan` sets.
                 properties:
                   of:
-                    description: The CRC-32C of the annotation that is answered.
+                    description: CRC-32C of the `ottla.dev/preview` annotation that this result belongs to.
                     type: string
                   plan:
-                    description: What would be done to what runs; nothing when it would stay as it is.
+                    description: Changes that the proposed spec would make to the running cluster. Absent if there are none.
                     properties:
                       clients:
-                        description: What else clients will notice.
+                        description: Other effects of the plan on clients.
                         items:
                           type: string
                         type: array
                         x-kubernetes-list-type: atomic
                       hash:
-                        description: 'Names what is wanted, for `changes.mode: Approve`.'
+                        description: |-
+                          Hash of the desired state. With `spec.changes.mode: Approve`, set the `ottla.dev/approved-plan`
+                          annotation to this value to approve the plan.
                         type: string
                       moves:
-                        description: Partitions that are to move between brokers, or between the volumes of one.
+                        description: Pending and ongoing partition reassignments, between brokers or between the volumes of one broker.
                         properties:
                           bytes:
-                            description: What is left to copy for them.
+                            description: Number of bytes left to copy.
                             minimum: 0
                             type: integer
                           names:
-                            description: Which ones, by topic, as `orders-0,3,4`; of many only the first.
+                            description: The partitions, with one entry per topic, for example `orders-0,3,4`. Long lists are truncated.
                             items:
                               type: string
                             type: array
                             x-kubernetes-list-type: atomic
                           partitions:
-                            description: How many have not arrived yet.
+                            description: Number of partitions whose reassignment has not completed.
                             minimum: 0
                             type: integer
                           rebalance:
                             default: true
-                            description: Whether brokers get or lose their share, and not only topics some replicas.
+                            description: |-
+                              True if partitions are being rebalanced across brokers; false if the reassignments only change the
+                              replication factor of topics.
                             type: boolean
                           seconds:
-                            description: How long that takes at least, as fast as brokers may copy now.
+                            description: Minimum remaining time in seconds, at the current replication throttle.
                             minimum: 0
                             type: integer
                           since:
-                            description: Since when the operator that wrote this looks after them, in RFC 3339.
+                            description: |-
+                              Time at which the operator process that wrote this status started to manage the reassignments, in RFC
+                              3339 format.
                             type: string
                         required:
                         - partitions
                         - bytes
                         type: object
                       restarts:
-                        description: Restarts that are to come, with their reasons.
+                        description: Pending pod restarts, with their reasons.
                         items:
-                          description: A restart that is to come.
+                          description: A pending pod restart.
                           properties:
                             pod:
-                              description: The pod.
+                              description: Name of the pod.
                               type: string
                             reasons:
-                              description: Why, most urgent first.
+                              description: Reasons for the restart, most urgent first.
                               items:
                                 type: string
                               type: array
@@ -851,14 +899,14 @@ spec:
                         x-kubernetes-list-type: map
                       unavailable:
                         description: |-
-                          Partitions that are unavailable while one of their brokers restarts, as in `moves.names`: they have no more replicas
-                          than a write needs.
+                          Partitions that will be unavailable while one of their brokers restarts, because they have no more
+                          replicas than `min.insync.replicas`. The format is that of `moves.names`.
                         items:
                           type: string
                         type: array
                         x-kubernetes-list-type: atomic
                       withoutRestart:
-                        description: What changes without a restart, as far as it waits.
+                        description: Pending changes that do not require a restart.
                         items:
                           type: string
                         type: array
@@ -867,7 +915,7 @@ spec:
                     - hash
                     type: object
                   problems:
-                    description: What would be in the way.
+                    description: Problems that would block the proposed spec.
                     items:
                       type: string
                     type: array
@@ -876,7 +924,9 @@ spec:
                 - of
                 type: object
               upgradingTo:
-                description: The operator's new image that the cluster has not served with yet. Clusters that follow it get it one after the other.
+                description: |-
+                  The operator's new image, while this cluster is being upgraded to it. Clusters that follow the
+                  operator's image (the chart's `upgradeClusters`) are upgraded one at a time.
                 type: string
             type: object
         required:

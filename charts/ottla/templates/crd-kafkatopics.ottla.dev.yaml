@@ -61,23 +61,23 @@ spec:
                 type: string
             type: object
           spec:
-            description: What is wanted of a topic.
+            description: Desired state of a Kafka topic.
             properties:
               adopt:
                 default: false
                 description: |-
-                  Take over a topic of that name that exists already, and make it what this says; with `drift.mode: Observe` it stays
-                  as it is until this changes.
+                  If true, the resource adopts an existing Kafka topic of the same name and updates it to match this
+                  spec. With `drift.mode: Observe`, the adopted topic is left unchanged until the spec changes.
                 type: boolean
               cluster:
-                description: The `KafkaCluster` it belongs to. Cannot be changed once the topic exists.
+                description: Name of the `KafkaCluster` that the topic belongs to. Immutable once the topic exists.
                 maxLength: 253
                 minLength: 1
                 type: string
               clusterNamespace:
                 description: |-
-                  The cluster's namespace when it is another one; the cluster has to take topics of this one
-                  (`spec.topicNamespaces`). Cannot be changed once the topic exists.
+                  Namespace of the `KafkaCluster`, if it differs from this resource's. The cluster must allow this
+                  resource's namespace in its `spec.topicNamespaces`. Immutable once the topic exists.
                 maxLength: 63
                 minLength: 1
                 type: string
@@ -85,43 +85,44 @@ spec:
                 additionalProperties:
                   maxLength: 4096
                   x-kubernetes-int-or-string: true
-                description: The topic's configuration; booleans quoted.
+                description: Topic configuration, for example `retention.ms`. Boolean values must be quoted.
                 maxProperties: 100
                 type: object
               deletionPolicy:
                 description: |-
-                  What becomes of the topic when this is deleted.
-                  Retain: They stay; the same resource applied again finds them.
-                  Delete: They are deleted.
+                  What happens to the topic and its records when the `KafkaTopic` is deleted. Defaults to `Delete`. To
+                  manage a retained topic with a new resource, set `adopt: true`.
+                  Retain: The data is kept, and can be used again if the resource is recreated.
+                  Delete: The data is deleted.
                 enum:
                 - Retain
                 - Delete
                 type: string
               drift:
-                description: What becomes of changes that others make in Kafka.
+                description: 'How the operator handles drift: changes made to the topic directly in Kafka.'
                 properties:
                   keys:
                     additionalProperties:
                       description: |-
-                        What becomes of a change that others make in Kafka.
-                        Enforce: It is set back.
-                        Observe: It is told, and stays until the resource changes.
-                        Ignore: It stays; what the resource says counts when the topic is created.
+                        How the operator handles a change made directly in Kafka.
+                        Enforce: The change is reverted.
+                        Observe: The change is reported in the status, and is kept until the spec changes.
+                        Ignore: The change is kept. The value in the spec applies only when the topic is created.
                       enum:
                       - Enforce
                       - Observe
                       - Ignore
                       type: string
-                    description: Of single keys of `config`, and of `partitions` and `replicas`.
+                    description: 'Drift modes for individual settings: keys of `config`, `partitions` and `replicas`.'
                     maxProperties: 100
                     type: object
                   mode:
                     default: Enforce
                     description: |-
-                      Of all that `keys` does not name.
-                      Enforce: It is set back.
-                      Observe: It is told, and stays until the resource changes.
-                      Ignore: It stays; what the resource says counts when the topic is created.
+                      Drift mode for all settings that are not listed in `keys`.
+                      Enforce: The change is reverted.
+                      Observe: The change is reported in the status, and is kept until the spec changes.
+                      Ignore: The change is kept. The value in the spec applies only when the topic is created.
                     enum:
                     - Enforce
                     - Observe
@@ -130,22 +131,22 @@ spec:
                 type: object
               partitions:
                 default: 1
-                description: How many partitions it has; can grow, never shrink.
+                description: Number of partitions. It can be increased, but not decreased.
                 format: int32
                 maximum: 100000
                 minimum: 1
                 type: integer
               replicas:
                 description: |-
-                  How many brokers keep each partition; as many as `default.replication.factor` says when missing, which is 3 where
-                  there are 3 brokers.
+                  Replication factor. Defaults to the cluster's `default.replication.factor`, which is 3 in a cluster of
+                  three or more brokers.
                 maximum: 1000
                 minimum: 1
                 type: integer
               topicName:
                 description: |-
-                  The topic's name when it is not the resource's: Kafka allows more characters than Kubernetes. Cannot be changed
-                  once the topic exists.
+                  Name of the topic in Kafka. Defaults to `metadata.name`; set it for a name that is valid in Kafka but
+                  not in Kubernetes. Immutable once the topic exists.
                 maxLength: 249
                 minLength: 1
                 type: string
@@ -163,35 +164,39 @@ spec:
               rule: '!has(self.topicName) || !(self.topicName in [''__consumer_offsets'', ''__transaction_state'', ''__share_group_state''])'
           status:
             default: {}
-            description: What the operator says of a `KafkaTopic`.
+            description: Observed state of a `KafkaTopic`.
             properties:
               appliedGeneration:
-                description: The last generation that was carried out.
+                description: The last `metadata.generation` that was applied to the topic in Kafka.
                 format: int64
                 type: integer
               conditions:
-                description: '`Ready` always; `Reconciling` while something changes; `Stalled` when a person must act.'
+                description: |-
+                  Status conditions. `Ready` is always present, `Reconciling` while a change is in progress, and
+                  `Stalled` when manual intervention is required.
                 items:
-                  description: One aspect of a resource's state, as in all of Kubernetes.
+                  description: A standard Kubernetes status condition.
                   properties:
                     lastTransitionTime:
-                      description: When `status` changed last, in RFC 3339.
+                      description: Time at which `status` last changed, in RFC 3339 format.
                       type: string
                     message:
-                      description: Why, for people, and what to do next.
+                      description: Human-readable explanation of the status, and what to do next.
                       type: string
                     observedGeneration:
-                      description: The generation of the resource that this is about.
+                      description: The `metadata.generation` that the condition is based on.
                       format: int64
                       type: integer
                     reason:
-                      description: Why, in one CamelCase word.
+                      description: Machine-readable reason for the status, in CamelCase.
                       type: string
                     status:
-                      description: '`True`, `False` or `Unknown`.'
+                      description: 'Status of the condition: `True`, `False` or `Unknown`.'
                       type: string
                     type:
-                      description: '`Ready`, `Reconciling`, `Stalled`, or one of the domain''s.'
+                      description: |-
+                        Type of the condition: `Ready`, `Reconciling`, `Stalled`, or a more specific type such as `Available`
+                        or `StorageReady`.
                       type: string
                   required:
                   - type
@@ -206,23 +211,23 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 default: -1
-                description: The generation that the rest is about; -1 until the operator has looked.
+                description: The `metadata.generation` that this status is based on; -1 until the first reconciliation.
                 format: int64
                 type: integer
               partitions:
-                description: How many partitions the topic has.
+                description: Current number of partitions.
                 format: int32
                 type: integer
               replicas:
-                description: How many replicas each partition has.
+                description: Current replication factor.
                 maximum: 32767
                 minimum: -32768
                 type: integer
               topicId:
-                description: Kafka's id of the topic.
+                description: Kafka topic ID.
                 type: string
               topicName:
-                description: The topic's name in Kafka.
+                description: Name of the topic in Kafka.
                 type: string
             type: object
         required:
