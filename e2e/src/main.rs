@@ -202,7 +202,8 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             Ok(stage::verify(&context, &stages))
         }
         Command::Demo { keep, kubernetes, image } => {
-            let context = Context::new(if kubernetes { Build::DemoImage } else { Build::Demo }, programs)?;
+            // An image needs static programs. The tests' build has them, so `cargo verify` need not build them again.
+            let context = Context::new(if kubernetes { Build::Verify } else { Build::Demo }, programs)?;
             match kubernetes {
                 true => demo::kubernetes::run(&context, image.as_deref(), keep)?,
                 false => demo::run(&context, keep)?,

@@ -25,8 +25,6 @@ pub enum Build {
     Verify,
     /// Dynamically linked, so that it shares its dependencies with the harness that `cargo demo` has just built.
     Demo,
-    /// The demo profile, statically linked for a container image.
-    DemoImage,
     /// Fully optimised: what is released and measured.
     Release,
 }
@@ -35,7 +33,7 @@ impl Build {
     fn profile(self) -> &'static str {
         match self {
             Build::Verify => "verify",
-            Build::Demo | Build::DemoImage => "demo",
+            Build::Demo => "demo",
             Build::Release => "release",
         }
     }
