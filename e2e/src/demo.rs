@@ -73,10 +73,17 @@ pub fn run(context: &Context, keep: bool) -> Result<()> {
     up.end(Signal::TERM)
 }
 
+/// The stage `quickstart`: the demo without Kubernetes.
+pub fn local_stage(context: &Context) -> Result<Tally> {
+    let mut checks = Checks::new();
+    checks.check("the quickstart runs, a million records go in and come out again", run(context, false));
+    Ok(checks.tally())
+}
+
 /// Both demos as checks.
 pub fn stage(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    checks.check("the quickstart runs, a million records go in and come out again", run(context, false));
+    checks.add(local_stage(context)?);
     checks.check("it does on a Kubernetes too", kubernetes::run_on_own(context, false));
     Ok(checks.tally())
 }

@@ -56,9 +56,14 @@ impl Need {
             Need::Cxx => vec![require::on_path("g++", "g++")],
             Need::Git => vec![require::on_path("git", "git")],
             Need::StaticLibc => vec![require::static_libc()],
-            Need::Root => vec![require::root(), require::namespace_tools()],
+            Need::Root => vec![require::root().and_then(|()| require::namespace_tools())],
             Need::Kubernetes => {
-                vec![require::root(), require::go(), require::static_libc(), require::container_runtime()]
+                let mut results = vec![require::root(), require::go(), require::static_libc()];
+                // Install nothing for a cluster that cannot boot anyway.
+                if results.iter().all(Result::is_ok) {
+                    results.push(require::container_runtime());
+                }
+                results
             }
         };
         results.into_iter().filter_map(Result::err).map(|error| format!("{error:#}")).collect()

@@ -45,7 +45,14 @@ impl Build {
         // `names`, nothing is compiled twice.
         match self {
             Build::Release => cargo.args(PROGRAMS.iter().flat_map(|(_, package)| ["--package", package])),
-            _ => cargo.arg("--workspace"),
+            Build::Verify => cargo.arg("--workspace"),
+            // With the selection of the `demo` alias.
+            Build::Demo => cargo.args(["--package", "ottla-e2e", "--features", "ottla-e2e/demo"]).args([
+                "--package",
+                "ottla-cli",
+                "--package",
+                "ottla-server",
+            ]),
         };
         cargo.args(names.iter().flat_map(|name| ["--bin", name]));
         let mut dir = context.target_directory()?;

@@ -5,12 +5,15 @@ use std::time::Duration;
 use anyhow::Result;
 
 use crate::context::Context;
+use crate::need::Need;
 use crate::process;
 use crate::programs::{Build, PROGRAMS};
 use crate::simulation;
 use crate::tally::{Checks, Tally};
 
 const LIMIT: Duration = Duration::from_secs(3600);
+/// The only test that runs rustfmt.
+const RUSTFMT_TEST: &str = "generated_code_is_fresh";
 
 /// `cargo fmt --check`.
 pub fn fmt(context: &Context) -> Result<Tally> {
@@ -32,6 +35,11 @@ pub fn test(context: &Context) -> Result<Tally> {
     let mut compile = context.cargo(&["test", "--workspace", "--no-run"]);
     process::run_visibly("cargo test --no-run", &mut compile, LIMIT)?;
     let mut cargo = context.cargo(&["test", "--workspace", "--no-fail-fast"]);
+    // The stage `fmt` has the same need, so the gate lists it at the end, and fails for it in CI.
+    if !Need::Rustfmt.missing().is_empty() {
+        println!("  the test {RUSTFMT_TEST} is not run: it needs rustfmt");
+        cargo.args(["--", "--skip", RUSTFMT_TEST]);
+    }
     cargo.envs(context.full().then_some(("OTTLA_FULL", "1")));
     let output = process::run("cargo test", &mut cargo, LIMIT)?;
     let counts = TestCounts::parse(&output.stdout);

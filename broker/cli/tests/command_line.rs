@@ -103,7 +103,7 @@ fn text(bytes: &[u8]) -> &str {
 }
 
 fn check_golden(name: &str, actual: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);
+    let path = Path::new("tests/golden").join(name);
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(&path, actual).expect("the golden file can be written");
     }
@@ -153,8 +153,8 @@ fn every_example_file_is_listed_and_printed_without_a_checkout() {
     let dir = tempfile::tempdir().unwrap();
     let list = ottla(dir.path(), &["example"]).stdout;
     let listed: Vec<&str> = text(&list).lines().filter_map(|line| line.split(' ').next()).collect();
-    let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples");
-    assert_eq!(listed.len(), std::fs::read_dir(&examples).unwrap().count(), "{listed:?}");
+    let examples = Path::new("../../examples");
+    assert_eq!(listed.len(), std::fs::read_dir(examples).unwrap().count(), "{listed:?}");
     for name in listed {
         let file = std::fs::read_to_string(examples.join(format!("{name}.yaml"))).unwrap();
         assert_eq!(text(&ottla(dir.path(), &["example", name]).stdout), file);

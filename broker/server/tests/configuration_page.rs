@@ -139,10 +139,10 @@ fn list<'a>(page: &mut String, keys: impl Iterator<Item = &'a ConfigKey>) {
 
 #[test]
 fn the_page_is_fresh() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/configuration.md");
+    let path = Path::new("../../docs/configuration.md");
     let wanted = page();
-    if std::fs::read_to_string(&path).ok().as_deref() != Some(&wanted) {
-        std::fs::write(&path, wanted).unwrap();
+    if std::fs::read_to_string(path).ok().as_deref() != Some(&wanted) {
+        std::fs::write(path, wanted).unwrap();
         panic!("docs/configuration.md was stale and has been regenerated: review and commit it");
     }
 }

@@ -19,7 +19,7 @@ use std::path::Path;
 #[test]
 fn generated_code_is_fresh() {
     const HINT: &str = "run: cargo run -p ottla-wire --example generate";
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let root = Path::new(".");
     let wanted = files::generate(root).unwrap();
     let there = files::existing(&root.join("src")).unwrap();
     let there: BTreeSet<_> = there.iter().collect();

@@ -29,7 +29,7 @@ type FieldPath = Vec<usize>;
 
 #[test]
 fn the_worst_frame_of_each_message_is_decoded_within_the_bound() {
-    let schemas = schema::read_all(&Path::new(env!("CARGO_MANIFEST_DIR")).join("schemas")).unwrap();
+    let schemas = schema::read_all(Path::new("schemas")).unwrap();
     let mut frames = 0;
     let mut worst = BTreeMap::new();
     for schema in &schemas {

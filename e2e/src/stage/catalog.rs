@@ -22,6 +22,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("node", 5, "one broker: start, bad configuration, stop, kill, HTTP endpoint", &[], node::run),
     Stage::gate("cli", 30, "the ottla command", &[], cli::run),
     Stage::gate("up", 15, "ottla up: restarts, a killed node, bad manifests", &[], up::run),
+    Stage::gate("quickstart", 5, "cargo demo without Kubernetes", &[], demo::local_stage),
     Stage::gate("agent", 10, "the sidecar of broker pods: volumes, configuration, probes", &[], agent::run),
     Stage::gate("released-data", 10, "data stored by released versions is read back", &[], released_data::run),
     Stage::gate("dist", 15, "the release's checksums; installation from its tarball", &[StaticLibc], install::tarball_stage),

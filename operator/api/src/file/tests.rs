@@ -148,7 +148,7 @@ fn errors_speak_of_the_file_and_not_of_its_parser() {
 fn a_laptop_refuses_what_kubernetes_refuses() {
     let rules: String = crate::crds().map(|crd| crd.to_string()).concat();
     let mut count = 0;
-    for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../e2e/invalid")).unwrap() {
+    for entry in std::fs::read_dir("../../e2e/invalid").unwrap() {
         let file = entry.unwrap().path();
         let name = file.file_stem().unwrap().to_string_lossy().into_owned();
         let text = std::fs::read_to_string(&file).unwrap();
@@ -183,7 +183,7 @@ fn a_laptop_refuses_what_kubernetes_refuses() {
 #[test]
 fn a_laptop_accepts_what_kubernetes_accepts() {
     for dir in ["e2e/valid", "examples"] {
-        for entry in std::fs::read_dir(format!("{}/../../{dir}", env!("CARGO_MANIFEST_DIR"))).unwrap() {
+        for entry in std::fs::read_dir(format!("../../{dir}")).unwrap() {
             let file = entry.unwrap().path();
             let name = file.display().to_string();
             read_documents(&name, &std::fs::read_to_string(&file).unwrap()).unwrap();

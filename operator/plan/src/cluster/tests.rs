@@ -237,7 +237,7 @@ fn the_quickstart_as_manifests() {
     let mut world = World::new(quickstart());
     let plan = world.reconcile();
     let text: String = plan.objects.iter().map(|(_, object)| format!("---\n{}", yaml(object))).collect();
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/src/cluster/quickstart.yaml");
+    let path = "src/cluster/quickstart.yaml";
     if std::fs::read_to_string(path).unwrap_or_default() != text {
         std::fs::write(path, text).unwrap();
         panic!("{path} was out of date and has been written anew: look at the difference and commit it");
