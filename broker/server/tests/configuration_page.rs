@@ -74,7 +74,7 @@ fn page() -> String {
         };
         row(&mut page, key, &[changed]);
     }
-    page.push_str("\nApache Kafka also updates these keys dynamically; here they need a restart so far:\n\n");
+    page.push_str("\nApache Kafka also updates these keys dynamically; in Ottla they need a restart:\n\n");
     let is_late =
         |key: &&ConfigKey| has_effect(key) && key.update != UpdateMode::ReadOnly && !applies_at_run_time(key);
     list(&mut page, keys.iter().copied().filter(is_late));

@@ -206,7 +206,7 @@ fn keys_that_no_default_can_be_set_for_restart_the_pod() {
 #[test]
 fn keys_that_are_taken_live_but_act_late_are_those_of_the_page() {
     let page = include_str!("../../../../../docs/configuration.md");
-    let (_, after) = page.split_once("here they need a restart so far:\n\n").unwrap();
+    let (_, after) = page.split_once("in Ottla they need a restart:\n\n").unwrap();
     let keys: Vec<&str> =
         after.lines().next().unwrap().split(", ").map(|key| key.trim_matches('`')).collect();
     assert_eq!(configuration::LATE_KEYS[..], keys);
