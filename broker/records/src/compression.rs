@@ -4,7 +4,9 @@
 //! LZ4 frames with independent 64-KiB blocks and no checksum, zstd frames. Bare snappy blocks, as some clients send,
 //! are read too.
 
+mod lz4_frame;
 mod xerial;
+mod zstd_stream;
 
 use std::io::{self, Read, Write};
 
@@ -137,15 +139,20 @@ impl Compression {
             Compression::Snappy => Box::new(xerial::Reader::new(data, limit_bytes)),
             Compression::Lz4 => Box::new(lz4_flex::frame::FrameDecoder::new(data)),
             Compression::Zstd => {
-                let decoder = zstd::stream::read::Decoder::with_buffer(data).and_then(|mut decoder| {
-                    decoder.window_log_max(window_bytes_max.max(1 << 10).ilog2())?;
-                    Ok(decoder)
-                });
                 let damaged =
                     |error: io::Error| BatchError::Decompress { codec: self, reason: error.to_string() };
-                Box::new(decoder.map_err(damaged)?)
+                Box::new(zstd_stream::Reader::new(data, window_bytes_max).map_err(damaged)?)
             }
         })
+    }
+
+    /// Rejects data that the decoders here would read but Kafka's Java client cannot.
+    pub fn check_framing(self, data: &[u8]) -> Result<(), BatchError> {
+        match self {
+            Compression::Lz4 => lz4_frame::check(data)
+                .map_err(|reason| BatchError::Decompress { codec: self, reason: reason.to_owned() }),
+            _ => Ok(()),
+        }
     }
 }
 

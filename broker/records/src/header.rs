@@ -266,6 +266,20 @@ impl BatchHeader {
     pub fn delete_horizon(&self) -> Option<TimestampMs> {
         self.attributes.has_delete_horizon().then_some(self.base_timestamp)
     }
+
+    /// Whether the producer left `max_timestamp` unset although the records have timestamps, as sarama does up to 1.45.0.
+    /// Produce corrects such a header, but logs written by earlier releases contain them.
+    pub fn has_unset_max_timestamp(&self) -> bool {
+        self.max_timestamp.0 <= 0
+            && self.base_timestamp > self.max_timestamp
+            && self.attributes.timestamp_type() == TimestampType::CreateTime
+            && !self.attributes.has_delete_horizon()
+    }
+
+    /// The timestamp under which the batch is indexed: `max_timestamp`, or the first record's where that is unset.
+    pub fn indexed_timestamp(&self) -> TimestampMs {
+        if self.has_unset_max_timestamp() { self.base_timestamp } else { self.max_timestamp }
+    }
 }
 
 /// `sequence` moved on by `delta >= 0`, wrapping behind 2^31-1 to 0.

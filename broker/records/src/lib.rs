@@ -27,8 +27,8 @@ pub use header::{
     increment_sequence, patch, set_max_timestamp, set_producer, verify_crc,
 };
 pub use produced::{
-    InvalidProduce, InvalidRecord, RecordRules, TimestampBounds, check_compressed_records, check_produced,
-    check_produced_records,
+    InvalidProduce, InvalidRecord, RecordRules, RecordSummary, TimestampBounds, check_compressed_records,
+    check_produced, check_produced_records,
 };
 pub use record::{DECOMPRESSED_BYTES_MAX, Header, Headers, Record, RecordIter, RecordView, RecordViews};
 pub use walk::{PAUSE_BYTES, PassedRecord, RecordWalk, pause};

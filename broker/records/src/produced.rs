@@ -1,8 +1,7 @@
 //! The rules for batches that clients produce: what the header must say, and what the records must.
 //!
-//! [`check_produced`] is the hot path: header and CRC, once. What Kafka finds by iterating over the records is found by
-//! [`check_produced_records`] and [`check_compressed_records`], which the caller runs where it matters: for compacted
-//! topics (null keys) and before recompression.
+//! [`check_produced`] validates the header and the CRC. [`check_produced_records`] and [`check_compressed_records`]
+//! iterate over the records, as Kafka's `LogValidator` does, and report what has to be corrected.
 
 use model::{ErrorCode, Offset, TimestampMs};
 
@@ -117,7 +116,7 @@ pub fn check_produced(records: &[u8], produce_version: i16) -> Result<Batch<'_>,
     }
     batch.verify_crc()?;
     let (record_count, last_offset_delta) = (header.record_count, header.last_offset_delta);
-    // Nobody counts the records here, but no batch may take more offsets than it has room for records.
+    // Even if the records are not counted, a batch may not take more offsets than records could fit in it.
     let body_bytes_max = match header.attributes.compression()? {
         Compression::None => batch.body().len(),
         _ => DECOMPRESSED_BYTES_MAX,
@@ -189,16 +188,23 @@ pub struct RecordRules {
 /// How many records at fault an answer lists; a batch with more is refused with these.
 const INVALID_RECORD_COUNT_MAX: usize = 1000;
 
-/// Looks at the records of a batch that [`check_produced`] accepted and answers the largest timestamp. `body` is
-/// [`Batch::body`], decompressed.
+/// What the records of a valid batch say about its header.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RecordSummary {
+    /// The largest timestamp of the records, which belongs in the header.
+    pub max_timestamp: TimestampMs,
+    /// Whether the offset deltas are 0, 1, 2, …; otherwise the records must be renumbered before they are stored.
+    pub has_consecutive_offsets: bool,
+}
+
+/// Validates the records of a batch that [`check_produced`] accepted. `body` is [`Batch::body`], decompressed.
 ///
-/// Errors: `Batch` for records that break the format, `Records` for records out of sequence or without their key,
-/// `Timestamp`.
+/// Errors: `Batch` for malformed records, `Records` for records without a required key, `Timestamp`.
 pub fn check_produced_records(
     batch: &Batch<'_>,
     body: &[u8],
     rules: &RecordRules,
-) -> Result<TimestampMs, InvalidProduce> {
+) -> Result<RecordSummary, InvalidProduce> {
     let mut check = RecordCheck::new(batch, rules);
     for record in RecordViews::new(&batch.header, body) {
         let RecordView { offset, timestamp, key, .. } = record?;
@@ -214,7 +220,8 @@ pub async fn check_compressed_records(
     rules: &RecordRules,
     decompressed_bytes_max: usize,
     window_bytes_max: usize,
-) -> Result<TimestampMs, InvalidProduce> {
+) -> Result<RecordSummary, InvalidProduce> {
+    batch.header.attributes.compression()?.check_framing(batch.body())?;
     let mut check = RecordCheck::new(batch, rules);
     let mut walk = RecordWalk::new(*batch, decompressed_bytes_max, window_bytes_max)?;
     while let Some(record) = walk.next().await? {
@@ -228,24 +235,24 @@ struct RecordCheck<'a> {
     rules: &'a RecordRules,
     base_offset: Offset,
     batch_index: i32,
-    max_timestamp: TimestampMs,
+    summary: RecordSummary,
     invalid: Vec<InvalidRecord>,
 }
 
 impl<'a> RecordCheck<'a> {
     fn new(batch: &Batch<'_>, rules: &'a RecordRules) -> Self {
         let base_offset = batch.header.base_offset;
-        Self { rules, base_offset, batch_index: 0, max_timestamp: TimestampMs::NONE, invalid: Vec::new() }
+        let summary = RecordSummary { max_timestamp: TimestampMs::NONE, has_consecutive_offsets: true };
+        Self { rules, base_offset, batch_index: 0, summary, invalid: Vec::new() }
     }
 
     fn record(&mut self, record: PassedRecord) -> Result<(), InvalidProduce> {
         let batch_index = self.batch_index;
-        let mut refuse = |problem| self.invalid.push(InvalidRecord { batch_index, problem });
-        if record.offset != self.base_offset.plus(i64::from(batch_index)) {
-            refuse("offsets within the batch are not consecutive");
-        }
+        self.summary.has_consecutive_offsets &=
+            record.offset == self.base_offset.plus(i64::from(batch_index));
         if self.rules.key_required && !record.has_key {
-            refuse("compacted topic cannot accept message without key");
+            let problem = "compacted topic cannot accept message without key";
+            self.invalid.push(InvalidRecord { batch_index, problem });
         }
         if self.invalid.len() >= INVALID_RECORD_COUNT_MAX {
             return Err(InvalidProduce::Records(std::mem::take(&mut self.invalid)));
@@ -253,16 +260,12 @@ impl<'a> RecordCheck<'a> {
         if let Some(bounds) = &self.rules.timestamps {
             bounds.check(record.timestamp)?;
         }
-        self.max_timestamp = self.max_timestamp.max(record.timestamp);
+        self.summary.max_timestamp = self.summary.max_timestamp.max(record.timestamp);
         self.batch_index += 1;
         Ok(())
     }
 
-    fn end(self) -> Result<TimestampMs, InvalidProduce> {
-        if self.invalid.is_empty() {
-            Ok(self.max_timestamp)
-        } else {
-            Err(InvalidProduce::Records(self.invalid))
-        }
+    fn end(self) -> Result<RecordSummary, InvalidProduce> {
+        if self.invalid.is_empty() { Ok(self.summary) } else { Err(InvalidProduce::Records(self.invalid)) }
     }
 }

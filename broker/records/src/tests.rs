@@ -362,7 +362,8 @@ fn produced_records_keep_the_rules() {
     let bytes = builder.build();
     let batch = check_produced(&bytes, 12).unwrap();
     let check = |rules: RecordRules| check_produced_records(&batch, batch.body(), &rules);
-    assert_eq!(check(RecordRules::default()), Ok(TimestampMs(3000)));
+    let summary = RecordSummary { max_timestamp: TimestampMs(3000), has_consecutive_offsets: true };
+    assert_eq!(check(RecordRules::default()), Ok(summary));
     match check(RecordRules { key_required: true, timestamps: None }) {
         Err(InvalidProduce::Records(invalid)) => assert_eq!(invalid[0].batch_index, 1),
         other => panic!("{other:?}"),
@@ -378,8 +379,8 @@ fn produced_records_keep_the_rules() {
     gap.push_at(2, TimestampMs(0), None, None, &[]);
     let bytes = with_field(gap.build().to_vec(), 23, &1i32.to_be_bytes());
     let batch = check_produced(&bytes, 12).unwrap();
-    let refused = check_produced_records(&batch, batch.body(), &RecordRules::default()).unwrap_err();
-    assert_eq!(refused.error_code(), ErrorCode::InvalidRecord);
+    let summary = check_produced_records(&batch, batch.body(), &RecordRules::default()).unwrap();
+    assert!(!summary.has_consecutive_offsets);
 }
 
 #[test]

@@ -9,8 +9,8 @@
 use std::io::{BufRead, BufReader, BufWriter, Write};
 
 use anyhow::{Context, Result, bail, ensure};
-use ottla_wire::testing::{MESSAGES, Random};
-use ottla_wire::{Decoder, Encoder, Limits};
+use ottla_wire::testing::{MESSAGES, MessageType, Random};
+use ottla_wire::{ApiKey, Decoder, Encoder, Limits};
 use serde_json::Value;
 
 /// Fields that Kafka 4.3.1 has under another name: message, our name, its name.
@@ -37,9 +37,17 @@ fn main() -> Result<()> {
     }
 }
 
+/// Every message except those of Ottla's own APIs, for which Kafka has no classes.
+fn kafka_messages() -> impl Iterator<Item = &'static MessageType> {
+    MESSAGES.iter().filter(|message| {
+        let api = message.name.trim_end_matches("Request").trim_end_matches("Response");
+        !ApiKey::ALL.iter().any(|key| key.is_extension() && key.name() == api)
+    })
+}
+
 fn messages(out: &str) -> Result<()> {
     let mut out = create(out)?;
-    for message in MESSAGES {
+    for message in kafka_messages() {
         writeln!(out, "{} {} {}", message.name, message.versions.start(), message.versions.end())?;
     }
     for (message, field) in LATER {
@@ -50,7 +58,7 @@ fn messages(out: &str) -> Result<()> {
 
 fn make(out: &str, seed: u64, each: u64) -> Result<()> {
     let mut out = create(out)?;
-    for (index, message) in MESSAGES.iter().enumerate() {
+    for (index, message) in kafka_messages().enumerate() {
         for version in message.versions.clone() {
             for instance in 0..each {
                 let mut random =

@@ -2,7 +2,7 @@
 
 macro_rules! api_keys {
     ($($key:literal $name:ident $first:literal..=$last:literal $flexible:expr;)*) => {
-        /// An API of Kafka's protocol. Keys 4 to 7 are gone since Kafka 4.0.
+        /// An API of Kafka's protocol, or one of Ottla's extensions. Keys 4 to 7 are gone since Kafka 4.0.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(i16)]
         #[allow(missing_docs)] // the names are the protocol's
@@ -15,6 +15,17 @@ macro_rules! api_keys {
             /// The number on the wire.
             pub const fn key(self) -> i16 {
                 self as i16
+            }
+
+            /// Whether this is an API of Ottla's own. Their keys start at 20000, far from Apache Kafka's.
+            pub const fn is_extension(self) -> bool {
+                self.key() >= 20_000
+            }
+
+            /// The position in [`ApiKey::ALL`].
+            pub const fn index(self) -> usize {
+                enum Position { $($name,)* }
+                match self { $(ApiKey::$name => Position::$name as usize,)* }
             }
 
             /// The API with this number.

@@ -1,8 +1,8 @@
 //! Requests and responses as they travel: a size, a header, a body.
 //!
 //! ApiVersions is special in three ways (KIP-511), all of them handled here: a request in any version has a readable
-//! header, the header of its answer is always version 0, and a broker answers a version that it does not know with
-//! version 0 and `UNSUPPORTED_VERSION`, which the client recognises.
+//! header, the header of its answer is always version 0, and a broker answers a version that it does not advertise
+//! with version 0 and `UNSUPPORTED_VERSION`, which the client recognises.
 
 mod advertised;
 
@@ -18,6 +18,9 @@ use crate::{
 
 /// The bytes of the size that a frame begins with.
 pub const SIZE_PREFIX_BYTES: usize = 4;
+
+/// The version in which [`unsupported_api_versions`] is encoded, whatever the version of the request.
+pub const API_VERSIONS_FALLBACK_VERSION: i16 = 0;
 
 /// A frame announces a size that is negative or above the limit. Nothing can be read from the connection after it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -55,10 +58,10 @@ pub struct RequestHead {
 }
 
 impl RequestHead {
-    /// Whether this is an ApiVersions request in a version that we do not know. Its body cannot be read; the answer is
-    /// [`unsupported_api_versions`].
-    pub fn is_unsupported_api_versions(&self) -> bool {
-        !self.api_key.versions().contains(&self.api_version)
+    /// Whether this is an ApiVersions request in a version that the listener does not advertise, even one that has a
+    /// schema. Its body is ignored; the response is [`unsupported_api_versions`].
+    pub fn is_unsupported_api_versions(&self, listener: Listener) -> bool {
+        self.api_key == ApiKey::ApiVersions && !is_accepted(listener, self.api_key, self.api_version)
     }
 }
 
@@ -117,14 +120,10 @@ pub fn encode_response<R: Request>(
     correlation_id: i32,
     response: &R::Response,
 ) -> Result<Vec<Chunk>, EncodeError> {
-    let body_version = match R::API_KEY {
-        ApiKey::ApiVersions if !R::VERSIONS.contains(&api_version) => 0,
-        _ => api_version,
-    };
     encode_frame(|e| {
         let header = ResponseHeader { correlation_id };
         header.encode(e, R::API_KEY.response_header_version(api_version))?;
-        response.encode(e, body_version)
+        response.encode(e, api_version)
     })
 }
 
@@ -147,7 +146,7 @@ pub fn decode_response<R: Request>(
     let mut decoder = Decoder::new(frame.clone(), Limits::RESPONSE);
     let header = ResponseHeader::decode(&mut decoder, R::API_KEY.response_header_version(api_version))?;
     let body_version = match R::API_KEY {
-        ApiKey::ApiVersions if is_unsupported_version(&frame) => 0,
+        ApiKey::ApiVersions if is_unsupported_version(&frame) => API_VERSIONS_FALLBACK_VERSION,
         _ => api_version,
     };
     let response = R::Response::decode(&mut decoder, body_version)?;
@@ -155,7 +154,8 @@ pub fn decode_response<R: Request>(
     Ok((header.correlation_id, response))
 }
 
-/// The answer to an ApiVersions request in a version that we do not know: it says which ones we do.
+/// The response to an ApiVersions request in a version that the listener does not advertise: the error, and the range
+/// to retry in. It is encoded in [`API_VERSIONS_FALLBACK_VERSION`].
 pub fn unsupported_api_versions(listener: Listener) -> ApiVersionsResponse {
     let versions = advertised(listener, ApiKey::ApiVersions).into_iter();
     ApiVersionsResponse {

@@ -15,6 +15,7 @@ mod families;
 pub mod frame;
 mod generated;
 mod message;
+mod mirror;
 mod records;
 #[cfg(feature = "testing")]
 pub mod testing;
@@ -25,6 +26,9 @@ pub use error::{DecodeError, EncodeError};
 pub use families::{decode_versioned, encode_versioned};
 pub use generated::*;
 pub use message::{Message, Request};
+pub use mirror::{
+    MIRROR_INFO_BYTES_MAX, MIRROR_INFO_CONFIG, MIRROR_LINK_BYTES_MAX, MIRROR_LINK_CONFIG, is_mirror_config,
+};
 pub use records::Records;
 
 /// What the generated modules use.

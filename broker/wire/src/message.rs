@@ -27,6 +27,11 @@ pub trait Message: Sized + Clone + Default + PartialEq + std::fmt::Debug {
     /// When the version is unknown, or cannot express the value.
     fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError>;
 
+    /// The field `throttle_time_ms`, if the message has it in this version.
+    fn throttle_time_ms_mut(&mut self, _version: i16) -> Option<&mut i32> {
+        None
+    }
+
     /// Decodes bytes that hold this message and nothing else, with the limits for a trusted source ([`Limits::RECORD`]).
     ///
     /// # Errors

@@ -2,7 +2,7 @@
 
 use bytes::{Bytes, BytesMut};
 use ottla_wire::fetch_response::{FetchableTopicResponse, PartitionData};
-use ottla_wire::frame::{self, InvalidFrameSize, Listener};
+use ottla_wire::frame::{self, API_VERSIONS_FALLBACK_VERSION, InvalidFrameSize, Listener, RequestHead};
 use ottla_wire::produce_request::{PartitionProduceData, TopicProduceData};
 use ottla_wire::{
     ApiKey, ApiVersionsRequest, ApiVersionsResponse, Chunk, DecodeError, FetchRequest, FetchResponse,
@@ -70,14 +70,28 @@ fn unknown_apis_and_versions_are_refused_by_name() {
 fn api_versions_of_any_version_gets_an_answer_that_its_sender_can_read() {
     let frame = Bytes::from_static(b"\0\x12\x7f\xff\0\0\0\x07\xff\xff\0whatever comes then");
     let (head, _) = frame::decode_request(frame).unwrap();
-    assert!(head.is_unsupported_api_versions());
+    assert!(head.is_unsupported_api_versions(Listener::Broker));
     let answer = frame::unsupported_api_versions(Listener::Broker);
-    let bytes = frame::encode_response::<ApiVersionsRequest>(head.api_version, 7, &answer).unwrap();
+    let bytes =
+        frame::encode_response::<ApiVersionsRequest>(API_VERSIONS_FALLBACK_VERSION, 7, &answer).unwrap();
     // Header version 0, then body version 0: the code 35, one API: 18 from 0 to 4.
     let bytes = joined(&bytes);
     assert_eq!(bytes, &b"\0\0\0\x07\0\x23\0\0\0\x01\0\x12\0\0\0\x04"[..]);
     let (correlation_id, read) = frame::decode_response::<ApiVersionsRequest>(bytes, 4).unwrap();
     assert_eq!((correlation_id, read), (7, answer));
+}
+
+#[test]
+fn the_advertised_range_decides_which_api_versions_requests_are_unsupported() {
+    let head =
+        |api_key, api_version| RequestHead { api_key, api_version, correlation_id: 0, client_id: None };
+    for listener in [Listener::Broker, Listener::Controller] {
+        let supported: Vec<i16> = (i16::MIN..=i16::MAX)
+            .filter(|version| !head(ApiKey::ApiVersions, *version).is_unsupported_api_versions(listener))
+            .collect();
+        assert_eq!(supported, [0, 1, 2, 3, 4]);
+        assert!(!head(ApiKey::DeleteGroups, 3).is_unsupported_api_versions(listener));
+    }
 }
 
 #[test]

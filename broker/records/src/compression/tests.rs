@@ -105,3 +105,39 @@ fn lz4_frames_are_those_of_kafkas_client() {
     // Magic, version 1 with independent blocks and nothing else, blocks of 64 KiB.
     assert_eq!(&frame[..6], [0x04, 0x22, 0x4d, 0x18, 0x60, 0x40]);
 }
+
+#[test]
+fn lz4_frames_that_the_java_client_cannot_read_are_rejected() {
+    use lz4_flex::frame::{BlockMode, FrameEncoder, FrameInfo};
+    let frame = |info: FrameInfo| {
+        let mut encoder = FrameEncoder::with_frame_info(info, Vec::new());
+        encoder.write_all(&[7; 1000]).unwrap();
+        encoder.finish().unwrap()
+    };
+    let with_options = FrameInfo::new().block_checksums(true).content_checksum(true).content_size(Some(1000));
+    for valid in [frame(FrameInfo::new()), frame(with_options)] {
+        assert_eq!(Compression::Lz4.check_framing(&valid), Ok(()));
+        for length in 0..valid.len() {
+            assert!(Compression::Lz4.check_framing(&valid[..length]).is_err(), "truncated to {length}");
+        }
+    }
+    let linked = Compression::Lz4.check_framing(&frame(FrameInfo::new().block_mode(BlockMode::Linked)));
+    assert!(linked.unwrap_err().to_string().contains("independent blocks"));
+}
+
+#[test]
+fn a_reused_zstd_context_is_not_affected_by_an_earlier_failure() {
+    let read = |data: &[u8]| {
+        let mut output = Vec::new();
+        let mut reader = Compression::Zstd.reader(data, LIMIT_BYTES, 8 << 20).unwrap();
+        reader.read_to_end(&mut output).map(|_| output).ok()
+    };
+    let data = b"the quick brown fox ".repeat(5000);
+    let frame = Compression::Zstd.compress(&data, None);
+    for length in 0..frame.len() {
+        assert_eq!(read(&frame[..length]), None, "truncated to {length}");
+        assert_eq!(read(&frame).as_ref(), Some(&data));
+    }
+    assert_eq!(read(&frame.repeat(2)), Some(data.repeat(2)));
+    assert_eq!(read(&[&frame[..], b"trailing bytes"].concat()), None);
+}

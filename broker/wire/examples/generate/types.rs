@@ -51,6 +51,9 @@ fn write_struct(out: &mut String, schema: &Schema, name: &str, fields: &[Field],
     }
     write_decode(out, schema, fields, top);
     write_encode(out, schema, name, fields, top);
+    if top {
+        write_throttle_time(out, fields);
+    }
     let _ = writeln!(out, "}}\n");
     if let (true, Kind::Request(_)) = (top, &schema.kind) {
         let api = name.trim_end_matches("Request");
@@ -62,6 +65,16 @@ fn write_struct(out: &mut String, schema: &Schema, name: &str, fields: &[Field],
             }}\n"
         );
     }
+}
+
+fn write_throttle_time(out: &mut String, fields: &[Field]) {
+    let Some(field) = fields.iter().find(|field| local(field) == "throttle_time_ms") else { return };
+    let (version, value) = match version_check(field) {
+        Some(check) => ("version", format!("({check}).then_some(&mut self.throttle_time_ms)")),
+        None => ("_version", "Some(&mut self.throttle_time_ms)".to_owned()),
+    };
+    let _ =
+        writeln!(out, "fn throttle_time_ms_mut(&mut self, {version}: i16) -> Option<&mut i32> {{ {value} }}");
 }
 
 fn write_decode(out: &mut String, schema: &Schema, fields: &[Field], top: bool) {

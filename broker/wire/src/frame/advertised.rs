@@ -1,4 +1,5 @@
-//! Which versions of which APIs Apache Kafka 4.3.1 advertises with default settings, on each kind of listener.
+//! Which versions of which APIs Apache Kafka 4.3.1 advertises with default settings, on each kind of listener,
+//! followed by Ottla's extensions.
 //!
 //! What a node of ours advertises is the part of it that the node serves.
 
@@ -123,6 +124,9 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::DescribeShareGroupOffsets, Some((0, 1)), None),
     (ApiKey::AlterShareGroupOffsets, Some((0, 0)), None),
     (ApiKey::DeleteShareGroupOffsets, Some((0, 0)), None),
+    (ApiKey::DescribeMirrorTopics, Some((0, 0)), None),
+    (ApiKey::AlterMirrorTopics, Some((0, 0)), Some((0, 0))),
+    (ApiKey::MirrorAppend, Some((0, 0)), None),
 ];
 
 #[cfg(test)]
@@ -154,6 +158,7 @@ mod tests {
         };
         let ours: Vec<String> = TABLE
             .iter()
+            .filter(|(key, ..)| !key.is_extension())
             .map(|(key, broker, controller)| {
                 format!("{} {key} {} {}", key.key(), as_kafka(*broker), as_kafka(*controller))
             })

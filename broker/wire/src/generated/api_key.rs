@@ -92,4 +92,7 @@ crate::api_key::api_keys! {
     92 DeleteShareGroupOffsets 0..=0 Some(0);
     93 StreamsGroupTopologyDescriptionUpdate 0..=0 Some(0);
     94 UnregisterController 0..=0 Some(0);
+    20000 DescribeMirrorTopics 0..=0 Some(0);
+    20001 AlterMirrorTopics 0..=0 Some(0);
+    20002 MirrorAppend 0..=0 Some(0);
 }

@@ -120,6 +120,10 @@ impl Message for ApiVersionsResponse {
         }
         Ok(())
     }
+
+    fn throttle_time_ms_mut(&mut self, version: i16) -> Option<&mut i32> {
+        (version >= 1).then_some(&mut self.throttle_time_ms)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -39,6 +39,10 @@ impl Message for ListOffsetsResponse {
         }
         Ok(())
     }
+
+    fn throttle_time_ms_mut(&mut self, version: i16) -> Option<&mut i32> {
+        (version >= 2).then_some(&mut self.throttle_time_ms)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -37,4 +37,8 @@ impl Message for RenewDelegationTokenResponse {
         }
         Ok(())
     }
+
+    fn throttle_time_ms_mut(&mut self, _version: i16) -> Option<&mut i32> {
+        Some(&mut self.throttle_time_ms)
+    }
 }

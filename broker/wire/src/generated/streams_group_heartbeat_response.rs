@@ -172,6 +172,10 @@ impl Message for StreamsGroupHeartbeatResponse {
         e.no_tagged_fields();
         Ok(())
     }
+
+    fn throttle_time_ms_mut(&mut self, _version: i16) -> Option<&mut i32> {
+        Some(&mut self.throttle_time_ms)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -17,6 +17,8 @@ mod alter_client_quotas_request;
 mod alter_client_quotas_response;
 mod alter_configs_request;
 mod alter_configs_response;
+mod alter_mirror_topics_request;
+mod alter_mirror_topics_response;
 mod alter_partition_reassignments_request;
 mod alter_partition_reassignments_response;
 mod alter_partition_request;
@@ -101,6 +103,8 @@ mod describe_groups_request;
 mod describe_groups_response;
 mod describe_log_dirs_request;
 mod describe_log_dirs_response;
+mod describe_mirror_topics_request;
+mod describe_mirror_topics_response;
 mod describe_producers_request;
 mod describe_producers_response;
 mod describe_quorum_request;
@@ -165,6 +169,8 @@ mod list_transactions_request;
 mod list_transactions_response;
 mod metadata_request;
 mod metadata_response;
+mod mirror_append_request;
+mod mirror_append_response;
 mod no_op_record;
 mod offset_commit_key;
 mod offset_commit_request;
@@ -293,6 +299,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<crate::AlterClientQuotasResponse>(Kind::Response),
     MessageType::of::<crate::AlterConfigsRequest>(Kind::Request(33)),
     MessageType::of::<crate::AlterConfigsResponse>(Kind::Response),
+    MessageType::of::<crate::AlterMirrorTopicsRequest>(Kind::Request(20001)),
+    MessageType::of::<crate::AlterMirrorTopicsResponse>(Kind::Response),
     MessageType::of::<crate::AlterPartitionReassignmentsRequest>(Kind::Request(45)),
     MessageType::of::<crate::AlterPartitionReassignmentsResponse>(Kind::Response),
     MessageType::of::<crate::AlterPartitionRequest>(Kind::Request(56)),
@@ -377,6 +385,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<crate::DescribeGroupsResponse>(Kind::Response),
     MessageType::of::<crate::DescribeLogDirsRequest>(Kind::Request(35)),
     MessageType::of::<crate::DescribeLogDirsResponse>(Kind::Response),
+    MessageType::of::<crate::DescribeMirrorTopicsRequest>(Kind::Request(20000)),
+    MessageType::of::<crate::DescribeMirrorTopicsResponse>(Kind::Response),
     MessageType::of::<crate::DescribeProducersRequest>(Kind::Request(61)),
     MessageType::of::<crate::DescribeProducersResponse>(Kind::Response),
     MessageType::of::<crate::DescribeQuorumRequest>(Kind::Request(55)),
@@ -441,6 +451,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<crate::ListTransactionsResponse>(Kind::Response),
     MessageType::of::<crate::MetadataRequest>(Kind::Request(3)),
     MessageType::of::<crate::MetadataResponse>(Kind::Response),
+    MessageType::of::<crate::MirrorAppendRequest>(Kind::Request(20002)),
+    MessageType::of::<crate::MirrorAppendResponse>(Kind::Response),
     MessageType::of::<crate::NoOpRecord>(Kind::Metadata(20)),
     MessageType::of::<crate::OffsetCommitKey>(Kind::Key(1)),
     MessageType::of::<crate::OffsetCommitRequest>(Kind::Request(8)),

@@ -1,0 +1,29 @@
+// Made from `schemas` by `cargo run -p ottla-wire --example generate`; not to be edited.
+
+use crate::generated_code::*;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct DescribeMirrorTopicsRequest {}
+
+impl Message for DescribeMirrorTopicsRequest {
+    const NAME: &'static str = "DescribeMirrorTopicsRequest";
+    const VERSIONS: RangeInclusive<i16> = 0..=0;
+    const FLEXIBLE: Option<i16> = Some(0);
+
+    fn decode(d: &mut Decoder, version: i16) -> Result<Self, DecodeError> {
+        known_version::<Self>(version)?;
+        d.skip_tagged_fields()?;
+        Ok(Self {})
+    }
+
+    fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
+        encodable_version::<Self>(version)?;
+        e.no_tagged_fields();
+        Ok(())
+    }
+}
+
+impl Request for DescribeMirrorTopicsRequest {
+    const API_KEY: ApiKey = ApiKey::DescribeMirrorTopics;
+    type Response = super::DescribeMirrorTopicsResponse;
+}

@@ -1,0 +1,77 @@
+// Made from `schemas` by `cargo run -p ottla-wire --example generate`; not to be edited.
+
+use crate::generated_code::*;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct DescribeMirrorTopicsResponse {
+    pub throttle_time_ms: i32,
+    pub error_code: i16,
+    pub error_message: Option<String>,
+    pub topics: Vec<DescribedMirrorTopic>,
+}
+
+impl Message for DescribeMirrorTopicsResponse {
+    const NAME: &'static str = "DescribeMirrorTopicsResponse";
+    const VERSIONS: RangeInclusive<i16> = 0..=0;
+    const FLEXIBLE: Option<i16> = Some(0);
+
+    fn decode(d: &mut Decoder, version: i16) -> Result<Self, DecodeError> {
+        known_version::<Self>(version)?;
+        let throttle_time_ms = d.i32()?;
+        let error_code = d.i16()?;
+        let error_message = d.nullable_string(true)?;
+        let topics = d.array(true, |d| DescribedMirrorTopic::decode(d, version))?;
+        d.skip_tagged_fields()?;
+        Ok(Self { throttle_time_ms, error_code, error_message, topics })
+    }
+
+    fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
+        encodable_version::<Self>(version)?;
+        e.i32(self.throttle_time_ms);
+        e.i16(self.error_code);
+        match &self.error_message {
+            None => e.null_string(true),
+            Some(value) => {
+                e.string(value, true)?;
+            }
+        }
+        e.array_len(self.topics.len(), true)?;
+        for item in &self.topics {
+            item.encode(e, version)?;
+        }
+        e.no_tagged_fields();
+        Ok(())
+    }
+
+    fn throttle_time_ms_mut(&mut self, _version: i16) -> Option<&mut i32> {
+        Some(&mut self.throttle_time_ms)
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct DescribedMirrorTopic {
+    pub name: String,
+    pub topic_id: Uuid,
+    pub link: String,
+    pub info: String,
+}
+
+impl DescribedMirrorTopic {
+    pub(super) fn decode(d: &mut Decoder, _version: i16) -> Result<Self, DecodeError> {
+        let name = d.string(true)?;
+        let topic_id = d.uuid()?;
+        let link = d.string(true)?;
+        let info = d.string(true)?;
+        d.skip_tagged_fields()?;
+        Ok(Self { name, topic_id, link, info })
+    }
+
+    pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
+        e.string(&self.name, true)?;
+        e.uuid(self.topic_id);
+        e.string(&self.link, true)?;
+        e.string(&self.info, true)?;
+        e.no_tagged_fields();
+        Ok(())
+    }
+}

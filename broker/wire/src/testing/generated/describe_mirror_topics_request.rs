@@ -1,0 +1,17 @@
+// Made from `schemas` by `cargo run -p ottla-wire --example generate`; not to be edited.
+
+use crate::generated::describe_mirror_topics_request::*;
+use crate::testing::view_code::*;
+
+impl Json for DescribeMirrorTopicsRequest {
+    fn json(&self, _version: i16) -> Value {
+        let object = Map::new();
+        Value::Object(object)
+    }
+}
+
+impl Sample for DescribeMirrorTopicsRequest {
+    fn sample(_random: &mut Random, _version: i16) -> Self {
+        Self {}
+    }
+}
