@@ -8,6 +8,7 @@ use crate::error::{AppendError, LogError, ReadError, StorageError, TimestampedOf
 use crate::large_records::first_record;
 use crate::leader_epochs::LeaderEpochs;
 use crate::log::{AppendInfo, Dirt, Log, ReadRequest, ReadSlice, Removal};
+use crate::mirrored_batches::MirroredBatches;
 use crate::pages::{Missing, Pages};
 use crate::produced_batch::ProducedBatch;
 
@@ -52,6 +53,16 @@ pub async fn append_as_follower<E: Env>(
         false => Err(AppendError::NotLeader),
     };
     attempt(log, append).await
+}
+
+/// Appends a mirror link's batches at their own offsets. `admit` runs under the lock, and returns the epoch in which this
+/// node leads or why the batches are refused; see [`Log::check_mirror`].
+pub async fn append_mirrored<E: Env>(
+    log: &impl LogAccess<E>,
+    batches: &MirroredBatches,
+    admit: impl Fn(&Log<E>) -> Result<LeaderEpoch, AppendError>,
+) -> Result<AppendInfo, AppendError> {
+    attempt(log, |log, pages| log.append_mirrored(batches, admit(log)?, pages)).await
 }
 
 /// Reads by offset; see [`Log::read`]. Waits when an index or the headers of batches are not in memory, and to check
@@ -115,7 +126,7 @@ pub async fn max_timestamp_offset<E: Env>(
     log: &impl LogAccess<E>,
 ) -> Result<Option<TimestampedOffset>, ReadError> {
     match attempt(log, |log, pages| log.find_max_timestamp(pages)).await? {
-        Some(batch) => first_record(log, &batch, |at, _| at == batch.header.max_timestamp).await,
+        Some(batch) => first_record(log, &batch, |at, _| at == batch.header.indexed_timestamp()).await,
         None => Ok(None),
     }
 }
@@ -272,6 +283,10 @@ pub(crate) async fn attempt<E: Env, T, X: Attempt>(
                 pages.fetch(&env, path.clone(), *position, *size_bytes).await
             }
             Missing::Indexes(base) => rebuild_indexes(log, *base).await,
+            Missing::UnsetTimestamps(base) => {
+                crate::log::scan_for_unset_timestamps(log, *base).await;
+                Ok(())
+            }
             Missing::Files => create(log).await,
         };
         failed = fetched.err().map(|error| (missing.clone(), error));

@@ -8,6 +8,8 @@ use env::File;
 use model::Offset;
 use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader, verify_crc};
 
+use crate::error::is_media_error;
+
 /// How much is read at once when every byte is needed.
 const CHUNK_BYTES: usize = 1024 * 1024;
 /// How much is read at once when only headers are needed.
@@ -23,6 +25,8 @@ pub(crate) struct BatchScanner<'a, F> {
     verifies: bool,
     chunk: Bytes,
     chunk_start: u64,
+    /// A read before this position has failed, so nothing is read ahead until there.
+    exact_until: u64,
 }
 
 /// What a scan found next.
@@ -39,7 +43,30 @@ impl<'a, F: File> BatchScanner<'a, F> {
     /// Scans `position..end`. Checksums are checked of batches that have a record at or behind `verify_from`.
     pub fn new(file: &'a F, position: u64, end: u64, verify_from: Option<Offset>) -> Self {
         let chunk = Bytes::new();
-        Self { file, position, end, verify_from, verifies: false, chunk, chunk_start: position }
+        Self {
+            file,
+            position,
+            end,
+            verify_from,
+            verifies: false,
+            chunk,
+            chunk_start: position,
+            exact_until: 0,
+        }
+    }
+
+    /// Continues the scan at `position`.
+    pub fn seek(&mut self, position: u64) {
+        self.position = position;
+    }
+
+    /// Moves to `position`, and returns the header there if the bytes can be one.
+    pub async fn header_at(&mut self, position: u64) -> std::io::Result<Option<BatchHeader>> {
+        if position >= self.end {
+            return Ok(None);
+        }
+        self.position = position;
+        Ok(self.bytes(BATCH_HEADER_SIZE_BYTES).await?.and_then(|bytes| BatchHeader::parse(&bytes).ok()))
     }
 
     /// The next batch. After `Torn` or `End` the scan is over.
@@ -85,7 +112,17 @@ impl<'a, F: File> BatchScanner<'a, F> {
         if self.position < self.chunk_start || self.position + size_bytes as u64 > chunk_end {
             let chunk_bytes = if self.verifies { CHUNK_BYTES } else { HEADER_CHUNK_BYTES };
             let left = (self.end - self.position).min(usize::MAX as u64) as usize;
-            self.chunk = self.file.read_at(self.position, size_bytes.max(chunk_bytes).min(left)).await?;
+            let needed = size_bytes.min(left);
+            let ahead =
+                if self.position < self.exact_until { needed } else { needed.max(chunk_bytes.min(left)) };
+            self.chunk = match self.file.read_at(self.position, ahead).await {
+                // The bad sector may belong to a later batch.
+                Err(error) if ahead > needed && is_media_error(&error) => {
+                    self.exact_until = self.position + ahead as u64;
+                    self.file.read_at(self.position, needed).await?
+                }
+                chunk => chunk?,
+            };
             self.chunk_start = self.position;
         }
         let from = (self.position - self.chunk_start) as usize;

@@ -39,6 +39,14 @@ impl CheckedRanges {
         }
     }
 
+    /// Forgets a range that turned out to be corrupt.
+    pub fn remove(&mut self, range: &Range<u64>) {
+        let parts = self.0.iter().flat_map(|known| {
+            [known.start..known.end.min(range.start), known.start.max(range.end)..known.end]
+        });
+        self.0 = parts.filter(|part| !part.is_empty()).collect();
+    }
+
     /// Forgets what is behind `size_bytes`, where the segment was cut.
     pub fn cut(&mut self, size_bytes: u64) {
         self.0.retain_mut(|known| {

@@ -16,6 +16,7 @@ mod batch_filter;
 mod offset_map;
 mod transactions;
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -31,6 +32,7 @@ use crate::access::{LogAccess, attempt, flush};
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::config::LogConfig;
 use crate::error::{ReadError, StorageError};
+use crate::leader_epochs::LeaderEpochs;
 use crate::log::{CleaningRound, SourceSegment, commit_cleaned, drop_cleaned, finish_committed};
 use crate::segment::{AppendedBatch, Place, Segment};
 
@@ -276,11 +278,7 @@ struct Output {
 
 impl Output {
     fn push(&mut self, header: &BatchHeader, parts: &[&[u8]]) {
-        self.batches.push(AppendedBatch {
-            last_offset: header.last_offset(),
-            max_timestamp: header.max_timestamp.0,
-            size_bytes: header.size_bytes() as u64,
-        });
+        self.batches.push(AppendedBatch::of(header));
         parts.iter().for_each(|part| self.bytes.extend_from_slice(part));
     }
 
@@ -309,17 +307,22 @@ struct SourceBatches<'a, F> {
     scanner: BatchScanner<'a, F>,
     path: PathBuf,
     base: Offset,
+    /// The offsets that the remaining batches may have.
+    offsets: Range<Offset>,
+    epochs: &'a LeaderEpochs,
     /// Where the last batch starts, and where it ends.
     last: (u64, u64),
     size_bytes: u64,
 }
 
 impl<'a, F: File> SourceBatches<'a, F> {
-    fn new<E: Env>(round: &CleaningRound<E>, source: &SourceSegment, file: &'a F) -> Self {
+    fn new<E: Env>(round: &'a CleaningRound<E>, source: &SourceSegment, file: &'a F) -> Self {
         Self {
             scanner: BatchScanner::new(file, 0, source.size_bytes, Some(Offset(0))),
             path: round.place.path(source.base, "log"),
             base: source.base,
+            offsets: source.base..source.end,
+            epochs: &round.epochs,
             last: (0, 0),
             size_bytes: source.size_bytes,
         }
@@ -329,6 +332,15 @@ impl<'a, F: File> SourceBatches<'a, F> {
         match self.scanner.next().await.map_err(StorageError::of("read", &self.path))? {
             Scanned::Batch { header, body } => {
                 self.last = (self.last.1, self.last.1 + header.size_bytes() as u64);
+                // The CRC covers neither of these, and a wrong offset would make an old record replace a newer one.
+                if !self.offsets.contains(&header.base_offset) || header.next_offset() > self.offsets.end {
+                    let (base, next) = (header.base_offset, self.offsets.start);
+                    return Err(
+                        self.corrupt(format!("a batch has base offset {base} where offset {next} is next"))
+                    );
+                }
+                self.epochs.verify(&header).map_err(|reason| self.corrupt(reason))?;
+                self.offsets.start = header.next_offset();
                 pace.spend(header.size_bytes()).await;
                 Ok(Some((header, body)))
             }

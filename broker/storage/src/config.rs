@@ -20,6 +20,16 @@ pub struct BrokerCompression {
     pub level: Option<i32>,
 }
 
+/// `ottla.produce.validation`: how much of a produced batch is validated.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ProduceValidation {
+    /// Every record, as in Kafka.
+    #[default]
+    Records,
+    /// The header and the CRC. Records are read only if the topic's configuration or the header requires it.
+    Header,
+}
+
 /// Settings of one log. The defaults are Kafka's.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LogConfig {
@@ -67,6 +77,10 @@ pub struct LogConfig {
     pub preallocate: bool,
     /// `producer.id.expiration.ms`: how long an idle producer's state is kept.
     pub producer_id_expiration_ms: i64,
+    /// `ottla.produce.validation`.
+    pub produce_validation: ProduceValidation,
+    /// The only mirror link that may append as a client; producers are refused while it is set.
+    pub mirror_link: Option<std::sync::Arc<str>>,
 }
 
 impl LogConfig {
@@ -110,6 +124,8 @@ impl Default for LogConfig {
             flush_ms: i64::MAX,
             preallocate: false,
             producer_id_expiration_ms: DAY_MS,
+            produce_validation: ProduceValidation::default(),
+            mirror_link: None,
         }
     }
 }

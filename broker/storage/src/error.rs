@@ -8,7 +8,15 @@ use std::sync::Arc;
 use model::{ErrorCode, LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
 use records::{BatchError, InvalidProduce};
 
+use crate::log::parse_offset;
 use crate::pages::Missing;
+
+/// Whether the disk or the file system could not return stored bytes: `EIO`, `ENODATA` (a medium error), or `EBADMSG` and
+/// `EUCLEAN` (a failed checksum in ext4 and XFS).
+pub(crate) fn is_media_error(error: &io::Error) -> bool {
+    // Linux's numbers; the standard library has no names for them.
+    matches!(error.raw_os_error(), Some(5 | 61 | 74 | 117))
+}
 
 /// A disk operation failed. Clients get `KAFKA_STORAGE_ERROR`; the caller decides about the log directory.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -43,6 +51,18 @@ impl StorageError {
     /// Whether the same may succeed later, with the log as it was: there is no room on the volume, or no file handle.
     pub fn is_transient(&self) -> bool {
         self.is_log_usable && (self.is_disk_full() || env::is_out_of_handles(&self.source))
+    }
+
+    /// Whether stored bytes could not be read. That is corruption of one file, not a failure of the log directory.
+    pub fn is_unreadable(&self) -> bool {
+        self.is_log_usable && self.operation == "read" && is_media_error(&self.source)
+    }
+
+    /// The base offset of the segment whose log or index file [could not be read](Self::is_unreadable).
+    pub fn unreadable_segment(&self) -> Option<Offset> {
+        let (stem, suffix) = self.path.file_name()?.to_str()?.split_once('.')?;
+        let is_of_segment = ["log", "index", "timeindex", "txnindex"].contains(&suffix);
+        parse_offset(stem).filter(|_| is_of_segment && self.is_unreadable())
     }
 
     /// Whether the volume has no room left.
@@ -117,6 +137,40 @@ pub enum AppendError {
     /// Transactional batches are not taken from clients.
     #[error("transactions are not served: a transactional batch was refused")]
     TransactionNotServed,
+    /// The topic belongs to a mirror link, and producers may not write to it.
+    #[error(
+        "the topic is read-only because of mirror link '{link}'; produce to the other cluster of that link, or \
+         promote or fail over the link"
+    )]
+    ReadOnlyMirror {
+        /// The link.
+        link: Arc<str>,
+    },
+    /// The topic's mirror mark does not name the link that sent the request.
+    #[error("{}", match .owner {
+        Some(owner) => format!("the topic belongs to mirror link '{owner}'"),
+        None => "the topic belongs to no mirror link".to_owned(),
+    })]
+    NotMirrorOf {
+        /// The link that the mark names.
+        owner: Option<Arc<str>>,
+    },
+    /// The log does not end where a mirror link expects it.
+    #[error("the log ends at offset {log_end_offset}, not at {expected}; continue from its end")]
+    UnexpectedEnd {
+        /// The end that the link expects.
+        expected: Offset,
+        /// The actual end.
+        log_end_offset: Offset,
+    },
+    /// A batch of a mirror link breaks the rules of [`crate::MirroredBatches`].
+    #[error("the mirrored batch at offset {offset} is invalid: {problem}")]
+    InvalidMirroredBatch {
+        /// The batch's base offset.
+        offset: Offset,
+        /// The rule that it breaks.
+        problem: &'static str,
+    },
     /// A follower's batch does not continue the log.
     #[error("a batch starts at offset {offset}, the log ends at {log_end_offset}")]
     UnexpectedOffset {
@@ -156,6 +210,10 @@ impl AppendError {
             AppendError::InvalidProducerEpoch { .. } => ErrorCode::InvalidProducerEpoch,
             AppendError::OutOfOrderSequence { .. } => ErrorCode::OutOfOrderSequenceNumber,
             AppendError::TransactionNotServed => ErrorCode::InvalidTxnState,
+            AppendError::ReadOnlyMirror { .. } => ErrorCode::PolicyViolation,
+            AppendError::NotMirrorOf { .. } => ErrorCode::ProducerFenced,
+            AppendError::UnexpectedEnd { .. } => ErrorCode::OutOfOrderSequenceNumber,
+            AppendError::InvalidMirroredBatch { .. } => ErrorCode::InvalidRecord,
             AppendError::UnexpectedOffset { .. } => ErrorCode::OffsetOutOfRange,
             AppendError::Truncating | AppendError::NotLeader => ErrorCode::NotLeaderOrFollower,
             AppendError::Storage(_) | AppendError::LargeRecords | AppendError::Missing(_) => {
@@ -178,8 +236,8 @@ pub enum ReadError {
         /// The next offset to be written.
         log_end_offset: Offset,
     },
-    /// What is stored is damaged.
-    #[error("{} is corrupt at byte {position}: {reason}", path.display())]
+    /// What is stored is corrupt, or the disk cannot read it.
+    #[error("{} is corrupt at or after byte {position}: {reason}", path.display())]
     Corrupt {
         /// The segment's file.
         path: PathBuf,
@@ -195,7 +253,7 @@ pub enum ReadError {
     NotLeader,
     /// The disk failed.
     #[error(transparent)]
-    Storage(#[from] StorageError),
+    Storage(StorageError),
     /// Something on disk is needed first; see [`crate::read`].
     #[error("bytes of the log are not in memory")]
     Missing(Missing),
@@ -209,6 +267,20 @@ impl ReadError {
             ReadError::Corrupt { .. } => ErrorCode::CorruptMessage,
             ReadError::NotLeader => ErrorCode::NotLeaderOrFollower,
             ReadError::Storage(_) | ReadError::Missing(_) => ErrorCode::KafkaStorageError,
+        }
+    }
+}
+
+impl From<StorageError> for ReadError {
+    fn from(error: StorageError) -> Self {
+        match error.unreadable_segment() {
+            Some(segment) => ReadError::Corrupt {
+                segment,
+                position: 0,
+                reason: error.source.to_string(),
+                path: error.path,
+            },
+            None => ReadError::Storage(error),
         }
     }
 }

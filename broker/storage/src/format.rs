@@ -124,6 +124,18 @@ impl Format {
     /// Formats what is not formatted and answers those directories, the metadata directory first. Nothing is written
     /// before all directories have been looked at.
     pub async fn run<E: Env>(&self, env: &E) -> Result<Vec<PathBuf>, FormatError> {
+        self.run_with_records(env, &[]).await
+    }
+
+    /// As [`Format::run`], with further records that a new cluster starts with, such as SCRAM credentials.
+    ///
+    /// # Errors
+    /// As [`Format::run`].
+    pub async fn run_with_records<E: Env>(
+        &self,
+        env: &E,
+        records: &[MetadataRecord],
+    ) -> Result<Vec<PathBuf>, FormatError> {
         if self.feature_levels.get(METADATA_VERSION).is_none_or(|level| *level < 1) {
             return Err(FormatError::NoMetadataVersion);
         }
@@ -136,7 +148,7 @@ impl Format {
             }
         }
         for dir in &unformatted {
-            self.format_dir(env, dir).await?;
+            self.format_dir(env, dir, records).await?;
         }
         Ok(unformatted)
     }
@@ -153,9 +165,14 @@ impl Format {
         if self.ignore_formatted { Ok(()) } else { Err(FormatError::AlreadyFormatted(dir)) }
     }
 
-    async fn format_dir<E: Env>(&self, env: &E, dir: &Path) -> Result<(), FormatError> {
+    async fn format_dir<E: Env>(
+        &self,
+        env: &E,
+        dir: &Path,
+        records: &[MetadataRecord],
+    ) -> Result<(), FormatError> {
         create_dir(env, dir).await?;
-        write_bootstrap(env, dir, &self.bootstrap_records()).await?;
+        write_bootstrap(env, dir, &[&self.bootstrap_records(), records].concat()).await?;
         let mut directory_id = Uuid::from_random(|| env.random_u64());
         if *dir == self.metadata_log_dir {
             let controllers = match &self.controllers {

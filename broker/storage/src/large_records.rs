@@ -17,7 +17,7 @@ use crate::log::FoundBatch;
 use crate::produced_batch::{INLINE_WINDOW_BYTES_MAX, ProducedBatch};
 
 /// How far zstd may look back in large records: as far as at level 20. It holds as much.
-const LARGE_WINDOW_BYTES_MAX: usize = 32 << 20;
+pub(crate) const LARGE_WINDOW_BYTES_MAX: usize = 32 << 20;
 
 /// [`ProducedBatch::validate`] for what is too large to be checked at once, in its turn.
 pub async fn validate_large<E: Env>(

@@ -7,6 +7,7 @@ use std::fmt::Write;
 
 use bytes::Bytes;
 use model::{LeaderEpoch, Offset};
+use records::BatchHeader;
 
 /// The epochs of a log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -49,6 +50,18 @@ impl LeaderEpochs {
         count.checked_sub(1).map(|index| self.entries[index].0)
     }
 
+    /// Checks a batch's leader epoch, which its CRC does not cover, as far as the epoch of its offset is known.
+    pub(crate) fn verify(&self, header: &BatchHeader) -> Result<(), String> {
+        let (offset, epoch) = (header.base_offset, header.leader_epoch);
+        match self.epoch_of(offset) {
+            Some(known) if known != epoch && epoch != LeaderEpoch::NONE => Err(format!(
+                "the batch at offset {offset} has leader epoch {epoch}, but {} has {known}",
+                Self::FILE_NAME
+            )),
+            _ => Ok(()),
+        }
+    }
+
     /// What OffsetForLeaderEpoch answers: the largest epoch that is at most `epoch`, and where it ends (where the next
     /// epoch starts; for the newest one the log's end). `None` when there is none so old.
     pub fn end_offset(&self, epoch: LeaderEpoch, log_end_offset: Offset) -> Option<(LeaderEpoch, Offset)> {
@@ -86,6 +99,17 @@ impl LeaderEpochs {
             }
             _ => false,
         }
+    }
+
+    /// Replaces the entries that start within `offsets`, and drops others that contradict the new ones.
+    pub(crate) fn replace(&mut self, offsets: std::ops::Range<Offset>, new: &LeaderEpochs) {
+        let mut later = self.entries.clone();
+        self.truncate_to(offsets.start);
+        for (epoch, start) in &new.entries {
+            self.assign(*epoch, *start);
+        }
+        later.retain(|(epoch, start)| *start >= offsets.end && Some(*epoch) > self.latest());
+        self.entries.extend(later);
     }
 
     /// The contents of the file: version 0, the count, and an epoch and its first offset a line.

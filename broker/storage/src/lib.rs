@@ -19,6 +19,7 @@ mod config;
 mod damage;
 mod error;
 mod file_cache;
+mod flushed_offset;
 mod format;
 mod index_file;
 mod large_records;
@@ -26,11 +27,14 @@ mod leader_epochs;
 mod log;
 mod log_dir;
 mod meta_properties;
+mod mirrored_batches;
 mod pages;
 mod partition_metadata;
 mod produced_batch;
 mod producer_state;
 mod quorum_state_file;
+mod repair;
+mod salvage;
 mod segment;
 mod small_file;
 mod snapshot_file;
@@ -39,16 +43,16 @@ mod testing;
 
 pub use aborted_transaction::AbortedTransaction;
 pub use access::{
-    LogAccess, append_as_follower, append_as_leader, create, delete_old_segments, dirt, flush, flush_all,
-    max_timestamp_offset, offset_for_timestamp, read, read_committed, retire, settled,
+    LogAccess, append_as_follower, append_as_leader, append_mirrored, create, delete_old_segments, dirt,
+    flush, flush_all, max_timestamp_offset, offset_for_timestamp, read, read_committed, retire, settled,
     truncate_fully_and_start_at, truncate_to,
 };
 pub use bootstrap_file::{read_bootstrap, write_bootstrap};
 pub use checkpoint::OffsetCheckpoint;
 pub use clean_shutdown::CleanShutdown;
 pub use cleaner::{CleanerConfig, clean};
-pub use config::{BrokerCompression, CleanupPolicy, LogConfig};
-pub use damage::{MendError, check_segment, mend_segment};
+pub use config::{BrokerCompression, CleanupPolicy, LogConfig, ProduceValidation};
+pub use damage::{check_segment, verify_again};
 pub use error::{AppendError, LogError, OpenError, ReadError, StorageError, TimestampedOffset};
 pub use file_cache::{FileCache, OPEN_FILE_COUNT_MAX_DEFAULT};
 pub use format::{ControllerEndpoint, Format, FormatError, InitialController, InitialControllers};
@@ -62,11 +66,13 @@ pub use log_dir::{
     metadata_partition_dir, retire_superseded,
 };
 pub use meta_properties::MetaProperties;
+pub use mirrored_batches::MirroredBatches;
 pub use pages::{Missing, Pages};
 pub use partition_metadata::{read_partition_metadata, write_partition_metadata};
 pub use produced_batch::ProducedBatch;
 pub use producer_state::{PRODUCER_COUNT_MAX, ProducedRange, ProducerEntry, ProducerState, SnapshotError};
 pub use quorum_state_file::{read_quorum_state, write_quorum_state};
+pub use repair::{MendError, Unrecoverable, mend_segment};
 pub use small_file::FileError;
 pub use snapshot_file::{
     PartialSnapshot, SnapshotHead, SnapshotId, SnapshotReader, SnapshotWriter, list_snapshots,

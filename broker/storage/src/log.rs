@@ -11,11 +11,15 @@
 mod append;
 mod checking;
 mod cleaning;
+mod corruption;
 mod creation;
 mod flush;
+mod mirror;
+mod missing;
 mod open;
 mod read;
 mod rebuild;
+mod recovery;
 mod relocation;
 mod replacement;
 mod retention;
@@ -41,16 +45,22 @@ pub use append::AppendInfo;
 pub(crate) use checking::MendingRound;
 pub use cleaning::Dirt;
 pub(crate) use cleaning::{CleaningRound, LastBatch, SourceSegment};
+pub(crate) use corruption::rebuild_derived_state;
 pub use open::OpenLog;
+pub(crate) use open::parse_offset;
 pub(crate) use read::FoundBatch;
 pub use read::{ReadRequest, ReadSlice};
 pub(crate) use relocation::SUPERSEDES_FILE_NAME;
 pub use relocation::{FutureLog, Relocation};
 pub(crate) use replacement::{commit_cleaned, drop_cleaned, finish_committed};
 pub use retention::Removal;
+pub(crate) use retention::scan_for_unset_timestamps;
 
 /// Says that an fsync of this log failed, or that of a cut did not end, and that nobody has dealt with that yet.
 const FAILED_FSYNC_FILE_NAME: &str = "failed-fsync";
+
+/// Exists while a truncation changes the last segment: the checkpointed recovery point may then be beyond the end of the log.
+const TRUNCATING_FILE_NAME: &str = "truncating";
 
 /// See the module.
 pub struct Log<E: Env> {
@@ -89,6 +99,8 @@ pub struct Log<E: Env> {
     condition: Condition,
     /// Whether the files of a cleaned segment have names that are not theirs yet.
     is_renaming: bool,
+    /// See [`Log::corrupt_segments`].
+    corrupt_segments: BTreeSet<Offset>,
     /// See [`relocation`].
     future: Option<Box<FutureLog>>,
 }
@@ -331,6 +343,11 @@ impl<E: Env> Log<E> {
     /// The index of the segment that holds `offset`, or would.
     fn segment_of(&self, offset: Offset) -> usize {
         self.segments.partition_point(|segment| segment.base <= offset).saturating_sub(1)
+    }
+
+    /// The base offset of the segment that holds `offset`, or would.
+    pub(crate) fn segment_base_of(&self, offset: Offset) -> Offset {
+        self.segments[self.segment_of(offset)].base
     }
 
     fn snapshot_path(&self, offset: Offset) -> PathBuf {

@@ -1,11 +1,10 @@
 //! `meta.properties`: whose log directory this is. Java properties, as Kafka writes them.
 
-use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::Path;
 
 use env::Env;
-use model::{NodeId, TimestampMs, Uuid};
+use model::{NodeId, TimestampMs, Uuid, properties};
 
 use crate::error::StorageError;
 use crate::small_file::{self, FileError};
@@ -27,7 +26,7 @@ impl MetaProperties {
     /// Reads the file of the log directory `dir`; `None` when it is not formatted.
     pub async fn read<E: Env>(env: &E, dir: &Path) -> Result<Option<MetaProperties>, FileError> {
         let path = dir.join(FILE_NAME);
-        let Some(text) = small_file::read_text(env, &path).await? else { return Ok(None) };
+        let Some(text) = small_file::read(env, &path).await? else { return Ok(None) };
         parse(&text).map(Some).map_err(|reason| FileError::damaged(&path, reason))
     }
 
@@ -39,7 +38,7 @@ impl MetaProperties {
     fn to_text(&self, now: TimestampMs) -> String {
         let mut text = format!("#\n#{}\n", java_date(now));
         let mut put = |key: &str, value: &str| {
-            let _ = writeln!(text, "{key}={}", escape(value));
+            let _ = writeln!(text, "{key}={}", properties::escape_value(value));
         };
         put("node.id", &self.node_id.to_string());
         if let Some(directory_id) = self.directory_id {
@@ -51,101 +50,30 @@ impl MetaProperties {
     }
 }
 
-fn parse(text: &str) -> Result<MetaProperties, String> {
-    let properties = parse_properties(text)?;
+fn parse(text: impl AsRef<[u8]>) -> Result<MetaProperties, String> {
+    let properties = properties::parse(text.as_ref()).map_err(|error| error.to_string())?;
     let get = |key: &str| properties.get(key).ok_or_else(|| format!("{key} is missing"));
-    match get("version")?.as_str() {
+    match get("version")?.value.as_str() {
         "1" => {}
         "0" => return Err("it is of a broker with ZooKeeper, which is not supported".to_owned()),
         version => return Err(format!("version '{version}' is unknown")),
     }
-    let node_id = get("node.id")?;
+    let node_id = &get("node.id")?.value;
     let directory_id = match properties.get("directory.id") {
         None => None,
-        Some(id) => Some(id.parse::<Uuid>().map_err(|error| format!("directory.id: {error}"))?),
+        Some(id) => Some(id.value.parse::<Uuid>().map_err(|error| format!("directory.id: {error}"))?),
     };
     if directory_id.is_some_and(Uuid::is_reserved) {
         return Err("directory.id is a reserved id".to_owned());
     }
     Ok(MetaProperties {
-        cluster_id: get("cluster.id")?.clone(),
+        cluster_id: get("cluster.id")?.untrimmed.clone(),
         node_id: match node_id.parse() {
             Ok(id) if id >= 0 => NodeId(id),
             _ => return Err(format!("node.id '{node_id}' is not a node id")),
         },
         directory_id,
     })
-}
-
-/// Reads Java's properties format, apart from values that go on in a next line, which nobody writes here.
-fn parse_properties(text: &str) -> Result<BTreeMap<String, String>, String> {
-    let mut properties = BTreeMap::new();
-    for line in text.lines() {
-        let line = line.trim_start();
-        if line.is_empty() || line.starts_with(['#', '!']) {
-            continue;
-        }
-        let mut key = String::new();
-        let mut rest = line.chars();
-        let mut ended_by_space = false;
-        while let Some(character) = rest.next() {
-            match character {
-                '\\' => key.push(unescape(&mut rest)?),
-                '=' | ':' => break,
-                ' ' | '\t' | '\x0c' => {
-                    ended_by_space = true;
-                    break;
-                }
-                _ => key.push(character),
-            }
-        }
-        let mut value_text = rest.as_str().trim_start();
-        if ended_by_space {
-            value_text = value_text.strip_prefix(['=', ':']).unwrap_or(value_text).trim_start();
-        }
-        let mut value = String::new();
-        let mut rest = value_text.chars();
-        while let Some(character) = rest.next() {
-            value.push(if character == '\\' { unescape(&mut rest)? } else { character });
-        }
-        properties.insert(key, value);
-    }
-    Ok(properties)
-}
-
-/// The character that stands behind a backslash.
-fn unescape(rest: &mut std::str::Chars<'_>) -> Result<char, String> {
-    match rest.next().ok_or("a line ends with a backslash")? {
-        't' => Ok('\t'),
-        'n' => Ok('\n'),
-        'r' => Ok('\r'),
-        'f' => Ok('\x0c'),
-        'u' => {
-            let digits = rest.as_str().get(..4).ok_or("\\u needs four digits")?;
-            let code =
-                u32::from_str_radix(digits, 16).map_err(|_| format!("\\u{digits} is not a character"))?;
-            rest.nth(3);
-            char::from_u32(code).ok_or_else(|| format!("\\u{digits} is not a character"))
-        }
-        other => Ok(other),
-    }
-}
-
-/// The value as Java writes it, so that it is read back whole.
-fn escape(value: &str) -> String {
-    let mut text = String::with_capacity(value.len());
-    for (index, character) in value.chars().enumerate() {
-        match character {
-            '\\' | '=' | ':' | '#' | '!' => text.extend(['\\', character]),
-            ' ' if index == 0 => text.push_str("\\ "),
-            '\t' => text.push_str("\\t"),
-            '\n' => text.push_str("\\n"),
-            '\r' => text.push_str("\\r"),
-            '\x0c' => text.push_str("\\f"),
-            _ => text.push(character),
-        }
-    }
-    text
 }
 
 /// A time as in the comment that Java puts on top: `Sun Nov 22 17:55:25 UTC 2026`.
@@ -206,7 +134,7 @@ mod tests {
 
     #[test]
     fn javas_liberties_are_read() {
-        let text = "! a comment\n  node.id : 7\ncluster.id\tx\\u0041\nversion=1\n\nunknown=ignored\n";
+        let text = "\u{feff}! a comment\r  node.id : 7 \r\ncluster.id\tx\\\n  \\u0041\nversion=1\n\nunknown=ignored\n";
         let expected = MetaProperties { cluster_id: "xA".to_owned(), node_id: NodeId(7), directory_id: None };
         assert_eq!(parse(text), Ok(expected));
     }
@@ -224,7 +152,7 @@ mod tests {
             "version=1\nnode.id=one\ncluster.id=x\n",
             "version=1\nnode.id=1\ncluster.id=x\ndirectory.id=x\n",
             "version=1\nnode.id=1\ncluster.id=x\ndirectory.id=AAAAAAAAAAAAAAAAAAAAAQ\n",
-            "version=1\nnode.id=1\ncluster.id=x\\\n",
+            "version=1\nnode.id=1\ncluster.id=x\0\0\0\0",
             "version=1\nnode.id=1\ncluster.id=\\u00g0\n",
         ] {
             assert!(parse(bad).is_err(), "{bad:?}");

@@ -11,13 +11,17 @@ use std::path::{Path, PathBuf};
 use bytes::Bytes;
 use env::{Disk, Env, File, OpenMode};
 use model::Offset;
+use parking_lot::Mutex;
 
-use crate::error::{ReadError, StorageError};
+use crate::error::{ReadError, StorageError, is_media_error};
 
 /// The least that is fetched at once.
 const PAGE_BYTES_MIN: usize = 64 * 1024;
 /// How many fetched ranges are kept for one operation; the oldest go first. More than any operation needs.
 const PAGE_COUNT_MAX: usize = 256;
+
+/// How many failed fetches an operation sees itself, which lets it rebuild each of a segment's two indexes.
+const READ_ERROR_COUNT_MAX: usize = 2;
 
 /// What has to be fetched or repaired before an operation can go on.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +37,8 @@ pub enum Missing {
     },
     /// The indexes of the segment with this base offset, which turned out to be damaged.
     Indexes(Offset),
+    /// Whether the segment with this base offset has batches with an unset maximum timestamp.
+    UnsetTimestamps(Offset),
     /// The log's files, which it has from its first record on, but for the last moment of a move.
     Files,
 }
@@ -42,6 +48,9 @@ pub enum Missing {
 pub struct Pages {
     pages: VecDeque<(PathBuf, u64, Bytes)>,
     generation: u64,
+    /// The last fetch if it failed, and its position; the next read there takes it.
+    read_error: Mutex<Option<(u64, StorageError)>>,
+    read_error_count: usize,
 }
 
 impl Pages {
@@ -58,12 +67,18 @@ impl Pages {
         {
             return Ok(size_bytes);
         }
+        if self.read_error_count > 0
+            && let Some((_, error)) =
+                self.read_error.lock().take_if(|(at, error)| *at == position && error.path == path())
+        {
+            return Err(error.into());
+        }
         match file.read_cached_at(buffer, position) {
             Ok(Some(size_bytes)) => Ok(size_bytes),
-            Ok(None) => {
+            Err(source) if !is_media_error(&source) => Err(StorageError::new("read", &path(), source).into()),
+            Ok(None) | Err(_) => {
                 Err(ReadError::Missing(Missing::Bytes { path: path(), position, size_bytes: buffer.len() }))
             }
-            Err(source) => Err(StorageError::new("read", &path(), source).into()),
         }
     }
 
@@ -94,8 +109,19 @@ impl Pages {
         size_bytes: usize,
     ) -> Result<(), StorageError> {
         let file = env.disk().open(&path, OpenMode::Read).map_err(StorageError::of("open", &path))?;
-        let bytes = file.read_at(position, size_bytes.max(PAGE_BYTES_MIN)).await;
-        let bytes = bytes.map_err(StorageError::of("read", &path))?;
+        let bytes = match file.read_at(position, size_bytes.max(PAGE_BYTES_MIN)).await {
+            // The bad sector may be beyond the bytes that are needed.
+            Err(error) if is_media_error(&error) => file.read_at(position, size_bytes).await,
+            bytes => bytes,
+        };
+        let bytes = match bytes.map_err(StorageError::of("read", &path)) {
+            Err(error) if error.is_unreadable() && self.read_error_count < READ_ERROR_COUNT_MAX => {
+                self.read_error_count += 1;
+                *self.read_error.get_mut() = Some((position, error));
+                return Ok(());
+            }
+            bytes => bytes?,
+        };
         if self.pages.len() == PAGE_COUNT_MAX {
             self.pages.pop_front();
         }

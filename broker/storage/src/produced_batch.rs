@@ -1,8 +1,7 @@
-//! A client's batch on its way into a log: checked, and changed where the topic's settings ask for it.
+//! Validates a produced batch and corrects it as Kafka's `LogValidator` does, before it is appended.
 //!
-//! All of this needs no lock. On the plain path the header and the checksum are looked at once and the bytes stay as
-//! they are; records are only walked over where a topic's settings make it matter (keys of compacted topics, oldest
-//! timestamps, another codec). A walk over compressed records holds little of them.
+//! This needs no lock. Compressed records are streamed, so only the codec's window is buffered. A batch that needs no
+//! correction is not copied.
 
 use bytes::{Bytes, BytesMut};
 use futures::FutureExt;
@@ -13,7 +12,7 @@ use records::{
     set_max_timestamp,
 };
 
-use crate::config::{BrokerCompression, LogConfig};
+use crate::config::{BrokerCompression, LogConfig, ProduceValidation};
 use crate::error::AppendError;
 
 /// How far zstd may look back in records that are passed over at once: as far as it can, since it has come no further
@@ -64,24 +63,29 @@ impl ProducedBatch {
         }
         let codec = batch.header.attributes.compression()?;
         let wanted = config.compression.filter(|wanted| wanted.codec != codec);
-        if let Some(rules) = record_rules(&batch, wanted, config, now)? {
-            match codec {
-                Compression::None => check_produced_records(&batch, batch.body(), &rules)?,
-                _ => {
-                    check_compressed_records(&batch, &rules, DECOMPRESSED_BYTES_MAX, window_bytes_max).await?
-                }
-            };
-        }
+        let summary = match record_rules(&batch, wanted, config, now)? {
+            None => None,
+            Some(rules) if codec == Compression::None => {
+                Some(check_produced_records(&batch, batch.body(), &rules)?)
+            }
+            Some(rules) => Some(
+                check_compressed_records(&batch, &rules, DECOMPRESSED_BYTES_MAX, window_bytes_max).await?,
+            ),
+        };
+        let max_timestamp = summary.map_or(batch.header.max_timestamp, |summary| summary.max_timestamp);
+        // A base timestamp that belongs to no record would be mistaken for the first record's.
+        let is_rebuilt = summary.is_some_and(|summary| !summary.has_consecutive_offsets)
+            || BatchHeader { max_timestamp, ..batch.header }.has_unset_max_timestamp();
         let mut bytes = records.slice(..batch.bytes.len());
-        if let Some(wanted) = wanted {
-            bytes = recompress(&bytes, wanted)?;
+        if let Some(wanted) = wanted.or(is_rebuilt.then_some(BrokerCompression { codec, level: None })) {
+            bytes = rebuild(&bytes, wanted)?;
             check_size(bytes.len(), config)?;
         }
-        let mut log_append_time = None;
-        if config.message_timestamp_type == TimestampType::LogAppendTime {
-            log_append_time = Some(now);
+        let timestamp_type = config.message_timestamp_type;
+        let log_append_time = (timestamp_type == TimestampType::LogAppendTime).then_some(now);
+        if log_append_time.is_some() || max_timestamp != batch.header.max_timestamp {
             let mut changed = bytes.try_into_mut().unwrap_or_else(|shared| BytesMut::from(&shared[..]));
-            set_max_timestamp(&mut changed, TimestampType::LogAppendTime, now);
+            set_max_timestamp(&mut changed, timestamp_type, log_append_time.unwrap_or(max_timestamp));
             bytes = changed.freeze();
         }
         let header = BatchHeader::parse(&bytes)?;
@@ -109,7 +113,7 @@ fn check_size(size_bytes: usize, config: &LogConfig) -> Result<(), AppendError> 
     Ok(())
 }
 
-/// What is to be checked on every record; `None` when the header says enough.
+/// The rules for every record; `None` if the header is trusted instead.
 fn record_rules(
     batch: &Batch<'_>,
     wanted: Option<BrokerCompression>,
@@ -121,18 +125,22 @@ fn record_rules(
             (config.message_timestamp_before_max_ms, config.message_timestamp_after_max_ms);
         TimestampBounds::new(now, before_max_ms, after_max_ms)
     });
-    if let Some(bounds) = &timestamps {
-        bounds.check_header(&batch.header)?;
-    }
-    // The header bounds timestamps from above only; how old the oldest record is, only the records say.
+    // The header bounds timestamps from above only.
     let is_age_limited = timestamps.is_some() && config.message_timestamp_before_max_ms != i64::MAX;
     let key_required = config.cleanup_policy.compact;
-    let is_needed = key_required || is_age_limited || wanted.is_some();
-    Ok(is_needed.then_some(RecordRules { key_required, timestamps }))
+    let reads_records = config.produce_validation == ProduceValidation::Records
+        || batch.header.max_timestamp < batch.header.base_timestamp
+        || key_required
+        || is_age_limited
+        || wanted.is_some();
+    if let Some(bounds) = timestamps.filter(|_| !reads_records) {
+        bounds.check_header(&batch.header)?;
+    }
+    Ok(reads_records.then_some(RecordRules { key_required, timestamps }))
 }
 
-/// The same records with another codec.
-fn recompress(batch: &Bytes, wanted: BrokerCompression) -> Result<Bytes, InvalidProduce> {
+/// The same records with consecutive offsets, compressed with `wanted`.
+fn rebuild(batch: &Bytes, wanted: BrokerCompression) -> Result<Bytes, InvalidProduce> {
     let records = records::RecordIter::new(batch, RECOMPRESSED_BYTES_MAX)?;
     let header = *records.header();
     let mut builder = BatchBuilder::new().compression(wanted.codec, wanted.level).producer(
@@ -148,152 +156,4 @@ fn recompress(batch: &Bytes, wanted: BrokerCompression) -> Result<Bytes, Invalid
 }
 
 #[cfg(test)]
-mod tests {
-    use model::{ErrorCode, Offset};
-    use records::RecordIter;
-
-    use super::*;
-    use crate::config::CleanupPolicy;
-
-    const NOW: TimestampMs = TimestampMs(1_000_000);
-
-    fn batch(timestamps: &[i64], key: Option<&[u8]>, codec: Compression) -> Bytes {
-        let mut builder = BatchBuilder::new().compression(codec, None);
-        for timestamp in timestamps {
-            builder.push(TimestampMs(*timestamp), key, Some(b"value value value value"), &[]);
-        }
-        builder.build()
-    }
-
-    fn code(records: &Bytes, config: &LogConfig) -> ErrorCode {
-        match ProducedBatch::validate(records, 9, config, NOW) {
-            Ok(_) => ErrorCode::None,
-            Err(error) => error.code(),
-        }
-    }
-
-    #[test]
-    fn the_plain_path_shares_the_clients_bytes() {
-        let records = batch(&[999_999, 1_000_000], None, Compression::Zstd);
-        let produced = ProducedBatch::validate(&records, 9, &LogConfig::default(), NOW).unwrap();
-        assert_eq!(produced.bytes.as_ptr(), records.as_ptr());
-        assert_eq!(produced.bytes, records);
-    }
-
-    #[test]
-    fn sizes_are_those_of_the_stored_batch() {
-        let records = batch(&[1_000_000], None, Compression::None);
-        let size = records.len() as u32;
-        let limits = |max_message_bytes, segment_bytes| LogConfig {
-            max_message_bytes,
-            segment_bytes,
-            ..LogConfig::default()
-        };
-        assert_eq!(code(&records, &limits(size, size)), ErrorCode::None);
-        assert_eq!(code(&records, &limits(size - 1, size)), ErrorCode::MessageTooLarge);
-        assert_eq!(code(&records, &limits(size, size - 1)), ErrorCode::RecordListTooLarge);
-    }
-
-    #[test]
-    fn timestamps_have_bounds_on_both_sides() {
-        let config = |before, after| LogConfig {
-            message_timestamp_before_max_ms: before,
-            message_timestamp_after_max_ms: after,
-            ..LogConfig::default()
-        };
-        let records = batch(&[999_000, 998_000, 1_001_000], None, Compression::Gzip);
-        assert_eq!(code(&records, &config(i64::MAX, 1_000)), ErrorCode::None);
-        assert_eq!(code(&records, &config(i64::MAX, 999)), ErrorCode::InvalidTimestamp);
-        assert_eq!(code(&records, &config(2_000, 1_000)), ErrorCode::None);
-        // The oldest record is neither the first nor in the header.
-        assert_eq!(code(&records, &config(1_999, 1_000)), ErrorCode::InvalidTimestamp);
-    }
-
-    #[test]
-    fn compacted_topics_want_keys() {
-        let config = LogConfig {
-            cleanup_policy: CleanupPolicy { delete: false, compact: true },
-            ..LogConfig::default()
-        };
-        assert_eq!(code(&batch(&[1], Some(b"key"), Compression::Lz4), &config), ErrorCode::None);
-        assert_eq!(code(&batch(&[1], None, Compression::Lz4), &config), ErrorCode::InvalidRecord);
-    }
-
-    #[test]
-    fn large_records_are_checked_in_steps() {
-        let config = LogConfig {
-            cleanup_policy: CleanupPolicy { delete: false, compact: true },
-            ..LogConfig::default()
-        };
-        for codec in [Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd] {
-            for (value_bytes, expected) in [
-                (100 << 10, ErrorCode::None),
-                (10 << 20, ErrorCode::None),
-                (DECOMPRESSED_BYTES_MAX, ErrorCode::MessageTooLarge),
-            ] {
-                let mut builder = BatchBuilder::new().compression(codec, None);
-                builder.push(NOW, Some(b"key"), Some(&vec![0; value_bytes]), &[]);
-                let records = builder.build();
-                let config = LogConfig { max_message_bytes: 10 << 20, ..config.clone() };
-                let at_once = ProducedBatch::validate(&records, 9, &config, NOW);
-                let is_large = matches!(at_once, Err(AppendError::LargeRecords));
-                assert_eq!(is_large, value_bytes > records::PAUSE_BYTES, "{codec:?} {at_once:?}");
-
-                let mut check = Box::pin(ProducedBatch::check(&records, 9, &config, NOW, 8 << 20));
-                let mut step_count = 0;
-                let checked = loop {
-                    step_count += 1;
-                    if let Some(checked) = check.as_mut().now_or_never() {
-                        break checked;
-                    }
-                };
-                let code = checked.map_or_else(|error| error.code(), |_| ErrorCode::None);
-                assert_eq!(code, expected, "{codec:?} of {value_bytes} bytes");
-                if codec != Compression::Snappy {
-                    assert!(step_count >= value_bytes / (2 * records::PAUSE_BYTES), "{step_count} steps");
-                }
-            }
-        }
-    }
-
-    #[test]
-    fn another_codec_keeps_records_and_producer() {
-        let mut builder = BatchBuilder::new().producer(model::ProducerId(5), model::ProducerEpoch(2), 11);
-        builder.push(TimestampMs(900_000), Some(b"k"), None, &[]);
-        builder.push(TimestampMs(800_000), None, Some(b"v"), &[]);
-        let records = builder.build();
-        let wanted = BrokerCompression { codec: Compression::Zstd, level: Some(5) };
-        let config = LogConfig { compression: Some(wanted), ..LogConfig::default() };
-        let produced = ProducedBatch::validate(&records, 9, &config, NOW).unwrap();
-        assert_eq!(produced.header.attributes.compression(), Ok(Compression::Zstd));
-        assert_eq!((produced.header.base_sequence, produced.header.producer_id.0), (11, 5));
-        let all = |bytes| RecordIter::new(bytes, 1 << 20).unwrap().map(Result::unwrap).collect::<Vec<_>>();
-        assert_eq!(all(&produced.bytes), all(&records));
-        // A batch that has the codec already is left alone.
-        let again = ProducedBatch::validate(&produced.bytes, 9, &config, NOW).unwrap();
-        assert_eq!(again.bytes.as_ptr(), produced.bytes.as_ptr());
-    }
-
-    #[test]
-    fn log_append_time_replaces_timestamps_without_bounds() {
-        let records = batch(&[5, i64::MAX / 2], None, Compression::None);
-        let config =
-            LogConfig { message_timestamp_type: TimestampType::LogAppendTime, ..LogConfig::default() };
-        let produced = ProducedBatch::validate(&records, 9, &config, NOW).unwrap();
-        assert_eq!(produced.log_append_time, Some(NOW));
-        records::verify_crc(&produced.bytes).unwrap();
-        let stamps: Vec<_> =
-            RecordIter::new(&produced.bytes, 1 << 20).unwrap().map(|r| r.unwrap().timestamp).collect();
-        assert_eq!(stamps, [NOW, NOW]);
-        assert_eq!(produced.header.base_offset, Offset(0));
-    }
-
-    #[test]
-    fn transactional_batches_are_refused_by_name() {
-        let mut builder = BatchBuilder::new()
-            .producer(model::ProducerId(5), model::ProducerEpoch(2), 0)
-            .transactional(true);
-        builder.push(NOW, None, None, &[]);
-        assert_eq!(code(&builder.build(), &LogConfig::default()), ErrorCode::InvalidTxnState);
-    }
-}
+mod tests;

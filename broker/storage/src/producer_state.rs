@@ -227,6 +227,10 @@ impl ProducerState {
     /// Forgets producers idle for `expiration_ms`, unless a transaction of theirs is open.
     pub fn remove_expired(&mut self, now: TimestampMs, expiration_ms: i64) {
         self.producers.retain(|_, entry| {
+            // Without a timestamp, the idle time counts from now: forgetting the producer would let a retry in twice.
+            if entry.last_timestamp.0 <= 0 {
+                entry.last_timestamp = now;
+            }
             entry.transaction_first_offset.is_some()
                 || now.0.saturating_sub(entry.last_timestamp.0) < expiration_ms
         });

@@ -22,6 +22,7 @@ use crate::damage::{Unchecked, UncheckedOf};
 use crate::error::{ReadError, StorageError};
 use crate::file_cache::{FileCache, FileKind};
 use crate::index_file::{Entry, IndexFile, OffsetEntry, Stored, TimeEntry};
+use crate::leader_epochs::LeaderEpochs;
 use crate::pages::{Missing, Pages};
 
 /// Headers are looked for in windows of so many bytes.
@@ -99,7 +100,22 @@ pub(crate) type NamedFile<E> = (PathBuf, Arc<FileOf<E>>);
 pub(crate) struct AppendedBatch {
     pub last_offset: Offset,
     pub max_timestamp: i64,
+    pub has_unset_max_timestamp: bool,
+    /// Whether it only spans offsets: it has neither records nor a timestamp.
+    pub is_gap: bool,
     pub size_bytes: u64,
+}
+
+impl AppendedBatch {
+    pub fn of(header: &BatchHeader) -> Self {
+        Self {
+            last_offset: header.last_offset(),
+            max_timestamp: header.indexed_timestamp().0,
+            has_unset_max_timestamp: header.has_unset_max_timestamp(),
+            is_gap: header.record_count == 0 && header.max_timestamp.0 < 0,
+            size_bytes: header.size_bytes() as u64,
+        }
+    }
 }
 
 /// A place between two batches of a segment: all before `position` is before `offset`, all from it on is not.
@@ -134,6 +150,9 @@ pub(crate) struct Segment {
     pub checked: CheckedRanges,
     /// Set by who copies its files, and cleared by whatever is not an append to them.
     pub has_only_grown: bool,
+    /// Whether a batch has an unset maximum timestamp, so that records may be newer than the time index says. `None`
+    /// until the batches that existed when the log was opened have been scanned.
+    pub has_unset_timestamps: Option<bool>,
     index: IndexFile<OffsetEntry>,
     time_index: IndexFile<TimeEntry>,
     aborted: IndexFile<AbortedTransaction>,
@@ -153,6 +172,9 @@ pub(crate) struct Segment {
     written_back_bytes: u64,
 }
 
+/// The first timestamp of a segment that has only [gaps](AppendedBatch::is_gap), which do not start its age.
+const ONLY_GAPS: i64 = i64::MIN;
+
 const NO_LARGEST: TimeEntry = TimeEntry { timestamp: -1, offset: Offset(-1) };
 
 impl Segment {
@@ -170,6 +192,7 @@ impl Segment {
             read_ends: VecDeque::new(),
             checked: CheckedRanges::default(),
             has_only_grown: false,
+            has_unset_timestamps: (size_bytes == 0).then_some(false),
             index: IndexFile::new(index_bytes),
             time_index: IndexFile::new(time_index_bytes),
             aborted: IndexFile::new(aborted_bytes),
@@ -208,7 +231,7 @@ impl Segment {
         place: &Place<E>,
         range: Range<u64>,
         end_offset: Offset,
-        generation: u64,
+        (generation, epochs): (u64, &LeaderEpochs),
     ) -> Result<UncheckedOf<E>, StorageError> {
         Ok(Unchecked {
             file: self.log_file(place)?,
@@ -218,6 +241,8 @@ impl Segment {
             size_bytes: self.size_bytes,
             range,
             generation,
+            epochs: epochs.clone(),
+            must_reach_end: false,
             is_on_the_way: false,
         })
     }
@@ -233,8 +258,18 @@ impl Segment {
         if self.checked.first_gap(end).is_none() {
             return Ok(None);
         }
-        let range = self.indexed_start(place, pages, |entry| entry.last_offset <= offset)?..end;
+        let range = self.search_start(place, pages, offset)?..end;
         Ok(Some(range).filter(|range| !range.is_empty() && !self.checked.contains(range)))
+    }
+
+    /// The position from which a search for `offset` walks through the batches.
+    pub fn search_start<E: Env>(
+        &self,
+        place: &Place<E>,
+        pages: &Pages,
+        offset: Offset,
+    ) -> Result<u64, ReadError> {
+        self.indexed_start(place, pages, |entry| entry.last_offset <= offset)
     }
 
     /// When batches were written to it last.
@@ -289,11 +324,9 @@ impl Segment {
     /// when the log was opened.
     pub fn load<E: Env>(&mut self, place: &Place<E>, pages: &Pages) -> Result<(), ReadError> {
         self.largest(place, pages)?;
-        if self.first_timestamp.is_none()
-            && self.size_bytes > 0
-            && let Some((_, header)) = self.find_batch(place, pages, 0, |_| true)?
-        {
-            self.first_timestamp = Some(header.max_timestamp.0);
+        if self.first_timestamp.is_none() && self.size_bytes > 0 {
+            let first = self.find_batch(place, pages, 0, |header| !AppendedBatch::of(header).is_gap)?;
+            self.first_timestamp = Some(first.map_or(ONLY_GAPS, |(_, header)| header.indexed_timestamp().0));
         }
         Ok(())
     }
@@ -352,7 +385,12 @@ impl Segment {
 
     /// Counts a batch at the segment's end, in the indexes too.
     pub fn note_batch(&mut self, batch: &AppendedBatch, config: &LogConfig) {
-        self.first_timestamp.get_or_insert(batch.max_timestamp);
+        if self.first_timestamp.is_none_or(|first| first == ONLY_GAPS) {
+            self.first_timestamp = Some(if batch.is_gap { ONLY_GAPS } else { batch.max_timestamp });
+        }
+        if batch.has_unset_max_timestamp {
+            self.has_unset_timestamps = Some(true);
+        }
         let largest = self.largest.get_or_insert(NO_LARGEST);
         if batch.max_timestamp > largest.timestamp {
             *largest = TimeEntry { timestamp: batch.max_timestamp, offset: batch.last_offset };
@@ -365,6 +403,12 @@ impl Segment {
         }
         self.bytes_since_index_entry += batch.size_bytes;
         self.size_bytes += batch.size_bytes;
+    }
+
+    /// Adds an index entry for the batch that is noted next, so that reads reach it without passing the corrupt bytes before it.
+    pub fn index_next_batch(&mut self, base_offset: Offset) {
+        self.index.push(OffsetEntry { last_offset: base_offset, position: self.size_bytes as u32 });
+        self.bytes_since_index_entry = 0;
     }
 
     /// Lists a transaction whose abort marker is in the segment.
@@ -465,6 +509,7 @@ impl Segment {
         self.is_index_checked = AtomicBool::new(true);
         self.time_index = scanned.time_index;
         self.largest = scanned.largest;
+        self.has_unset_timestamps = scanned.has_unset_timestamps;
         self.first_timestamp = scanned.first_timestamp;
         self.indexed_timestamp = scanned.indexed_timestamp;
         self.bytes_since_index_entry = scanned.bytes_since_index_entry;
@@ -511,6 +556,16 @@ impl Segment {
         let last = self.in_index(place, pages, FileKind::TimeIndex, |segment, stored| {
             segment.time_index.last(segment.base, stored)
         })?;
+        if last.is_none() {
+            // Earlier releases did not index batches whose maximum timestamp is unset.
+            match self.header_at(place, pages, 0) {
+                Ok(Some(first)) if first.has_unset_max_timestamp() => {
+                    return Err(ReadError::Missing(Missing::Indexes(self.base)));
+                }
+                Ok(_) | Err(ReadError::Corrupt { .. }) => {}
+                Err(error) => return Err(error),
+            }
+        }
         let largest = last.unwrap_or(NO_LARGEST);
         self.largest = Some(largest);
         self.indexed_timestamp = largest.timestamp;
@@ -531,7 +586,7 @@ impl Segment {
             };
             return Ok(header.map(|header| (end.position, header)));
         }
-        let start = self.indexed_start(place, pages, |entry| entry.last_offset <= offset)?;
+        let start = self.search_start(place, pages, offset)?;
         self.find_batch(place, pages, start, |header| header.last_offset() >= offset)
     }
 
@@ -552,7 +607,8 @@ impl Segment {
             return Ok(None);
         };
         self.find_batch(place, pages, start, |header| {
-            header.max_timestamp.0 >= timestamp && header.last_offset() >= offset
+            (header.max_timestamp.0 >= timestamp || header.has_unset_max_timestamp())
+                && header.last_offset() >= offset
         })
     }
 
@@ -710,6 +766,12 @@ impl Segment {
             let from = (position - window_start) as usize;
             let header = BatchHeader::parse(&window[from..from + BATCH_HEADER_SIZE_BYTES])
                 .map_err(|error| corrupt(error.to_string()))?;
+            if position + header.size_bytes() as u64 > self.size_bytes {
+                return Err(corrupt(format!(
+                    "the segment ends within a batch of {} bytes",
+                    header.size_bytes()
+                )));
+            }
             if is_it(position, &header) {
                 return Ok(Some((position, header)));
             }

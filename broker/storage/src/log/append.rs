@@ -44,7 +44,12 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<AppendInfo, AppendError> {
         self.check_writable()?;
-        if let Some(range) = self.producers.check(&batch.header)? {
+        let duplicate = self.producers.check(&batch.header);
+        // The retry of a batch that was appended before the topic became read-only is still acknowledged.
+        if let Some(link) = self.config.mirror_link.as_ref().filter(|_| !matches!(duplicate, Ok(Some(_)))) {
+            return Err(AppendError::ReadOnlyMirror { link: link.clone() });
+        }
+        if let Some(range) = duplicate? {
             return Ok(AppendInfo {
                 first_offset: range.first_offset(),
                 last_offset: range.last_offset,
@@ -63,7 +68,7 @@ impl<E: Env> Log<E> {
         let has_rolled = self.roll_if_needed(&header, pages)?;
         let head = header.to_bytes();
         let mut buffers = [IoSlice::new(&head), IoSlice::new(&batch.bytes[BATCH_HEADER_SIZE_BYTES..])];
-        self.write(&[appended(&header)], &mut buffers)?;
+        self.write(&[AppendedBatch::of(&header)], &mut buffers)?;
         self.note_appended(&header, &[]);
         Ok(self.append_info(header.base_offset, batch.log_append_time, has_rolled))
     }
@@ -87,22 +92,17 @@ impl<E: Env> Log<E> {
         while let Some(first) = rest.first() {
             has_rolled |= self.roll_if_needed(&first.header, pages)?;
             // As many as fit the segment go with one write.
-            let segment = &self.segments[self.segments.len() - 1];
             let mut group_bytes = first.bytes.len();
             let mut group_count = 1;
             for batch in &rest[1..] {
-                let next = AppendedBatch {
-                    size_bytes: (group_bytes + batch.bytes.len()) as u64,
-                    ..appended(&batch.header)
-                };
-                if segment.should_roll(&next, &self.config, self.jitter_ms) {
+                if !self.fits_after(group_bytes, &batch.header) {
                     break;
                 }
                 group_bytes += batch.bytes.len();
                 group_count += 1;
             }
             let (group, behind) = rest.split_at(group_count);
-            let noted: Vec<_> = group.iter().map(|batch| appended(&batch.header)).collect();
+            let noted: Vec<_> = group.iter().map(|batch| AppendedBatch::of(&batch.header)).collect();
             let bytes = &records[first.position..first.position + group_bytes];
             self.write(&noted, &mut [IoSlice::new(bytes)])?;
             for batch in group {
@@ -125,7 +125,7 @@ impl<E: Env> Log<E> {
         Ok(self.roll_at(self.log_end_offset)?)
     }
 
-    fn check_writable(&self) -> Result<(), AppendError> {
+    pub(super) fn check_writable(&self) -> Result<(), AppendError> {
         match &self.condition {
             Condition::Good if !self.is_created || self.is_being_taken_over() => {
                 Err(AppendError::Missing(Missing::Files))
@@ -162,11 +162,22 @@ impl<E: Env> Log<E> {
         }
     }
 
-    fn roll_if_needed(&mut self, header: &BatchHeader, pages: &Pages) -> Result<bool, AppendError> {
+    /// Whether a batch fits the active segment after `unwritten_bytes` of other batches.
+    pub(super) fn fits_after(&self, unwritten_bytes: usize, header: &BatchHeader) -> bool {
+        let size_bytes = (unwritten_bytes + header.size_bytes()) as u64;
+        let next = AppendedBatch { size_bytes, ..AppendedBatch::of(header) };
+        !self.segments[self.segments.len() - 1].should_roll(&next, &self.config, self.jitter_ms)
+    }
+
+    pub(super) fn roll_if_needed(
+        &mut self,
+        header: &BatchHeader,
+        pages: &Pages,
+    ) -> Result<bool, AppendError> {
         let segment = self.segments.last_mut().expect("a log has a segment");
         segment.load(&self.place, pages)?;
         let is_early = segment.size_bytes > 0 && self.env.buggify(100);
-        if !is_early && !segment.should_roll(&appended(header), &self.config, self.jitter_ms) {
+        if !is_early && !segment.should_roll(&AppendedBatch::of(header), &self.config, self.jitter_ms) {
             return Ok(false);
         }
         // A hole before the batch stays within a segment, so that a missing segment can be told from it, unless it is
@@ -209,12 +220,19 @@ impl<E: Env> Log<E> {
         Ok(())
     }
 
-    fn write(&mut self, batches: &[AppendedBatch], buffers: &mut [IoSlice<'_>]) -> Result<(), StorageError> {
+    pub(super) fn write(
+        &mut self,
+        batches: &[AppendedBatch],
+        buffers: &mut [IoSlice<'_>],
+    ) -> Result<(), StorageError> {
         let active = self.segments.last_mut().expect("a log has a segment");
-        active.append(&self.place, &self.config, batches, buffers).map_err(|error| self.note_failure(error))
+        // A segment that was rolled beyond a gap must not stay empty; recovery removes it.
+        let is_beyond_end = active.base > self.log_end_offset;
+        let written = active.append(&self.place, &self.config, batches, buffers);
+        written.map_err(|error| self.note_failure(if is_beyond_end { error.fatal() } else { error }))
     }
 
-    fn note_appended(&mut self, header: &BatchHeader, body: &[u8]) {
+    pub(super) fn note_appended(&mut self, header: &BatchHeader, body: &[u8]) {
         self.log_end_offset = header.next_offset();
         if let Some(aborted) = self.producers.apply(header, body) {
             self.active().note_aborted(aborted);
@@ -224,7 +242,7 @@ impl<E: Env> Log<E> {
         self.assert_invariants();
     }
 
-    fn append_info(
+    pub(super) fn append_info(
         &self,
         first_offset: Offset,
         log_append_time: Option<TimestampMs>,
@@ -240,13 +258,5 @@ impl<E: Env> Log<E> {
             is_flush_due: unflushed >= self.config.flush_messages,
             has_rolled,
         }
-    }
-}
-
-fn appended(header: &BatchHeader) -> AppendedBatch {
-    AppendedBatch {
-        last_offset: header.last_offset(),
-        max_timestamp: header.max_timestamp.0,
-        size_bytes: header.size_bytes() as u64,
     }
 }

@@ -11,6 +11,7 @@ use super::replacement::CLEANED_ENDING;
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
 use crate::error::{ReadError, StorageError};
+use crate::leader_epochs::LeaderEpochs;
 use crate::pages::Pages;
 use crate::segment::{Place, Segment};
 
@@ -39,6 +40,7 @@ pub(crate) struct CleaningRound<E: Env> {
     pub segments: Vec<SourceSegment>,
     /// The aborted transactions that may have records in them.
     pub aborted: Vec<AbortedTransaction>,
+    pub epochs: LeaderEpochs,
     pub last_batches: BTreeMap<ProducerId, LastBatch>,
     pub generation: u64,
 }
@@ -167,6 +169,7 @@ impl<E: Env> Log<E> {
             committed_end: self.high_watermark,
             segments: (0..count).map(source).collect(),
             aborted: self.aborted_transactions(self.segments[0].base..end, pages)?,
+            epochs: self.epochs.clone(),
             last_batches: last_batches.collect(),
             generation: self.generation,
         }))

@@ -16,6 +16,7 @@ use model::{Offset, TimestampMs};
 
 use super::{Condition, FileGate, Log, LogCheckpoint, Unsynced};
 use crate::error::{LogError, StorageError};
+use crate::flushed_offset;
 use crate::leader_epochs::LeaderEpochs;
 use crate::segment::NamedFile;
 
@@ -27,6 +28,8 @@ pub(crate) struct FlushJob<E: Env> {
     epochs: Option<(PathBuf, Bytes)>,
     dirs: Vec<PathBuf>,
     end_offset: Offset,
+    /// The log's directory, if it has a [`flushed_offset`] file.
+    flushed_offset_dir: Option<PathBuf>,
     active_base: Offset,
     generation: u64,
     gate: Arc<FileGate>,
@@ -79,6 +82,7 @@ impl<E: Env> Log<E> {
             epochs: unsynced.epochs.then(|| (dir.join(LeaderEpochs::FILE_NAME), self.epochs.to_file())),
             dirs: syncs_dir.then(|| dir.clone()).into_iter().chain(parent).collect(),
             end_offset: self.log_end_offset,
+            flushed_offset_dir: self.config.promises_flush().then(|| dir.clone()),
             active_base,
             generation: self.generation,
             gate: self.file_gate(),
@@ -168,6 +172,9 @@ impl<E: Env> FlushJob<E> {
         }
         for dir in &self.dirs {
             disk.sync_dir(dir).await.map_err(failed_fsync(dir))?;
+        }
+        if let Some(dir) = &self.flushed_offset_dir {
+            flushed_offset::write(&self.env, dir, self.end_offset);
         }
         Ok(())
     }

@@ -1,30 +1,29 @@
 //! Opening a log: from what a directory lists after a clean shutdown, and by recovery after any other end.
 //!
-//! After a clean shutdown no segment is opened: where the newest producer snapshot and the recovery point agree, there
-//! the log ends. Where they do not, or the snapshot is damaged, the last segments are read. After any other end
-//! everything from the recovery point on is read; batches must be intact and in order, what follows the first one that is
-//! not is cut off, and indexes, leader epochs and producers are built anew. In both cases an index that is missing or
+//! After a clean shutdown only the last few batch headers are read: where they, the newest producer snapshot and the
+//! recovery point agree, there the log ends. Where they do not, or the snapshot is damaged, the last segments are read. After any other end
+//! the log is [recovered](super::recovery). In both cases an index that is missing or
 //! cannot be right by its size is rebuilt; one that is damaged within is found out when it is used.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, IoSlice};
-use std::ops::Range;
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use env::{DirEntry, Disk, Env, File};
-use mistakes::Mistake;
 use model::{Offset, TimestampMs};
 use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
 
+use super::corruption::{CORRUPT_SUFFIX, scan_for_indexes};
 use super::replacement::{CLEANED_ENDING, finish_replacement};
 use super::retention::{DELETED_SUFFIX, ignore_missing};
 use super::scan::{ScanRange, rebuild_producers, scan_segment};
-use super::{Condition, FAILED_FSYNC_FILE_NAME, Log, SUPERSEDES_FILE_NAME, Unsynced};
+use super::{Condition, FAILED_FSYNC_FILE_NAME, Log, SUPERSEDES_FILE_NAME, TRUNCATING_FILE_NAME, Unsynced};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
 use crate::error::{OpenError, StorageError};
 use crate::file_cache::FileCache;
+use crate::flushed_offset;
 use crate::index_file::Entry;
 use crate::leader_epochs::LeaderEpochs;
 use crate::producer_state::ProducerState;
@@ -54,18 +53,21 @@ pub struct OpenLog<E: Env> {
 
 /// The files of a log, by what their names say.
 #[derive(Default)]
-struct Listing {
+pub(super) struct Listing {
     /// Base offsets of segments, with the sizes of their batches, offset index, time index and aborted transactions.
     segments: BTreeMap<Offset, [Option<u64>; 4]>,
     snapshots: BTreeSet<Offset>,
     epochs_bytes: Option<u64>,
     leftovers: Vec<PathBuf>,
     /// See [`Log::distrust_memory`].
-    has_failed_fsync: bool,
+    pub has_failed_fsync: bool,
+    /// See [`TRUNCATING_FILE_NAME`].
+    pub was_truncating: bool,
+    pub has_flushed_offset: bool,
+    /// See [`Log::corrupt_segments`].
+    corrupt_segments: BTreeSet<Offset>,
 }
 
-/// How much is written again at once.
-const WRITE_AGAIN_BYTES: u64 = 1 << 20;
 /// The size of an epochs file without epochs.
 const EMPTY_EPOCHS_BYTES: u64 = 4;
 
@@ -112,27 +114,39 @@ impl<E: Env> OpenLog<E> {
             generation: 0,
             condition: Condition::Good,
             is_renaming: false,
+            corrupt_segments: std::mem::take(&mut listing.corrupt_segments),
             future: None,
         };
         log.draw_jitter();
         if log.segments.is_empty() {
+            if self.is_clean && self.log_start_offset < self.recovery_point {
+                tracing::error!(dir = %log.place.dir.display(), flushed_offset = %self.recovery_point,
+                    "all segments of a log are gone; it starts empty, so let another replica lead until it has caught up");
+            }
+            if listing.has_flushed_offset {
+                log.remove_marker(flushed_offset::FILE_NAME).await?;
+            }
             log.begin_empty().await?;
             log.env.expose(&log);
             return Ok(log);
         }
         log.load_epochs(&listing).await?;
+        if !listing.was_truncating {
+            log.mark_emptied_segments()?;
+        }
         // All before the recovery point is there, so an empty segment behind which it lies is not where the log ends.
         let is_clean =
             self.is_clean && !(log.active().size_bytes == 0 && log.active().base < self.recovery_point);
         log.repair_indexes(&listing, if is_clean { None } else { Some(self.recovery_point) }).await?;
-        if is_clean {
-            log.load_clean().await?;
-        } else {
-            log.recover(listing.has_failed_fsync).await?;
+        let is_clean = is_clean && log.load_clean().await?;
+        if !is_clean {
+            log.recover(&listing, self.is_clean).await?;
+        }
+        if listing.was_truncating {
+            log.remove_marker(TRUNCATING_FILE_NAME).await?;
         }
         if listing.has_failed_fsync {
-            let path = log.place.dir.join(FAILED_FSYNC_FILE_NAME);
-            ignore_missing(disk.remove_file(&path).await).map_err(StorageError::of("remove", &path))?;
+            log.remove_marker(FAILED_FSYNC_FILE_NAME).await?;
         }
         log.settle_offsets().await?;
         if !is_clean && log.config.promises_flush() {
@@ -155,6 +169,8 @@ impl Listing {
                 listing.has_failed_fsync = true;
                 continue;
             }
+            listing.was_truncating |= entry.name == TRUNCATING_FILE_NAME;
+            listing.has_flushed_offset |= entry.name == flushed_offset::FILE_NAME;
             if entry.name == SUPERSEDES_FILE_NAME {
                 listing.leftovers.push(path());
                 continue;
@@ -168,6 +184,10 @@ impl Listing {
                 "txnindex" => 3,
                 "snapshot" => {
                     listing.snapshots.insert(offset);
+                    continue;
+                }
+                CORRUPT_SUFFIX => {
+                    listing.corrupt_segments.insert(offset);
                     continue;
                 }
                 _ if suffix.ends_with(DELETED_SUFFIX) || suffix.ends_with(CLEANED_ENDING) => {
@@ -230,7 +250,7 @@ impl Listing {
     }
 }
 
-pub(super) fn parse_offset(stem: &str) -> Option<Offset> {
+pub(crate) fn parse_offset(stem: &str) -> Option<Offset> {
     let is_number = stem.len() == 20 && stem.bytes().all(|byte| byte.is_ascii_digit());
     is_number.then(|| stem.parse().ok().map(Offset)).flatten()
 }
@@ -288,7 +308,7 @@ impl<E: Env> Log<E> {
     /// The segment that recovery begins with: the one that holds the last record before the recovery point. If that is
     /// its last record, the segment may have been rolled after the last flush, which then has not seen its indexes. An
     /// empty segment does not say whether it is the end of the one before it.
-    fn first_unclean(&self, recovery_point: Offset) -> usize {
+    pub(super) fn first_unclean(&self, recovery_point: Offset) -> usize {
         let mut first = self.segment_of(recovery_point.plus(-1));
         while first > 0 && self.segments[first].size_bytes == 0 {
             first -= 1;
@@ -305,7 +325,7 @@ impl<E: Env> Log<E> {
             if !lacks_times && !listing.has_bad_indexes(segment.base) {
                 continue;
             }
-            let scan = scan_segment(&self.place, &self.config, range_of(segment, None), |_, _| {}).await?;
+            let scan = scan_for_indexes(&self.place, &self.config, range_of(segment, None)).await?;
             if let Some(reason) = scan.torn {
                 // Reads of that place will say so; recovery does not reach back here.
                 let path = self.place.path(segment.base, "log");
@@ -329,17 +349,27 @@ impl<E: Env> Log<E> {
         Ok(())
     }
 
-    /// The log's end and its producers, from the newest snapshot where it can be.
-    async fn load_clean(&mut self) -> Result<(), OpenError> {
+    /// The log's end and its producers, from the newest snapshot where it can be. Returns false, with nothing changed, if the
+    /// active segment does not end as a clean shutdown leaves it.
+    async fn load_clean(&mut self) -> Result<bool, OpenError> {
         let active = &self.segments[self.segments.len() - 1];
         let newest = self.snapshots.last().copied();
         self.log_end_offset = match newest {
             _ if active.size_bytes == 0 => active.base,
             // An older one may be all that is left, from an earlier shutdown.
-            Some(offset) if offset > active.base && offset == self.recovery_point => offset,
-            _ => {
-                scan_segment(&self.place, &self.config, range_of(active, None), |_, _| {}).await?.next_offset
+            Some(offset) if offset > active.base && offset == self.recovery_point => {
+                if self.must_reach(active.base, offset) && self.ends_before(offset).await {
+                    return Ok(false);
+                }
+                offset
             }
+            _ => match scan_segment(&self.place, &self.config, range_of(active, None), |_, _| {}).await {
+                Ok(scan) if scan.torn.is_none() && scan.next_offset == self.recovery_point => {
+                    scan.next_offset
+                }
+                Err(error) if !error.is_unreadable() => return Err(error.into()),
+                _ => return Ok(false),
+            },
         };
         self.unsynced_base = active.base;
         self.recovery_point = self.log_end_offset;
@@ -351,117 +381,7 @@ impl<E: Env> Log<E> {
             (self.producers, snapshot) = self.producers_at(self.log_end_offset).await?;
             self.intact_snapshot = snapshot.filter(|offset| *offset == self.log_end_offset);
         }
-        Ok(())
-    }
-
-    /// Reads everything from the recovery point on, and keeps what is intact.
-    async fn recover(&mut self, has_failed_fsync: bool) -> Result<(), OpenError> {
-        let first = self.first_unclean(self.recovery_point);
-        let start = self.segments[first].base;
-        self.drop_snapshots_behind(start).await?;
-        let written = self.epochs.clone();
-        // Those before the recovery point are there for good, while the batches that began them may be compacted away.
-        self.epochs.truncate_to(start.max(self.recovery_point));
-        self.unsynced = Unsynced { dir: true, parent: true, epochs: true };
-        self.unsynced_base = start;
-        let (mut producers, _) = self.producers_at(start).await?;
-        let mut next_offset = start;
-        let mut kept = first;
-        let mut is_torn = false;
-        for index in first..self.segments.len() {
-            let segment = &self.segments[index];
-            let is_behind_hole =
-                segment.base > next_offset && !self.is_hole_of_compaction(next_offset, segment.base);
-            if segment.base < next_offset || is_behind_hole {
-                tracing::warn!(dir = %self.place.dir.display(), %next_offset, base = %segment.base,
-                    "segments that do not continue the log are left out");
-                break;
-            }
-            let mut aborted = Vec::new();
-            let epochs = &mut self.epochs;
-            let recovery_point = self.recovery_point;
-            // Behind the batches that were flushed.
-            let mut unflushed_position = 0;
-            // A damaged batch that was flushed is found when it is read, and mended; what follows it is not given up for it.
-            let checks = !mistakes::is_made(Mistake::RecoveryChecksNoChecksums);
-            let range = range_of(segment, checks.then_some(recovery_point));
-            let scan = scan_segment(&self.place, &self.config, range, |header, body| {
-                aborted.extend(producers.apply(header, body));
-                // Only the file knows of epochs that begin where batches were compacted away.
-                if epochs.latest() < Some(header.leader_epoch) {
-                    let hole = next_offset..header.base_offset;
-                    for (epoch, begin) in written.entries().iter().filter(|(_, begin)| hole.contains(begin)) {
-                        if epochs.latest() < Some(*epoch) && *epoch <= header.leader_epoch {
-                            epochs.assign(*epoch, *begin);
-                        }
-                    }
-                }
-                next_offset = header.next_offset();
-                epochs.assign(header.leader_epoch, header.base_offset);
-                if header.last_offset() < recovery_point {
-                    unflushed_position += header.size_bytes() as u64;
-                }
-            })
-            .await?;
-            let trusts_cache = mistakes::is_made(Mistake::RecoveryTrustsThePageCache);
-            if (self.config.promises_flush() || has_failed_fsync) && !trusts_cache {
-                self.write_again(segment, unflushed_position..scan.segment.size_bytes).await?;
-            }
-            next_offset = scan.next_offset;
-            kept = index + 1;
-            let segment = &mut self.segments[index];
-            // Also gives back room that was reserved and not used.
-            let scanned_bytes = scan.segment.size_bytes;
-            if let Some(reason) = &scan.torn {
-                tracing::warn!(path = %self.place.path(segment.base, "log").display(), reason,
-                    cut_bytes = segment.size_bytes - scanned_bytes, %next_offset, "cut off the end of a log");
-            }
-            segment.cut(&self.place, scanned_bytes)?;
-            segment.checked.insert(unflushed_position..scanned_bytes);
-            segment.install_indexes(&self.place, scan.segment)?;
-            segment.install_aborted(&self.place, aborted)?;
-            if scan.torn.is_some() {
-                is_torn = true;
-                break;
-            }
-        }
-        if is_torn || has_failed_fsync || kept < self.segments.len() {
-            self.remove_segments_from(kept.max(1)).await?;
-            self.sync_cut().await?;
-        }
-        self.log_end_offset = next_offset;
-        self.epochs.truncate_to(next_offset);
-        // Not more than was checkpointed, even if the log starts later: that segment's name may not be there for good.
-        self.recovery_point = self.recovery_point.min(next_offset);
-        if !mistakes::is_made(Mistake::RecoveryForgetsProducers) {
-            self.producers = producers;
-        }
-        Ok(())
-    }
-
-    /// Whether nothing is lost between two segments. Apache Kafka's cleaner leaves holes there, in what its checkpoint
-    /// says is clean; ours never does. A follower begins a segment behind a hole only where that is too large for one
-    /// segment, and so for records that were not flushed.
-    fn is_hole_of_compaction(&self, from: Offset, to: Offset) -> bool {
-        to <= self.first_dirty_offset
-            || to.0 - from.0 > i64::from(i32::MAX / 2)
-            || mistakes::is_made(Mistake::RecoveryAcceptsHoles)
-    }
-
-    /// Writes part of a segment again as it is. Once an fsync has failed, the system shows bytes that are not on disk as
-    /// if they were, to the next process too, and leaves them out of every later fsync.
-    async fn write_again(&self, segment: &Segment, range: Range<u64>) -> Result<(), StorageError> {
-        let path = self.place.path(segment.base, "log");
-        let file = segment.log_file(&self.place)?;
-        let mut position = range.start;
-        while position < range.end {
-            let size_bytes = (range.end - position).min(WRITE_AGAIN_BYTES) as usize;
-            let bytes = file.read_at(position, size_bytes).await.map_err(StorageError::of("read", &path))?;
-            file.write_at(&mut [IoSlice::new(&bytes)], position).map_err(StorageError::of("write", &path))?;
-            self.env.settle().await;
-            position += size_bytes as u64;
-        }
-        Ok(())
+        Ok(true)
     }
 
     /// Nobody reads what was recovered from memory alone, as a power loss would take it.
@@ -491,7 +411,10 @@ impl<E: Env> Log<E> {
     }
 
     /// The producers as of `offset`, and the snapshot that they are from.
-    async fn producers_at(&self, offset: Offset) -> Result<(ProducerState, Option<Offset>), StorageError> {
+    pub(super) async fn producers_at(
+        &self,
+        offset: Offset,
+    ) -> Result<(ProducerState, Option<Offset>), StorageError> {
         let segments: Vec<_> =
             self.segments.iter().map(|segment| (segment.base, segment.size_bytes)).collect();
         let snapshots = self.snapshots.iter().copied();
@@ -502,28 +425,16 @@ impl<E: Env> Log<E> {
         Ok((producers, snapshot))
     }
 
-    async fn drop_snapshots_behind(&mut self, offset: Offset) -> Result<(), StorageError> {
+    pub(super) async fn remove_marker(&self, name: &str) -> Result<(), StorageError> {
+        let path = self.place.dir.join(name);
+        ignore_missing(self.env.disk().remove_file(&path).await).map_err(StorageError::of("remove", &path))
+    }
+
+    pub(super) async fn drop_snapshots_behind(&mut self, offset: Offset) -> Result<(), StorageError> {
         for stray in self.snapshots.split_off(&offset.plus(1)) {
             let path = self.snapshot_path(stray);
             let removed = self.env.disk().remove_file(&path).await;
             ignore_missing(removed).map_err(StorageError::of("remove", &path))?;
-        }
-        Ok(())
-    }
-
-    /// Makes sure that what recovery, or the last process, cut off does not come back.
-    async fn sync_cut(&mut self) -> Result<(), StorageError> {
-        let (path, file) = self.last_file()?;
-        file.sync().await.map_err(StorageError::of("fsync", &path))?;
-        let dir = &self.place.dir;
-        self.env.disk().sync_dir(dir).await.map_err(StorageError::of("fsync", dir))
-    }
-
-    async fn remove_segments_from(&mut self, kept: usize) -> Result<(), StorageError> {
-        let removed = self.segments.split_off(kept);
-        for path in removed.iter().rev().flat_map(|segment| self.forget_segment(segment.base)) {
-            let result = self.env.disk().remove_file(&path).await;
-            ignore_missing(result).map_err(StorageError::of("remove", &path))?;
         }
         Ok(())
     }
@@ -539,7 +450,7 @@ async fn first_header<E: Env>(
     Ok(BatchHeader::parse(&head).ok())
 }
 
-fn range_of(segment: &Segment, verify_from: Option<Offset>) -> ScanRange {
+pub(super) fn range_of(segment: &Segment, verify_from: Option<Offset>) -> ScanRange {
     let end_offset = Offset(i64::MAX);
     ScanRange { base: segment.base, size_bytes: segment.size_bytes, end_offset, verify_from }
 }

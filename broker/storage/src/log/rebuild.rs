@@ -6,7 +6,8 @@ use env::Env;
 use model::Offset;
 
 use super::Log;
-use super::scan::{ScanRange, SegmentScan, scan_segment};
+use super::corruption::scan_for_indexes;
+use super::scan::{ScanRange, SegmentScan};
 use crate::config::LogConfig;
 use crate::error::StorageError;
 use crate::segment::Place;
@@ -67,6 +68,6 @@ impl<E: Env> Log<E> {
 impl<E: Env> IndexRebuild<E> {
     /// Reads the segment.
     pub async fn run(&self) -> Result<SegmentScan, StorageError> {
-        scan_segment(&self.place, &self.config, self.range, |_, _| {}).await
+        scan_for_indexes(&self.place, &self.config, self.range).await
     }
 }

@@ -3,13 +3,16 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use env::{Disk, Env};
 use model::{Offset, TimestampMs};
 
 use super::Log;
+use super::scan::{ScanRange, scan_segment};
+use crate::access::LogAccess;
 use crate::error::{LogError, ReadError, StorageError};
-use crate::pages::Pages;
+use crate::pages::{Missing, Pages};
 
 /// The files of a segment, by suffix; the last two need not exist.
 pub(super) const SUFFIXES: [&str; 5] = ["log", "index", "timeindex", "txnindex", "snapshot"];
@@ -67,11 +70,32 @@ pub(super) fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
     }
 }
 
+/// Reads the batch headers of the segment at `base` to find out whether one has an unset maximum timestamp. A segment
+/// that cannot be read to its end counts as having one.
+pub(crate) async fn scan_for_unset_timestamps<E: Env>(log: &impl LogAccess<E>, base: Offset) {
+    let source = log.with(|log| {
+        let segment = log.segments.iter().find(|segment| segment.base == base)?;
+        Some((log.place.clone(), Arc::clone(&log.config), segment.size_bytes, log.generation))
+    });
+    let Some((place, config, size_bytes, generation)) = source else { return };
+    let range = ScanRange { base, size_bytes, end_offset: Offset(i64::MAX), verify_from: None };
+    let scan = scan_segment(&place, &config, range, |_, _| {}).await;
+    let has_none =
+        scan.is_ok_and(|scan| scan.torn.is_none() && scan.segment.has_unset_timestamps == Some(false));
+    log.with(|log| {
+        let segment = log.segments.iter_mut().find(|segment| segment.base == base);
+        if let Some(segment) = segment.filter(|_| log.generation == generation) {
+            segment.has_unset_timestamps.get_or_insert(!has_none);
+        }
+    });
+}
+
 impl<E: Env> Log<E> {
     /// Takes out the segments that `retention.ms`, `retention.bytes` or the log's start leave nothing of use in, and
     /// moves the log's start. The active segment is rolled first when it goes too.
     ///
-    /// A segment's age is that of its largest timestamp; one whose records have none is as old as its file.
+    /// A segment's age is that of its largest timestamp. If its records have none, or a batch's maximum timestamp is unset,
+    /// it does not expire before its file's modification time does.
     pub fn delete_old_segments(&mut self, now: TimestampMs, pages: &Pages) -> Result<Removal, ReadError> {
         self.check_changeable()?;
         let mut count = self.count_before_log_start();
@@ -142,12 +166,19 @@ impl<E: Env> Log<E> {
                 return Ok(index);
             }
             let segment = &mut self.segments[index];
-            let largest = match segment.largest(&self.place, pages)?.timestamp {
-                ..0 => segment.modified(&self.place)?.0,
-                largest => largest,
-            };
-            if now.0.saturating_sub(largest) <= retention_ms {
+            let is_retained = |timestamp: i64| now.0.saturating_sub(timestamp) <= retention_ms;
+            let largest = segment.largest(&self.place, pages)?.timestamp;
+            if largest >= 0 && is_retained(largest) {
                 return Ok(index);
+            }
+            let is_indexed =
+                if largest < 0 { Some(false) } else { segment.has_unset_timestamps.map(|has| !has) };
+            // A segment usually expires by both times, and is then deleted without a scan.
+            if is_indexed != Some(true) && is_retained(segment.modified(&self.place)?.0) {
+                return match is_indexed {
+                    None => Err(ReadError::Missing(Missing::UnsetTimestamps(segment.base))),
+                    Some(_) => Ok(index),
+                };
             }
         }
         Ok(self.segments.len())

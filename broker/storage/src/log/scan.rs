@@ -84,11 +84,7 @@ pub(crate) async fn scan_segment<E: Env>(
         }
         on_batch(&header, &body);
         next_offset = header.next_offset();
-        let batch = AppendedBatch {
-            last_offset: header.last_offset(),
-            max_timestamp: header.max_timestamp.0,
-            size_bytes: header.size_bytes() as u64,
-        };
+        let batch = AppendedBatch::of(&header);
         segment.note_batch(&batch, config);
     };
     Ok(SegmentScan { segment, next_offset, torn })

@@ -4,21 +4,25 @@
 //! finds is always a prefix of the old log; only then the last segment that stays is cut. Appends are refused until that is on
 //! disk: a power loss could leave old and new batches mixed, in an order that looks right.
 
-use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use env::{Disk, Env, File};
+use env::{Disk, Env, File, OpenMode};
 use mistakes::Mistake;
 use model::Offset;
 
-use super::scan::{ScanRange, SegmentScan, rebuild_producers, scan_segment};
-use super::{Condition, FAILED_FSYNC_FILE_NAME, Log, Removal};
+use super::corruption::{CorruptScan, scan_past_corruption};
+use super::retention::ignore_missing;
+use super::scan::{ScanRange, rebuild_producers, scan_segment};
+use super::{Condition, FAILED_FSYNC_FILE_NAME, Log, Removal, TRUNCATING_FILE_NAME};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
 use crate::error::{LogError, StorageError};
+use crate::flushed_offset;
 use crate::index_file::entries;
+use crate::leader_epochs::LeaderEpochs;
 use crate::producer_state::ProducerState;
+use crate::salvage::Bounds;
 use crate::segment::{NamedFile, Place, Segment};
 use crate::small_file;
 
@@ -36,7 +40,7 @@ pub(crate) struct Truncation<E: Env> {
 
 /// What the rest of the log turned out to be.
 pub(crate) struct Truncated {
-    last: Option<(SegmentScan, Vec<AbortedTransaction>)>,
+    last: Option<(CorruptScan, Vec<AbortedTransaction>)>,
     producers: ProducerState,
 }
 
@@ -128,10 +132,13 @@ impl<E: Env> Log<E> {
         &mut self,
         result: Result<Truncated, StorageError>,
     ) -> Result<NamedFile<E>, StorageError> {
+        let mut must_roll = false;
         let finished = result.and_then(|truncated| {
             let place = self.place.clone();
             match truncated.last {
-                Some((scan, aborted)) => {
+                Some((CorruptScan { scan, corrupt, ends_corrupt, .. }, aborted)) => {
+                    must_roll = ends_corrupt;
+                    self.mark_corrupt(scan.segment.base, &corrupt);
                     // A batch goes as a whole, so the log may end earlier than was asked.
                     // What is missing before a snapshot of the producers was there, and is compacted away.
                     let snapshot = self.snapshots.last().copied().unwrap_or_default();
@@ -144,6 +151,7 @@ impl<E: Env> Log<E> {
                     self.distrust_memory();
                     let active = self.active();
                     active.cut(&place, scan.segment.size_bytes)?;
+                    corrupt.iter().for_each(|corrupt| active.checked.remove(&corrupt.bytes));
                     active.install_indexes(&place, scan.segment)?;
                     active.install_aborted(&place, aborted)?;
                 }
@@ -153,7 +161,11 @@ impl<E: Env> Log<E> {
                 self.producers = truncated.producers;
             }
             self.producers.commit(self.high_watermark);
-            self.last_file()
+            let file = self.last_file()?;
+            if must_roll && let Err(LogError::Storage(error)) = self.roll() {
+                return Err(error);
+            }
+            Ok(file)
         });
         let file = finished.map_err(|error| self.note_failure(error.fatal()))?;
         self.unsynced.dir = true;
@@ -180,6 +192,12 @@ impl<E: Env> Truncation<E> {
     /// Hides what goes, for good, and finds out what the rest is. The hidden files may be purged at once.
     pub async fn run(&self) -> Result<Truncated, StorageError> {
         let disk = self.env.disk();
+        let flushed = self.place.dir.join(flushed_offset::FILE_NAME);
+        ignore_missing(disk.remove_file(&flushed).await).map_err(StorageError::of("remove", &flushed))?;
+        if !self.segments.is_empty() {
+            // Without it, a power loss in the middle looks like corruption, which a repair or the next truncation removes.
+            let _ = disk.open(&self.place.dir.join(TRUNCATING_FILE_NAME), OpenMode::Create);
+        }
         let removal = Removal::new(self.removed.clone(), 0);
         removal.hide(disk).await?;
         disk.sync_dir(&self.place.dir).await.map_err(StorageError::of("fsync", &self.place.dir))?;
@@ -188,19 +206,32 @@ impl<E: Env> Truncation<E> {
             return Ok(Truncated { last: None, producers: ProducerState::default() });
         };
         let range = ScanRange { base, size_bytes, end_offset: self.end_offset, verify_from: None };
-        let last = scan_segment(&self.place, &self.config, range, |_, _| {}).await?;
-        if let Some(reason) = last.torn.as_deref().filter(|_| last.next_offset < self.end_offset) {
-            // What is to stay cannot be told from what is to go. Recovery ends the log before the damage.
-            let damage = io::Error::new(io::ErrorKind::InvalidData, reason);
-            return Err(StorageError::new("truncate", &self.place.path(base, "log"), damage));
-        }
+        let (env, place, config, end) = (&self.env, &self.place, &*self.config, self.end_offset);
+        let producers_at = |offset| {
+            let snapshots = self.snapshots.iter().copied();
+            rebuild_producers(env, place, config, &self.segments, snapshots, offset)
+        };
+        let (last, producers) = match scan_segment(place, config, range, |_, _| {}).await {
+            Ok(scan) if scan.torn.is_none() => {
+                let last =
+                    CorruptScan { scan, corrupt: Vec::new(), ends_corrupt: false, ends_unreadable: false };
+                (last, producers_at(end).await?.0)
+            }
+            Err(error) if !error.is_unreadable() => return Err(error),
+            _ => {
+                let (mut producers, _) = producers_at(base).await?;
+                let (end_offset, epochs) = (Offset(i64::MAX), &LeaderEpochs::default());
+                let bounds =
+                    Bounds { base, size_bytes, end_offset, batch_end: None, epochs, epochs_end: base };
+                let last = scan_past_corruption((place, config), bounds, (end, end), |header, body| {
+                    producers.apply(header, body);
+                });
+                (last.await?, producers)
+            }
+        };
         let aborted = small_file::read(&self.env, &self.place.path(base, "txnindex")).await?;
         let mut aborted = entries(base, &aborted.unwrap_or_default());
         aborted.retain(|transaction: &AbortedTransaction| transaction.last_offset < self.end_offset);
-        let snapshots = self.snapshots.iter().copied();
-        let (env, place, config) = (&self.env, &self.place, &self.config);
-        let (producers, _) =
-            rebuild_producers(env, place, config, &self.segments, snapshots, self.end_offset).await?;
         Ok(Truncated { last: Some((last, aborted)), producers })
     }
 
@@ -209,6 +240,7 @@ impl<E: Env> Truncation<E> {
         file.sync().await.map_err(StorageError::of("fsync", &path))?;
         // If it stays, the next process does some work in vain.
         let _ = self.env.disk().remove_file(&self.place.dir.join(FAILED_FSYNC_FILE_NAME)).await;
+        let _ = self.env.disk().remove_file(&self.place.dir.join(TRUNCATING_FILE_NAME)).await;
         Ok(())
     }
 }

@@ -56,7 +56,7 @@ fn keys(keys: &[(i64, &str)]) -> Vec<(i64, String)> {
     keys.iter().map(|(offset, key)| (*offset, (*key).to_owned())).collect()
 }
 
-/// Producers may have sent such a batch while the topic was not compacted.
+/// Such a batch is stored when only headers are validated and the topic is not yet compacted.
 #[test]
 fn a_batch_whose_records_are_out_of_order_is_left_as_it_is() {
     simulate(|env| async move {
@@ -71,7 +71,7 @@ fn a_batch_whose_records_are_out_of_order_is_left_as_it_is() {
         bytes[second] = 0;
         let crc = crc32c::crc32c(&bytes[21..]);
         bytes[17..21].copy_from_slice(&crc.to_be_bytes());
-        let plain = LogConfig { cleanup_policy: CleanupPolicy { delete: true, compact: false }, ..config() };
+        let plain = LogConfig { produce_validation: ottla_storage::ProduceValidation::Header, ..config() };
         let batch = ProducedBatch::validate(&bytes.into(), 9, &plain, TimestampMs(1_000)).unwrap();
         let info = ottla_storage::append_as_leader(&log.log, &batch, || Some(LeaderEpoch(4))).await.unwrap();
         log.log.lock().update_high_watermark(info.last_offset.plus(1));

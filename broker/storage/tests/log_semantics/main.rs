@@ -3,8 +3,10 @@
 mod cleaner;
 mod damage;
 mod faults;
+mod repair;
 mod retired;
 mod transactions;
+mod unset_timestamps;
 
 use std::io::IoSlice;
 use std::path::{Path, PathBuf};
@@ -192,7 +194,7 @@ fn whose_a_log_is_it_says_before_it_begins_behind_others() {
 }
 
 #[test]
-fn after_a_clean_shutdown_no_segment_is_opened() {
+fn after_a_clean_shutdown_no_segment_stays_open() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         log.append(&[10, 20, 30]).await;

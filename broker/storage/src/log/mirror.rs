@@ -1,0 +1,101 @@
+//! Appending for a mirror link, which keeps the offsets of its source.
+//!
+//! A gap before a batch is filled with an empty batch, so the batches of a mirror topic are contiguous as in any other
+//! topic, and missing records are still told from gaps. Only a gap that no batch can span lies between two segments.
+
+use std::io::IoSlice;
+use std::sync::Arc;
+
+use env::Env;
+use model::{LeaderEpoch, Offset};
+use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader, Batches};
+
+use super::{AppendInfo, Log};
+use crate::config::LogConfig;
+use crate::error::AppendError;
+use crate::mirrored_batches::MirroredBatches;
+use crate::pages::Pages;
+use crate::segment::AppendedBatch;
+
+/// The most batches in one write. Each takes two buffers, and the system accepts 1,024.
+const WRITE_BATCH_COUNT_MAX: usize = 256;
+
+impl<E: Env> Log<E> {
+    /// Changes [`LogConfig::mirror_link`] alone; an empty `link` unsets it.
+    pub fn set_mirror_link(&mut self, link: &str) {
+        if self.config.mirror_link.as_deref().unwrap_or_default() != link {
+            let mirror_link = (!link.is_empty()).then(|| link.into());
+            self.config = Arc::new(LogConfig { mirror_link, ..(*self.config).clone() });
+        }
+    }
+
+    /// Checks that the log belongs to `link` and, if one is given, that it ends at `expected_end`.
+    pub fn check_mirror(&self, link: &str, expected_end: Option<Offset>) -> Result<(), AppendError> {
+        if self.config.mirror_link.as_deref() != Some(link) {
+            return Err(AppendError::NotMirrorOf { owner: self.config.mirror_link.clone() });
+        }
+        match expected_end {
+            Some(expected) if expected != self.log_end_offset => {
+                Err(AppendError::UnexpectedEnd { expected, log_end_offset: self.log_end_offset })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Appends batches at their own offsets as leader of `epoch`, without copying their records. If a write fails, the
+    /// batches before it stay.
+    pub(crate) fn append_mirrored(
+        &mut self,
+        batches: &MirroredBatches,
+        epoch: LeaderEpoch,
+        pages: &Pages,
+    ) -> Result<AppendInfo, AppendError> {
+        self.check_writable()?;
+        let first_offset = self.log_end_offset;
+        let mut batches = Batches::new(&batches.bytes).map_while(Result::ok).peekable();
+        if let Some(first) = batches.peek().filter(|first| first.header.base_offset < first_offset) {
+            let problem = "it starts before the log end offset";
+            return Err(AppendError::InvalidMirroredBatch { offset: first.header.base_offset, problem });
+        }
+        let mut next_offset = first_offset;
+        let mut contiguous = batches
+            .flat_map(|batch| {
+                let gap = gap_header(next_offset, batch.header.base_offset, epoch);
+                next_offset = batch.header.next_offset();
+                let stamped = BatchHeader { leader_epoch: epoch, ..batch.header };
+                gap.map(|gap| (gap, &[][..])).into_iter().chain([(stamped, batch.body())])
+            })
+            .peekable();
+        let mut has_rolled = false;
+        while let Some(first) = contiguous.next() {
+            has_rolled |= self.roll_if_needed(&first.0, pages)?;
+            let (mut group, mut group_bytes) = (vec![first], first.0.size_bytes());
+            while group.len() < WRITE_BATCH_COUNT_MAX
+                && let Some(next) = contiguous.next_if(|(header, _)| self.fits_after(group_bytes, header))
+            {
+                group_bytes += next.0.size_bytes();
+                group.push(next);
+            }
+            self.write_group(&group)?;
+        }
+        Ok(self.append_info(first_offset, None, has_rolled))
+    }
+
+    fn write_group(&mut self, group: &[(BatchHeader, &[u8])]) -> Result<(), AppendError> {
+        let heads: Vec<[u8; BATCH_HEADER_SIZE_BYTES]> =
+            group.iter().map(|(header, _)| header.to_bytes()).collect();
+        let parts = heads.iter().zip(group).flat_map(|(head, (_, body))| [&head[..], body]);
+        let mut buffers: Vec<_> = parts.filter(|part| !part.is_empty()).map(IoSlice::new).collect();
+        let noted: Vec<_> = group.iter().map(|(header, _)| AppendedBatch::of(header)).collect();
+        self.write(&noted, &mut buffers)?;
+        group.iter().for_each(|(header, _)| self.note_appended(header, &[]));
+        Ok(())
+    }
+}
+
+/// An empty batch for the offsets `from..to`; `None` if there are none, or more than a batch can span.
+fn gap_header(from: Offset, to: Offset, epoch: LeaderEpoch) -> Option<BatchHeader> {
+    let count = i32::try_from(to.0 - from.0).ok().filter(|count| *count > 0)?;
+    let header = BatchHeader { last_offset_delta: count - 1, ..BatchHeader::of_removed(from, epoch) };
+    BatchHeader::parse(&header.without_records()).ok()
+}

@@ -1,0 +1,77 @@
+//! Flushed records whose bytes are gone, because a segment file was shortened, emptied or deleted.
+//!
+//! Where the end of a log or a whole segment is missing, a placeholder that is no batch takes its place. It keeps the offsets
+//! taken and is [repaired](crate::mend_segment) like any corrupt range. A sealed segment that merely ends too early is found
+//! when it is [verified](crate::damage).
+
+use std::io::IoSlice;
+use std::ops::Range;
+
+use env::{Disk, Env, File, OpenMode};
+use model::Offset;
+
+use super::Log;
+use crate::batch_scanner::{BatchScanner, Scanned};
+use crate::error::StorageError;
+use crate::salvage::CorruptRange;
+
+const PLACEHOLDER: &[u8] = b"records are missing here\n";
+/// An entry of the offset index ends with its position.
+const POSITION_BYTES: usize = 4;
+
+impl<E: Env> Log<E> {
+    /// Whether a hole in the offsets up to `end` would mean lost records, and not compaction.
+    pub(super) fn must_reach(&self, base: Offset, end: Offset) -> bool {
+        !self.config.cleanup_policy.compact && !self.is_hole_of_compaction(base, end)
+    }
+
+    /// Whether the active segment's intact batches end before `end`. Only those after the last index entry are read.
+    pub(super) async fn ends_before(&self, end: Offset) -> bool {
+        let active = &self.segments[self.segments.len() - 1];
+        let position = async {
+            let at = active.index_bytes().checked_sub(POSITION_BYTES as u64)?;
+            let index = self.env.disk().open(&self.place.path(active.base, "index"), OpenMode::Read).ok()?;
+            Some(u32::from_be_bytes(*index.read_at(at, POSITION_BYTES).await.ok()?.first_chunk()?))
+        };
+        let position = position.await.map_or(0, u64::from);
+        // Not through the file cache: most partitions are not used soon after a start.
+        let Ok(file) = self.env.disk().open(&self.place.path(active.base, "log"), OpenMode::Read) else {
+            return false;
+        };
+        let mut batches = BatchScanner::new(&file, position, active.size_bytes, None);
+        let mut next_offset = active.base;
+        loop {
+            match batches.next().await {
+                Ok(Scanned::Batch { header, .. }) => next_offset = header.next_offset(),
+                Ok(Scanned::End) => return next_offset < end,
+                // The first read finds it corrupt.
+                Ok(Scanned::Torn { .. }) | Err(_) => return false,
+            }
+        }
+    }
+
+    /// Puts a placeholder into every flushed segment that is empty although later ones follow at a higher offset.
+    pub(super) fn mark_emptied_segments(&mut self) -> Result<(), StorageError> {
+        for index in 0..self.segments.len() - 1 {
+            let (base, end) = (self.segments[index].base, self.segments[index + 1].base);
+            let is_needed = self.log_start_offset < end && end <= self.recovery_point;
+            if self.segments[index].size_bytes == 0 && is_needed && self.must_reach(base, end) {
+                self.mark_missing(index, base..end)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Appends a placeholder for `offsets` to a segment.
+    pub(super) fn mark_missing(&mut self, index: usize, offsets: Range<Offset>) -> Result<(), StorageError> {
+        let segment = &mut self.segments[index];
+        let (base, start) = (segment.base, segment.size_bytes);
+        let written = segment.log_file(&self.place)?.write_at(&mut [IoSlice::new(PLACEHOLDER)], start);
+        written.map_err(StorageError::of("write", &self.place.path(base, "log")))?;
+        segment.size_bytes += PLACEHOLDER.len() as u64;
+        let reason = "they were flushed, but their file was shortened or deleted".to_owned();
+        let bytes = start..segment.size_bytes;
+        self.mark_corrupt(base, &[CorruptRange { bytes, offsets, reason, is_unreadable: false }]);
+        Ok(())
+    }
+}

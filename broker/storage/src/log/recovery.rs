@@ -1,0 +1,301 @@
+//! Recovery after an unclean shutdown: reads a log from its recovery point on and rebuilds what is derived from its batches.
+//!
+//! An invalid batch in the part that may not have been flushed is a torn write, and the log is truncated there. In the part
+//! that is known to be flushed it is corruption, and nothing is truncated; see [`super::corruption`].
+
+use std::io::{self, IoSlice};
+use std::ops::Range;
+
+use bytes::Bytes;
+use env::{Disk, Env, File};
+use mistakes::Mistake;
+use model::Offset;
+use records::BatchHeader;
+
+use super::corruption::{CorruptScan, scan_past_corruption};
+use super::open::{Listing, range_of};
+use super::retention::ignore_missing;
+use super::scan::scan_segment;
+use super::{Log, Unsynced};
+use crate::aborted_transaction::AbortedTransaction;
+use crate::error::{OpenError, StorageError};
+use crate::flushed_offset;
+use crate::leader_epochs::LeaderEpochs;
+use crate::producer_state::ProducerState;
+use crate::salvage::Bounds;
+use crate::segment::Segment;
+
+/// How much is written again at once.
+const WRITE_AGAIN_BYTES: u64 = 1 << 20;
+
+/// The state that recovery derives from the batches.
+#[derive(Clone)]
+struct Replay<'a> {
+    /// The contents of `leader-epoch-checkpoint`.
+    written: &'a LeaderEpochs,
+    /// Everything before this offset is known to be flushed.
+    flushed_end: Offset,
+    /// Batches from this offset on are verified, and may exist only in the page cache.
+    recovery_point: Offset,
+    producers: ProducerState,
+    epochs: LeaderEpochs,
+    next_offset: Offset,
+    /// The base offset of the last batch.
+    last_base: Offset,
+    /// The aborted transactions of the current segment.
+    aborted: Vec<AbortedTransaction>,
+    /// The size of the current segment's batches that are before the recovery point.
+    flushed_bytes: u64,
+    /// Whether a batch starts later than the one that should have ended at `flushed_end`.
+    skips_flushed_end: bool,
+    /// Whether the leader epoch of some batch differs from `epochs`.
+    has_epoch_conflict: bool,
+}
+
+impl Replay<'_> {
+    fn apply(&mut self, header: &BatchHeader, body: &Bytes) {
+        self.aborted.extend(self.producers.apply(header, body));
+        let latest = self.epochs.latest();
+        // The file has the epochs of flushed batches, and the CRC does not protect those in their headers.
+        if header.base_offset >= self.flushed_end || self.epochs.epoch_of(header.base_offset).is_none() {
+            self.assign_epoch(header);
+        }
+        self.has_epoch_conflict |= self.epochs.latest() < latest || self.epochs.verify(header).is_err();
+        let unmoved_end = self.next_offset.plus(i64::from(header.last_offset_delta) + 1);
+        self.skips_flushed_end |= unmoved_end == self.flushed_end && header.next_offset() > unmoved_end;
+        (self.last_base, self.next_offset) = (header.base_offset, header.next_offset());
+        if header.last_offset() < self.recovery_point {
+            self.flushed_bytes += header.size_bytes() as u64;
+        }
+    }
+
+    fn assign_epoch(&mut self, header: &BatchHeader) {
+        let (epochs, epoch) = (&mut self.epochs, header.leader_epoch);
+        // Epochs never decrease, so either this batch or the previous one has a corrupt epoch. Verification finds it later.
+        if epochs.latest() > Some(epoch) {
+            match epochs.entries() {
+                [.., (before, _), (_, start)] if *start == self.last_base && *before <= epoch => {
+                    epochs.truncate_to(self.last_base);
+                }
+                _ => return,
+            }
+        }
+        // Only the file knows of epochs that begin where batches were compacted away.
+        if epochs.latest() < Some(epoch) {
+            let hole = self.next_offset..header.base_offset;
+            for (written, begin) in self.written.entries().iter().filter(|(_, begin)| hole.contains(begin)) {
+                if epochs.latest() < Some(*written) && *written <= epoch {
+                    epochs.assign(*written, *begin);
+                }
+            }
+        }
+        epochs.assign(epoch, header.base_offset);
+    }
+}
+
+impl<E: Env> Log<E> {
+    /// Reads everything from the recovery point on, and truncates a torn write. After a clean shutdown, which the files
+    /// contradict, the recovery point is known to be exact.
+    pub(super) async fn recover(&mut self, listing: &Listing, was_shut_down: bool) -> Result<(), OpenError> {
+        let first = self.first_unclean(self.recovery_point);
+        let start = self.segments[first].base;
+        let recorded = match listing.has_flushed_offset {
+            true => flushed_offset::read(&self.env, &self.place.dir).await.unwrap_or_default(),
+            false => Offset(0),
+        };
+        let flushed_end = if listing.was_truncating { Offset(0) } else { self.recovery_point.max(recorded) };
+        self.drop_snapshots_behind(start).await?;
+        let written = self.epochs.clone();
+        // Those before the recovery point are there for good, while the batches that began them may be compacted away.
+        self.epochs.truncate_to(start.max(self.recovery_point).max(flushed_end));
+        self.unsynced = Unsynced { dir: true, parent: true, epochs: true };
+        self.unsynced_base = start;
+        let mut replay = Replay {
+            written: &written,
+            flushed_end,
+            recovery_point: self.recovery_point,
+            producers: self.producers_at(start).await?.0,
+            epochs: std::mem::take(&mut self.epochs),
+            next_offset: start,
+            last_base: Offset(-1),
+            aborted: Vec::new(),
+            flushed_bytes: 0,
+            skips_flushed_end: false,
+            has_epoch_conflict: false,
+        };
+        let mut kept = first;
+        let (mut is_torn, mut must_roll) = (false, false);
+        for index in first..self.segments.len() {
+            let (base, next_offset) = (self.segments[index].base, replay.next_offset);
+            if base < next_offset || base > next_offset && !self.is_hole_of_compaction(next_offset, base) {
+                let dir = self.place.dir.display();
+                if base < next_offset || base > flushed_end {
+                    tracing::warn!(%dir, %next_offset, %base, "deleting unflushed segments that do not continue the log");
+                    break;
+                }
+                tracing::error!(%dir, %next_offset, %base, "flushed records are missing between two segments; keeping the later ones");
+                replay.next_offset = base;
+            }
+            let CorruptScan { scan, corrupt, ends_corrupt, .. } =
+                self.replay_segment(index, &mut replay).await?;
+            let scanned_bytes = scan.segment.size_bytes;
+            let unflushed = corrupt.last().map_or(replay.flushed_bytes, |last| last.bytes.end)..scanned_bytes;
+            let trusts_cache = mistakes::is_made(Mistake::RecoveryTrustsThePageCache);
+            if (self.config.promises_flush() || listing.has_failed_fsync) && !trusts_cache {
+                self.write_again(&self.segments[index], unflushed.clone()).await?;
+            }
+            // The first batch after a gap did not reach the disk, so the log ends before the gap.
+            let reached = flushed_end.max(self.log_start_offset).max(self.first_dirty_offset);
+            if scanned_bytes == 0 && base > next_offset.max(reached) {
+                break;
+            }
+            replay.next_offset = scan.next_offset;
+            (kept, must_roll) = (index + 1, ends_corrupt);
+            self.mark_corrupt(base, &corrupt);
+            let segment = &mut self.segments[index];
+            if let Some(reason) = scan.torn.as_ref().filter(|_| scanned_bytes < segment.size_bytes) {
+                tracing::warn!(path = %self.place.path(base, "log").display(), reason,
+                    truncated_bytes = segment.size_bytes - scanned_bytes, next_offset = %scan.next_offset,
+                    "truncating the log at an incomplete write after its last known flush");
+            }
+            // Also gives back room that was reserved and not used.
+            segment.cut(&self.place, scanned_bytes)?;
+            if !unflushed.is_empty() && !replay.has_epoch_conflict {
+                segment.checked.insert(unflushed);
+            }
+            segment.install_indexes(&self.place, scan.segment)?;
+            segment.install_aborted(&self.place, std::mem::take(&mut replay.aborted))?;
+            if scan.torn.is_some() {
+                is_torn = true;
+                break;
+            }
+        }
+        let mut end = replay.next_offset;
+        // A checkpoint may be older than a truncation, unless a clean shutdown wrote it.
+        let certain_end = if was_shut_down { flushed_end } else { recorded.min(flushed_end) };
+        if end < certain_end && self.must_reach(end, certain_end) {
+            self.mark_missing(kept.max(1) - 1, end..certain_end)?;
+            (end, must_roll) = (certain_end, true);
+        }
+        if end < flushed_end {
+            tracing::warn!(dir = %self.place.dir.display(), log_end_offset = %end, flushed_offset = %flushed_end,
+                "the log ends before its last flush: it was truncated just before the shutdown, or files were removed");
+        }
+        if end < recorded {
+            self.remove_marker(flushed_offset::FILE_NAME).await?;
+        }
+        if is_torn || listing.has_failed_fsync || kept < self.segments.len() || end < recorded {
+            self.remove_segments_from(kept.max(1)).await?;
+            self.sync_cut().await?;
+        }
+        self.log_end_offset = end;
+        self.epochs = replay.epochs;
+        self.epochs.truncate_to(end);
+        // Not more than was checkpointed, even if the log starts later: that segment's name may not be there for good.
+        self.recovery_point = self.recovery_point.min(end);
+        if !mistakes::is_made(Mistake::RecoveryForgetsProducers) {
+            self.producers = replay.producers;
+        }
+        if must_roll {
+            self.roll()?;
+        }
+        Ok(())
+    }
+
+    /// Applies the batches of one segment. Only if that meets anything unexpected in the flushed part is all of it verified.
+    async fn replay_segment(
+        &self,
+        index: usize,
+        replay: &mut Replay<'_>,
+    ) -> Result<CorruptScan, StorageError> {
+        let (segment, flushed_end) = (&self.segments[index], replay.flushed_end);
+        (replay.flushed_bytes, replay.skips_flushed_end) = (0, false);
+        let before = (segment.base < flushed_end).then(|| replay.clone());
+        let checks = !mistakes::is_made(Mistake::RecoveryChecksNoChecksums);
+        let range = range_of(segment, checks.then_some(self.recovery_point));
+        let scan =
+            scan_segment(&self.place, &self.config, range, |header, body| replay.apply(header, body)).await;
+        // An empty segment may be left from a roll that failed, after which this one grew.
+        let next =
+            self.segments.get(index + 1).filter(|next| next.base <= flushed_end && next.size_bytes > 0);
+        let end_offset = next.map_or(Offset(i64::MAX), |next| next.base);
+        // In a compacted log, the flushed part may end in a hole.
+        let batch_end = (!self.config.cleanup_policy.compact).then_some(end_offset.min(flushed_end));
+        let is_suspect = match &scan {
+            Ok(scan) => {
+                scan.torn.is_some() && scan.next_offset <= flushed_end
+                    || scan.next_offset > end_offset
+                    || replay.skips_flushed_end && batch_end.is_some()
+            }
+            Err(error) => error.is_unreadable(),
+        };
+        let Some(before) = before.filter(|_| is_suspect) else {
+            return Ok(CorruptScan {
+                scan: scan?,
+                corrupt: Vec::new(),
+                ends_corrupt: false,
+                ends_unreadable: false,
+            });
+        };
+        *replay = before;
+        let (base, size_bytes, epochs) = (segment.base, segment.size_bytes, replay.written);
+        let bounds = Bounds { base, size_bytes, end_offset, batch_end, epochs, epochs_end: flushed_end };
+        let limits = (flushed_end, Offset(i64::MAX));
+        let found = scan_past_corruption((&self.place, &self.config), bounds, limits, |header, body| {
+            replay.apply(header, body);
+        });
+        let found = found.await?;
+        if found.ends_unreadable {
+            // Where the log ends is unknown, and a guess could reuse offsets.
+            const EIO: i32 = 5;
+            return Err(StorageError::new(
+                "read",
+                &self.place.path(base, "log"),
+                io::Error::from_raw_os_error(EIO),
+            ));
+        }
+        Ok(found)
+    }
+
+    /// Whether nothing is lost between two segments. Apache Kafka's cleaner leaves holes there, in what its checkpoint
+    /// says is clean; ours never does. A follower begins a segment behind a hole only where that is too large for one
+    /// segment, and so for records that were not flushed.
+    pub(super) fn is_hole_of_compaction(&self, from: Offset, to: Offset) -> bool {
+        to <= self.first_dirty_offset
+            || to.0 - from.0 > i64::from(i32::MAX / 2)
+            || mistakes::is_made(Mistake::RecoveryAcceptsHoles)
+    }
+
+    /// Writes part of a segment again as it is. Once an fsync has failed, the system shows bytes that are not on disk as
+    /// if they were, to the next process too, and leaves them out of every later fsync.
+    async fn write_again(&self, segment: &Segment, range: Range<u64>) -> Result<(), StorageError> {
+        let path = self.place.path(segment.base, "log");
+        let file = segment.log_file(&self.place)?;
+        let mut position = range.start;
+        while position < range.end {
+            let size_bytes = (range.end - position).min(WRITE_AGAIN_BYTES) as usize;
+            let bytes = file.read_at(position, size_bytes).await.map_err(StorageError::of("read", &path))?;
+            file.write_at(&mut [IoSlice::new(&bytes)], position).map_err(StorageError::of("write", &path))?;
+            self.env.settle().await;
+            position += size_bytes as u64;
+        }
+        Ok(())
+    }
+
+    /// Makes sure that what recovery, or the last process, truncated does not come back.
+    async fn sync_cut(&mut self) -> Result<(), StorageError> {
+        let (path, file) = self.last_file()?;
+        file.sync().await.map_err(StorageError::of("fsync", &path))?;
+        let dir = &self.place.dir;
+        self.env.disk().sync_dir(dir).await.map_err(StorageError::of("fsync", dir))
+    }
+
+    async fn remove_segments_from(&mut self, kept: usize) -> Result<(), StorageError> {
+        let removed = self.segments.split_off(kept);
+        for path in removed.iter().rev().flat_map(|segment| self.forget_segment(segment.base)) {
+            let result = self.env.disk().remove_file(&path).await;
+            ignore_missing(result).map_err(StorageError::of("remove", &path))?;
+        }
+        Ok(())
+    }
+}

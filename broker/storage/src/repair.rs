@@ -1,0 +1,357 @@
+//! Repairs a corrupt segment by writing a new one and swapping it in, as the log cleaner does.
+//!
+//! The first attempt copies everything from the first corrupt batch on from another replica. If no replica has all of that,
+//! the second keeps the intact batches and fills each corrupt range separately: from another replica, by restoring a header,
+//! or, if the caller accepts data loss, not at all.
+
+use std::io::IoSlice;
+use std::ops::Range;
+
+use bytes::Bytes;
+use env::{Disk, Env, File, OpenMode};
+use model::{LeaderEpoch, Offset};
+use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader, Batches};
+
+use crate::access::LogAccess;
+use crate::cleaner::take_in;
+use crate::damage::IntactBatches;
+use crate::error::{ReadError, StorageError, is_media_error};
+use crate::index_file::entries;
+use crate::leader_epochs::LeaderEpochs;
+use crate::log::{MendingRound, SourceSegment, rebuild_derived_state};
+use crate::salvage::{Bounds, CorruptRange, Piece, Salvage, restore_header};
+use crate::segment::{AppendedBatch, Place, Segment, file_path};
+use crate::small_file;
+
+/// How much of a corrupt range is copied at once when it is set aside.
+const SET_ASIDE_STEP_BYTES: u64 = 64 << 10;
+
+/// Why a corrupt segment was not repaired.
+#[derive(Debug, thiserror::Error)]
+pub enum MendError {
+    /// The log failed.
+    #[error(transparent)]
+    Log(#[from] ReadError),
+    /// No other replica provided the records.
+    #[error("offsets {} to {} are corrupt: {reason}", offsets.start, offsets.end.plus(-1))]
+    NoCopy {
+        /// The offsets of the corrupt batches.
+        offsets: Range<Offset>,
+        /// Why the copy failed.
+        reason: String,
+    },
+}
+
+impl From<StorageError> for MendError {
+    fn from(error: StorageError) -> Self {
+        MendError::Log(error.into())
+    }
+}
+
+/// What a repair does with corrupt records that no replica provides.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unrecoverable {
+    /// The repair fails, and the segment stays as it is.
+    Keep,
+    /// Their bytes move to a file that ends in `.damaged`, and their offsets become a hole in the log.
+    SetAside,
+}
+
+#[derive(Clone, Copy)]
+enum Strategy {
+    CopyRest,
+    Salvage(Unrecoverable),
+}
+
+/// Repairs the segment that holds `at`, if it is corrupt. `copy` fetches another replica's committed batches from an offset
+/// on. Returns whether the segment was rewritten; one of a log that is being moved or truncated is left alone.
+///
+/// # Errors
+/// [`MendError`]. The log is as it was, unless it [failed](crate::Log::failure).
+pub async fn mend_segment<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
+    log: &impl LogAccess<E>,
+    at: Offset,
+    unrecoverable: Unrecoverable,
+    copy: impl Fn(Offset) -> C + Send + Sync,
+) -> Result<bool, MendError> {
+    let gate = log.with(|log| log.file_gate());
+    let _rewriting = gate.rewriting.lock().await;
+    let (env, aborted_path) =
+        log.with(|log| (log.env.clone(), file_path(log.dir(), log.segment_base_of(at), "txnindex")));
+    if small_file::read(&env, &aborted_path).await.is_err_and(|error| error.is_unreadable()) {
+        rebuild_derived_state(log, at).await?;
+    }
+    correct_epochs(log, at).await?;
+    let outcome = match rewrite(log, at, Strategy::CopyRest, &copy).await {
+        Err(MendError::NoCopy { .. }) => rewrite(log, at, Strategy::Salvage(unrecoverable), &copy).await?,
+        outcome => outcome?,
+    };
+    if outcome != Outcome::Interrupted
+        && log.with(|log| log.corrupt_segments().contains(&at))
+        && rebuild_derived_state(log, at).await?
+    {
+        let marker = log.with(|log| log.unmark_corrupt(at));
+        // A marker that stays makes the next process verify the segment once more.
+        let _ = env.disk().remove_file(&marker).await;
+    }
+    Ok(outcome == Outcome::Rewritten)
+}
+
+/// `leader-epoch-checkpoint` has no checksum either. One batch that contradicts it is corrupt, but if several intact ones do,
+/// and their epochs never decrease, the checkpoint is wrong.
+async fn correct_epochs<E: Env>(log: &impl LogAccess<E>, at: Offset) -> Result<(), ReadError> {
+    let Some(round) = log.with(|log| log.begin_mending(at))? else { return Ok(()) };
+    let (SourceSegment { base, end, size_bytes, .. }, epochs) = (&round.source, &round.unchecked.epochs);
+    let bounds = Bounds {
+        base: *base,
+        size_bytes: *size_bytes,
+        end_offset: *end,
+        batch_end: None,
+        epochs,
+        epochs_end: *base,
+    };
+    let mut pieces = Salvage::new(&*round.unchecked.file, bounds);
+    let (mut found, mut conflict_count) = (LeaderEpochs::default(), 0);
+    while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &round.unchecked.path))? {
+        let Piece::Batch(header, _) = piece else { continue };
+        if found.latest() > Some(header.leader_epoch) {
+            return Ok(());
+        }
+        found.assign(header.leader_epoch, header.base_offset);
+        conflict_count += usize::from(epochs.verify(&header).is_err());
+    }
+    if conflict_count > 1 {
+        log.with(|log| log.correct_epochs(*base..*end, &found, round.unchecked.generation));
+    }
+    Ok(())
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Outcome {
+    Intact,
+    Rewritten,
+    /// The log changed meanwhile.
+    Interrupted,
+}
+
+async fn rewrite<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
+    log: &impl LogAccess<E>,
+    at: Offset,
+    strategy: Strategy,
+    copy: &(impl Fn(Offset) -> C + Send + Sync),
+) -> Result<Outcome, MendError> {
+    if !log.with(|log| log.may_repair()) {
+        return Ok(Outcome::Interrupted);
+    }
+    let Some(round) = log.with(|log| log.begin_mending(at))? else { return Ok(Outcome::Intact) };
+    let Some(corrupt) = first_corrupt(&round).await? else { return Ok(Outcome::Intact) };
+    let Some((place, mut segment)) = log.with(|log| log.create_cleaned(round.source.base))? else {
+        return Ok(Outcome::Interrupted);
+    };
+    let mut output = Output { round: &round, place: &place, segment: &mut segment, next: round.source.base };
+    let written = async {
+        match strategy {
+            Strategy::CopyRest => output.copy_rest(corrupt, copy).await?,
+            Strategy::Salvage(unrecoverable) => output.salvage(unrecoverable, copy).await?,
+        }
+        output.finish().await.map(|()| true)
+    };
+    let written = written.await;
+    let MendingRound { env, dir, source, unchecked, .. } = &round;
+    let sources = (std::slice::from_ref(source), unchecked.generation);
+    if take_in(log, (env, dir), sources, (&place, segment), written).await?.is_none() {
+        return Ok(Outcome::Interrupted);
+    }
+    // The copied batches may be less compacted than those that they replace.
+    log.with(|log| log.note_dirty(source.base));
+    Ok(Outcome::Rewritten)
+}
+
+/// The position of the first corrupt batch, and the offset after the batch before it.
+async fn first_corrupt<E: Env>(round: &MendingRound<E>) -> Result<Option<(u64, Offset)>, ReadError> {
+    let mut next = round.source.base;
+    let mut batches = IntactBatches::new(&round.unchecked).await?;
+    loop {
+        match batches.next().await {
+            Ok(Some((header, _))) => next = header.next_offset(),
+            Ok(None) => return Ok(None),
+            Err(ReadError::Corrupt { position, .. }) => return Ok(Some((position, next))),
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+/// The segment that replaces the corrupt one.
+struct Output<'a, E: Env> {
+    round: &'a MendingRound<E>,
+    place: &'a Place<E>,
+    segment: &'a mut Segment,
+    /// The offset after its last batch.
+    next: Offset,
+}
+
+impl<E: Env> Output<'_, E> {
+    async fn append(&mut self, header: &BatchHeader, body: &[u8]) -> Result<(), StorageError> {
+        let batch = AppendedBatch::of(header);
+        let head = header.to_bytes();
+        let buffers = &mut [IoSlice::new(&head), IoSlice::new(body)];
+        let appended = self.segment.append(self.place, &self.round.config, &[batch], buffers);
+        // The file is not part of the log yet.
+        appended.map_err(|error| StorageError { is_log_usable: true, ..error })?;
+        self.next = header.next_offset();
+        self.round.env.settle().await;
+        Ok(())
+    }
+
+    /// Keeps the batches before `position`, and copies the rest of the segment from `offset` on.
+    async fn copy_rest<C: Future<Output = Result<Bytes, String>> + Send>(
+        &mut self,
+        (position, offset): (u64, Offset),
+        copy: &(impl Fn(Offset) -> C + Send + Sync),
+    ) -> Result<(), MendError> {
+        let round = self.round;
+        let offsets = offset..round.source.end;
+        // First, so that nothing is written in vain while no replica is available.
+        let first = copy(offset).await.map_err(|reason| MendError::NoCopy { offsets, reason })?;
+        let mut batches = IntactBatches::new(&round.unchecked).await?;
+        while batches.position < position
+            && let Some((header, body)) = batches.next().await?
+        {
+            self.append(&header, &body).await?;
+        }
+        self.copy_until(round.source.end, Some(first), copy).await
+    }
+
+    /// Keeps all intact batches, and fills the corrupt ranges between them.
+    async fn salvage<C: Future<Output = Result<Bytes, String>> + Send>(
+        &mut self,
+        unrecoverable: Unrecoverable,
+        copy: &(impl Fn(Offset) -> C + Send + Sync),
+    ) -> Result<(), MendError> {
+        let round = self.round;
+        let (file, epochs) = (&*round.unchecked.file, &round.unchecked.epochs);
+        let read_failed = |error| StorageError::new("read", &round.unchecked.path, error);
+        let SourceSegment { base, end, size_bytes, .. } = round.source;
+        let batch_end = (!round.config.cleanup_policy.compact).then_some(end);
+        let bounds = Bounds { base, size_bytes, end_offset: end, batch_end, epochs, epochs_end: end };
+        let all_pieces = || {
+            let mut pieces = Salvage::new(file, bounds);
+            pieces.must_reach_end = round.unchecked.must_reach_end;
+            pieces
+        };
+        // A first pass, so that a repair that is retried for days does not write the segment each time.
+        let mut pieces = all_pieces();
+        while unrecoverable == Unrecoverable::Keep
+            && let Some(piece) = pieces.next().await.map_err(read_failed)?
+        {
+            let Piece::Corrupt(corrupt) = piece else { continue };
+            let offsets = corrupt.offsets.start.max(round.log_start_offset)..corrupt.offsets.end;
+            if !offsets.is_empty() && restore_header(file, &corrupt, epochs).await.is_none() {
+                copy(offsets.start).await.map_err(|reason| MendError::NoCopy { offsets, reason })?;
+            }
+        }
+        let mut pieces = all_pieces();
+        while let Some(piece) = pieces.next().await.map_err(read_failed)? {
+            let corrupt = match piece {
+                Piece::Batch(header, body) => {
+                    self.append(&header, &body).await?;
+                    continue;
+                }
+                Piece::Corrupt(corrupt) => corrupt,
+            };
+            if let Some((header, body)) = restore_header(file, &corrupt, epochs).await {
+                self.append(&header, &body).await?;
+                continue;
+            }
+            match self.copy_until(corrupt.offsets.end, None, copy).await {
+                Err(MendError::NoCopy { offsets, .. }) if unrecoverable == Unrecoverable::SetAside => {
+                    self.set_aside(&corrupt, offsets).await?;
+                }
+                copied => copied?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Appends another replica's batches up to `end`, starting with those that are `fetched` already. Records before the log
+    /// start offset are deleted, and are not needed.
+    async fn copy_until<C: Future<Output = Result<Bytes, String>> + Send>(
+        &mut self,
+        end: Offset,
+        mut fetched: Option<Bytes>,
+        copy: &(impl Fn(Offset) -> C + Send + Sync),
+    ) -> Result<(), MendError> {
+        loop {
+            let (before, from) = (self.next, self.next.max(self.round.log_start_offset));
+            let no_copy = |reason: String| MendError::NoCopy { offsets: from..end, reason };
+            let bytes = match fetched.take() {
+                Some(bytes) => bytes,
+                None if from >= end => return Ok(()),
+                None => copy(from).await.map_err(no_copy)?,
+            };
+            for batch in Batches::new(&bytes) {
+                let batch = batch.map_err(|error| no_copy(error.to_string()))?;
+                batch.verify_crc().map_err(|error| no_copy(error.to_string()))?;
+                let header = &batch.header;
+                if header.base_offset >= end {
+                    return Ok(());
+                }
+                if header.base_offset < self.next || header.next_offset() > end {
+                    return Err(no_copy(format!("the other replica has a batch at {}", header.base_offset)));
+                }
+                self.round.unchecked.epochs.verify(header).map_err(no_copy)?;
+                self.append(header, &batch.bytes[BATCH_HEADER_SIZE_BYTES..]).await?;
+            }
+            if self.next == before {
+                return Err(no_copy(format!("the other replica has nothing at offset {from}")));
+            }
+        }
+    }
+
+    /// Saves the bytes of a corrupt range beside the segment. Those that cannot be read are zeros there.
+    async fn set_aside(&self, corrupt: &CorruptRange, lost: Range<Offset>) -> Result<(), StorageError> {
+        let MendingRound { env, dir, unchecked, .. } = self.round;
+        let path = file_path(dir, corrupt.offsets.start, "damaged");
+        let file = env.disk().open(&path, OpenMode::Create).map_err(StorageError::of("create", &path))?;
+        let Range { start, end } = corrupt.bytes;
+        file.set_size(end - start).map_err(StorageError::of("write", &path))?;
+        for position in (start..end).step_by(SET_ASIDE_STEP_BYTES as usize) {
+            let size_bytes = SET_ASIDE_STEP_BYTES.min(end - position) as usize;
+            match unchecked.file.read_at(position, size_bytes).await {
+                Ok(bytes) => file
+                    .write_at(&mut [IoSlice::new(&bytes)], position - start)
+                    .map_err(StorageError::of("write", &path))?,
+                Err(error) if is_media_error(&error) => {}
+                Err(error) => return Err(StorageError::new("read", &unchecked.path, error)),
+            }
+            env.settle().await;
+        }
+        file.sync().await.map_err(StorageError::of("fsync", &path))?;
+        tracing::error!(file = %unchecked.path.display(), first_offset = lost.start.0, last_offset = lost.end.0 - 1,
+            saved_to = %path.display(), reason = corrupt.reason,
+            "removing corrupt records that no replica has; consumers will skip their offsets");
+        Ok(())
+    }
+
+    /// Completes the segment and makes it durable.
+    async fn finish(&mut self) -> Result<(), MendError> {
+        let round = self.round;
+        let SourceSegment { base, end, .. } = round.source;
+        // Recovery takes a hole between segments for the end of the log, unless it is too large for one segment. An empty batch
+        // for the last offset alone closes it: epochs, and the logs of other replicas, may end anywhere in the hole.
+        if self.next < end && i32::try_from(end.0 - 1 - base.0).is_ok() {
+            let last = end.plus(-1);
+            let epoch = round.unchecked.epochs.epoch_of(last).unwrap_or(LeaderEpoch::NONE);
+            self.append(&BatchHeader::of_removed(last, epoch), &[]).await?;
+        }
+        let aborted = small_file::read(&round.env, &file_path(&round.dir, base, "txnindex")).await?;
+        for aborted in entries(base, &aborted.unwrap_or_default()) {
+            self.segment.note_aborted(aborted);
+        }
+        self.segment.seal(self.place)?;
+        for (path, file) in self.segment.files_to_sync(self.place, false)? {
+            file.sync().await.map_err(StorageError::of("fsync", &path))?;
+        }
+        Ok(())
+    }
+}
