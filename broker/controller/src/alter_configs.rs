@@ -201,7 +201,14 @@ fn alter(
     if resource.kind == ConfigResourceType::BrokerLogger {
         return check_broker_logger(context.node, &resource.name, changes.keys().next()).map(|()| Vec::new());
     }
-    let current: BTreeMap<String, String> = context.image.config(resource).into_iter().collect();
+    let is_mark = |name: &str| resource.kind == ConfigResourceType::Topic && wire::is_mirror_config(name);
+    if let Some(name) = changes.keys().find(|name| is_mark(name)) {
+        return Err(invalid_config(format!(
+            "{name} is managed by mirror links; promote or fail over the link to make the topic writable"
+        )));
+    }
+    let current: BTreeMap<String, String> =
+        context.image.config(resource).into_iter().filter(|(name, _)| !is_mark(name)).collect();
     let mut new = if replaces { BTreeMap::new() } else { current.clone() };
     let mut records = Vec::new();
     let mut push = |name: &String, value: Option<String>| {

@@ -61,6 +61,8 @@ fn register_broker(
         && !amends
         && id != context.node
         && !existing.in_controlled_shutdown
+        // Only a clean shutdown leaves the epoch on disk, so the registered process has exited.
+        && request.previous_broker_epoch != existing.epoch.0
         && heartbeats.has_session(id, existing.epoch, context.now)
     {
         let message = format!("another live broker has id {id}");

@@ -15,6 +15,7 @@ mod key;
 mod tables;
 mod topic_rules;
 
+pub use broker_rules::is_security_key;
 pub(crate) use broker_rules::validate_broker_change;
 pub use effective::{ConfigEntry, ConfigSource, EffectiveConfig, NodeConfigs, Synonym};
 pub use group_limits::validate_group_configs;

@@ -106,7 +106,7 @@ impl ApiError {
     }
 
     /// Code and message as responses carry them.
-    pub(crate) fn fields(self) -> (i16, Option<String>) {
+    pub fn fields(self) -> (i16, Option<String>) {
         (self.code.code(), Some(self.message).filter(|message| !message.is_empty()))
     }
 }

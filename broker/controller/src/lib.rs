@@ -4,14 +4,16 @@
 //! one batch, and with the response to send once they are committed ([`Decision`]). Nothing here persists, sends or
 //! reads a clock. What must not be in the log is the time of the last heartbeats; it lives in [`Heartbeats`].
 //!
-//! Served so far: topics, partitions, their leaders, ISRs, directories and reassignments, configurations, registration,
-//! fencing and controlled shutdown of brokers, blocks of producer ids, feature levels. Authorization is the caller's,
-//! before it asks.
+//! Served so far: topics, partitions, their leaders, ISRs, directories and reassignments, configurations, mirror marks,
+//! registration, fencing and controlled shutdown of brokers, blocks of producer ids, feature levels, ACLs, quotas and
+//! SCRAM credentials. Authorization is the caller's, before it asks.
 
+mod acls;
 mod activation;
 mod alter_configs;
 mod alter_partition;
 mod brokers;
+mod client_quotas;
 pub mod config;
 mod decision;
 mod directories;
@@ -19,20 +21,29 @@ mod elections;
 mod eligible_leaders;
 mod features;
 mod heartbeats;
+mod mirror;
 mod partition_change;
 mod partitions;
 mod placement;
 mod producer_ids;
 mod reassignments;
+mod scram;
 mod topics;
 mod upkeep;
 
+pub use acls::{
+    acl_of, decide_create_acls, decide_delete_acls, describe_acls, failed_acl_creation, failed_acl_deletion,
+    failed_acl_description,
+};
 pub use activation::{bootstrap_records, decide_activation, no_op_record};
 pub use alter_configs::{answer_of_broker, decide_alter_configs, decide_incremental_alter_configs};
 pub use alter_partition::decide_alter_partition;
 pub use brokers::{
     decide_broker_heartbeat, decide_fence_stale_brokers, decide_register_broker, decide_register_controller,
     decide_unregister_broker,
+};
+pub use client_quotas::{
+    decide_alter_client_quotas, describe_client_quotas, failed_quota_alteration, failed_quota_description,
 };
 pub use decision::{ApiError, Context, Decision, VersionedRecord};
 pub use directories::decide_assign_replicas_to_dirs;
@@ -42,10 +53,15 @@ pub use features::{
     supported_features,
 };
 pub use heartbeats::Heartbeats;
+pub use mirror::{MIRROR_FEATURE, decide_alter_mirror_topics, describe_mirror_topics};
 pub use partitions::decide_create_partitions;
 pub use producer_ids::{PRODUCER_ID_BLOCK_LEN, decide_allocate_producer_ids};
 pub use reassignments::{decide_alter_partition_reassignments, list_partition_reassignments};
-pub use topics::{PARTITIONS_PER_REQUEST_MAX, decide_create_topics, decide_delete_topics};
+pub use scram::{
+    decide_alter_scram_credentials, describe_scram_credentials, failed_scram_alteration,
+    failed_scram_description,
+};
+pub use topics::{METADATA_TOPIC, PARTITIONS_PER_REQUEST_MAX, decide_create_topics, decide_delete_topics};
 pub use upkeep::Upkeep;
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use wire::{CreatePartitionsRequest, CreatePartitionsResponse};
 
 use crate::decision::outcome_fields;
 use crate::elections::is_active;
+use crate::mirror::check_not_mirrored;
 use crate::placement::{new_replica_directory, place};
 use crate::{ApiError, Context, Decision, PARTITIONS_PER_REQUEST_MAX, VersionedRecord};
 
@@ -30,7 +31,9 @@ pub fn decide_create_partitions(
             }
             Err(ApiError::new(ErrorCode::InvalidRequest, "the topic is named more than once in the request"))
         } else {
-            let added = add_partitions(context, topic, random, PARTITIONS_PER_REQUEST_MAX - records.len());
+            let added = check_not_mirrored(context, &topic.name).and_then(|()| {
+                add_partitions(context, topic, random, PARTITIONS_PER_REQUEST_MAX - records.len())
+            });
             added.map(|added| records.extend(added))
         };
         let (error_code, error_message) = outcome_fields(outcome);
@@ -42,7 +45,7 @@ pub fn decide_create_partitions(
     Decision { records, response: CreatePartitionsResponse { results, ..Default::default() } }
 }
 
-fn add_partitions(
+pub(crate) fn add_partitions(
     context: &Context<'_>,
     request: &CreatePartitionsTopic,
     random: &mut dyn FnMut() -> u64,

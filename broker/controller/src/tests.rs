@@ -6,6 +6,7 @@ mod alter_partition;
 mod directories;
 mod eligible_leaders;
 mod lifecycle;
+mod mirror;
 mod placement;
 mod random;
 mod reassignments;
@@ -183,7 +184,8 @@ impl World {
 fn registration(id: i32, incarnation: u8) -> BrokerRegistrationRequest {
     let mut directory = [9; 16];
     directory[0] = id as u8;
-    let features = supported_features().into_iter().map(|(name, range)| Feature {
+    let mirror = (MIRROR_FEATURE, image::FeatureRange { min: 0, max: 1 });
+    let features = supported_features().into_iter().chain([mirror]).map(|(name, range)| Feature {
         name: name.to_owned(),
         min_supported_version: range.min,
         max_supported_version: range.max,

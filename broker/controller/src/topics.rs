@@ -2,17 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use image::ConfigResource;
+use image::{ConfigResource, MirrorMark};
 use model::{ErrorCode, NodeId, Uuid, topic_names_collide, validate_topic_name};
 use wire::create_topics_request::CreatableTopic;
 use wire::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
 use wire::delete_topics_response::DeletableTopicResult;
 use wire::{
     ConfigRecord, CreateTopicsRequest, CreateTopicsResponse, DeleteTopicsRequest, DeleteTopicsResponse,
-    RemoveTopicRecord, TopicRecord,
+    MIRROR_INFO_CONFIG, MIRROR_LINK_CONFIG, RemoveTopicRecord, TopicRecord, is_mirror_config,
 };
 
 use crate::config::validate_topic_configs;
+use crate::mirror::check_mark;
 use crate::partitions::{check_manual_assignment, partition_record};
 use crate::placement::place;
 use crate::{ApiError, Context, Decision, VersionedRecord};
@@ -21,7 +22,7 @@ use crate::{ApiError, Context, Decision, VersionedRecord};
 pub const PARTITIONS_PER_REQUEST_MAX: usize = 10_000;
 
 /// The metadata log, which is no topic that anybody may create.
-const METADATA_TOPIC: &str = "__cluster_metadata";
+pub const METADATA_TOPIC: &str = "__cluster_metadata";
 
 /// Creates topics; each one succeeds or fails alone, all that succeed are created at once. `random` draws the topic
 /// ids and where replicas start.
@@ -136,6 +137,10 @@ fn create_topic(
         };
         configs.insert(config.name.clone(), value.clone());
     }
+    configs.retain(|name, value| !(is_mirror_config(name) && value.is_empty()));
+    let part = |name| configs.get(name).map_or("", String::as_str);
+    let mark = MirrorMark { link: part(MIRROR_LINK_CONFIG), info: part(MIRROR_INFO_CONFIG) };
+    check_mark(context, &topic.name, MirrorMark::default(), mark)?;
     validate_topic_configs(&configs, &context.configs())
         .map_err(|message| ApiError::new(ErrorCode::InvalidConfig, message))?;
     let partitions = replicas_of_new_topic(context, topic, random)?;

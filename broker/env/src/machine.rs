@@ -1,13 +1,14 @@
 //! The real world: tokio for tasks, timers and sockets, system calls for files. Linux only.
 //!
 //! Promises: no work of a request leaves its task, except to wait for the disk; what waits for the disk (fsync, cold
-//! reads, directory work) runs on at most [`WAITING_THREADS_MAX`] threads, which end when idle; memory and processor
-//! use are nothing to speak of while nothing happens.
+//! reads, directory work) runs on at most [`WAITING_THREADS_MAX`] threads, which end when idle; DNS lookups never
+//! use those threads; memory and processor use are nothing to speak of while nothing happens.
 //!
 //! Everything here must be called inside [`run`].
 
 mod disk;
 mod net;
+mod resolver;
 #[cfg(test)]
 mod tests;
 mod tls;

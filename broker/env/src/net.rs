@@ -48,6 +48,16 @@ pub trait ConnReader: Send + 'static {
     /// Appends what has arrived to `buffer`, at most its spare capacity, waiting for the first byte. 0 means that
     /// the other side closed (or that there is no spare capacity). Cancel-safe: nothing is lost when dropped.
     fn read(&mut self, buffer: &mut BytesMut) -> impl Future<Output = io::Result<usize>> + Send;
+
+    /// Completes the TLS handshake of an accepted connection, which the first read does otherwise. Cancel-safe.
+    fn handshake(&mut self) -> impl Future<Output = io::Result<()>> + Send {
+        async { Ok(()) }
+    }
+
+    /// The verified TLS certificate of a client, in DER, once the handshake is complete.
+    fn peer_certificate(&self) -> Option<&[u8]> {
+        None
+    }
 }
 
 /// The outgoing direction of a connection.

@@ -11,6 +11,7 @@ mod cluster;
 mod configs;
 mod delta;
 mod image;
+mod mirror;
 mod security;
 mod snapshot;
 mod topics;
@@ -20,6 +21,7 @@ pub use cluster::{BrokerRegistration, ClusterImage, ControllerRegistration, Endp
 pub use configs::{ClientQuotaEntity, ConfigResource, ConfigResourceType};
 pub use delta::{MetadataDelta, TopicChange, TopicDelta};
 pub use image::{FeaturesImage, MetadataImage, Unapplied};
+pub use mirror::MirrorMark;
 pub use security::{AccessControlEntry, DelegationToken, ScramCredential};
 pub use snapshot::TransactionOpen;
 pub use topics::{LEADER_RECOVERED, LEADER_RECOVERING, PartitionRegistration, TopicImage, TopicsImage};

@@ -15,12 +15,7 @@ impl MetadataVersion {
 
     /// Kafka's name of the level, such as `4.3-IV0`; `None` outside of [`Self::MIN`] to [`Self::MAX`].
     pub fn name(self) -> Option<&'static str> {
-        const NAMES: [&str; 14] = [
-            "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0", "3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2",
-            "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0",
-        ];
-        let index = usize::try_from(self.0 - MetadataVersion::MIN.0).ok()?;
-        NAMES.get(index).copied()
+        model::metadata_versions().find(|(level, _)| *level == self.0).map(|(_, name)| name)
     }
 
     /// The versions of the records that are written at this level.

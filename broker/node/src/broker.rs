@@ -15,6 +15,9 @@ use parking_lot::Mutex;
 use storage::{AppendError, FileCache, LogAccess, LogError, StorageError};
 use tokio::sync::{Notify, watch};
 
+use crate::accept::ConnectionCounts;
+use crate::authorization::AccessControl;
+use crate::client_quotas::ClientQuotas;
 use crate::config::{ListenerConfig, ListenerRole, NodeConfig, SecurityProtocol};
 use crate::cut::WaitingCuts;
 use crate::failure::Failure;
@@ -23,7 +26,7 @@ use crate::flusher::Flusher;
 use crate::followers::Followers;
 use crate::groups::Groups;
 use crate::inbox::RequestMemory;
-use crate::lifecycle::ConnectionCounts;
+use crate::lifecycle::ReachableBrokers;
 use crate::log_dirs::LogDirs;
 use crate::metadata_log::{Lane, METADATA_TOPIC, MetadataLog, RecordError, Recorded, Records};
 use crate::metrics::{Metrics, Traffic};
@@ -32,6 +35,7 @@ use crate::partitions::Partitions;
 use crate::producer_ids::ProducerIds;
 use crate::publish::Unopened;
 use crate::replication_throttle::ReplicationThrottle;
+use crate::scram_credentials::ScramCredentials;
 
 /// The client id with which Kafka's own admin code may write to internal topics.
 const ADMIN_CLIENT_ID: &str = "__admin_client";
@@ -78,6 +82,7 @@ pub(crate) struct Broker<E: Env> {
     epoch: AtomicI64,
     registered: Notify,
     pub(crate) heartbeats: Mutex<Heartbeats>,
+    pub(crate) reachable_brokers: ReachableBrokers,
     pub(crate) incarnation_id: Uuid,
     /// Whether it is on its way out of the cluster.
     pub(crate) is_leaving: AtomicBool,
@@ -97,6 +102,10 @@ pub(crate) struct Broker<E: Env> {
     pub(crate) leader_throttle: ReplicationThrottle,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) connection_counts: ConnectionCounts,
+    /// `None` without an authorizer.
+    pub(crate) access_control: Option<Arc<AccessControl>>,
+    pub(crate) client_quotas: ClientQuotas,
+    pub(crate) credentials: ScramCredentials,
     pub(crate) failure: Arc<Failure>,
     /// Whether the node's tasks shall end.
     stopping: watch::Sender<bool>,
@@ -123,12 +132,19 @@ impl<E: Env> Broker<E> {
         let request_memory = config.request_memory_bytes.max(config.request_bytes_max);
         let metrics = Arc::<Metrics>::default();
         let failure = Arc::new(Failure::new(config.log_dirs.clone(), Arc::clone(&metrics)));
+        let incarnation_id = Uuid::from_random(|| env.random_u64());
+        let authorizer = config.security.authorizer.clone();
         Self {
+            access_control: authorizer
+                .map(|config| Arc::new(AccessControl::new(config, Arc::clone(&metrics)))),
+            client_quotas: ClientQuotas::new(&env, &config.security.quota_windows, env.random_u64()),
+            credentials: ScramCredentials::default(),
             image: ArcSwap::from_pointee(MetadataImage::default()),
             epoch: AtomicI64::new(-1),
             registered: Notify::new(),
             heartbeats: Mutex::new(heartbeats),
-            incarnation_id: Uuid::from_random(|| env.random_u64()),
+            reachable_brokers: ReachableBrokers::default(),
+            incarnation_id,
             is_leaving: AtomicBool::new(false),
             partitions: Partitions::default(),
             unopened: Unopened::default(),
@@ -161,6 +177,14 @@ impl<E: Env> Broker<E> {
     }
 
     pub(crate) fn set_image(&self, image: Arc<MetadataImage>) {
+        let before = self.image();
+        // An image without a metadata version precedes the first record.
+        if image.features.metadata_version().is_some() {
+            // First, so that no new topic is served under old ACLs.
+            self.access_control.iter().for_each(|control| control.update(&before, &image));
+            self.client_quotas.update(&before, &image);
+            self.credentials.update(&image);
+        }
         self.image.store(image);
     }
 
@@ -250,30 +274,29 @@ impl<E: Env> Broker<E> {
         }
     }
 
-    /// Asks the active controller, which is another node.
+    /// Asks the active controller, which is another node, in this node's own name.
     pub(crate) async fn forward<R: wire::Request>(
         &self,
         request: &R,
         version: i16,
     ) -> Result<R::Response, RecordError> {
-        self.forward_with_grace(request, version, Duration::ZERO).await
+        self.with_controller(Duration::ZERO, |connection| async move {
+            let version = connection.version_of::<R>(version)?;
+            Ok(connection.request_at(request, version, self.config.request_timeout).await?)
+        })
+        .await
     }
 
-    /// As [`Broker::forward`], where the controller may answer for `grace` after it is known to be active no more.
-    pub(crate) async fn forward_with_grace<R: wire::Request>(
+    /// Runs `exchange` with the active controller, which may respond for `grace` after it is known to be active no more.
+    pub(crate) async fn with_controller<T, F: Future<Output = Result<T, RecordError>>>(
         &self,
-        request: &R,
-        version: i16,
         grace: Duration,
-    ) -> Result<R::Response, RecordError> {
+        exchange: impl FnOnce(client::Connection<E>) -> F,
+    ) -> Result<T, RecordError> {
         let mut leader = self.metadata.leader();
         let asked = *leader.borrow_and_update();
         let other = asked.node.filter(|node| *node != self.config.node_id).ok_or(RecordError::NotLeader)?;
-        let answer = async {
-            let connection = self.metadata.connection(other, Lane::Controller).await?;
-            let version = connection.version_of::<R>(version)?;
-            Ok(connection.request_at(request, version, self.config.request_timeout).await?)
-        };
+        let answer = async { exchange(self.metadata.connection(other, Lane::Controller).await?).await };
         let replaced = async {
             let _ = leader.wait_for(|leader| *leader != asked).await;
             self.env.sleep(grace).await;

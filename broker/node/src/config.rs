@@ -1,5 +1,7 @@
 //! What a node is told at start, as plain values. `server` reads it from `server.properties`.
 
+mod security;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -7,6 +9,8 @@ use std::time::Duration;
 use model::NodeId;
 
 use crate::metadata_log::ControllerAddress;
+
+pub use self::security::{ListenerSecurity, QuotaWindows, SecurityConfig};
 
 /// Who connects to a listener, and so which APIs it serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,6 +29,10 @@ pub enum SecurityProtocol {
     Plaintext,
     /// By TLS.
     Ssl,
+    /// As they are, after a SASL login.
+    SaslPlaintext,
+    /// By TLS, after a SASL login.
+    SaslSsl,
 }
 
 impl SecurityProtocol {
@@ -33,7 +41,19 @@ impl SecurityProtocol {
         match self {
             SecurityProtocol::Plaintext => 0,
             SecurityProtocol::Ssl => 1,
+            SecurityProtocol::SaslPlaintext => 2,
+            SecurityProtocol::SaslSsl => 3,
         }
+    }
+
+    /// Whether connections use TLS.
+    pub fn has_tls(self) -> bool {
+        matches!(self, Self::Ssl | Self::SaslSsl)
+    }
+
+    /// Whether clients must log in.
+    pub fn has_sasl(self) -> bool {
+        matches!(self, Self::SaslPlaintext | Self::SaslSsl)
     }
 }
 
@@ -147,6 +167,8 @@ pub struct NodeConfig {
     /// `ottla.log.check.max.bytes.per.second`: how much of what an earlier process has written is read to find damage; 0 where
     /// nobody looks.
     pub log_check_bytes_per_second: u64,
+    /// `ottla.produce.validation`.
+    pub produce_validation: storage::ProduceValidation,
     /// What the log cleaner may use; `None` where `log.cleaner.enable` says that there is none.
     pub cleaner: Option<storage::CleanerConfig>,
     /// `log.cleaner.backoff.ms`: how often it is looked for logs to clean.
@@ -177,6 +199,8 @@ pub struct NodeConfig {
     pub bootstrap_controllers: Vec<ControllerAddress>,
     /// What has to do with other nodes.
     pub cluster: ClusterConfig,
+    /// Authentication, authorization and quotas.
+    pub security: SecurityConfig,
 }
 
 /// The request memory when `queued.max.request.bytes` does not say: half of it is for small requests, the other half has
@@ -222,6 +246,7 @@ impl NodeConfig {
             request_timeout: 30 * second,
             retention_check_interval: 5 * minute,
             log_check_bytes_per_second: 10 << 20,
+            produce_validation: storage::ProduceValidation::default(),
             cleaner: Some(storage::CleanerConfig::default()),
             cleaner_interval: 15 * second,
             recovery_point_checkpoint_interval: minute,
@@ -237,6 +262,7 @@ impl NodeConfig {
             static_voters: BTreeMap::from([(node_id, ControllerAddress::default())]),
             bootstrap_controllers: Vec::new(),
             cluster: ClusterConfig::default(),
+            security: SecurityConfig::default(),
         }
     }
 

@@ -5,21 +5,30 @@
 //! the order of their requests, those that are ready together in one write. A malformed frame closes its connection
 //! and no other; so does a client that does not read its answers.
 
+mod login;
+mod session;
+mod unauthenticated;
+
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::net::SocketAddr;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use env::{Conn, ConnOf, ConnWriter, Env, FileOf, Part};
-use model::{BrokerEpoch, NodeId};
+use env::{Conn, ConnOf, ConnReader, ConnWriter, Env, FileOf, Part};
+use model::{BrokerEpoch, Instant, NodeId};
 use parking_lot::Mutex;
+use tokio::sync::oneshot;
 
 use crate::broker::{BoundListener, Broker};
 use crate::dispatch::{self, Outcome};
 use crate::inbox::{Frame, Inbox, InboxError, RequestMemoryShare};
+use session::{Admission, Session};
+use unauthenticated::Place;
+pub(crate) use unauthenticated::Unauthenticated;
 
 /// How many requests of one connection may wait for their answers: what clients pipeline.
 pub(crate) const PARKED_COUNT_MAX: usize = 5;
@@ -27,6 +36,9 @@ pub(crate) const PARKED_COUNT_MAX: usize = 5;
 const UNSENT_BYTES_MAX: usize = 1 << 20;
 /// The pace below which a client counts as not reading.
 const WRITE_BYTES_PER_SECOND_MIN: u64 = 256 << 10;
+/// How long a connection stays open after the response that refuses its login. kafka-python discards a response that
+/// it reads together with the end of the stream, and then retries for ever.
+const REFUSAL_LINGER: Duration = Duration::from_secs(1);
 
 /// An encoded answer; empty when the request wants none.
 pub(crate) type Answer<E> = Vec<Part<FileOf<E>>>;
@@ -39,33 +51,88 @@ pub(crate) type LaterAnswer<E> = Pin<Box<dyn Future<Output = Option<Answer<E>>> 
 pub(crate) struct Peer {
     pub(crate) address: SocketAddr,
     pub(crate) listener: Arc<BoundListener>,
-    /// The broker whose heartbeats come from there.
+    /// The broker that sends heartbeats or fetches metadata on this connection.
     pub(crate) broker: Mutex<Option<(NodeId, BrokerEpoch)>>,
+    /// Whether its last fetch was an authorized follower's, which no client quota applies to.
+    pub(crate) is_replica: AtomicBool,
+    /// No request is read before this time, because the client has exceeded a quota.
+    pub(crate) muted_until: Mutex<Option<Instant>>,
 }
 
-/// Serves the connection until either side closes it.
-pub(crate) async fn serve<E: Env>(broker: Arc<Broker<E>>, listener: Arc<BoundListener>, conn: ConnOf<E>) {
-    let peer = Arc::new(Peer { address: conn.peer_addr(), listener, broker: Mutex::default() });
-    let (reader, writer) = conn.split();
-    let (memory, frame_bytes_max) = (broker.request_memory.clone(), broker.config.request_bytes_max);
-    let inbox = Inbox::new(broker.env.clone(), reader, memory, frame_bytes_max);
+/// Serves the connection until either side closes it. On a listener with TLS or SASL, it holds `place` until it has
+/// authenticated.
+pub(crate) async fn serve<E: Env>(
+    broker: Arc<Broker<E>>,
+    listener: Arc<BoundListener>,
+    conn: ConnOf<E>,
+    place: Option<Place>,
+) {
+    let address = conn.peer_addr();
+    let peer = Arc::new(Peer {
+        address,
+        listener,
+        broker: Mutex::default(),
+        is_replica: AtomicBool::new(false),
+        muted_until: Mutex::default(),
+    });
+    let (authenticated, has_authenticated) = oneshot::channel();
+    {
+        let mut limit = pin!(limit_authentication(&broker, place, has_authenticated));
+        let mut connection = None;
+        let served = async {
+            let opened = Connection::open(&broker, &peer, conn, authenticated).await?;
+            connection.insert(opened).run().await
+        };
+        let ended = tokio::select! {
+            biased;
+            ended = served => ended,
+            reason = &mut limit => Err(CloseReason::Authentication(reason)),
+        };
+        report_end(&broker, &peer, &ended);
+        if let (Err(CloseReason::Refused(_)), Some(connection)) = (ended, &mut connection) {
+            tokio::select! {
+                biased;
+                _ = limit => {}
+                () = connection.linger() => {}
+            }
+        }
+    }
+    let other = *peer.broker.lock();
+    if let Some((node, epoch)) = other {
+        broker.probe_liveness(node, epoch).await;
+    }
+}
+
+/// Logs why a connection ends, and counts a failed authentication.
+fn report_end<E: Env>(broker: &Broker<E>, peer: &Peer, ended: &Result<(), CloseReason>) {
     let address = peer.address;
-    let connection = Connection {
-        broker: Arc::clone(&broker),
-        peer: Arc::clone(&peer),
-        inbox,
-        writer,
-        unanswered: VecDeque::new(),
-    };
-    match connection.run().await {
+    match ended {
+        Err(CloseReason::Authentication(reason) | CloseReason::Refused(reason)) => {
+            broker.metrics.failed_authentications.add(1);
+            tracing::info!(peer = %address, listener = peer.listener.name, reason, "authentication failed; closing the connection");
+        }
         Ok(()) => tracing::debug!(peer = %address, "connection closed"),
         Err(reason) if reason.is_peer_fault() => tracing::info!(peer = %address, %reason, "close connection"),
         Err(reason) => tracing::debug!(peer = %address, %reason, "close connection"),
     }
-    let other = *peer.broker.lock();
-    if let Some((node, epoch)) = other {
-        broker.look_after(node, epoch).await;
+}
+
+/// Ends, with the reason, if the connection takes too long to authenticate.
+async fn limit_authentication<E: Env>(
+    broker: &Broker<E>,
+    place: Option<Place>,
+    authenticated: oneshot::Receiver<()>,
+) -> String {
+    if let Some(mut place) = place {
+        let limit = broker.config.security.authentication_timeout;
+        tokio::select! {
+            biased;
+            _ = authenticated => {}
+            () = place.evicted() => return "it is the oldest of more than ottla.max.unauthenticated.connections".to_owned(),
+            () = broker.env.sleep(limit) => return format!("the client did not authenticate within {limit:?}"),
+        }
     }
+    std::future::pending().await
 }
 
 /// Why a connection is closed from this side.
@@ -75,6 +142,11 @@ enum CloseReason {
     Inbox(#[from] InboxError),
     #[error("{0}")]
     Malformed(String),
+    #[error("{0}")]
+    Authentication(String),
+    /// Authentication has failed, and the last response says so.
+    #[error("{0}")]
+    Refused(String),
     #[error("request asks to close the connection")]
     Asked,
     #[error("idle for {0:?}")]
@@ -127,10 +199,48 @@ struct Connection<E: Env> {
     inbox: Inbox<E, <ConnOf<E> as Conn<FileOf<E>>>::Reader>,
     writer: <ConnOf<E> as Conn<FileOf<E>>>::Writer,
     unanswered: VecDeque<Unanswered<E>>,
+    session: Session,
+    /// Dropped once the client has authenticated.
+    unauthenticated: Option<oneshot::Sender<()>>,
 }
 
 impl<E: Env> Connection<E> {
-    async fn run(mut self) -> Result<(), CloseReason> {
+    /// Completes the TLS handshake, if there is one.
+    async fn open(
+        broker: &Arc<Broker<E>>,
+        peer: &Arc<Peer>,
+        conn: ConnOf<E>,
+        unauthenticated: oneshot::Sender<()>,
+    ) -> Result<Self, CloseReason> {
+        let (mut reader, writer) = conn.split();
+        reader.handshake().await.map_err(|error| match error.kind() {
+            std::io::ErrorKind::InvalidData => CloseReason::Authentication(format!("TLS handshake: {error}")),
+            // Health checks connect and close.
+            _ => CloseReason::Io(error),
+        })?;
+        let session =
+            Session::new(broker, peer, reader.peer_certificate()).map_err(CloseReason::Authentication)?;
+        let frame_bytes_max = broker.config.security.unauthenticated_bytes_max;
+        let mut connection = Self {
+            broker: Arc::clone(broker),
+            peer: Arc::clone(peer),
+            inbox: Inbox::new(broker.env.clone(), reader, broker.request_memory.clone(), frame_bytes_max),
+            writer,
+            unanswered: VecDeque::new(),
+            session,
+            unauthenticated: Some(unauthenticated),
+        };
+        connection.lift_limits_if_authenticated();
+        Ok(connection)
+    }
+
+    fn lift_limits_if_authenticated(&mut self) {
+        if self.session.is_authenticated() && self.unauthenticated.take().is_some() {
+            self.inbox.set_frame_bytes_max(self.broker.config.request_bytes_max);
+        }
+    }
+
+    async fn run(&mut self) -> Result<(), CloseReason> {
         let env = self.broker.env.clone();
         let idle_max = self.broker.config.connection_idle_max;
         let mut last_active = env.now();
@@ -164,8 +274,15 @@ impl<E: Env> Connection<E> {
                     }
                 }
             }
-            let may_read = self.may_accept();
-            let Self { inbox, unanswered, .. } = &mut self;
+            let muted_until = self.muted_until();
+            let may_read = muted_until.is_none() && may_accept(&self.unanswered);
+            let unmuted = async {
+                match muted_until {
+                    Some(until) => env.sleep_until(until).await,
+                    None => std::future::pending().await,
+                }
+            };
+            let Self { inbox, unanswered, .. } = &mut *self;
             let front_answered = poll_fn(|cx| {
                 advance(unanswered, cx);
                 match unanswered.front() {
@@ -176,6 +293,7 @@ impl<E: Env> Connection<E> {
             tokio::select! {
                 biased;
                 () = front_answered => {}
+                () = unmuted => last_active = env.now(),
                 frame = async { if may_read { inbox.next_frame().await } else { Err(inbox.stalled().await) } } => {
                     let Some(frame) = frame.transpose() else { return Ok(()) };
                     last_active = env.now();
@@ -194,8 +312,24 @@ impl<E: Env> Connection<E> {
         }
     }
 
+    /// Discards requests until the client closes the connection or [`REFUSAL_LINGER`] has passed.
+    async fn linger(&mut self) {
+        let Self { broker, inbox, .. } = self;
+        let deadline = broker.env.now() + REFUSAL_LINGER;
+        // A client that keeps sending can starve the timer, so the loop reads the clock too.
+        let discard =
+            async { while broker.env.now() < deadline && matches!(inbox.next_frame().await, Ok(Some(_))) {} };
+        env::timeout(&broker.env, REFUSAL_LINGER, discard).await;
+    }
+
     fn may_accept(&self) -> bool {
-        may_accept(&self.unanswered)
+        may_accept(&self.unanswered) && self.muted_until().is_none()
+    }
+
+    fn muted_until(&self) -> Option<Instant> {
+        let mut until = self.peer.muted_until.lock();
+        until.take_if(|until| *until <= self.broker.env.now());
+        *until
     }
 
     /// The next frame, if it need not be waited for. What is wrong with it comes up again with the next look.
@@ -212,15 +346,39 @@ impl<E: Env> Connection<E> {
     fn accept(&mut self, frame: Result<Frame, InboxError>) -> Result<(), CloseReason> {
         let closes = |reason| (Waiting::Close(reason), true);
         let (answer, blocks) = match frame {
-            Ok(Frame { bytes, share }) => {
-                match dispatch::handle(&self.broker, &self.peer, bytes, share.clone()) {
+            Ok(Frame { bytes, share }) => match self.session.admit(&self.broker, bytes) {
+                Admission::Dispatch(bytes) => match dispatch::handle(
+                    &self.broker,
+                    &self.peer,
+                    &self.session.requester,
+                    bytes,
+                    share.clone(),
+                ) {
                     Outcome::Answer(answer) => (Waiting::Ready(answer), false),
                     Outcome::Later(answer) => (Waiting::Later { answer, _memory: share }, false),
                     Outcome::Blocked(answer) => (Waiting::Later { answer, _memory: share }, true),
                     Outcome::Close => closes(CloseReason::Asked),
                     Outcome::Malformed(reason) => closes(CloseReason::Malformed(reason)),
+                },
+                Admission::Respond(answer) => {
+                    self.lift_limits_if_authenticated();
+                    (Waiting::Ready(answer), false)
                 }
-            }
+                Admission::Fail(answer, reason) => {
+                    let (env, delay) =
+                        (self.broker.env.clone(), self.broker.config.security.failed_authentication_delay);
+                    let close =
+                        if answer.is_empty() { CloseReason::Authentication } else { CloseReason::Refused };
+                    let answer = Box::pin(async move {
+                        env.sleep(delay).await;
+                        Some(answer)
+                    });
+                    let answer = Waiting::Later { answer, _memory: RequestMemoryShare::default() };
+                    self.unanswered.push_back(Unanswered { answer, blocks: true });
+                    closes(close(reason))
+                }
+                Admission::Close(reason) => closes(CloseReason::Authentication(reason)),
+            },
             Err(error @ InboxError::TooLarge { .. }) => closes(error.into()),
             Err(error) => return Err(error.into()),
         };

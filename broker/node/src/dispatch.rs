@@ -1,22 +1,28 @@
 //! From a frame to its handler: which APIs are served where, and how their answers are encoded.
 //!
 //! The table [`SERVED`] is what ApiVersions advertises. A request for anything else closes the connection, as
-//! Kafka's brokers do: there is no error answer that a client could read.
+//! Kafka's brokers do: there is no error answer that a client could read. The exception is ApiVersions itself, which
+//! returns `UNSUPPORTED_VERSION` for every version outside its advertised range.
+
+mod reply;
 
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use env::{Env, FileOf, Part};
-use wire::frame::{self, Listener, RequestHead};
+use security::Requester;
+use wire::frame::{self, API_VERSIONS_FALLBACK_VERSION, Listener, RequestHead};
 use wire::{ApiKey, Chunk, Decoder, Message, Request};
 
+use crate::authorization::{Access, RequiredRights, Verdict};
 use crate::broker::Broker;
 use crate::config::ListenerRole;
 use crate::connection::{Answer, LaterAnswer, Peer};
 use crate::handlers;
 use crate::inbox::RequestMemoryShare;
-use crate::metadata_log::RecordError;
+
+pub(crate) use reply::{Reply, set_throttle_time};
 
 /// What becomes of a request.
 pub(crate) enum Outcome<E: Env> {
@@ -33,10 +39,15 @@ pub(crate) enum Outcome<E: Env> {
 }
 
 /// The request as a handler sees it, beside its body.
+#[derive(Clone)]
 pub(crate) struct Call<E: Env> {
     pub(crate) broker: Arc<Broker<E>>,
     pub(crate) peer: Arc<Peer>,
     pub(crate) head: RequestHead,
+    /// The principal and the client's address.
+    pub(crate) requester: Arc<Requester>,
+    /// Whether it came in an Envelope, so that `peer` is a broker and not the client.
+    pub(crate) is_forwarded: bool,
     /// What the request holds; a handler that waits as long as its client likes must do without.
     pub(crate) memory: RequestMemoryShare,
 }
@@ -54,20 +65,19 @@ impl<E: Env> Call<E> {
     pub(crate) fn listener(&self) -> Listener {
         wire_listener(self.peer.listener.role)
     }
-}
 
-impl<E: Env> Call<E> {
-    /// What the active controller decides about a request: any broker asks it for its clients, a controller answers for
-    /// itself alone.
-    pub(crate) async fn decide<R: Request>(
-        &self,
-        request: &R,
-        decide: impl FnOnce(&controller::Context<'_>) -> controller::Decision<R::Response>,
-    ) -> Result<R::Response, RecordError> {
-        match self.peer.listener.role {
-            ListenerRole::Broker => self.broker.ask_controller(request, self.version(), decide).await,
-            ListenerRole::Controller => self.broker.decide(decide).await,
-        }
+    /// The principal's rights; `None` if it has all, as a super user or without an authorizer.
+    pub(crate) fn access(&self) -> Option<Access> {
+        let control =
+            self.broker.access_control.as_ref().filter(|control| !control.is_super_user(&self.requester))?;
+        Some(Access {
+            control: Arc::clone(control),
+            requester: Arc::clone(&self.requester),
+            image: self.broker.image(),
+            listener: self.listener(),
+            api: self.head.api_key,
+            version: self.version(),
+        })
     }
 }
 
@@ -93,16 +103,21 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::SyncGroup,
     ApiKey::DescribeGroups,
     ApiKey::ListGroups,
+    ApiKey::SaslHandshake,
     ApiKey::ApiVersions,
     ApiKey::CreateTopics,
     ApiKey::DeleteTopics,
     ApiKey::DeleteRecords,
     ApiKey::InitProducerId,
     ApiKey::OffsetForLeaderEpoch,
+    ApiKey::DescribeAcls,
+    ApiKey::CreateAcls,
+    ApiKey::DeleteAcls,
     ApiKey::DescribeConfigs,
     ApiKey::AlterConfigs,
     ApiKey::AlterReplicaLogDirs,
     ApiKey::DescribeLogDirs,
+    ApiKey::SaslAuthenticate,
     ApiKey::CreatePartitions,
     ApiKey::DeleteGroups,
     ApiKey::ElectLeaders,
@@ -110,6 +125,10 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::AlterPartitionReassignments,
     ApiKey::ListPartitionReassignments,
     ApiKey::OffsetDelete,
+    ApiKey::DescribeClientQuotas,
+    ApiKey::AlterClientQuotas,
+    ApiKey::DescribeUserScramCredentials,
+    ApiKey::AlterUserScramCredentials,
     ApiKey::Vote,
     ApiKey::BeginQuorumEpoch,
     ApiKey::EndQuorumEpoch,
@@ -130,6 +149,9 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::AddRaftVoter,
     ApiKey::RemoveRaftVoter,
     ApiKey::UpdateRaftVoter,
+    ApiKey::DescribeMirrorTopics,
+    ApiKey::AlterMirrorTopics,
+    ApiKey::MirrorAppend,
 ];
 
 /// Whether ApiVersions names this API on such a listener.
@@ -141,6 +163,7 @@ pub(crate) fn is_served(role: ListenerRole, api_key: ApiKey) -> bool {
 pub(crate) fn handle<E: Env>(
     broker: &Arc<Broker<E>>,
     peer: &Arc<Peer>,
+    requester: &Arc<Requester>,
     frame: Bytes,
     memory: RequestMemoryShare,
 ) -> Outcome<E> {
@@ -150,15 +173,26 @@ pub(crate) fn handle<E: Env>(
         Err(error) => return Outcome::Malformed(error.to_string()),
     };
     let (key, version) = (head.api_key, head.api_version);
-    if head.is_unsupported_api_versions() {
-        let response = frame::unsupported_api_versions(wire_listener(peer.listener.role));
-        return finish::<wire::ApiVersionsRequest, E>(version, head.correlation_id, response);
+    let listener = wire_listener(peer.listener.role);
+    if head.is_unsupported_api_versions(listener) {
+        let response = frame::unsupported_api_versions(listener);
+        return finish::<wire::ApiVersionsRequest, E>(
+            API_VERSIONS_FALLBACK_VERSION,
+            head.correlation_id,
+            response,
+        );
     }
-    let call = Call { broker: Arc::clone(broker), peer: Arc::clone(peer), head, memory };
+    let (peer, requester) = (Arc::clone(peer), Arc::clone(requester));
+    let call = Call { broker: Arc::clone(broker), peer, head, requester, is_forwarded: false, memory };
     if !is_routed(&call) {
         return Outcome::Malformed(format!("{key} version {version} is not served"));
     }
-    broker.metrics.request(key, version, &broker.env, started, route(call, body))
+    let charged = broker.client_quotas.is_active().then(|| call.clone());
+    let outcome = route(call, body);
+    if let Some(call) = charged {
+        call.charge_request_time(broker.env.now().saturating_since(started));
+    }
+    broker.metrics.request(key, version, &broker.env, started, outcome)
 }
 
 /// Whether a request is served where it came in.
@@ -170,9 +204,11 @@ pub(crate) fn is_routed<E: Env>(call: &Call<E>) -> bool {
 pub(crate) fn route<E: Env>(call: Call<E>, body: Decoder) -> Outcome<E> {
     use handlers as h;
     match call.head.api_key {
-        ApiKey::Produce => h::produce::handle(call, body),
-        ApiKey::Fetch if call.peer.listener.role == ListenerRole::Controller => h::quorum::fetch(call, body),
-        ApiKey::Fetch => h::fetch::handle(call, body),
+        ApiKey::Produce => authorize(call, body, h::produce::handle),
+        ApiKey::Fetch if call.peer.listener.role == ListenerRole::Controller => {
+            authorize(call, body, h::quorum::fetch)
+        }
+        ApiKey::Fetch => authorize(call, body, h::fetch::handle),
         ApiKey::ListOffsets => answer(call, body, h::list_offsets::handle),
         ApiKey::Metadata => answer(call, body, h::metadata::handle),
         ApiKey::OffsetCommit => answer(call, body, h::offset_commit::handle),
@@ -221,12 +257,48 @@ pub(crate) fn route<E: Env>(call: Call<E>, body: Decoder) -> Outcome<E> {
         ApiKey::AddRaftVoter => answer(call, body, h::voters::add),
         ApiKey::RemoveRaftVoter => answer(call, body, h::voters::remove),
         ApiKey::UpdateRaftVoter => answer(call, body, h::voters::update),
+        ApiKey::SaslHandshake => answer(call, body, h::security::unexpected_handshake),
+        ApiKey::SaslAuthenticate => answer(call, body, h::security::unexpected_token),
+        ApiKey::DescribeAcls => answer(call, body, h::security::describe_acls),
+        ApiKey::CreateAcls => answer(call, body, h::security::create_acls),
+        ApiKey::DeleteAcls => answer(call, body, h::security::delete_acls),
+        ApiKey::DescribeClientQuotas => answer(call, body, h::security::describe_quotas),
+        ApiKey::AlterClientQuotas => answer(call, body, h::security::alter_quotas),
+        ApiKey::DescribeUserScramCredentials => answer(call, body, h::security::describe_credentials),
+        ApiKey::AlterUserScramCredentials => answer(call, body, h::security::alter_credentials),
+        ApiKey::DescribeMirrorTopics => answer(call, body, h::mirror_topics::describe),
+        ApiKey::AlterMirrorTopics => answer(call, body, h::mirror_topics::alter),
+        ApiKey::MirrorAppend => authorize(call, body, h::mirror_append::handle),
         _ => Outcome::Close,
     }
 }
 
-/// Decodes the body as `R`, lets `handler` answer it, and encodes the answer.
-fn answer<R: Request, E: Env, F>(
+/// Decodes the body as `R`, checks the rights that `R` declares, and runs `handler` unless the whole request is denied.
+/// This is the only way from a frame to a handler. Bytes behind the body are ignored, as Kafka's brokers do.
+fn authorize<R: RequiredRights, E: Env>(
+    call: Call<E>,
+    mut body: Decoder,
+    handler: impl FnOnce(Call<E>, R, Reply<R, E>) -> Outcome<E>,
+) -> Outcome<E> {
+    let mut request = match R::decode(&mut body, call.version()) {
+        Ok(request) => request,
+        Err(error) => return Outcome::Malformed(error.to_string()),
+    };
+    let mut reply = Reply::to(&call);
+    if let Some(access) = call.access() {
+        match request.authorize(&access) {
+            Verdict::Allow => {}
+            Verdict::Deny(response) => {
+                return reply.encode(response, &[]).map_or(Outcome::Close, Outcome::Answer);
+            }
+            Verdict::Amend(amendment) => reply.amend(amendment, access),
+        }
+    }
+    handler(call, request, reply)
+}
+
+/// [`authorize`] for a handler that only returns a response.
+fn answer<R: RequiredRights + 'static, E: Env, F>(
     call: Call<E>,
     body: Decoder,
     handler: impl FnOnce(Call<E>, R) -> F,
@@ -234,13 +306,10 @@ fn answer<R: Request, E: Env, F>(
 where
     F: Future<Output = R::Response> + Send + 'static,
 {
-    let request = match decode_body::<R>(body, call.head.api_version) {
-        Ok(request) => request,
-        Err(reason) => return Outcome::Malformed(reason),
-    };
-    let (version, correlation_id) = (call.head.api_version, call.head.correlation_id);
-    let response = handler(call, request);
-    start(async move { encode::<R, E>(version, correlation_id, &response.await, &[]) })
+    authorize(call, body, |call, request, reply| {
+        let response = handler(call, request);
+        start(async move { reply.encode(response.await, &[]) })
+    })
 }
 
 /// Runs an answer as far as it goes at once.
@@ -252,11 +321,6 @@ pub(crate) fn start<E: Env>(answer: impl Future<Output = Option<Answer<E>>> + Se
         Poll::Ready(None) => Outcome::Close,
         Poll::Pending => Outcome::Later(answer),
     }
-}
-
-/// Reads a body. Bytes behind it are ignored, as Kafka's brokers do.
-pub(crate) fn decode_body<R: Request>(mut body: Decoder, version: i16) -> Result<R, String> {
-    R::decode(&mut body, version).map_err(|error| error.to_string())
 }
 
 fn finish<R: Request, E: Env>(version: i16, correlation_id: i32, response: R::Response) -> Outcome<E> {

@@ -1,21 +1,21 @@
-//! What disks fail at. One that does not work stops the node, also where it has other log directories;
-//! except that a full disk is waited out, and so is a lack of file handles. Damaged records are [mended](crate::mend).
+//! Disk errors. A failed write or fsync stops the node, even if it has other log directories; a full disk or a lack of file
+//! handles is waited out. A segment that is corrupt or unreadable is queued for [repair](crate::mend).
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use env::Env;
-use model::{Offset, TopicPartition, Uuid};
+use model::{Offset, TopicPartition};
 use parking_lot::Mutex;
-use storage::{LogError, ReadError, StorageError};
+use storage::{LogAccess, LogError, ReadError, StorageError};
 use tokio::sync::{Notify, watch};
 
 use crate::metrics::Metrics;
 use crate::partition::Partition;
 
-/// See the module. Whoever uses the disk tells it.
+/// Collects the disk errors of a node, and decides which of them stop it.
 pub(crate) struct Failure {
     log_dirs: Vec<PathBuf>,
     metrics: Arc<Metrics>,
@@ -26,31 +26,46 @@ pub(crate) struct Failure {
     damaged: Mutex<BTreeSet<DamagedLog>>,
     /// There is another damaged log.
     pub(crate) damage: Notify,
+    /// Whether failed repairs are to be retried without waiting for their backoff.
+    pub(crate) retries_repairs: AtomicBool,
 }
 
 /// A damaged segment of a partition.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct DamagedLog {
-    pub(crate) topic_id: Uuid,
-    pub(crate) index: i32,
+    pub(crate) at: TopicPartition,
     /// The segment's base offset.
     pub(crate) segment: Offset,
 }
 
 impl Failure {
     pub(crate) fn new(log_dirs: Vec<PathBuf>, metrics: Arc<Metrics>) -> Self {
-        let (damaged, damage) = Default::default();
+        let (damaged, damage, retries_repairs) = Default::default();
         let reason = watch::Sender::new(None);
-        Self { log_dirs, metrics, transient_count: AtomicU64::new(0), reason, damaged, damage }
+        Self {
+            log_dirs,
+            metrics,
+            transient_count: AtomicU64::new(0),
+            reason,
+            damaged,
+            damage,
+            retries_repairs,
+        }
     }
 
     /// The one place that turns a failed disk into an offline log directory.
     pub(crate) fn storage_failed(&self, at: &TopicPartition, error: &StorageError) {
+        if let Some(segment) = error.unreadable_segment() {
+            return self.segment_failed(at, segment, error);
+        }
+        if error.is_unreadable() {
+            return tracing::error!(partition = %at, %error, "failed to read a file of a partition; check the disk");
+        }
         if error.is_transient() {
             let count = self.transient_count.fetch_add(1, Ordering::Relaxed) + 1;
             // Clients try again and again; ever fewer lines say so.
             if count.is_power_of_two() {
-                tracing::warn!(partition = %at, %error, count, "the disk takes nothing now: clients are to try again");
+                tracing::warn!(partition = %at, %error, count, "failed to write to the log directory, which may be full; clients get a retriable error");
             }
             return;
         }
@@ -71,26 +86,48 @@ impl Failure {
     pub(crate) fn read_failed<E: Env>(&self, partition: &Partition<E>, error: &ReadError) {
         match error {
             ReadError::Storage(error) => self.storage_failed(&partition.at, error),
-            ReadError::Corrupt { segment, .. } => {
-                let (topic_id, index) = (partition.topic_id, partition.at.partition.0);
-                // Clients try again and again.
-                if self.damaged.lock().insert(DamagedLog { topic_id, index, segment: *segment }) {
-                    tracing::error!(partition = %partition.at, %error, "read");
-                    self.damage.notify_one();
-                }
-            }
+            ReadError::Corrupt { segment, .. } => self.segment_failed(&partition.at, *segment, error),
             _ => {}
+        }
+    }
+
+    /// Queues the segments in which recovery or a truncation kept corrupt batches.
+    pub(crate) fn queue_corrupt_segments<E: Env>(&self, partition: &Partition<E>) {
+        for segment in partition.with(|log| log.corrupt_segments().clone()) {
+            let reason =
+                "the segment has corrupt records, and the partition rejects produce requests meanwhile";
+            self.segment_failed(&partition.at, segment, &reason);
+        }
+    }
+
+    fn segment_failed(&self, at: &TopicPartition, segment: Offset, error: &dyn std::fmt::Display) {
+        let mut damaged = self.damaged.lock();
+        // Clients retry, and one line is enough.
+        if damaged.insert(DamagedLog { at: at.clone(), segment }) {
+            self.metrics.corrupt_segments.set(damaged.len() as i64);
+            tracing::error!(partition = %at, segment = segment.0, %error, "failed to read segment; repairing it");
+            self.damage.notify_one();
+        }
+    }
+
+    /// Makes failed repairs run again at once.
+    pub(crate) fn retry_repairs(&self) {
+        if !self.damaged.lock().is_empty() {
+            self.retries_repairs.store(true, Ordering::Relaxed);
+            self.damage.notify_one();
         }
     }
 
     /// Some damaged log that `is_wanted`.
     pub(crate) fn damaged_log(&self, is_wanted: impl Fn(&DamagedLog) -> bool) -> Option<DamagedLog> {
-        self.damaged.lock().iter().find(|log| is_wanted(log)).copied()
+        self.damaged.lock().iter().find(|log| is_wanted(log)).cloned()
     }
 
     /// A log is not damaged any more, or gone.
-    pub(crate) fn mended(&self, log: DamagedLog) {
-        self.damaged.lock().remove(&log);
+    pub(crate) fn mended(&self, log: &DamagedLog) {
+        let mut damaged = self.damaged.lock();
+        damaged.remove(log);
+        self.metrics.corrupt_segments.set(damaged.len() as i64);
     }
 
     /// Makes the node stop.

@@ -1,6 +1,7 @@
 //! Where epochs begin that a follower hears of from a compacted log. The first records of an epoch may be cleaned away, so the
 //! batches that are left do not say it; the leader does. A follower that took the first batch that is left for the epoch's
 //! begin would not, once it leads, find out whose records the epoch's leader never had (KIP-101).
+//! The same holds for the largest gaps of a mirror topic.
 
 use std::ops::Range;
 
@@ -25,14 +26,11 @@ pub(crate) async fn epochs_in_holes<E: Env>(
     following: Following,
     records: &[u8],
 ) -> Result<LeaderEpochs, ClientError> {
-    let (mut end, mut latest, is_compacted) = partition.with(|log| {
+    let (mut end, mut latest) = partition.with(|log| {
         let latest = log.leader_epochs().latest().unwrap_or(LeaderEpoch::NONE);
-        (log.log_end_offset(), latest, log.config().cleanup_policy.compact)
+        (log.log_end_offset(), latest)
     });
     let mut found = LeaderEpochs::default();
-    if !is_compacted {
-        return Ok(found);
-    }
     for batch in Batches::new(records).map_while(Result::ok) {
         let header = &batch.header;
         if header.leader_epoch > latest && header.base_offset > end {

@@ -16,7 +16,7 @@ use mistakes::Mistake;
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset};
 use parking_lot::Mutex;
 use records::Batches;
-use storage::{LogAccess, LogError};
+use storage::{AppendError, LogAccess, LogError};
 use tokio::sync::Notify;
 use wire::fetch_request::{FetchPartition, ReplicaState};
 use wire::fetch_response::PartitionData;
@@ -266,6 +266,7 @@ impl<E: Env> Source<E> {
                 broker.log_failed(&partition.at, &error);
                 fail(key, partition, *following, error.to_string());
             }
+            broker.failure.queue_corrupt_segments(partition);
             cuts.push(cut);
         }
         broker.checkpoint_cuts(cuts).await;
@@ -316,6 +317,7 @@ impl<E: Env> Broker<E> {
         })?;
         let config = ConnectionConfig {
             client_id: format!("broker-{}-fetcher-0", self.config.node_id),
+            sasl: self.config.security.broker_login.clone(),
             ..ConnectionConfig::default()
         };
         let env = self.env.protected_as(&self.config.inter_broker_listener);
@@ -334,6 +336,41 @@ fn common_end<E: Env>(partition: &Partition<E>, data: &PartitionData) -> Offset 
         Some((_, own_end)) => own_end,
         None => log.log_start_offset(),
     })
+}
+
+/// Refuses leader epochs that decrease or exceed the leader's. The CRC does not cover them, and a log that ends in an epoch that
+/// the leader does not know can never fetch again.
+fn check_epochs<E: Env>(
+    partition: &Partition<E>,
+    following: Following,
+    records: &Bytes,
+) -> Result<(), String> {
+    if records.is_empty() {
+        return Ok(());
+    }
+    let last = partition.with(|log| log.leader_epochs().epoch_of(log.log_end_offset().plus(-1)));
+    let mut last = last.unwrap_or(LeaderEpoch::NONE);
+    for header in Batches::new(records).flatten().map(|batch| batch.header) {
+        let (offset, epoch) = (header.base_offset, header.leader_epoch);
+        if epoch != LeaderEpoch::NONE && !(last..=following.epoch).contains(&epoch) {
+            return Err(format!(
+                "the batch at offset {offset} has leader epoch {epoch}, not one from {last} to {}",
+                following.epoch
+            ));
+        }
+        last = last.max(epoch);
+    }
+    Ok(())
+}
+
+/// Warns, ever more rarely, that the leader sends corrupt batches or cannot read its log.
+fn report_stall<E: Env>(partition: &Partition<E>, following: Following, error: &dyn std::fmt::Display) {
+    let attempts = partition.stalled_fetch_count.fetch_add(1, Ordering::Relaxed).wrapping_add(1);
+    if attempts.is_power_of_two() {
+        let offset = partition.with(|log| log.log_end_offset());
+        tracing::warn!(partition = %partition.at, leader = following.leader.0, offset = offset.0, %error, attempts,
+            "failed to replicate corrupt or unreadable records of the leader; retrying until the leader has repaired them");
+    }
 }
 
 /// What the leader has answered about one partition whose epochs do not diverge.
@@ -368,15 +405,23 @@ async fn take<E: Env>(
                 broker.checkpoint_cuts(vec![cut]).await;
                 truncated.map_err(storage_failed)?;
             }
+            if let Err(reason) = check_epochs(partition, following, &records) {
+                report_stall(partition, following, &reason);
+                return Err(reason);
+            }
             let epochs = epochs_in_holes(broker, connection, partition, following, &records).await;
             let epochs = epochs.map_err(|error| error.to_string())?;
             let replicated =
                 partition.replicate(following, &records, &epochs, high_watermark, log_start).await;
             let info = replicated.map_err(|error| {
+                if matches!(error, AppendError::Invalid(_) | AppendError::UnexpectedOffset { .. }) {
+                    report_stall(partition, following, &error);
+                }
                 broker.append_failed(partition, &error);
                 error.to_string()
             })?;
             let Some(info) = info else { return Ok(()) };
+            partition.stalled_fetch_count.store(0, Ordering::Relaxed);
             if info.has_rolled {
                 broker.flusher.flush_soon(partition);
             }
@@ -399,8 +444,13 @@ async fn take<E: Env>(
             } else {
                 return Ok(());
             };
+            broker.failure.queue_corrupt_segments(partition);
             broker.checkpoint_cuts(vec![cut]).await;
             truncated.map_err(storage_failed)
+        }
+        error @ (ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) => {
+            report_stall(partition, following, &error);
+            Err(error.to_string())
         }
         // Metadata of a new leader is on its way.
         error => Err(error.to_string()),

@@ -49,7 +49,7 @@ type Timer = Pin<Box<dyn Future<Output = ()> + Send>>;
 /// may be decoded to more than the frame has. Uncounted is what can be neither large nor many: a connection has few
 /// unanswered requests.
 fn held_bytes(frame_size: usize, api_key: i16) -> usize {
-    let is_produce = api_key == ApiKey::Produce.key();
+    let is_produce = [ApiKey::Produce.key(), ApiKey::MirrorAppend.key()].contains(&api_key);
     let uncounted_bytes_max = if is_produce { BUFFER_BYTES_MAX } else { UNCOUNTED_BYTES_MAX };
     let factor = if is_produce { 1 } else { 1 + DECODED_FACTOR };
     if frame_size <= uncounted_bytes_max { 0 } else { frame_size * factor }
@@ -65,7 +65,9 @@ pub(crate) struct Frame {
 /// Why a connection gives no more frames.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum InboxError {
-    #[error("frame of {announced} bytes announced, {max} is the maximum (socket.request.max.bytes)")]
+    #[error(
+        "frame of {announced} bytes announced, {max} is the maximum (socket.request.max.bytes, or sasl.server.max.receive.size before a login)"
+    )]
     TooLarge { announced: i64, max: usize },
     #[error("{arrived} of a frame's {frame_size} bytes came within {within:?} while others wait for memory")]
     TooSlow { arrived: usize, frame_size: usize, within: Duration },
@@ -135,6 +137,10 @@ impl<E: Env, R: ConnReader> Inbox<E, R> {
             memory,
             frame_bytes_max,
         }
+    }
+
+    pub(crate) fn set_frame_bytes_max(&mut self, frame_bytes_max: usize) {
+        self.frame_bytes_max = frame_bytes_max;
     }
 
     /// A frame that has arrived whole already, and has its memory.

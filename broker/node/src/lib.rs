@@ -6,9 +6,12 @@
 //!
 //! Invariant: this crate holds no rule that a deciding crate could hold.
 
+mod accept;
+mod authorization;
 mod boot;
 mod broker;
 mod checkpoints;
+mod client_quotas;
 mod config;
 mod connection;
 mod cut;
@@ -19,6 +22,7 @@ mod flusher;
 mod follower_epochs;
 mod follower_session;
 mod followers;
+mod forwarding;
 mod groups;
 mod handlers;
 mod in_sync;
@@ -36,14 +40,16 @@ mod partition;
 mod partitions;
 mod producer_ids;
 mod publish;
+mod read_positions;
 mod relocation;
 mod replication_throttle;
+mod scram_credentials;
 mod transactions;
 mod waiters;
 
 pub use config::{
-    ClusterConfig, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole, NodeConfig,
-    REQUEST_MEMORY_BYTES_DEFAULT, SecurityProtocol,
+    ClusterConfig, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole, ListenerSecurity, NodeConfig,
+    QuotaWindows, REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig, SecurityProtocol,
 };
 pub use lifecycle::{Node, RecordFailure, StartError};
 pub use metadata_log::{ControllerAddress, MetadataLogError};

@@ -7,41 +7,36 @@
 //! A node that is a controller alone registers no broker, and has no logs but that of the metadata. One that is a broker
 //! alone follows the quorum without a vote, and never decides for the cluster.
 
+mod bootstrap;
 mod cleaner;
 mod control;
 mod directories;
 mod housekeeping;
+mod liveness;
 mod registration;
 
-use std::collections::HashMap;
 use std::io;
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use controller::{UnsupportedFeature, bootstrap_records, check_finalized_features};
-use env::{Conn, Env, Listener, Net};
-use image::{MetadataImage, MetadataVersion};
+use controller::{UnsupportedFeature, check_finalized_features};
+use env::{Env, Listener, Net};
 use model::{ErrorCode, NodeId};
-use parking_lot::Mutex;
 use quorum::VoterEndpoint;
 use storage::{
-    FileCache, FileError, LogAccess, LogConfig, LogDir, LogDirError, PartitionDirState,
-    metadata_partition_dir, read_bootstrap,
+    FileCache, FileError, LogAccess, LogConfig, LogDirError, PartitionDirState, metadata_partition_dir,
 };
-use wire::MetadataRecord;
 
+use crate::accept::{ListenerOf, accept};
 use crate::boot::Boot;
 use crate::broker::{BoundListener, Broker};
 use crate::config::{ListenerRole, NodeConfig};
-use crate::connection;
 use crate::cut::Cut;
 use crate::log_dirs::{self, Directory, LogDirs};
-use crate::metadata_log::{MetadataLogError, OpenMetadataLog, RecordError, Records};
+use crate::metadata_log::{MetadataLogError, OpenMetadataLog, RecordError};
 use crate::publish::{publish, remove_later};
 
-/// How long to wait before accepting again when the process has no file handle left.
-const ACCEPT_RETRY: Duration = Duration::from_millis(100);
+pub(crate) use liveness::ReachableBrokers;
 
 /// Why a node did not start. Each is one line for people.
 #[derive(Debug, thiserror::Error)]
@@ -112,7 +107,7 @@ impl<E: Env> Node<E> {
         let (sockets, listeners) = bind(&env, &config).await?;
         let log_dirs = log_dirs::open(&env, &config.log_dirs, config.node_id).await?;
         let log_dir = &log_dirs[0];
-        let bootstrap = bootstrap(&env, log_dir).await?;
+        let bootstrap = bootstrap::Bootstrap::read(&env, &config, log_dir).await?;
         let files = FileCache::new(&env, config.log_file_count_max);
         let metadata = OpenMetadataLog {
             env: env.protected_as(&config.controller_listener),
@@ -126,13 +121,15 @@ impl<E: Env> Node<E> {
             static_voters: config.static_voters.clone(),
             bootstrap_controllers: config.bootstrap_controllers.clone(),
             cluster: config.cluster,
+            login: config.security.controller_login.clone(),
             snapshot: config.metadata_snapshot,
             retention: config.metadata_retention,
         };
-        let metadata = metadata.open::<StartError>(|image| check_supported(image, &bootstrap)).await?;
+        let metadata = metadata.open::<StartError>(|image| bootstrap.check(image)).await?;
         let boot = Boot::take(&log_dirs).await?;
         let log_dirs = LogDirs::new(log_dirs, &boot);
         let broker = Arc::new(Broker::new(env, config, log_dirs, files, listeners, metadata));
+        broker.credentials.set_formatted(&bootstrap.records);
         let (previous_epoch, is_clean) = (boot.previous_epoch, boot.is_clean);
         broker.follow_metadata(boot);
         // Controllers find each other before anybody leads.
@@ -140,7 +137,8 @@ impl<E: Env> Node<E> {
         let (controllers, brokers): (Vec<_>, Vec<_>) = sockets.into_iter().partition(of_controllers);
         broker.serve(controllers);
         if broker.config.has_role(ListenerRole::Controller) {
-            broker.spawn("controller", Arc::clone(&broker).control(bootstrap));
+            broker.spawn("controller", Arc::clone(&broker).control(bootstrap.records));
+            broker.spawn("track-brokers", Arc::clone(&broker).track_brokers());
             if let Some(idle_max) = broker.config.metadata_idle_max {
                 broker.spawn("no-op", Arc::clone(&broker).write_when_idle(idle_max));
             }
@@ -151,6 +149,7 @@ impl<E: Env> Node<E> {
             metadata.caught_up().await;
             // Those of the cluster that is joined.
             check_finalized_features(&broker.image())?;
+            broker.warn_about_dynamic_security_keys();
             broker.register_controller().await?;
             if is_broker {
                 if !is_clean {
@@ -234,26 +233,6 @@ fn voter_endpoints(listeners: &[BoundListener]) -> Vec<VoterEndpoint> {
     controllers.map(endpoint).collect()
 }
 
-type ListenerOf<E> = <<E as Env>::Net as Net<env::FileOf<E>>>::Listener;
-
-/// The records that a new cluster starts with: those of formatting.
-async fn bootstrap<E: Env>(env: &E, log_dir: &LogDir<E>) -> Result<Records, StartError> {
-    let formatted = read_bootstrap(env, log_dir.path()).await?;
-    Ok(match formatted {
-        Some(records) => records.into_iter().map(|record| (record, 0)).collect(),
-        None => bootstrap_records(MetadataVersion::MAX, &Default::default()),
-    })
-}
-
-/// Refuses levels that this version does not support, be they in the log or about to be written into an empty one.
-fn check_supported(image: &MetadataImage, bootstrap: &[(MetadataRecord, i16)]) -> Result<(), StartError> {
-    let mut image = image.clone();
-    if image.features.metadata_version().is_none() {
-        bootstrap.iter().for_each(|(record, _)| image.apply(record));
-    }
-    Ok(check_finalized_features(&image)?)
-}
-
 fn metadata_log_config(config: &NodeConfig) -> LogConfig {
     LogConfig {
         segment_bytes: config.metadata_segment_bytes,
@@ -267,78 +246,23 @@ fn metadata_log_config(config: &NodeConfig) -> LogConfig {
     }
 }
 
-/// Accepts connections until the process ends.
-async fn accept<E: Env>(broker: Arc<Broker<E>>, mut socket: ListenerOf<E>, listener: Arc<BoundListener>) {
-    loop {
-        let conn = match socket.accept().await {
-            Ok(conn) => conn,
-            Err(error) => {
-                tracing::warn!(listener = %listener.name, %error, "accept connection");
-                broker.env.sleep(ACCEPT_RETRY).await;
-                continue;
-            }
-        };
-        let Some(slot) = ConnectionSlot::take(&broker, &listener, conn.peer_addr().ip()) else {
-            broker.metrics.connections_refused.add(1);
-            tracing::info!(peer = %conn.peer_addr(), "refuse connection: max.connections is reached");
-            continue;
-        };
-        broker.metrics.connections_accepted.add(1);
-        let (connection_broker, listener) = (Arc::clone(&broker), Arc::clone(&listener));
-        broker.spawn("connection", async move {
-            connection::serve(connection_broker, listener, conn).await;
-            drop(slot);
-        });
-    }
-}
-
-/// How many connections there are from each address.
-pub(crate) type ConnectionCounts = Mutex<HashMap<IpAddr, usize>>;
-
-/// Counts one connection until dropped.
-struct ConnectionSlot<E: Env> {
-    broker: Arc<Broker<E>>,
-    address: IpAddr,
-}
-
-impl<E: Env> ConnectionSlot<E> {
-    /// Other nodes always get one where clients have a listener of their own: without them this one serves nobody.
-    fn take(broker: &Arc<Broker<E>>, listener: &BoundListener, address: IpAddr) -> Option<Self> {
-        let of_brokers = broker.listeners.iter().filter(|listener| listener.role == ListenerRole::Broker);
-        let is_for_nodes = listener.role == ListenerRole::Controller
-            || listener.name == broker.config.inter_broker_listener && of_brokers.count() > 1;
-        let mut counts = broker.connection_counts.lock();
-        let of_address = counts.get(&address).copied().unwrap_or(0);
-        let all = broker.metrics.connections.get();
-        let is_full = all >= broker.config.connection_count_max as i64
-            || of_address >= broker.config.connection_count_per_ip_max;
-        if is_full && !is_for_nodes {
-            return None;
-        }
-        counts.insert(address, of_address + 1);
-        broker.metrics.connections.add(1);
-        Some(Self { broker: Arc::clone(broker), address })
-    }
-}
-
-impl<E: Env> Drop for ConnectionSlot<E> {
-    fn drop(&mut self) {
-        self.broker.metrics.connections.add(-1);
-        let mut counts = self.broker.connection_counts.lock();
-        if let Some(count) = counts.get_mut(&self.address) {
-            *count -= 1;
-            if *count == 0 {
-                counts.remove(&self.address);
-            }
-        }
-    }
-}
-
 impl<E: Env> Broker<E> {
     /// Accepts connections from now on.
     fn serve(self: &Arc<Self>, sockets: Vec<(ListenerOf<E>, BoundListener)>) {
         for (socket, listener) in sockets {
             self.spawn("listener", accept(Arc::clone(self), socket, Arc::new(listener)));
+        }
+    }
+
+    /// Apache Kafka or an earlier release may have stored them.
+    fn warn_about_dynamic_security_keys(&self) {
+        let own =
+            image::ConfigResource::new(image::ConfigResourceType::Broker, self.config.node_id.to_string());
+        for key in self.image().config(&own).keys().filter(|key| controller::config::is_security_key(key)) {
+            tracing::warn!(
+                key,
+                "ignoring a dynamic TLS or SASL config; set it in server.properties, and delete the dynamic one"
+            );
         }
     }
 

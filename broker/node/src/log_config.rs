@@ -2,10 +2,15 @@
 
 use controller::config::EffectiveConfig;
 use records::{Compression, TimestampType};
-use storage::{BrokerCompression, CleanupPolicy, LogConfig};
+use storage::{BrokerCompression, CleanupPolicy, LogConfig, ProduceValidation};
 
 /// The settings of a topic's logs.
-pub(crate) fn log_config(topic: &EffectiveConfig, producer_id_expiration_ms: i64) -> LogConfig {
+pub(crate) fn log_config(
+    topic: &EffectiveConfig,
+    producer_id_expiration_ms: i64,
+    produce_validation: ProduceValidation,
+    mirror_link: &str,
+) -> LogConfig {
     let policies = topic.list("cleanup.policy");
     let unlimited = |value: i64| (value >= 0).then_some(value);
     LogConfig {
@@ -37,6 +42,8 @@ pub(crate) fn log_config(topic: &EffectiveConfig, producer_id_expiration_ms: i64
         flush_ms: topic.long("flush.ms"),
         preallocate: topic.boolean("preallocate"),
         producer_id_expiration_ms,
+        produce_validation,
+        mirror_link: (!mirror_link.is_empty()).then(|| mirror_link.into()),
     }
 }
 

@@ -1,17 +1,19 @@
-//! Damaged records: what a disk does not give back as it was written is copied from another replica.
+//! The scrub, which finds corrupt segments, and their repair from other replicas.
 //!
-//! Who reads a log finds damage before anybody gets it; what nobody reads is checked by and by after a start. Where no other
-//! replica has the records, the log stays as it is: what is damaged is given to nobody, the rest is.
+//! If no replica has the records, the segment stays as it is and the repair is retried. Corrupt records are removed only if the
+//! topic allows data loss (`docs/decisions/0010`).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
 use client::ClientError;
+use controller::config::ConfigValue;
 use env::Env;
 use model::{Instant, NodeId, Offset};
-use storage::{LogAccess, MendError};
+use storage::{LogAccess, MendError, ReadError, Unrecoverable};
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::{FetchRequest, Records};
 
@@ -23,6 +25,10 @@ use crate::partition::Partition;
 /// comes back with the records is asked before long.
 const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(60);
+/// How often the scrub starts over, which includes the records that this process has written.
+const SCRUB_PERIOD: Duration = Duration::from_secs(7 * 24 * 3600);
+/// The topic setting with which an operator accepts the loss of records.
+const ACCEPTS_DATA_LOSS: &str = "unclean.leader.election.enable";
 /// How much of a log is checked at once.
 const CHECK_BYTES: u64 = 1 << 20;
 /// How much is copied at once, and how long another replica may take to commit it.
@@ -31,14 +37,19 @@ const COPY_WAIT_MAX: Duration = Duration::from_millis(500);
 const COPY_COUNT_MAX: usize = 10;
 
 impl<E: Env> Broker<E> {
-    /// Reads what this process has not written, again and again until nothing is left, so that damage is found while other
-    /// replicas have the records.
+    /// Scrubs the logs, so that corruption is found while other replicas still have the records.
     pub(crate) async fn check_logs(self: Arc<Self>) {
         let bytes_per_second = self.config.log_check_bytes_per_second as f64;
+        let mut started_at = self.env.now();
         loop {
             self.env.sleep(self.config.retention_check_interval).await;
+            if self.env.now() >= started_at + SCRUB_PERIOD {
+                started_at = self.env.now();
+                self.partitions.all().iter().for_each(|partition| partition.with(|log| log.forget_checked()));
+            }
             for partition in self.partitions.all() {
-                while let Some(segment) = partition.with(|log| log.unchecked_segment()) {
+                let mut from = Offset(0);
+                while let Some(segment) = partition.with(|log| log.unchecked_segment_from(from)) {
                     match storage::check_segment(&*partition, segment, CHECK_BYTES).await {
                         Ok(size_bytes) => {
                             let pause = Duration::from_secs_f64(size_bytes as f64 / bytes_per_second);
@@ -46,7 +57,10 @@ impl<E: Env> Broker<E> {
                         }
                         Err(error) => {
                             self.failure.read_failed(&partition, &error);
-                            break;
+                            if !matches!(error, ReadError::Corrupt { .. }) {
+                                break;
+                            }
+                            from = segment.plus(1);
                         }
                     }
                 }
@@ -60,10 +74,14 @@ impl<E: Env> Broker<E> {
         let mut resting: BTreeMap<DamagedLog, (Instant, Duration)> = BTreeMap::new();
         loop {
             let now = self.env.now();
+            if self.failure.retries_repairs.swap(false, Ordering::Relaxed) {
+                resting.values_mut().for_each(|(until, _)| *until = now);
+            }
             let is_due = |log: &DamagedLog| resting.get(log).is_none_or(|(until, _)| *until <= now);
             if let Some(damaged) = self.failure.damaged_log(is_due) {
-                if self.mend(damaged).await {
-                    self.failure.mended(damaged);
+                let has_waited = resting.get(&damaged).is_some_and(|(_, rest)| *rest == RETRY_MAX);
+                if self.mend(&damaged, has_waited).await {
+                    self.failure.mended(&damaged);
                     resting.remove(&damaged);
                 } else {
                     let rest = resting.get(&damaged).map_or(RETRY_MIN, |(_, rest)| RETRY_MAX.min(*rest * 2));
@@ -85,33 +103,53 @@ impl<E: Env> Broker<E> {
         }
     }
 
-    /// Whether there is nothing more to do.
-    async fn mend(&self, damaged: DamagedLog) -> bool {
-        let DamagedLog { topic_id, index, segment } = damaged;
+    /// Returns whether there is nothing more to do. `has_waited` says that other replicas have had time to provide the records.
+    async fn mend(&self, DamagedLog { at, segment }: &DamagedLog, has_waited: bool) -> bool {
         // It may have been deleted, or moved away.
-        let Some(partition) = self.partitions.by_id(topic_id, index) else { return true };
+        let Some(partition) = self.partitions.at(at) else { return true };
         if partition.with(|log| log.future().is_some()) {
             return false;
         }
+        let accepts_loss = matches!(
+            self.configs(&self.image()).topic_value(&at.topic, ACCEPTS_DATA_LOSS),
+            Some(ConfigValue::Boolean(true))
+        );
+        let unrecoverable = match accepts_loss && (has_waited || self.other_replicas(&partition).is_empty()) {
+            true => Unrecoverable::SetAside,
+            false => Unrecoverable::Keep,
+        };
         let copy = |offset| self.copy(&partition, offset);
-        match storage::mend_segment(&*partition, segment, copy).await {
-            Ok(is_mended) => {
-                if is_mended {
-                    tracing::info!(partition = %partition.at, "damaged records were copied from another replica");
+        match storage::mend_segment(&*partition, *segment, unrecoverable, copy).await {
+            Ok(is_rewritten) => {
+                if is_rewritten {
+                    self.metrics.repaired_segments.add(1);
+                    tracing::info!(partition = %at, segment = segment.0, "repaired a corrupt segment");
                 }
-                true
+                !partition.with(|log| log.corrupt_segments().contains(segment))
             }
             Err(MendError::Log(error)) => {
+                tracing::warn!(partition = %at, segment = segment.0, %error, "failed to repair a corrupt segment; retrying");
                 self.failure.read_failed(&partition, &error);
                 false
             }
-            Err(MendError::NoCopy(reason)) => {
-                tracing::error!(partition = %partition.at, segment = segment.0, reason,
-                    "damaged records are given to nobody, and no other replica has them. Where none will, DeleteRecords \
-                     up to behind them lets readers go on");
+            Err(error @ MendError::NoCopy { .. }) => {
+                let topic = &at.topic;
+                tracing::error!(partition = %at, segment = segment.0, %error,
+                    "failed to repair a corrupt segment; retrying. Start a broker that has a replica of these records, or \
+                     accept their loss with `ottla configs set topic {topic} {ACCEPTS_DATA_LOSS}=true`; see \
+                     docs/operations/repair-corrupt-records.md");
                 false
             }
         }
+    }
+
+    /// All other replicas, whether their brokers run or not.
+    fn other_replicas(&self, partition: &Partition<E>) -> Vec<NodeId> {
+        let image = self.image();
+        let topic = image.topic_by_id(partition.topic_id);
+        let registration = topic.and_then(|topic| topic.partitions.get(&partition.at.partition));
+        let replicas = registration.into_iter().flat_map(|registration| &registration.replicas);
+        replicas.filter(|id| **id != self.config.node_id).copied().collect()
     }
 
     /// The other replicas that run and have all that is committed.
@@ -126,8 +164,13 @@ impl<E: Env> Broker<E> {
 
     /// Whole batches from `offset` on, from any replica that has them.
     async fn copy(&self, partition: &Partition<E>, offset: Offset) -> Result<Bytes, String> {
-        let mut reason = "no other replica is in sync".to_owned();
-        for source in self.others_in_sync(partition) {
+        let mut reason = "no other replica is online".to_owned();
+        // A replica outside the ISR serves what it knows to be committed, which is enough for older records.
+        let (image, in_sync) = (self.image(), self.others_in_sync(partition));
+        let mut sources = self.other_replicas(partition);
+        sources.retain(|id| image.cluster.brokers.get(id).is_some_and(|broker| broker.is_active()));
+        sources.sort_by_key(|id| !in_sync.contains(id));
+        for source in sources {
             match self.copy_from(source, partition, offset).await {
                 Ok(bytes) => return Ok(bytes),
                 Err(error) => reason = format!("broker {source}: {error}"),

@@ -6,12 +6,15 @@
 //! once; the task flushes it. The log always flushes before it commits. A disk that fails here ends the node: without its
 //! metadata it can promise nothing.
 
+mod discovery;
+mod identity;
 mod messages;
 mod open;
 mod peers;
 mod replay;
 mod run;
 mod snapshots;
+mod waiting;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -64,6 +67,8 @@ pub(crate) struct MetadataLog<E: Env> {
     work: Notify,
     committed: watch::Sender<Offset>,
     leader: watch::Sender<Leader>,
+    /// See [`Quorum::has_working_leader`].
+    has_leader: watch::Sender<bool>,
     /// The epoch that this node leads, ready for its first decision.
     led: watch::Sender<Option<LeaderEpoch>>,
     stopped: watch::Sender<bool>,
@@ -132,6 +137,10 @@ pub(crate) enum RecordError {
     TooLarge(usize),
     #[error("the active controller does not answer: {0}")]
     Controller(#[from] client::ClientError),
+    #[error(
+        "the active controller rejected the forwarded request with {0}; check its log, and that it authorizes this broker"
+    )]
+    Envelope(model::ErrorCode),
 }
 
 impl<E: Env> MetadataLog<E> {
@@ -355,7 +364,7 @@ impl RecordError {
         match self {
             RecordError::NotLeader | RecordError::Controller(_) => model::ErrorCode::NotController,
             RecordError::Append(error) => error.code(),
-            RecordError::Encode(_) => model::ErrorCode::UnknownServerError,
+            RecordError::Encode(_) | RecordError::Envelope(_) => model::ErrorCode::UnknownServerError,
             RecordError::TooLarge(_) => model::ErrorCode::PolicyViolation,
         }
     }

@@ -172,8 +172,20 @@ pub struct Metrics {
     pub connections_accepted: Counter,
     /// Connections refused by a limit.
     pub connections_refused: Counter,
+    /// SASL logins and re-authentications that succeeded.
+    pub successful_authentications: Counter,
+    /// Connections that were closed because their TLS handshake or SASL login failed, or their session ended.
+    pub failed_authentications: Counter,
+    /// Operations that ACLs denied, or would have denied.
+    pub authorization_denials: Counter,
+    /// Times that a client exceeded a quota.
+    pub throttled_requests: Counter,
     /// Log directories that failed.
     pub offline_log_dirs: Gauge,
+    /// Corrupt or unreadable segments that wait for a repair.
+    pub corrupt_segments: Gauge,
+    /// Segments that a repair has rewritten.
+    pub repaired_segments: Counter,
     /// In-sync replicas that partitions led here have lost, whoever took them out.
     pub isr_shrinks: Counter,
     /// Replicas of partitions led here that came to be in sync.
@@ -188,15 +200,20 @@ pub struct Metrics {
 
 impl Default for Metrics {
     fn default() -> Self {
-        let api_count = ApiKey::ALL.iter().map(|key| key.key() as usize + 1).max().unwrap_or(0);
         Self {
-            apis: (0..api_count).map(|_| ApiMetrics::default()).collect(),
+            apis: ApiKey::ALL.iter().map(|_| ApiMetrics::default()).collect(),
             traffic: TrafficCounters::default(),
             waiting_fetches: Gauge::default(),
             connections: Gauge::default(),
             connections_accepted: Counter::default(),
             connections_refused: Counter::default(),
+            successful_authentications: Counter::default(),
+            failed_authentications: Counter::default(),
+            authorization_denials: Counter::default(),
+            throttled_requests: Counter::default(),
             offline_log_dirs: Gauge::default(),
+            corrupt_segments: Gauge::default(),
+            repaired_segments: Counter::default(),
             isr_shrinks: Counter::default(),
             isr_expands: Counter::default(),
             isr_updates_failed: Counter::default(),
@@ -209,7 +226,7 @@ impl Default for Metrics {
 impl Metrics {
     /// What is counted of this API.
     pub fn api(&self, key: ApiKey) -> &ApiMetrics {
-        &self.apis[key.key() as usize]
+        &self.apis[key.index()]
     }
 
     /// Counts what a partition led here has lost and got.

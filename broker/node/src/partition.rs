@@ -1,5 +1,7 @@
 //! One partition on this node: its log, whether this node leads or follows, and the requests that wait for it.
 
+mod mirror;
+
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, AtomicU32, Ordering};
@@ -22,6 +24,7 @@ use tokio::sync::oneshot;
 use crate::follower_session::Key;
 use crate::metadata_log::read_parts;
 use crate::metrics::{Gauge, TrafficCounters};
+use crate::read_positions::ReadPositions;
 use crate::waiters::{FetchWaiter, WaiterList};
 
 /// How much of a log is read at once when all of it is.
@@ -49,6 +52,9 @@ pub(crate) struct Partition<E: Env> {
     pub(crate) traffic: TrafficCounters,
     /// How many committed records this follower lacked when its leader answered last.
     pub(crate) fetch_lag: Gauge,
+    /// How many fetches of this follower in a row have failed because of the leader's log.
+    pub(crate) stalled_fetch_count: AtomicU32,
+    pub(crate) read_positions: Mutex<ReadPositions>,
 }
 
 /// What is behind the partition's short lock.
@@ -94,6 +100,8 @@ impl<E: Env> Partition<E> {
             followers: WaiterList::default(),
             traffic: TrafficCounters::default(),
             fetch_lag: Gauge::default(),
+            stalled_fetch_count: AtomicU32::new(0),
+            read_positions: Mutex::default(),
         }
     }
 
@@ -323,8 +331,14 @@ impl<E: Env> Partition<E> {
     }
 
     /// The epoch in which this node may append as leader.
-    fn appending_epoch(&self) -> Result<LeaderEpoch, PartitionError> {
+    fn appending_epoch(&self, log: &Log<E>) -> Result<LeaderEpoch, PartitionError> {
         let epoch = self.leader_epoch().ok_or(PartitionError::NotLeader)?;
+        if let Some(segment) = log.corrupt_segments().first().copied() {
+            let reason = "the partition rejects produce requests until the segment is repaired".to_owned();
+            let path = log.dir().join(format!("{:020}.log", segment.0));
+            let corrupt = ReadError::Corrupt { path, segment, position: 0, reason };
+            return Err(AppendError::from(corrupt).into());
+        }
         match self.is_being_cut() {
             true => Err(AppendError::Truncating.into()),
             false => Ok(epoch),
@@ -380,7 +394,7 @@ impl<E: Env> Partition<E> {
         needs_all: bool,
     ) -> Result<Written, PartitionError> {
         let mut kept = self.kept.lock();
-        let epoch = self.appending_epoch()?;
+        let epoch = self.appending_epoch(&kept.log)?;
         if needs_all && !kept.has_enough_in_sync() {
             return Err(PartitionError::NotEnoughReplicas);
         }
@@ -404,7 +418,7 @@ impl<E: Env> Partition<E> {
         batch: &ProducedBatch,
         needs_all: bool,
     ) -> Result<Written, PartitionError> {
-        let epoch = self.appending_epoch()?;
+        let epoch = self.with(|log| self.appending_epoch(log))?;
         if needs_all && !self.kept.lock().has_enough_in_sync() {
             return Err(PartitionError::NotEnoughReplicas);
         }
@@ -493,19 +507,25 @@ impl<E: Env> Partition<E> {
             let request =
                 ReadRequest { offset: next, bytes_max: VISIT_BYTES, upper_bound: end, at_least_one: true };
             let slice = self.read(&request).await?;
+            let dir = || self.with(|log| log.dir().to_owned());
+            let corrupt = |offset: Offset, reason: String| ReadError::Corrupt {
+                path: dir(),
+                segment: offset,
+                position: 0,
+                reason: format!("at offset {offset}: {reason}"),
+            };
             let bytes = read_parts(&slice.parts).await.map_err(|error| {
-                ReadError::Storage(StorageError::of("read", &self.with(|log| log.dir().to_owned()))(error))
+                match StorageError::of("read", &dir())(error) {
+                    error if error.is_unreadable() => corrupt(next, error.to_string()),
+                    error => ReadError::Storage(error),
+                }
             })?;
             if bytes.is_empty() {
                 return Ok(());
             }
             for batch in Batches::new(&bytes) {
-                let batch = batch.map_err(|error| ReadError::Corrupt {
-                    path: self.with(|log| log.dir().to_owned()),
-                    segment: next,
-                    position: 0,
-                    reason: format!("behind offset {next}: {error}"),
-                })?;
+                let batch = batch.and_then(|batch| batch.verify_crc().map(|()| batch));
+                let batch = batch.map_err(|error| corrupt(next, error.to_string()))?;
                 next = batch.header.next_offset();
                 on_batch(&bytes.slice_ref(batch.bytes));
             }

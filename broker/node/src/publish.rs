@@ -12,7 +12,7 @@ use image::{
     ConfigResourceType, MetadataDelta, MetadataImage, PartitionRegistration, TopicChange, TopicImage,
 };
 use mistakes::Mistake;
-use model::{NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
+use model::{Instant, NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
 use parking_lot::Mutex;
 use storage::{
     FileError, LogAccess, LogConfig, OpenError, OpenLog, PartitionDirState, RetireError, StorageError,
@@ -29,6 +29,9 @@ use crate::log_dirs::Placer;
 use crate::partition::Partition;
 use crate::transactions::{TRANSACTIONS_TOPIC, may_coordinate, open_transactions};
 
+/// How long a log that could not be read is left alone: each attempt may recover it again.
+const UNREADABLE_RETRY: Duration = Duration::from_secs(10);
+
 /// A partition to open.
 struct Opening {
     topic: Arc<TopicImage>,
@@ -38,13 +41,15 @@ struct Opening {
     boot: Arc<Boot>,
 }
 
-/// The partitions whose logs there was no room to open, on a full disk or for want of file handles. They are not served
-/// until there is. Others are, but a change of topics, and a stop, wait while one of these is being opened again, which
+/// The partitions whose logs there was no room to open, on a full disk or for want of file handles, or that have an unreadable
+/// file. They are not served until they can be opened. Others are, but a change of topics, and a stop, wait while one of these is being opened again, which
 /// for a log that needs recovery takes as long as that.
 #[derive(Default)]
 pub(crate) struct Unopened {
     /// With what the last shutdown left of them.
     partitions: Mutex<BTreeMap<TopicPartition, (Uuid, Arc<Boot>)>>,
+    /// When those with an unreadable file are tried again.
+    retry_at: Mutex<BTreeMap<TopicPartition, Instant>>,
     /// Held while partitions come and go.
     turn: tokio::sync::Mutex<()>,
 }
@@ -119,6 +124,10 @@ pub(crate) async fn publish<E: Env>(broker: &Arc<Broker<E>>, image: Arc<Metadata
     open_and_lead(broker, &image, openings, boot).await;
     // Not before who leads no more knows it: a smaller `min.insync.replicas` would let it commit alone.
     reconfigure(broker, &image, &delta);
+    if !delta.configs.is_empty() {
+        // A topic may have come to accept data loss.
+        broker.failure.retry_repairs();
+    }
     if !deleted.is_empty() && !mistakes::is_made(Mistake::OffsetsOutliveTheirTopic) {
         let deleted = deleted.iter().map(|topic| (topic.name.to_string(), topic.id)).collect();
         broker.groups.topics_deleted(&deleted).await;
@@ -129,7 +138,9 @@ pub(crate) async fn publish<E: Env>(broker: &Arc<Broker<E>>, image: Arc<Metadata
 /// more of them could mean to recover each of them in vain.
 pub(crate) async fn open_again<E: Env>(broker: &Arc<Broker<E>>) {
     let _turn = broker.unopened.hold().await;
-    let mut others = broker.unopened.all();
+    let (mut others, now) = (broker.unopened.all(), broker.env.now());
+    broker.unopened.retry_at.lock().retain(|_, due| *due > now);
+    others.retain(|at| !broker.unopened.retry_at.lock().contains_key(at));
     if others.is_empty() || broker.is_stopping() {
         return;
     }
@@ -192,6 +203,7 @@ async fn open<E: Env>(broker: &Arc<Broker<E>>, placer: &Placer, opening: Opening
         Ok(log) => {
             let partition = Arc::new(Partition::new(at.clone(), opening.topic.id, log));
             broker.partitions.insert(Arc::clone(&partition));
+            broker.failure.queue_corrupt_segments(&partition);
             if at.topic == TRANSACTIONS_TOPIC {
                 match open_transactions(&partition).await {
                     Ok(Some(ids)) => broker.fail(format!(
@@ -216,9 +228,45 @@ async fn open<E: Env>(broker: &Arc<Broker<E>>, placer: &Placer, opening: Opening
                 tracing::warn!(partition = %at, %reason, "the log is opened once there is room, or a file handle");
             }
         }
+        Err(OpenFailure::Log(OpenError::Storage(error)) | OpenFailure::File(FileError::Storage(error)))
+            if error.is_unreadable() =>
+        {
+            let value = (opening.topic.id, opening.boot);
+            let is_retry = broker.unopened.partitions.lock().insert(at.clone(), value).is_some();
+            if is_retry && is_redundant(broker, &opening.registration) {
+                return set_unreadable_aside(broker, &at, &error).await;
+            }
+            broker.unopened.retry_at.lock().insert(at.clone(), broker.env.now() + UNREADABLE_RETRY);
+            tracing::error!(partition = %at, %error,
+                "failed to open the log; this replica is offline and retries. It is replicated anew once another broker \
+                 leads the partition. If there is none, restore the file or move it out of the directory; see \
+                 docs/operations/repair-corrupt-records.md");
+        }
         Err(reason) => {
             tracing::error!(partition = %at, %reason, "open log");
             broker.fail(format!("log of {at} cannot be opened: {reason}"));
+        }
+    }
+}
+
+/// Whether another broker leads a partition, and the controller does not count on this broker's records.
+fn is_redundant<E: Env>(broker: &Broker<E>, registration: &PartitionRegistration) -> bool {
+    let (node, image) = (broker.config.node_id, broker.image());
+    let registered = image.cluster.brokers.get(&node);
+    registered.is_some_and(|known| known.incarnation_id == broker.incarnation_id)
+        && registration.is_served()
+        && !registration.isr.contains(&node)
+        && !registration.elr.contains(&node)
+}
+
+/// Renames the directory of a log that cannot be read, so that the next attempt opens an empty one.
+async fn set_unreadable_aside<E: Env>(broker: &Broker<E>, at: &TopicPartition, error: &StorageError) {
+    for home in broker.log_dirs.all.iter().filter(|dir| error.path.starts_with(dir.log_dir.path())) {
+        match home.log_dir.retire(at, PartitionDirState::Stray).await {
+            Ok(stray) => tracing::error!(partition = %at, %error, dir = %stray.name,
+                "failed to open the log; set its directory aside and replicating the partition from the leader. Delete \
+                 that directory once the replica is in sync"),
+            Err(RetireError { source, .. }) => broker.storage_failed(at, &source),
         }
     }
 }
@@ -316,6 +364,9 @@ async fn lead_or_follow<E: Env>(
             return;
         }
         let isr_min = isr_min(broker, image, &partition.at.topic);
+        // A new leader must not accept writes after a link has drained the old one. The mark is not applied earlier,
+        // because a deposed leader would then confirm a log end that is not final.
+        partition.with(|log| log.set_mirror_link(image.mirror_mark(&partition.at.topic).link));
         partition.lead(broker.config.node_id, registration, isr_min, broker.env.now());
         if led_before.is_none() && is_of_groups {
             broker.spawn("load-groups", broker.groups.lead(Arc::clone(partition)));
@@ -455,5 +506,6 @@ fn topic_log_config<E: Env>(broker: &Broker<E>, image: &MetadataImage, topic: &s
         Some(ConfigValue::Long(ms)) => ms,
         _ => LogConfig::default().producer_id_expiration_ms,
     };
-    Arc::new(log_config(&configs.topic(topic), producer_id_expiration_ms))
+    let (validation, link) = (broker.config.produce_validation, image.mirror_mark(topic).link);
+    Arc::new(log_config(&configs.topic(topic), producer_id_expiration_ms, validation, link))
 }

@@ -16,8 +16,9 @@ use model::{NodeId, PartitionIndex, TimestampMs};
 use ottla_node::{ListenerConfig, ListenerRole, Node, NodeConfig, SecurityProtocol};
 use records::BatchBuilder;
 use storage::{ControllerEndpoint, Format, InitialControllers};
+use wire::api_versions_response::ApiVersion;
 use wire::produce_request::{PartitionProduceData, TopicProduceData};
-use wire::{ProduceRequest, frame};
+use wire::{ApiKey, ApiVersionsRequest, ProduceRequest, frame};
 
 fn listener(name: &str, role: ListenerRole) -> ListenerConfig {
     ListenerConfig {
@@ -195,11 +196,29 @@ impl Pipe {
         }
     }
 
-    fn read_answer(&mut self) {
+    /// Sends a request with any version and body, under the header that this version has.
+    fn send(&mut self, api_key: ApiKey, version: i16, correlation_id: i32, body: &[u8]) {
+        let tagged_fields: &[u8] = if api_key.request_header_version(version) >= 2 { &[0] } else { &[] };
+        let (key, version, id) =
+            (api_key.key().to_be_bytes(), version.to_be_bytes(), correlation_id.to_be_bytes());
+        let frame = [&key[..], &version, &id, b"\0\x04pipe", tagged_fields, body].concat();
+        self.0.write_all(&[&(frame.len() as u32).to_be_bytes()[..], &frame].concat()).unwrap();
+    }
+
+    /// The APIs that the listener advertises, by ApiVersions v4.
+    fn api_versions(&mut self) -> Vec<ApiVersion> {
+        self.send(ApiKey::ApiVersions, 4, 1, b"\x05pipe\x021\0");
+        let (_, response) = frame::decode_response::<ApiVersionsRequest>(self.read_answer(), 4).unwrap();
+        assert_eq!(response.error_code, 0);
+        response.api_keys
+    }
+
+    fn read_answer(&mut self) -> Bytes {
         let mut size = [0; 4];
         self.0.read_exact(&mut size).expect("an answer in time");
         let mut answer = vec![0; u32::from_be_bytes(size) as usize];
         self.0.read_exact(&mut answer).unwrap();
+        answer.into()
     }
 }
 
@@ -268,5 +287,51 @@ fn answers_behind_the_first_one_go_on_while_it_waits() {
         end.await.expect("all was answered");
         drop(client);
         assert!(node.stop().await, "a clean stop");
+    });
+}
+
+/// Runs a blocking check against the port of the broker listener, then of the controller listener.
+fn on_both_listeners(check: fn(u16)) {
+    with_dir(|env, dir| async move {
+        let node = Node::start(env, config(&dir)).await.unwrap();
+        let ports: BTreeMap<String, u16> = node.ports().into_iter().collect();
+        for port in [ports["PLAINTEXT"], ports["CONTROLLER"]] {
+            tokio::task::spawn_blocking(move || check(port)).await.unwrap();
+        }
+        assert!(node.stop().await, "a clean stop");
+    });
+}
+
+/// Version 5 has a schema but is not advertised. It is the first request of kafka-clients 4.4 and franz-go 1.22.
+#[test]
+fn api_versions_outside_the_advertised_range_returns_that_range_and_keeps_the_connection() {
+    const VALID_V5: &[u8] = b"\x05pipe\x021\0\xff\xff\xff\xff\0";
+    /// In version 0: UNSUPPORTED_VERSION, and one API, 18, from version 0 to 4.
+    const RESPONSE: &[u8] = b"\0\x23\0\0\0\x01\0\x12\0\0\0\x04";
+    on_both_listeners(|port| {
+        let mut pipe = Pipe::connect(port);
+        for version in [5, 6, 127, i16::MAX, -1, i16::MIN] {
+            for (id, body) in (0..).zip([VALID_V5, b"", &[0xff; 64]]) {
+                pipe.send(ApiKey::ApiVersions, version, id, body);
+                assert_eq!(pipe.read_answer(), [&id.to_be_bytes(), RESPONSE].concat(), "v{version} {body:?}");
+            }
+            assert!(pipe.api_versions().iter().any(|api| api.api_key == ApiKey::Fetch.key()));
+        }
+    });
+}
+
+/// As in Kafka, also where the version has a schema (DeleteGroups v3).
+#[test]
+fn any_other_api_above_its_advertised_range_closes_the_connection() {
+    on_both_listeners(|port| {
+        for api in Pipe::connect(port).api_versions() {
+            let api_key = ApiKey::from_i16(api.api_key).unwrap();
+            if api_key != ApiKey::ApiVersions {
+                let mut pipe = Pipe::connect(port);
+                // A valid body of DeleteGroups v3: no groups.
+                pipe.send(api_key, api.max_version + 1, 1, b"\x01\0");
+                assert_eq!(pipe.0.read(&mut [0]).unwrap(), 0, "{api_key}");
+            }
+        }
     });
 }

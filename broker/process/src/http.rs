@@ -107,7 +107,16 @@ pub fn probe(trouble: Option<String>) -> Response {
 
 /// Metrics in Prometheus' text form, whose dialect is `content_type`.
 pub fn metrics(content_type: &'static str, page: String) -> Response {
-    let mut response = text(StatusCode::OK, page);
+    typed(content_type, page)
+}
+
+/// A JSON document.
+pub fn json(document: String) -> Response {
+    typed("application/json", document)
+}
+
+fn typed(content_type: &'static str, body: String) -> Response {
+    let mut response = text(StatusCode::OK, body);
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
     response
 }

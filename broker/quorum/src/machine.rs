@@ -173,6 +173,13 @@ pub enum Event {
     SnapshotInstalled(SnapshotId, VoterSet),
     /// Nobody listens any more where this node did: its process has ended.
     ProcessEnded(NodeId),
+    /// A bootstrap server has named the leader of its epoch. Ignored unless that epoch is newer than this node's.
+    LeaderFound {
+        /// The bootstrap server's epoch.
+        epoch: LeaderEpoch,
+        /// The leader, which need not be in this node's voter set.
+        leader: NodeId,
+    },
     /// There was no room for what this node has decided as the leader: another one should lead.
     NoRoom,
     /// Another node asks.
@@ -440,6 +447,11 @@ impl Quorum {
                 self.free_follower(false, now);
             }
             Event::ProcessEnded(node) => self.miss(node, now),
+            Event::LeaderFound { epoch, leader } => {
+                if epoch > self.election.epoch && !matches!(self.role, Role::Idle) {
+                    self.adopt(epoch, Some(leader), now, actions);
+                }
+            }
             Event::NoRoom => {
                 if matches!(self.role, Role::Leader(_)) && self.voters().len() > 1 {
                     self.resign(now, actions);
@@ -487,6 +499,15 @@ impl Quorum {
             Role::Leader(_) => Some(self.own_id()),
             Role::Follower(follower) => Some(follower.leader),
             _ => None,
+        }
+    }
+
+    /// Whether this node leads with a majority, or follows a leader that has responded to its fetches.
+    pub fn has_working_leader(&self) -> bool {
+        match &self.role {
+            Role::Leader(leader) => leader.high_watermark.is_some(),
+            Role::Follower(follower) => follower.has_fetched,
+            _ => false,
         }
     }
 

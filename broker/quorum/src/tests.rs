@@ -216,6 +216,22 @@ fn voter_sets_that_cannot_work_are_refused_by_name() {
     assert_eq!(VoterSet::from_record(&dynamic_voters().to_record()).unwrap(), dynamic_voters());
 }
 
+/// A voter that missed the replacement of all other voters learns of the leader only from a bootstrap server.
+#[test]
+fn a_bootstrap_server_can_name_the_leader_of_a_newer_epoch() {
+    let other = ReplicaKey { id: NodeId(2), directory_id: Uuid([2; 16]) };
+    let voters = VoterHistory::new(VoterSet::from_voters([voter(key()), voter(other)]).unwrap());
+    let mut quorum = Quorum::open(config(), Boot { voters, ..boot() }, at(0)).unwrap();
+    act(quorum.step(Event::Start, at(0)).unwrap());
+    let found = |epoch| Event::LeaderFound { epoch: LeaderEpoch(epoch), leader: NodeId(7) };
+    assert_eq!(act(quorum.step(found(0), at(0)).unwrap()), []);
+    assert_eq!(quorum.leader(), None);
+
+    let (state, _) = persist(&mut quorum, found(3), at(0));
+    assert_eq!(state, ElectionState { epoch: LeaderEpoch(3), leader: Some(NodeId(7)), voted: None });
+    assert_eq!((quorum.leader(), quorum.has_working_leader()), (Some(NodeId(7)), false));
+}
+
 /// Words that no node says in earnest must not cost this one its vote, its leader or its epochs.
 #[test]
 fn nonsense_changes_nothing() {

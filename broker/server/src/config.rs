@@ -1,33 +1,36 @@
 //! From the entries of `server.properties` to what a node is told.
 //!
-//! Every key and every value is checked against the table of `controller::config` before anything is read from it; the
-//! first mistake, from the top of the file, is the error. What cannot be honoured yet and would be missed is refused;
+//! Every key and every value is checked against the table of `controller::config` before anything is read from it, and
+//! the error names every unknown key and invalid value. What cannot be honoured yet and would be missed is refused;
 //! other known keys without a meaning here are remarked on.
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use coordinator::GroupCoordinatorConfig;
 use model::NodeId;
+use model::node_properties::{self, Directories, HostAndPort};
 use node::{LOG_FILE_COUNT_MAX_DEFAULT, ListenerRole, NodeConfig, REQUEST_MEMORY_BYTES_DEFAULT};
-use process::TlsFiles;
 
-use crate::properties::{Place, Properties};
+use crate::properties::Properties;
 
 mod entries;
 mod keys;
 mod listeners;
 mod quorum_keys;
+mod security;
 #[cfg(test)]
 mod tests;
-mod tls;
+mod unknown_keys;
 
+pub use self::security::SecuritySources;
 pub use keys::{OWN_KEYS, OwnKey, REFUSED, applies_at_run_time, has_effect, topic_key_has_effect};
+pub use model::properties::ConfigError;
 
 use entries::Entries;
-use listeners::{HostAndPort, Listeners};
+use listeners::Listeners;
 
 /// How often `flush.ms` is looked at, at the least.
 const FLUSH_CHECK_INTERVAL_MAX: Duration = Duration::from_secs(1);
@@ -37,8 +40,8 @@ const FLUSH_CHECK_INTERVAL_MAX: Duration = Duration::from_secs(1);
 pub struct Settings {
     /// For the node.
     pub node: NodeConfig,
-    /// What protects the listeners whose protocol is SSL, and connections to them.
-    pub tls: BTreeMap<String, TlsFiles>,
+    /// The files and endpoints behind the node's security settings.
+    pub security: SecuritySources,
     /// `ottla.http.listener`.
     pub http_listener: Option<HttpListener>,
     /// What the user should be told.
@@ -69,34 +72,16 @@ pub enum Remark {
     Notice(String),
 }
 
-/// What is wrong with a configuration.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub struct ConfigError {
-    /// Where, if it is at one place.
-    pub place: Option<Place>,
-    /// What.
-    pub message: String,
-}
-
-impl fmt::Display for ConfigError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.place {
-            Some(place) => write!(f, "{place}: {}", self.message),
-            None => f.write_str(&self.message),
-        }
-    }
-}
-
 impl Settings {
     /// Reads a configuration.
     ///
     /// # Errors
     /// When it is wrong, or asks for what is not served.
     pub fn from_properties(properties: &Properties) -> Result<Self, ConfigError> {
-        let remarks = keys::check(properties)?;
+        let mut remarks = keys::check(properties)?;
         let entries = Entries::new(properties);
         entries.refuse_unserved()?;
-        let node_id = node_id(&entries)?;
+        let node_id = node_properties::node_id(properties)?;
         let http_listener = match entries.own_text(keys::HTTP_LISTENER) {
             "" => None,
             text => {
@@ -107,10 +92,10 @@ impl Settings {
             }
         };
         let only_role = listeners::only_role(&entries)?;
-        let mut listeners = listeners::read(&entries, only_role, listeners::local_host_name)?;
-        let tls = std::mem::take(&mut listeners.tls);
-        let node = node_config(&entries, node_id, only_role, listeners)?;
-        Ok(Self { node, tls, http_listener, remarks })
+        let listeners = listeners::read(&entries, only_role, listeners::local_host_name)?;
+        let (config, security) = security::read(&entries, &listeners, &mut remarks)?;
+        let node = node_config(&entries, node_id, only_role, listeners, config)?;
+        Ok(Self { node, security, http_listener, remarks })
     }
 }
 
@@ -119,6 +104,7 @@ fn node_config(
     node_id: NodeId,
     only_role: Option<ListenerRole>,
     listeners: Listeners,
+    security: node::SecurityConfig,
 ) -> Result<NodeConfig, ConfigError> {
     let bootstrap_controllers = quorum_keys::bootstrap_controllers(entries)?;
     let request_bytes_max = entries.int("socket.request.max.bytes") as usize;
@@ -128,9 +114,9 @@ fn node_config(
         consumers_read_in_their_rack: consumers_read_in_their_rack(entries)?,
         listeners: listeners.own,
         inter_broker_listener: listeners.inter_broker,
-        replicates_by_own_listener: replicates_by_own_listener(entries)?,
+        replicates_by_own_listener: entries.own_boolean(keys::REPLICATION_ONLY)?,
         controller_listener: listeners.controller,
-        log_dirs: log_dirs(entries)?,
+        log_dirs: log_dirs(entries.properties)?,
         static_config: static_config(entries),
         auto_create_topics: entries.boolean("auto.create.topics.enable"),
         delete_topics: entries.boolean("delete.topic.enable"),
@@ -151,6 +137,7 @@ fn node_config(
         request_timeout: entries.millis("request.timeout.ms")?,
         retention_check_interval: entries.millis("log.retention.check.interval.ms")?,
         log_check_bytes_per_second: log_check_bytes_per_second(entries)?,
+        produce_validation: produce_validation(entries)?,
         cleaner: entries.boolean("log.cleaner.enable").then(|| storage::CleanerConfig {
             key_bytes_max: u64::try_from(entries.long("log.cleaner.dedupe.buffer.size")).unwrap_or(0),
             io_bytes_per_second_max: entries.double("log.cleaner.io.max.bytes.per.second"),
@@ -173,33 +160,23 @@ fn node_config(
         static_voters: quorum_keys::static_voters(entries, node_id, only_role, &bootstrap_controllers)?,
         bootstrap_controllers,
         cluster: quorum_keys::cluster(entries)?,
+        security,
     })
 }
 
-fn replicates_by_own_listener(entries: &Entries<'_>) -> Result<bool, ConfigError> {
-    let key = keys::REPLICATION_ONLY;
-    let value = entries.own_text(key);
-    value.parse().map_err(|_| entries.error(key, format!("{key} must be true or false, not '{value}'")))
+fn produce_validation(entries: &Entries<'_>) -> Result<storage::ProduceValidation, ConfigError> {
+    let key = keys::PRODUCE_VALIDATION;
+    match entries.own_text(key) {
+        "records" => Ok(storage::ProduceValidation::Records),
+        "header" => Ok(storage::ProduceValidation::Header),
+        value => Err(entries.error(key, format!("{key} must be records or header, not '{value}'"))),
+    }
 }
 
 fn log_check_bytes_per_second(entries: &Entries<'_>) -> Result<u64, ConfigError> {
     let key = keys::LOG_CHECK_BYTES;
     let value = entries.own_text(key);
     value.parse().map_err(|_| entries.error(key, format!("{key} must be a count of bytes, not '{value}'")))
-}
-
-/// `node.id`, or by its older name `broker.id`.
-fn node_id(entries: &Entries<'_>) -> Result<NodeId, ConfigError> {
-    let given = |key| entries.is_given(key).then(|| entries.int(key));
-    match (given("node.id"), given("broker.id")) {
-        (None, None) => Err(entries.error("node.id", "node.id is missing")),
-        (Some(node), Some(broker)) if node != broker => {
-            let message = format!("broker.id={broker} is another id than node.id={node}");
-            Err(entries.error("broker.id", message))
-        }
-        (Some(id), _) | (None, Some(id)) if id >= 0 => Ok(NodeId(id)),
-        _ => Err(entries.error("broker.id", "broker.id must be at least 0")),
-    }
 }
 
 /// `replica.selector.class`, of which Kafka brings one.
@@ -213,29 +190,11 @@ fn consumers_read_in_their_rack(entries: &Entries<'_>) -> Result<bool, ConfigErr
     }
 }
 
-/// `log.dirs`, else `log.dir`; first the one with the metadata.
-fn log_dirs(entries: &Entries<'_>) -> Result<Vec<PathBuf>, ConfigError> {
-    let key = if entries.is_given("log.dirs") { "log.dirs" } else { "log.dir" };
-    let mut dirs: Vec<PathBuf> = Vec::new();
-    for dir in entries.list(key).iter().filter(|dir| !dir.is_empty()).map(PathBuf::from) {
-        if let Some(other) = dirs.iter().find(|other| other.starts_with(&dir) || dir.starts_with(other)) {
-            let (other, dir) = (other.display(), dir.display());
-            return Err(entries.error(key, format!("{key} names {other} and {dir}; none may be in another")));
-        }
-        dirs.push(dir);
-    }
-    if dirs.is_empty() {
-        return Err(entries.error(key, format!("{key} names no directory")));
-    }
-    if let Some(metadata) = entries.text("metadata.log.dir") {
-        let Some(position) = dirs.iter().position(|dir| dir == std::path::Path::new(&metadata)) else {
-            let message = "metadata.log.dir is none of the log directories; a directory of its own for the metadata log \
-                           is not served so far";
-            return Err(entries.error("metadata.log.dir", message));
-        };
-        dirs[..=position].rotate_right(1);
-    }
-    Ok(dirs)
+/// The directories to open, first the one with the metadata log.
+fn log_dirs(properties: &Properties) -> Result<Vec<PathBuf>, ConfigError> {
+    let directories = Directories::read(properties)?.find_kafkas_spelling(Path::exists);
+    directories.check_supported(properties, node_properties::roles(properties)?)?;
+    Ok(directories.all)
 }
 
 /// The keys as given. Kafka fills in `node.id` and `broker.id` from each other.

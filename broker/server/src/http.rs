@@ -33,7 +33,7 @@ fn respond(method: &Method, path: &str, node: &impl Observed) -> Response {
         return text(StatusCode::METHOD_NOT_ALLOWED, "only GET\n");
     }
     match path {
-        "/metrics" => metrics("text/plain; version=0.0.4; charset=utf-8", node.metrics()),
+        "/metrics" => metrics(process::metrics::CONTENT_TYPE, node.metrics()),
         "/healthz" => probe(node.unhealthy_because()),
         "/readyz" => probe(node.unready_because()),
         _ => text(StatusCode::NOT_FOUND, "there are /metrics, /healthz and /readyz\n"),

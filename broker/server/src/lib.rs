@@ -7,5 +7,6 @@ pub mod exit;
 pub mod http;
 pub mod metrics;
 pub mod observer;
-pub mod properties;
 pub mod run;
+
+pub use model::properties;

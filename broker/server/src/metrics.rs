@@ -13,12 +13,11 @@ use node::{Counter, Metrics, NodeConfig, NodeView, PartitionView, Traffic, Traff
 use storage::OPEN_FILE_COUNT_MAX_DEFAULT;
 use wire::ApiKey;
 
-use text::{Labels, Text};
+use ::process::metrics::{Labels, Text};
 
 mod process;
 #[cfg(test)]
 mod tests;
-mod text;
 mod workers;
 
 pub use workers::WorkerIdle;
@@ -264,6 +263,10 @@ fn logs(text: &mut Text, view: &NodeView, metrics: &Metrics) {
     );
     text.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that failed.")
         .sample(&[], metrics.offline_log_dirs.get());
+    text.gauge("ottla_log_corrupt_segments", "Corrupt or unreadable segments that wait for a repair.")
+        .sample(&[], metrics.corrupt_segments.get());
+    text.counter("ottla_log_repaired_segments_total", "Segments that a repair has rewritten.")
+        .sample(&[], metrics.repaired_segments.get());
 }
 
 /// Beans `ControllerStats` and `KafkaController`; what the cluster has is told by the active controller.
@@ -511,4 +514,28 @@ fn bounds_in_use(text: &mut Text, view: &NodeView, metrics: &Metrics, bounds: &B
     }
     text.counter("ottla_connections_refused_total", "Connections refused by a limit.")
         .sample(&[], metrics.connections_refused.get());
+    for (name, help, counter) in [
+        (
+            "ottla_successful_authentications_total",
+            "SASL logins and re-authentications that succeeded.",
+            &metrics.successful_authentications,
+        ),
+        (
+            "ottla_failed_authentications_total",
+            "Connections closed by a failed TLS handshake or SASL login, or at the end of their session.",
+            &metrics.failed_authentications,
+        ),
+        (
+            "ottla_authorization_denials_total",
+            "Operations that ACLs denied, or would deny if they were enforced.",
+            &metrics.authorization_denials,
+        ),
+        (
+            "ottla_throttled_requests_total",
+            "Times that a client exceeded a quota.",
+            &metrics.throttled_requests,
+        ),
+    ] {
+        text.counter(name, help).sample(&[], counter.get());
+    }
 }

@@ -4,20 +4,19 @@
 //! end of standard input) or for the node to fail, and stop. A signal that comes later, while the node stops, ends the process at
 //! once; so does one while it starts, which loses nothing that a crash would not lose.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use credentials::ReloadingTls;
 use env::Env;
 use env::machine::{self, Machine};
 use node::Node;
-use process::{Certificates, TlsFiles};
 use tokio::net::TcpListener;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::Notify;
 
-use crate::config::{Remark, Settings};
+use crate::config::{Remark, SecuritySources, Settings};
 use crate::exit::{ExitCode, Failure, not_started};
 use crate::http;
 use crate::observer::Observer;
@@ -59,8 +58,8 @@ fn read_settings(options: &Options) -> Result<Settings, Failure> {
     let wrong = |reason: &dyn std::fmt::Display| {
         Failure::new(ExitCode::Configuration, format_args!("{path}: {reason}"))
     };
-    let text = std::fs::read(&options.properties).map_err(|error| wrong(&error))?;
-    let mut entries = properties::parse(&text).map_err(|error| wrong(&error))?;
+    let file = std::fs::File::open(&options.properties).map_err(|error| wrong(&error))?;
+    let mut entries = properties::read(file).map_err(|error| wrong(&error))?;
     for (key, value) in &options.overrides {
         properties::insert(&mut entries, key, value, Place::CommandLine);
     }
@@ -79,8 +78,8 @@ fn raise_open_file_limit() -> usize {
 }
 
 async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(), Failure> {
-    let Settings { node: config, tls, http_listener, remarks } = settings;
-    let env = protected(env, tls)?;
+    let Settings { node: config, security, http_listener, remarks } = settings;
+    let env = secured(env, security).await?;
     let mut orders = Orders::new(options.stop_on_stdin_eof)
         .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot handle signals: {error}")))?;
     let observer = Arc::new(Observer::new(&config));
@@ -139,15 +138,29 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
     stop(&env, node, failure).await
 }
 
-/// The machine with the certificates of its listeners, which are read anew when they change.
-fn protected(env: Machine, files: BTreeMap<String, TlsFiles>) -> Result<Machine, Failure> {
-    let mut listeners = BTreeMap::new();
-    for (name, files) in files {
-        let certificates = Certificates::read(files).map_err(|error| {
-            Failure::new(ExitCode::Configuration, format_args!("TLS of listener {name}: {error:#}"))
-        })?;
-        listeners.insert(name, certificates.tls());
-        tokio::spawn(certificates.follow());
+/// Loads certificates and keys, keeps them current, and returns the machine whose listeners use them.
+async fn secured(env: Machine, sources: SecuritySources) -> Result<Machine, Failure> {
+    let wrong = |message: String| Failure::new(ExitCode::Configuration, message);
+    let mut listeners = std::collections::BTreeMap::new();
+    for (name, settings) in sources.tls {
+        let tls = ReloadingTls::open(settings)
+            .map_err(|error| wrong(format!("TLS of listener {name}: {error}")))?;
+        listeners.insert(name, tls.tls());
+        tokio::spawn(tls.follow());
+    }
+    for serials in sources.refused_serials {
+        if let Err(error) = serials.load() {
+            tracing::error!(
+                error,
+                "failed to read all refused serial numbers; only the readable ones are refused"
+            );
+        }
+        tokio::spawn(serials.follow());
+    }
+    for (jwks, listener) in sources.jwks {
+        // An identity provider that is down must not keep the other listeners from starting.
+        jwks.load(&listener.signing_keys).await;
+        tokio::spawn(async move { jwks.follow(&listener.signing_keys, &listener.unknown_signing_key).await });
     }
     Ok(env.with_tls_listeners(listeners))
 }

@@ -20,13 +20,49 @@ ottla-broker [--override KEY=VALUE]... server.properties
 
 Key names, defaults and validation rules are those of Apache Kafka 4.3. The broker checks the file at startup:
 
-- An unknown key is a fatal error. The message suggests the closest known key.
-- An invalid value is a fatal error.
-- Enabling an unsupported feature that would be unsafe to ignore (a SASL security protocol, an authorizer, \
-tiered storage) is a fatal error.
+- Unknown keys and invalid values are fatal errors, and one message lists all of them with their lines. It says \
+where a key comes from (ZooKeeper mode, an older Kafka, a client, Confluent Platform, Redpanda, Strimzi), and \
+suggests a known key only for a likely typo.
+- Enabling an unsupported feature that would be unsafe to ignore (Kerberos, delegation tokens, a Java \
+plug-in, tiered storage) is a fatal error.
 - Any other key that has no effect in Ottla is listed in a warning, unless it is set to its default. If the \
 key only tunes a feature whose requests the broker rejects anyway (share groups, streams groups, the \
 transaction state log), it is listed in a notice instead.
+
+## File format
+
+The broker and `ottla storage` read the file with the same parser.
+
+| Subject | Rule |
+|---|---|
+| Syntax | That of `java.util.Properties`: `=`, `:` or white space after the key, comment lines that start with `#` or \
+`!`, backslash escapes, and a backslash at the end of a line to continue it. Quotes and a `#` after the key are part of \
+the value. |
+| White space | Removed from both ends of a value. |
+| Duplicate keys | The last one is used, and the broker logs a warning. |
+| Line endings | LF, CRLF or CR. |
+| Encoding | UTF-8 or UTF-16, with or without a byte order mark. A line that is not valid UTF-8 is read as ISO 8859-1. |
+| Size | At most 1 MiB. |
+
+## Formatting log directories
+
+`ottla storage format` takes the options of `kafka-storage format`, including their short forms and unambiguous \
+prefixes. It reads only the node's ID, roles, directories, controller listener and static voters from the file.
+
+| Node | Quorum option |
+|---|---|
+| The only controller of a new cluster | `--standalone` |
+| One of several controllers of a new cluster | `--initial-controllers`, with the same list on each |
+| A controller that joins an existing cluster | `--no-initial-controllers` |
+| A broker-only node, or any node with `controller.quorum.voters` | none |
+
+The cluster ID may be any text and is stored as typed. Unlike `kafka-storage`, the command refuses:
+
+- arguments from an `@file`
+- a `--release-version` below 3.7-IV2, and feature levels that Ottla does not support
+- a blank cluster ID
+- input on which the node could never start: nested log directories, a reserved directory ID, or a broker-only node \
+among the voters
 
 ";
 
@@ -74,7 +110,7 @@ fn page() -> String {
         };
         row(&mut page, key, &[changed]);
     }
-    page.push_str("\nApache Kafka also updates these keys dynamically; in Ottla they need a restart:\n\n");
+    page.push_str("\nApache Kafka also updates these keys dynamically; in Ottla they need a change in the file and a restart:\n\n");
     let is_late =
         |key: &&ConfigKey| has_effect(key) && key.update != UpdateMode::ReadOnly && !applies_at_run_time(key);
     list(&mut page, keys.iter().copied().filter(is_late));

@@ -16,6 +16,13 @@ use rustix::process::{Pid, Resource, Rlimit, Signal, getrlimit, kill_process, pr
 use serde_json::Value;
 use storage::{ControllerEndpoint, Format, InitialControllers};
 use tempfile::TempDir;
+use wire::ProduceRequest;
+use wire::produce_request::{PartitionProduceData, TopicProduceData};
+
+#[path = "start/formatted_by_kafka.rs"]
+mod formatted_by_kafka;
+#[path = "start/tls.rs"]
+mod tls;
 
 const CLUSTER_ID: &str = "MkU3OEVBNTcwNTJENDM2Qg";
 const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
@@ -311,6 +318,12 @@ fn the_configuration_is_wrong() {
         10,
         "DIR/server.properties: line 8: invalid value 'many' for num.partitions: not a number of type INT",
     );
+    fs::write(place.properties(), "#".repeat(2 << 20)).unwrap();
+    place.refuses(
+        &[],
+        10,
+        "DIR/server.properties: the file is larger than 1 MiB, the limit for a properties file; check that it is the right file",
+    );
     fs::remove_file(place.properties()).unwrap();
     place.refuses(&[], 10, "DIR/server.properties: No such file or directory (os error 2)");
 }
@@ -357,9 +370,13 @@ fn the_directory_is_not_formatted() {
 
 #[test]
 fn a_feature_level_is_not_supported() {
-    let place = Place::formatted_with(&[("metadata.version", 30), ("group.version", 1)]);
+    let place = Place::formatted_with(&[("metadata.version", 31)]);
     let before = contents(&place.data());
-    place.refuses(&[], 14, "the cluster has group.version at level 1; this version supports levels 0 to 0");
+    place.refuses(
+        &[],
+        14,
+        "the cluster has metadata.version at level 31; this version supports levels 17 to 30",
+    );
     let changed: Vec<_> = contents(&place.data())
         .into_iter()
         .filter(|(path, bytes)| before.get(path).is_some_and(|before| before != bytes))
@@ -461,9 +478,8 @@ fn connections_leave_handles_to_logs() {
 #[test]
 fn a_lack_of_handles_is_waited_out() {
     let place = Place::formatted();
-    let mut broker = place.start(&[]);
+    let broker = place.start(&[]);
     let (pid, port) = (broker.pid(), broker.ports["PLAINTEXT"]);
-    let (lowered, previous_limit) = std::sync::mpsc::channel();
     let produce = move |client: Client<machine::Machine>| async move {
         let topic = CreateTopic {
             name: "starved".to_owned(),
@@ -473,29 +489,35 @@ fn a_lack_of_handles_is_waited_out() {
             configs: [("segment.bytes".to_owned(), "1048576".to_owned())].into(),
         };
         client.create_topics(&[topic], false).await.remove(0).1.unwrap();
-        let producer = Producer::new(client, ProducerConfig::default());
+        let producer = Producer::new(client.clone(), ProducerConfig::default());
         // Every other one begins a segment, which takes new files.
-        let send = async || {
-            let record = ProducerRecord {
-                topic: "starved".to_owned(),
-                value: Some(vec![7; 600 << 10].into()),
-                ..ProducerRecord::default()
-            };
-            producer.send(record).await.unwrap().wait().await.map(drop)
+        let value = vec![7; 600 << 10];
+        let record = || ProducerRecord {
+            topic: "starved".to_owned(),
+            value: Some(value.clone().into()),
+            ..ProducerRecord::default()
         };
-        send().await.unwrap();
+        producer.send(record()).await.unwrap().wait().await.unwrap();
+        let connection = client.any_broker().await.unwrap();
+        let mut batch = records::BatchBuilder::new();
+        batch.push(env::Env::wall_clock(client.env()), None, Some(&value), &[]);
+        let partition_data = vec![PartitionProduceData { index: 0, records: Some(batch.build().into()) }];
+        let topic = TopicProduceData { name: "starved".to_owned(), partition_data, ..Default::default() };
+        let request = ProduceRequest { acks: 1, topic_data: vec![topic], ..Default::default() };
+
         let none_left = Rlimit { current: Some(3), ..getrlimit(Resource::Nofile) };
-        lowered.send(prlimit(Some(pid), Resource::Nofile, none_left).unwrap()).unwrap();
-        send().await.unwrap();
+        let before = prlimit(Some(pid), Resource::Nofile, none_left).unwrap();
+        let delivery = producer.send(record()).await.unwrap();
+        // More refusals than the log may have warnings.
+        for _ in 0..20 {
+            let response = connection.request_at(&request, 12, Duration::from_secs(60)).await.unwrap();
+            let code = model::ErrorCode::from_code(response.responses[0].partition_responses[0].error_code);
+            assert!(code.is_retriable(), "{code}");
+        }
+        prlimit(Some(pid), Resource::Nofile, before).unwrap();
+        delivery.wait().await.unwrap();
     };
-    let producer = std::thread::spawn(move || with_client_at(port, Duration::from_secs(60), produce));
-    let before = previous_limit.recv().unwrap();
-    broker.read_until("level", "WARN");
-    // The producer retries meanwhile, which must not flood the log.
-    std::thread::sleep(Duration::from_secs(1));
-    assert!(!producer.is_finished(), "the produce request ended while no file could be opened");
-    prlimit(Some(pid), Resource::Nofile, before).unwrap();
-    producer.join().unwrap();
+    with_client_at(port, Duration::from_secs(60), produce);
     kill_process(pid, Signal::TERM).unwrap();
     let (code, log, other) = broker.ended();
     assert_eq!((code, &other[..]), (Some(0), &[][..]), "{log:#?}");

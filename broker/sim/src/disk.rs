@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, IoSlice};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::task::{Poll, Waker};
@@ -20,10 +21,10 @@ use crate::world::{HostId, ProcessId, Shared, State};
 const INLINE: Duration = Duration::from_micros(3);
 
 /// What a waiting call costs, before its bytes.
-const WAITING: std::ops::Range<Duration> = Duration::from_micros(60)..Duration::from_micros(400);
+const WAITING: Range<Duration> = Duration::from_micros(60)..Duration::from_micros(400);
 
 /// What a sync costs, before its bytes.
-const SYNC: std::ops::Range<Duration> = Duration::from_micros(150)..Duration::from_millis(3);
+const SYNC: Range<Duration> = Duration::from_micros(150)..Duration::from_millis(3);
 
 /// Bytes a second to and from memory.
 const MEMORY_BYTES_PER_SECOND: u64 = 5_000_000_000;
@@ -42,6 +43,9 @@ const BAD_DESCRIPTOR: i32 = 9;
 
 /// What opening a file gets when the process has too many (`EMFILE`).
 const OUT_OF_HANDLES: i32 = 24;
+
+/// What a read of a bad sector gets (`EIO`).
+const INPUT_OUTPUT_ERROR: i32 = 5;
 
 /// A kind of call that can be made to fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,6 +72,8 @@ pub(crate) struct DiskState {
     /// Writes get lost in logs whose directory begins so.
     lossy_dirs: Option<&'static str>,
     locks: BTreeMap<PathBuf, ProcessId>,
+    /// Ranges of files that cannot be read until they are overwritten.
+    bad_sectors: Vec<(FileId, Range<u64>)>,
     /// Open files of an earlier boot are dead.
     boots: u64,
 }
@@ -84,6 +90,7 @@ impl DiskState {
             lies: false,
             lossy_dirs: None,
             locks: BTreeMap::new(),
+            bad_sectors: Vec::new(),
             boots: 0,
         }
     }
@@ -175,6 +182,15 @@ impl DiskState {
         self.files.is_damaged(is_chosen)
     }
 
+    fn check_readable(&self, id: FileId, position: u64, size_bytes: usize) -> io::Result<()> {
+        let end = position.saturating_add(size_bytes as u64);
+        match self.bad_sectors.iter().any(|(file, bad)| *file == id && bad.start < end && position < bad.end)
+        {
+            true => Err(io::Error::from_raw_os_error(INPUT_OUTPUT_ERROR)),
+            false => Ok(()),
+        }
+    }
+
     /// Whether a call of this kind fails now.
     fn takes_fault(&mut self, fault: DiskFault) -> bool {
         match self.faults.get_mut(&fault) {
@@ -228,7 +244,7 @@ impl SimDisk {
     }
 
     /// Waits while the disk hangs, and as long as a call takes.
-    async fn pass_time(&self, base: std::ops::Range<Duration>, size_bytes: u64) {
+    async fn pass_time(&self, base: Range<Duration>, size_bytes: u64) {
         self.while_hung().await;
         let deadline = {
             let mut state = self.shared.lock();
@@ -283,6 +299,26 @@ impl SimDisk {
     }
 }
 
+impl crate::Host {
+    /// Makes reads of a range of a file fail with `EIO` until the whole range is overwritten. Panics if there is no such file.
+    pub fn make_unreadable(&self, path: &Path, range: Range<u64>) {
+        let disk = &mut self.shared.lock().hosts[self.id].disk;
+        let id = disk.files.resolve(path).expect("the file exists");
+        let end = range.end.min(disk.files.size(id).expect("it is a file"));
+        disk.bad_sectors.push((id, range.start..end));
+    }
+
+    /// Flips the bits of `mask` in one byte of a file, in memory and on the disk. Panics if there is no such byte.
+    pub fn flip_bits(&self, path: &Path, position: u64, mask: u8) {
+        self.shared.lock().hosts[self.id].disk.files.flip_bits(path, position as usize, mask);
+    }
+
+    /// The contents of a file, whether or not a process could read them.
+    pub fn file_contents(&self, path: &Path) -> Option<Vec<u8>> {
+        self.shared.lock().hosts[self.id].disk.files.read_path(path).ok().map(<[u8]>::to_vec)
+    }
+}
+
 impl Disk for SimDisk {
     type File = SimFile;
     type Lock = SimLock;
@@ -303,7 +339,13 @@ impl Disk for SimDisk {
 
     async fn read(&self, path: &Path) -> io::Result<Bytes> {
         self.shared.lock().hosts[self.host].disk.check_handles(path.parent())?;
-        self.waiting("read-file", |files| Ok(Bytes::copy_from_slice(files.read_path(path)?))).await
+        let read = |files: &mut FileSystem| {
+            let id = files.resolve(path)?;
+            Ok((id, Bytes::copy_from_slice(files.read_path(path)?)))
+        };
+        let (id, bytes) = self.waiting("read-file", read).await?;
+        self.shared.lock().hosts[self.host].disk.check_readable(id, 0, bytes.len())?;
+        Ok(bytes)
     }
 
     async fn write_atomic(&self, path: &Path, contents: Bytes) -> io::Result<()> {
@@ -455,6 +497,8 @@ impl File for SimFile {
             if self.lossy && rng.one_in(LOST_ONE_IN) {
                 return Ok(());
             }
+            let end = position + size_bytes as u64;
+            disk.bad_sectors.retain(|(file, bad)| *file != self.id || bad.start < position || end < bad.end);
             disk.files.write(self.id, position, buffers)
         })
     }
@@ -467,6 +511,7 @@ impl File for SimFile {
             if disk.files.is_cold(self.id) || rng.one_in(EVICTED_ONE_IN) {
                 return Ok(None);
             }
+            disk.check_readable(self.id, position, buffer.len())?;
             let bytes = disk.files.read(self.id, position, buffer.len())?;
             buffer[..bytes.len()].copy_from_slice(bytes);
             Ok(Some(bytes.len()))
@@ -498,6 +543,7 @@ impl File for SimFile {
         }
         let mut state = self.disk.shared.lock();
         let disk = self.disk.alive(&mut state)?;
+        disk.check_readable(self.id, position, size_bytes)?;
         disk.files.warm(self.id);
         let bytes = Bytes::copy_from_slice(disk.files.read(self.id, position, size_bytes)?);
         state.event("read", &[self.disk.process, bytes.len() as u64]);

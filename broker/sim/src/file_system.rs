@@ -149,7 +149,7 @@ impl FileSystem {
         }
     }
 
-    fn resolve(&self, path: &Path) -> io::Result<FileId> {
+    pub(crate) fn resolve(&self, path: &Path) -> io::Result<FileId> {
         let mut at = ROOT;
         for name in components(path) {
             let dir = self.dir(at).ok_or_else(|| io::Error::from(io::ErrorKind::NotADirectory))?;
@@ -623,6 +623,16 @@ impl FileSystem {
             };
             self.file(*id).is_ok_and(is_same) && self.chosen(is_chosen).contains(id)
         })
+    }
+
+    /// Flips bits of one byte of a file, in memory and on the disk.
+    pub(crate) fn flip_bits(&mut self, path: &Path, position: usize, mask: u8) {
+        let id = self.resolve(path).expect("the file exists");
+        let file = self.file_mut(id).expect("it is a file");
+        file.bytes[position] ^= mask;
+        if let Some(durable) = file.durable.get_mut(position) {
+            *durable ^= mask;
+        }
     }
 
     /// Flips a bit of a chosen file, in memory and on the disk. Whether there was one.

@@ -42,6 +42,8 @@ mod replicas;
 mod rng;
 #[cfg(feature = "node")]
 mod run;
+#[cfg(feature = "node")]
+mod secured;
 mod sim_env;
 mod timers;
 mod trace;

@@ -75,6 +75,8 @@ pub struct Plan {
     pub(crate) buggifies: bool,
     /// Whether the configuration names the voters, as before KIP-853, and not the metadata log.
     pub(crate) has_static_voters: bool,
+    /// Whether all listeners use SASL, with an authorizer.
+    pub(crate) is_secured: bool,
     /// The log directories of each node.
     pub(crate) log_dirs: &'static [&'static str],
     cluster: ClusterConfig,
@@ -143,6 +145,7 @@ impl Plan {
             has_drifting_clocks: rng.one_in(3),
             buggifies: rng.one_in(2),
             has_static_voters: rng.one_in(5),
+            is_secured: rng.one_in(4),
             cluster,
         }
     }
@@ -176,7 +179,11 @@ impl Plan {
         let listener = |name: &str, role, port| ListenerConfig {
             name: name.to_owned(),
             role,
-            security_protocol: SecurityProtocol::Plaintext,
+            security_protocol: if self.is_secured {
+                SecurityProtocol::SaslPlaintext
+            } else {
+                SecurityProtocol::Plaintext
+            },
             host: String::new(),
             port,
             advertised_host: host_name(node_id),
@@ -207,7 +214,9 @@ impl Plan {
         }
         let controller = |id| ControllerAddress { host: host_name(id), port: CONTROLLER_PORT };
         let span = |from: u64, to: u64| world.random(|rng| Duration::from_millis(rng.range(from..to)));
+        let names = listeners.iter().map(|listener| listener.name.clone());
         NodeConfig {
+            security: if self.is_secured { crate::secured::config(names) } else { Default::default() },
             listeners,
             static_voters: match self.has_static_voters {
                 true => self.controllers().map(|id| (id, controller(id))).collect(),
@@ -231,6 +240,7 @@ impl Plan {
             connection_count_per_ip_max: 1_000,
             retention_check_interval: span(500, 5_000),
             log_check_bytes_per_second: 10 << 20,
+            produce_validation: storage::ProduceValidation::default(),
             cleaner: Some(storage::CleanerConfig::default()),
             cleaner_interval: span(500, 15_000),
             recovery_point_checkpoint_interval: span(500, 10_000),

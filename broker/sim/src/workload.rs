@@ -84,6 +84,7 @@ pub(crate) struct Desk {
     pub(crate) env: SimEnv,
     pub(crate) history: History,
     bootstrap: Vec<String>,
+    is_secured: bool,
     agreement: Agreement,
     /// How many replicas partitions have.
     pub(crate) replicas_count: i16,
@@ -117,6 +118,7 @@ impl Desk {
             env,
             history,
             bootstrap,
+            is_secured: plan.is_secured,
             agreement,
             replicas_count,
             isr_min,
@@ -149,6 +151,7 @@ impl Desk {
             bootstrap: self.bootstrap.clone(),
             connection: ConnectionConfig {
                 connect_timeout: Duration::from_secs(1),
+                sasl: self.is_secured.then(|| crate::secured::login(crate::secured::CLIENT)),
                 ..ConnectionConfig::default()
             },
             request_timeout: REQUEST_TIMEOUT,

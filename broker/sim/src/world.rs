@@ -336,8 +336,8 @@ impl Drop for SeedPrinter<'_> {
 /// One simulated machine. Clones mean the same one.
 #[derive(Clone)]
 pub struct Host {
-    shared: Arc<Shared>,
-    id: HostId,
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) id: HostId,
 }
 
 impl Host {

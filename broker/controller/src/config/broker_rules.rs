@@ -27,6 +27,12 @@ const METRIC_REPORTER: &str = "org.apache.kafka.common.metrics.JmxReporter";
 /// Bytes that each cleaner needs.
 const DEDUPE_BUFFER_BYTES_MIN: i64 = 1024 * 1024;
 
+/// Whether `name` is a key of TLS or SASL, with or without a listener's prefix. Only `server.properties` sets those.
+pub fn is_security_key(name: &str) -> bool {
+    super::broker_key_of_name(name)
+        .is_some_and(|key| key.name.starts_with("ssl.") || key.name.starts_with("sasl."))
+}
+
 /// Judges a new value of a broker's key, which its type and bounds accept.
 ///
 /// # Errors
@@ -45,6 +51,13 @@ pub(crate) fn validate_broker_change(
     };
     let now = |name: &str| set(name).unwrap_or(0);
     let parts = || value.split(',').map(str::trim).filter(|part| !part.is_empty());
+    if is_security_key(name) {
+        // Without the value, which may be a password.
+        return Err(format!(
+            "{name} cannot be changed dynamically; change it in server.properties and restart the broker, or replace the \
+             content of a store's file, which is reloaded automatically"
+        ));
+    }
     match (name, number) {
         (_, Some(size)) if THREAD_POOLS.contains(&name) => {
             let now = now(name);

@@ -6,7 +6,8 @@ use std::sync::LazyLock;
 use super::effective::scaled;
 use super::{ConfigKey, NodeConfigs, topic_key, topic_keys};
 
-/// Judges a topic's complete dynamic configuration, with what the node gives by default.
+/// Judges a topic's complete dynamic configuration, with what the node gives by default. The mirror mark has its
+/// own rules.
 ///
 /// # Errors
 /// A sentence for people; Kafka's code for it is INVALID_CONFIG. Keys that Kafka does not know are refused, and so is
@@ -15,7 +16,7 @@ pub fn validate_topic_configs(
     configs: &BTreeMap<String, String>,
     node: &NodeConfigs<'_>,
 ) -> Result<(), String> {
-    for (name, value) in configs {
+    for (name, value) in configs.iter().filter(|(name, _)| !wire::is_mirror_config(name)) {
         let key = topic_key(name).ok_or_else(|| format!("unknown topic config name: {name}"))?;
         key.parse(value).map_err(|error| error.to_string())?;
     }

@@ -91,7 +91,9 @@ fn every_operation_is_taken_or_refused_as_kafka_does() {
         (BROKER, "1", "foo.bar", SET, Some("1"), ok),
         (BROKER, "1", "ssl.keystore.location", SET, Some("/nope"), request),
         (BROKER, "", "ssl.keystore.location", SET, Some("/nope"), request),
-        (BROKER, "1", "listener.name.plaintext.ssl.keystore.location", SET, Some("/nope"), ok),
+        (BROKER, "1", "listener.name.plaintext.ssl.keystore.location", SET, Some("/nope"), request),
+        (BROKER, "1", "listener.name.plaintext.ssl.client.auth", SET, Some("required"), request),
+        (BROKER, "1", "sasl.enabled.mechanisms", SET, Some("PLAIN"), request),
         // All brokers share one, for the sake of eligible leader replicas.
         (BROKER, "1", "min.insync.replicas", SET, Some("1"), config),
         (BROKER, "1", "min.insync.replicas", DELETE, None, config),

@@ -130,6 +130,19 @@ fn a_broker_that_starts_is_not_displaced() {
     assert_eq!(code(world.register(2, 2).error_code), ErrorCode::None);
 }
 
+/// When a whole cluster stops, no controller is left to end the brokers' sessions.
+#[test]
+fn a_cleanly_stopped_broker_registers_again_within_its_session() {
+    let mut world = World::with_broker();
+    world.start_broker(2, 1);
+    let epoch = world.beat(2).broker_epoch;
+    assert_eq!(
+        code(world.register_after(2, 2, epoch - 1).error_code),
+        ErrorCode::DuplicateBrokerRegistration
+    );
+    assert_eq!(code(world.register_after(2, 2, epoch).error_code), ErrorCode::None);
+}
+
 #[test]
 fn registrations_are_refused_for_kafkas_reasons() {
     let mut world = World::with_broker();

@@ -18,6 +18,7 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 
 use super::disk::MachineFile;
+use super::resolver::Resolver;
 use super::tls::{Tls, TlsReader, TlsWriter};
 use crate::{Conn, ConnReader, ConnWriter, File, Listener, Net, Part};
 
@@ -46,6 +47,8 @@ pub struct MachineNet {
     pub(super) tls: Option<Arc<Tls>>,
     /// What protects the listeners of these names, and connections to them.
     pub(super) listeners: Arc<BTreeMap<String, Arc<Tls>>>,
+    /// Resolves every host name; tokio would do that on the threads that wait for the disk.
+    pub(super) resolver: Arc<Resolver>,
 }
 
 impl Net<MachineFile> for MachineNet {
@@ -62,13 +65,14 @@ impl Net<MachineFile> for MachineNet {
                 bound => bound?,
             }
         } else {
-            TcpListener::bind((host, port)).await?
+            TcpListener::bind(&self.resolver.resolve(host, port).await?[..]).await?
         };
         Ok(MachineListener { listener, tls: self.tls.clone() })
     }
 
     async fn connect(&self, host: &str, port: u16) -> io::Result<MachineConn> {
-        let (stream, peer_addr) = prepared(TcpStream::connect((host, port)).await?)?;
+        let addresses = self.resolver.resolve(host, port).await?;
+        let (stream, peer_addr) = prepared(TcpStream::connect(&addresses[..]).await?)?;
         let stream = match &self.tls {
             None => Stream::Plain(stream),
             Some(tls) => Stream::Tls(tls.connect(host, stream).await?),
@@ -105,7 +109,7 @@ impl Listener<MachineConn> for MachineListener {
                 Ok((stream, peer_addr)) => {
                     let stream = match &self.tls {
                         None => Stream::Plain(stream),
-                        Some(tls) => Stream::Tls(tls.accept(stream)),
+                        Some(tls) => Stream::Tls(tls.accept(stream)?),
                     };
                     return Ok(MachineConn { stream, peer_addr });
                 }
@@ -187,6 +191,20 @@ impl ConnReader for MachineReader {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
                 read => return read,
             }
+        }
+    }
+
+    async fn handshake(&mut self) -> io::Result<()> {
+        match &mut self.0 {
+            Reader::Plain(_) => Ok(()),
+            Reader::Tls(reader) => reader.handshake().await,
+        }
+    }
+
+    fn peer_certificate(&self) -> Option<&[u8]> {
+        match &self.0 {
+            Reader::Plain(_) => None,
+            Reader::Tls(reader) => reader.peer_certificate(),
         }
     }
 }

@@ -13,7 +13,7 @@ use super::{Machine, MachineConn, MachineReader, MachineWriter, run};
 use crate::{Conn, ConnReader, ConnWriter, Disk, Env, File, Listener, Net, OpenMode, Part};
 
 /// Runs `scenario` on two workers in a scratch directory, with a time limit that turns a hang into a failure.
-fn check<F>(scenario: impl FnOnce(Machine, PathBuf) -> F + Send + 'static)
+pub(super) fn check<F>(scenario: impl FnOnce(Machine, PathBuf) -> F + Send + 'static)
 where
     F: Future<Output = ()> + Send + 'static,
 {

@@ -1,6 +1,10 @@
 //! TLS of the machine's connections, with certificates that change while it runs: what is connected already goes on with
 //! those that it began with.
 
+mod explain;
+mod socket;
+mod verify;
+
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -8,22 +12,20 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use bytes::BytesMut;
-use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
-use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use tokio_rustls::rustls::client::{WebPkiServerVerifier, verify_server_cert_signed_by_trust_anchor};
-use tokio_rustls::rustls::crypto::{
-    CryptoProvider, aws_lc_rs, verify_tls12_signature, verify_tls13_signature,
-};
+use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use tokio_rustls::rustls::server::{ParsedCertificate, WebPkiClientVerifier};
-use tokio_rustls::rustls::{
-    ClientConfig, DigitallySignedStruct, Error, RootCertStore, ServerConfig, SignatureScheme,
-};
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use tokio_rustls::rustls::server::WebPkiClientVerifier;
+use tokio_rustls::rustls::{ClientConfig, ServerConfig};
 use tokio_rustls::{Accept, TlsAcceptor, TlsConnector, TlsStream};
+
+use explain::explain;
+use socket::Socket;
+use verify::Verifier;
 
 /// How long the other side may take to show who it is.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(30);
@@ -31,9 +33,11 @@ const HANDSHAKE_LIMIT: Duration = Duration::from_secs(30);
 /// What one side shows and whom it believes, in PEM.
 #[derive(Clone, Copy, Debug)]
 pub struct TlsIdentity<'a> {
-    /// A private key (PKCS #8, PKCS #1 or SEC 1, not encrypted) and its certificates, the own one first.
+    /// A private key (PKCS #8, PKCS #1 or SEC 1, not encrypted) and its certificates, the own one first. A client
+    /// may have none.
     pub keystore: &'a [u8],
-    /// The certificates of authorities; where it is empty, nobody is believed.
+    /// The trusted certificates. If it is empty, no client is trusted, and a server whose name is checked is verified
+    /// against the system's root certificates.
     pub truststore: &'a [u8],
 }
 
@@ -82,7 +86,8 @@ pub struct Tls {
 
 #[derive(Debug)]
 struct Configs {
-    server: Arc<ServerConfig>,
+    /// `None` without a key.
+    server: Option<Arc<ServerConfig>>,
     client: Arc<ClientConfig>,
 }
 
@@ -100,124 +105,98 @@ impl Tls {
     /// # Errors
     /// [`TlsError`]; then the former identity stays.
     pub fn replace(&self, identity: TlsIdentity<'_>) -> Result<(), TlsError> {
-        self.configs.store(Arc::new(Configs::new(self.policy, identity)?));
+        let configs = Configs::new(self.policy, identity)?;
+        if configs.server.is_none() && self.configs.load().server.is_some() {
+            return Err(TlsError::Key(tokio_rustls::rustls::pki_types::pem::Error::NoItemsFound));
+        }
+        self.configs.store(Arc::new(configs));
         Ok(())
     }
 
     /// The server's end of a connection. The handshake is made by whoever reads first.
-    pub(super) fn accept(&self, stream: TcpStream) -> (TlsReader, TlsWriter) {
-        let accept = TlsAcceptor::from(Arc::clone(&self.configs.load().server)).accept(stream);
+    pub(super) fn accept(&self, stream: TcpStream) -> io::Result<(TlsReader, TlsWriter)> {
+        let config = self
+            .configs
+            .load()
+            .server
+            .clone()
+            .ok_or_else(|| io::Error::other("a TLS listener needs a private key"))?;
+        let accept = TlsAcceptor::from(config).accept(Socket::new(stream));
         let (sender, receiver) = oneshot::channel();
         let deadline = Instant::now() + HANDSHAKE_LIMIT;
         let handshake = Handshake { accept: Box::new(accept), deadline, writer: sender };
-        (TlsReader(Reading::Handshake(Some(handshake))), TlsWriter(Writing::Handshake(receiver)))
+        Ok((TlsReader(Reading::Handshake(Some(handshake))), TlsWriter(Writing::Handshake(receiver))))
     }
 
     /// The client's end of a connection, once the server has shown who it is.
     pub(super) async fn connect(&self, host: &str, stream: TcpStream) -> io::Result<(TlsReader, TlsWriter)> {
+        let (reader, writer) = tokio::io::split(self.handshake(host, stream).await?);
+        Ok((TlsReader(Reading::Open(reader, None)), TlsWriter(Writing::Open(writer))))
+    }
+
+    /// The client's end of a connection as a stream, for protocols other than Kafka's.
+    ///
+    /// # Errors
+    /// When the handshake fails.
+    pub async fn wrap(
+        &self,
+        host: &str,
+        stream: TcpStream,
+    ) -> io::Result<impl AsyncRead + AsyncWrite + Send + Unpin + use<>> {
+        self.handshake(host, stream).await
+    }
+
+    async fn handshake(&self, host: &str, stream: TcpStream) -> io::Result<TlsStream<Socket>> {
         let name = match host.parse::<IpAddr>() {
             Ok(address) => ServerName::from(address),
             Err(_) => ServerName::try_from(host.to_owned()).map_err(io::Error::other)?,
         };
         let connector = TlsConnector::from(Arc::clone(&self.configs.load().client));
-        let (reader, writer) = tokio::io::split(TlsStream::from(connector.connect(name, stream).await?));
-        Ok((TlsReader(Reading::Open(reader)), TlsWriter(Writing::Open(writer))))
+        Ok(connector.connect(name, Socket::new(stream)).await.map_err(explain::explain_connect)?.into())
     }
 }
 
 impl Configs {
     fn new(policy: TlsPolicy, identity: TlsIdentity<'_>) -> Result<Self, TlsError> {
         let unusable = |error: &dyn std::fmt::Display| TlsError::Unusable(error.to_string());
-        let key = PrivateKeyDer::from_pem_slice(identity.keystore).map_err(TlsError::Key)?;
-        let chain = certificates("keystore", identity.keystore)?;
-        let mut roots = RootCertStore::empty();
-        if !identity.truststore.is_empty() {
-            for certificate in certificates("truststore", identity.truststore)? {
-                roots.add(certificate).map_err(|error| unusable(&error))?;
-            }
-        }
-        let (roots, provider) = (Arc::new(roots), Arc::new(aws_lc_rs::default_provider()));
-
-        let clients = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
-        let clients = match policy.client_auth {
-            ClientAuth::None => Ok(WebPkiClientVerifier::no_client_auth()),
-            ClientAuth::Requested => clients.allow_unauthenticated().build(),
-            ClientAuth::Required => clients.build(),
+        let provider = Arc::new(aws_lc_rs::default_provider());
+        let trusted = match identity.truststore {
+            [] => Vec::new(),
+            pem => certificates("truststore", pem)?,
         };
-        let server = ServerConfig::builder_with_provider(Arc::clone(&provider))
-            .with_safe_default_protocol_versions()
-            .map_err(|error| unusable(&error))?
-            .with_client_cert_verifier(clients.map_err(|error| unusable(&error))?)
-            .with_single_cert(chain.clone(), key.clone_key())
-            .map_err(|error| unusable(&error))?;
-
-        let servers: Arc<dyn ServerCertVerifier> = match policy.checks_names && !roots.is_empty() {
-            true => WebPkiServerVerifier::builder_with_provider(roots, Arc::clone(&provider))
-                .build()
-                .map_err(|error| unusable(&error))?,
-            false => Arc::new(AnyName { roots, provider: Arc::clone(&provider) }),
-        };
-        let client = ClientConfig::builder_with_provider(provider)
+        let verifier = Arc::new(Verifier::new(trusted, policy, Arc::clone(&provider))?);
+        let client = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
             .map_err(|error| unusable(&error))?
             .dangerous()
-            .with_custom_certificate_verifier(servers)
-            .with_client_auth_cert(chain, key)
-            .map_err(|error| unusable(&error))?;
-        Ok(Self { server: Arc::new(server), client: Arc::new(client) })
+            .with_custom_certificate_verifier(verifier.clone());
+        if identity.keystore.is_empty() {
+            return Ok(Self { server: None, client: Arc::new(client.with_no_client_auth()) });
+        }
+        let key = PrivateKeyDer::from_pem_slice(identity.keystore).map_err(TlsError::Key)?;
+        let chain = certificates("keystore", identity.keystore)?;
+        let clients = match policy.client_auth {
+            ClientAuth::None => WebPkiClientVerifier::no_client_auth(),
+            _ => verifier,
+        };
+        let mut server = ServerConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()
+            .map_err(|error| unusable(&error))?
+            .with_client_cert_verifier(clients)
+            .with_single_cert(chain.clone(), key.clone_key())
+            .map_err(|error| unusable(&explain::describe(&error)))?;
+        if policy.client_auth != ClientAuth::None {
+            // A resumed session would skip the verification of a certificate that has expired since.
+            server.session_storage = Arc::new(tokio_rustls::rustls::server::NoServerSessionStorage {});
+        }
+        let client = client.with_client_auth_cert(chain, key).map_err(|error| unusable(&error))?;
+        Ok(Self { server: Some(Arc::new(server)), client: Arc::new(client) })
     }
 }
 
 fn certificates(what: &'static str, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     certificates.ok().filter(|certificates| !certificates.is_empty()).ok_or(TlsError::Certificate(what))
-}
-
-/// Believes every server with a certificate of these authorities, whatever its name.
-#[derive(Debug)]
-struct AnyName {
-    roots: Arc<RootCertStore>,
-    provider: Arc<CryptoProvider>,
-}
-
-impl ServerCertVerifier for AnyName {
-    fn verify_server_cert(
-        &self,
-        end_entity: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        _server_name: &ServerName<'_>,
-        _ocsp_response: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        let certificate = ParsedCertificate::try_from(end_entity)?;
-        let algorithms = self.provider.signature_verification_algorithms.all;
-        verify_server_cert_signed_by_trust_anchor(&certificate, &self.roots, intermediates, now, algorithms)?;
-        Ok(ServerCertVerified::assertion())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        let algorithms = &self.provider.signature_verification_algorithms;
-        verify_tls12_signature(message, certificate, signature, algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        let algorithms = &self.provider.signature_verification_algorithms;
-        verify_tls13_signature(message, certificate, signature, algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.provider.signature_verification_algorithms.supported_schemes()
-    }
 }
 
 /// The incoming direction.
@@ -228,13 +207,14 @@ pub(super) struct TlsReader(Reading);
 enum Reading {
     /// `None` once it has failed.
     Handshake(Option<Handshake>),
-    Open(ReadHalf<TlsStream<TcpStream>>),
+    /// With the client's certificate.
+    Open(ReadHalf<TlsStream<Socket>>, Option<CertificateDer<'static>>),
 }
 
 struct Handshake {
-    accept: Box<Accept<TcpStream>>,
+    accept: Box<Accept<Socket>>,
     deadline: Instant,
-    writer: oneshot::Sender<WriteHalf<TlsStream<TcpStream>>>,
+    writer: oneshot::Sender<WriteHalf<TlsStream<Socket>>>,
 }
 
 impl std::fmt::Debug for Handshake {
@@ -244,32 +224,39 @@ impl std::fmt::Debug for Handshake {
 }
 
 impl TlsReader {
+    pub(super) fn peer_certificate(&self) -> Option<&[u8]> {
+        match &self.0 {
+            Reading::Open(_, certificate) => certificate.as_deref(),
+            Reading::Handshake(_) => None,
+        }
+    }
+
     /// As [`ConnReader::read`](crate::ConnReader::read).
     pub(super) async fn read(&mut self, buffer: &mut BytesMut) -> io::Result<usize> {
-        loop {
-            match &mut self.0 {
-                Reading::Open(reader) => {
-                    return match reader.read_buf(buffer).await {
-                        // Frames say themselves how long they are, so that nobody gains by cutting them short.
-                        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(0),
-                        read => read,
-                    };
-                }
-                Reading::Handshake(None) => return Err(io::Error::other("the TLS handshake has failed")),
-                Reading::Handshake(Some(handshake)) => {
-                    let outcome = timeout_at(handshake.deadline, &mut handshake.accept).await;
-                    let Reading::Handshake(handshake) = &mut self.0 else { continue };
-                    let Some(handshake) = handshake.take() else { continue };
-                    let stream = outcome.map_err(|_| {
-                        io::Error::new(io::ErrorKind::TimedOut, "the TLS handshake takes too long")
-                    })??;
-                    let (reader, writer) = tokio::io::split(TlsStream::from(stream));
-                    // Whoever would write may have gone.
-                    drop(handshake.writer.send(writer));
-                    self.0 = Reading::Open(reader);
-                }
-            }
+        self.handshake().await?;
+        let Reading::Open(reader, _) = &mut self.0 else { unreachable!("the handshake has succeeded") };
+        match reader.read_buf(buffer).await {
+            // Frames say themselves how long they are, so that nobody gains by cutting them short.
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(0),
+            read => read.map_err(explain),
         }
+    }
+
+    /// As [`ConnReader::handshake`](crate::ConnReader::handshake).
+    pub(super) async fn handshake(&mut self) -> io::Result<()> {
+        let Reading::Handshake(slot) = &mut self.0 else { return Ok(()) };
+        let failed = || io::Error::other("the TLS handshake has failed");
+        let handshake = slot.as_mut().ok_or_else(failed)?;
+        let outcome = timeout_at(handshake.deadline, &mut handshake.accept).await;
+        let handshake = slot.take().ok_or_else(failed)?;
+        let too_slow = |_| io::Error::new(io::ErrorKind::TimedOut, "the TLS handshake takes too long");
+        let stream = outcome.map_err(too_slow)?.map_err(explain)?;
+        let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first).cloned();
+        let (reader, writer) = tokio::io::split(TlsStream::from(stream));
+        // Whoever would write may have gone.
+        drop(handshake.writer.send(writer));
+        self.0 = Reading::Open(reader, certificate);
+        Ok(())
     }
 }
 
@@ -279,8 +266,8 @@ pub(super) struct TlsWriter(Writing);
 
 #[derive(Debug)]
 enum Writing {
-    Handshake(oneshot::Receiver<WriteHalf<TlsStream<TcpStream>>>),
-    Open(WriteHalf<TlsStream<TcpStream>>),
+    Handshake(oneshot::Receiver<WriteHalf<TlsStream<Socket>>>),
+    Open(WriteHalf<TlsStream<Socket>>),
 }
 
 impl TlsWriter {

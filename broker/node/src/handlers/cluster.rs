@@ -95,7 +95,7 @@ pub(crate) async fn describe_quorum<E: Env>(
     // Its leader alone knows how far the others are.
     if call.broker.metadata.describe().is_none()
         && call.listener() == wire::frame::Listener::Broker
-        && let Ok(response) = call.broker.forward(&request, call.version()).await
+        && let Ok(response) = call.forward(&request, std::time::Duration::ZERO).await
     {
         return response;
     }

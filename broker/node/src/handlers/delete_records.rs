@@ -58,7 +58,7 @@ fn begin<E: Env>(
     partition.check_leader(-1)?;
     let start = partition.with(|log| {
         let policy = log.config().cleanup_policy;
-        if policy.compact && !policy.delete {
+        if policy.compact && !policy.delete || log.config().mirror_link.is_some() {
             return Err(ErrorCode::PolicyViolation);
         }
         let offset = (asked.offset != HIGH_WATERMARK).then_some(Offset(asked.offset));

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use env::Env;
 use image::{MetadataImage, TopicImage};
 use model::{ErrorCode, NodeId, Uuid};
+use security::acl::{Operation, ResourceType};
 use wire::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
 };
@@ -37,6 +38,16 @@ pub(crate) async fn handle<E: Env>(
     let mut room =
         usize::try_from(request.response_partition_limit).unwrap_or(0).clamp(1, PARTITION_COUNT_MAX);
     let mut response = DescribeTopicPartitionsResponse::default();
+    let mut denied = Vec::new();
+    if let Some(access) = call.access() {
+        names.retain(|name| match asks_for_all {
+            true => access.reveals(Operation::Describe, ResourceType::Topic, name),
+            false => {
+                let checked = access.check_topic(Operation::Describe, name, model::Uuid::ZERO);
+                checked.map_err(|error| denied.push(hidden((*name).to_owned(), error))).is_ok()
+            }
+        });
+    }
     for name in names {
         let Some(topic) = image.topic(name) else {
             let error = match model::validate_topic_name(name) {
@@ -62,6 +73,7 @@ pub(crate) async fn handle<E: Env>(
             break;
         }
     }
+    response.topics.extend(denied);
     response
 }
 
@@ -118,14 +130,17 @@ fn failed(name: String, error: ErrorCode) -> DescribeTopicPartitionsResponseTopi
     }
 }
 
+/// A failed topic whose authorized operations are not reported either.
+fn hidden(name: String, error: ErrorCode) -> DescribeTopicPartitionsResponseTopic {
+    DescribeTopicPartitionsResponseTopic {
+        topic_authorized_operations: super::metadata::NO_OPERATIONS,
+        ..failed(name, error)
+    }
+}
+
 fn refused(names: impl Iterator<Item = String>, error: ErrorCode) -> DescribeTopicPartitionsResponse {
     DescribeTopicPartitionsResponse {
-        topics: names
-            .map(|name| DescribeTopicPartitionsResponseTopic {
-                topic_authorized_operations: super::metadata::NO_OPERATIONS,
-                ..failed(name, error)
-            })
-            .collect(),
+        topics: names.map(|name| hidden(name, error)).collect(),
         ..DescribeTopicPartitionsResponse::default()
     }
 }

@@ -1,5 +1,4 @@
-//! Envelope: a request that a broker passes on for its client (KIP-590). Our brokers pass requests on as they are; Apache
-//! Kafka's wrap them. For whom it is asked means nothing yet: everybody may do everything.
+//! Envelope: a request that a broker forwards for its client (KIP-590). It is authorized and throttled as the client's.
 
 use bytes::{Bytes, BytesMut};
 use env::{Env, Part};
@@ -9,6 +8,7 @@ use wire::{ApiKey, EnvelopeRequest, EnvelopeResponse};
 
 use crate::connection::Answer;
 use crate::dispatch::{Call, Outcome, is_routed, route};
+use crate::forwarding::requester_of;
 
 /// What may be wrapped: what brokers cannot answer themselves.
 const FORWARDABLE: &[ApiKey] = &[
@@ -17,6 +17,10 @@ const FORWARDABLE: &[ApiKey] = &[
     ApiKey::CreatePartitions,
     ApiKey::AlterConfigs,
     ApiKey::IncrementalAlterConfigs,
+    ApiKey::CreateAcls,
+    ApiKey::DeleteAcls,
+    ApiKey::AlterClientQuotas,
+    ApiKey::AlterUserScramCredentials,
     ApiKey::ElectLeaders,
     ApiKey::AlterPartitionReassignments,
     ApiKey::ListPartitionReassignments,
@@ -26,6 +30,7 @@ const FORWARDABLE: &[ApiKey] = &[
     ApiKey::AllocateProducerIds,
     ApiKey::AddRaftVoter,
     ApiKey::RemoveRaftVoter,
+    ApiKey::AlterMirrorTopics,
 ];
 
 pub(crate) async fn handle<E: Env>(call: Call<E>, request: EnvelopeRequest) -> EnvelopeResponse {
@@ -41,13 +46,14 @@ async fn answer<E: Env>(call: Call<E>, request: EnvelopeRequest) -> Result<Bytes
     if !call.broker.metadata.is_active() {
         return Err(ErrorCode::NotController);
     }
+    let requester = requester_of(&request)?.into();
     let Ok((head, body)) = frame::decode_request(request.request_data) else {
         return Err(ErrorCode::UnsupportedVersion);
     };
     if !FORWARDABLE.contains(&head.api_key) {
         return Err(ErrorCode::InvalidRequest);
     }
-    let call = Call { head, ..call };
+    let call = Call { head, requester, is_forwarded: true, ..call };
     if !is_routed(&call) {
         return Err(ErrorCode::UnsupportedVersion);
     }

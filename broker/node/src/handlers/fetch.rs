@@ -4,20 +4,23 @@
 
 mod read;
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use env::Env;
 use model::{BrokerEpoch, ErrorCode, NodeId};
+use security::acl::Operation;
+use security::quota::QuotaKind;
 use wire::fetch_response::{AbortedTransaction, FetchableTopicResponse, PartitionData};
-use wire::frame::RequestHead;
-use wire::{Decoder, FetchRequest, FetchResponse, Records};
+use wire::{FetchRequest, FetchResponse, Records};
 
+use crate::authorization::Access;
 use crate::broker::Broker;
 use crate::connection::Answer;
-use crate::dispatch::{self, Call, Outcome};
+use crate::dispatch::{self, Call, Outcome, Reply};
 use crate::fetch_session::{FetchContext, PartitionAnswer, PartitionFetch, SessionRequest, TopicKey};
 use crate::metrics::Traffic;
-use read::{Limits, PartitionRead, read_enough};
+use read::{Limits, PartitionRead, read_allowed};
 
 /// The first version that names topics by id.
 const TOPIC_ID_VERSION: i16 = 13;
@@ -26,33 +29,44 @@ const REPLICA_CHOICE_VERSION: i16 = 11;
 /// Reads what is committed only (KIP-98).
 const READ_COMMITTED: i8 = 1;
 
-pub(crate) fn handle<E: Env>(call: Call<E>, body: Decoder) -> Outcome<E> {
-    let request = match dispatch::decode_body::<FetchRequest>(body, call.version()) {
-        Ok(request) => request,
-        Err(reason) => return Outcome::Malformed(reason),
-    };
-    dispatch::start(async move { fetch(&call, request).await })
+pub(crate) fn handle<E: Env>(
+    call: Call<E>,
+    request: FetchRequest,
+    reply: Reply<FetchRequest, E>,
+) -> Outcome<E> {
+    dispatch::start(async move { fetch(&call, request, reply).await })
 }
 
-async fn fetch<E: Env>(call: &Call<E>, request: FetchRequest) -> Option<Answer<E>> {
-    let Call { broker, peer, head, memory } = call;
+async fn fetch<E: Env>(
+    call: &Call<E>,
+    request: FetchRequest,
+    reply: Reply<FetchRequest, E>,
+) -> Option<Answer<E>> {
+    let Call { broker, peer, head, memory, .. } = call;
     let uses_topic_ids = head.api_version >= TOPIC_ID_VERSION;
     let replica_id =
         if head.api_version >= 15 { request.replica_state.replica_id } else { request.replica_id };
     let replica = (NodeId(replica_id), BrokerEpoch(request.replica_state.replica_epoch));
-    let follower = (replica_id >= 0).then_some(replica);
-    let fail = |error: ErrorCode| {
-        let response = FetchResponse { error_code: error.code(), ..FetchResponse::default() };
-        dispatch::encode::<FetchRequest, E>(head.api_version, head.correlation_id, &response, &[])
-    };
+    let access = call.access();
+    let is_denied_replica = replica_id >= 0
+        && access.as_ref().is_some_and(|access| !access.check_cluster(Operation::ClusterAction));
+    let follower = (replica_id >= 0 && !is_denied_replica).then_some(replica);
+    let failure = |error: ErrorCode| FetchResponse { error_code: error.code(), ..FetchResponse::default() };
     if follower.is_some() && !broker.may_replicate_by(&peer.listener) {
-        tracing::warn!(peer = %peer.address, replica_id, "somebody would replicate by a listener of clients");
-        return fail(ErrorCode::ClusterAuthorizationFailed);
+        tracing::warn!(peer = %peer.address, replica_id, "rejected a replica fetch on a client listener");
+        return reply.encode(failure(ErrorCode::ClusterAuthorizationFailed), &[]);
     }
+    peer.is_replica.store(follower.is_some(), Ordering::Relaxed);
+    // A response far beyond the quota would mute the connection for longer than the client waits.
+    let quota = call.remaining_quota(QuotaKind::Fetch).filter(|_| follower.is_none());
+    let bytes_max = request
+        .max_bytes
+        .min(broker.config.fetch_bytes_max)
+        .min(quota.map_or(i32::MAX, |bytes| bytes.max(1.0) as i32));
     let may_choose = follower.is_none() && head.api_version >= REPLICA_CHOICE_VERSION;
     let limits = Limits {
-        bytes_max: request.max_bytes.min(broker.config.fetch_bytes_max).max(0) as u64,
-        bytes_min: i64::from(request.min_bytes.min(request.max_bytes).min(broker.config.fetch_bytes_max)),
+        bytes_max: bytes_max.max(0) as u64,
+        bytes_min: i64::from(request.min_bytes.min(bytes_max)),
         wait_max: Duration::from_millis(request.max_wait_ms.max(0) as u64),
         reads_committed: request.isolation_level == READ_COMMITTED,
         follower,
@@ -72,11 +86,33 @@ async fn fetch<E: Env>(call: &Call<E>, request: FetchRequest) -> Option<Answer<E
         Ok(context) => context,
         Err(error) => {
             tracing::debug!(%error, session_epoch, "fetch session");
-            return fail(error);
+            return reply.encode(failure(error), &[]);
         }
     };
-    let reads = read_enough(broker, memory, context.partitions(), &limits).await;
-    respond(broker, head, &context, uses_topic_ids, follower.map(|(id, _)| id), reads)
+    let denials = match access.filter(|_| follower.is_none()) {
+        Some(access) => denials(&access, context.partitions(), is_denied_replica),
+        None => Vec::new(),
+    };
+    let reads = read_allowed(broker, memory, context.partitions(), &denials, &limits).await;
+    respond(broker, reply, &context, uses_topic_ids, follower.map(|(id, _)| id), reads)
+}
+
+/// For each partition, why the client may not read it.
+fn denials(
+    access: &Access,
+    partitions: &[PartitionFetch],
+    is_denied_replica: bool,
+) -> Vec<Option<ErrorCode>> {
+    let of_topics = partitions.chunk_by(|one, other| one.topic == other.topic).flat_map(|partitions| {
+        let denial = match &partitions[0].topic {
+            _ if is_denied_replica => Some(ErrorCode::TopicAuthorizationFailed),
+            TopicKey::Name(name) => access.check_topic(Operation::Read, name, model::Uuid::ZERO).err(),
+            TopicKey::Id(model::Uuid::ZERO) => Some(ErrorCode::UnknownTopicId),
+            TopicKey::Id(id) => access.check_topic(Operation::Read, "", *id).err(),
+        };
+        std::iter::repeat_n(denial, partitions.len())
+    });
+    of_topics.collect()
 }
 
 /// Whom a client in this rack would rather read from than from this broker.
@@ -124,12 +160,15 @@ fn session_request(request: FetchRequest, uses_topic_ids: bool) -> SessionReques
 
 fn respond<E: Env>(
     broker: &Broker<E>,
-    head: &RequestHead,
+    mut reply: Reply<FetchRequest, E>,
     context: &FetchContext,
     uses_topic_ids: bool,
     follower: Option<NodeId>,
     reads: Vec<PartitionRead<E>>,
 ) -> Option<Answer<E>> {
+    if follower.is_none() {
+        reply.charge(QuotaKind::Fetch, reads.iter().map(|read| read.size_bytes).sum());
+    }
     let answers: Vec<_> = reads.iter().map(PartitionRead::for_session).collect();
     let (session_id, named) = broker.fetch_sessions.finish(
         context,
@@ -166,7 +205,7 @@ fn respond<E: Env>(
             _ => response.responses.push(FetchableTopicResponse { topic, topic_id, partitions: vec![data] }),
         }
     }
-    dispatch::encode::<FetchRequest, E>(head.api_version, head.correlation_id, &response, &files)
+    reply.encode(response, &files)
 }
 
 fn partition_data<E: Env>(partition_index: i32, read: &PartitionRead<E>, file_id: u32) -> PartitionData {

@@ -73,8 +73,8 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
     if broker.image().topic(OFFSETS_TOPIC).is_none() {
         let created = create_implicitly(broker, offsets_topic(broker)).await;
         if !matches!(created, ErrorCode::None | ErrorCode::TopicAlreadyExists) {
-            let message = format!("{OFFSETS_TOPIC} cannot be created: {created}");
-            tracing::warn!(error = %created, "create {OFFSETS_TOPIC}");
+            let message = creation_failure(created, broker.config.offsets_topic_replication_factor);
+            tracing::warn!(error = %message, "failed to create {OFFSETS_TOPIC}; consumer groups are unavailable");
             return refused(key, ErrorCode::CoordinatorNotAvailable, &message);
         }
     }
@@ -96,6 +96,17 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
             error_message: Some(no_error_message(call.version()).to_owned()),
         },
         None => refused(key, ErrorCode::CoordinatorNotAvailable, "the coordinator has no leader"),
+    }
+}
+
+/// Why the offsets topic cannot be created, for the client and for the log.
+fn creation_failure(error: ErrorCode, replication_factor: i16) -> String {
+    match error {
+        ErrorCode::InvalidReplicationFactor => format!(
+            "{OFFSETS_TOPIC} cannot be created: offsets.topic.replication.factor is {replication_factor}, but \
+             fewer brokers are available; start more brokers, or lower that setting and restart the broker"
+        ),
+        _ => format!("{OFFSETS_TOPIC} cannot be created: {error}"),
     }
 }
 

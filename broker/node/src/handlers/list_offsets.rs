@@ -153,6 +153,12 @@ async fn by_time<E: Env>(
         Some(timestamp) => storage::offset_for_timestamp(&**partition, timestamp).await,
         None => storage::max_timestamp_offset(&**partition).await,
     };
+    let found = match found {
+        Ok(Some(record)) => {
+            storage::verify_again(&**partition, record.offset, 0).await.map(|()| Some(record))
+        }
+        found => found,
+    };
     found.map_err(|error| {
         broker.failure.read_failed(partition, &error);
         error.code()

@@ -20,7 +20,7 @@ const ALLOWS_CREATION_VERSION: i16 = 4;
 /// The first version whose topics may have no name.
 const NULL_NAME_VERSION: i16 = 12;
 /// The operations on a topic (KIP-430), as bits: read, write, create, delete, alter, describe, describe configs, alter
-/// configs. There is no authorizer yet, so that all are allowed.
+/// configs. Authorization removes those that the principal lacks.
 pub(super) const TOPIC_OPERATIONS: i32 =
     1 << 3 | 1 << 4 | 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8 | 1 << 10 | 1 << 11;
 /// The operations on the cluster: create, alter, describe, cluster action, describe configs, alter configs, idempotent
@@ -89,11 +89,19 @@ async fn one_topic<E: Env>(
     if let Some(known) = image.topic(&name) {
         return known_topic(&image, known, call, operations);
     }
-    if validate_topic_name(&name).is_err() {
-        return failed_topic(name, Uuid::ZERO, ErrorCode::InvalidTopicException);
+    let may_create = may_create && broker.config.auto_create_topics;
+    if may_create && call.access().is_some_and(|access| !access.check_topic_creation(&name)) {
+        return failed_topic(name, Uuid::ZERO, ErrorCode::TopicAuthorizationFailed);
     }
-    if !may_create || !broker.config.auto_create_topics {
-        return failed_topic(name, Uuid::ZERO, ErrorCode::UnknownTopicOrPartition);
+    let missing = |name, error| MetadataResponseTopic {
+        topic_authorized_operations: operations,
+        ..failed_topic(name, Uuid::ZERO, error)
+    };
+    if validate_topic_name(&name).is_err() {
+        return missing(name, ErrorCode::InvalidTopicException);
+    }
+    if !may_create {
+        return missing(name, ErrorCode::UnknownTopicOrPartition);
     }
     let created = create_implicitly(broker, implicit_topic(broker, &name)).await;
     let image = broker.image();
@@ -103,13 +111,13 @@ async fn one_topic<E: Env>(
         }
         // What Kafka says while it creates a topic, and clients take as a reason to ask again.
         (ErrorCode::None | ErrorCode::TopicAlreadyExists, None) => {
-            failed_topic(name, Uuid::ZERO, ErrorCode::UnknownTopicOrPartition)
+            missing(name, ErrorCode::UnknownTopicOrPartition)
         }
-        (error @ ErrorCode::InvalidTopicException, _) => failed_topic(name, Uuid::ZERO, error),
+        (error @ ErrorCode::InvalidTopicException, _) => missing(name, error),
         // Any other error would have librdkafka drop what it holds for the topic.
         (error, _) => {
             tracing::debug!(topic = name, %error, "a topic that a client wants cannot be created now");
-            failed_topic(name, Uuid::ZERO, ErrorCode::UnknownTopicOrPartition)
+            missing(name, ErrorCode::UnknownTopicOrPartition)
         }
     }
 }

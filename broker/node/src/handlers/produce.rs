@@ -10,13 +10,15 @@ use bytes::Bytes;
 use env::Env;
 use model::{ErrorCode, Instant, TimestampMs};
 use records::InvalidProduce;
+use security::acl::Operation;
+use security::quota::QuotaKind;
 use storage::{AppendError, LogAccess, LogError, ProducedBatch};
 use wire::frame::RequestHead;
 use wire::produce_response::{BatchIndexAndErrorMessage, PartitionProduceResponse, TopicProduceResponse};
-use wire::{Decoder, ProduceRequest, ProduceResponse};
+use wire::{ProduceRequest, ProduceResponse};
 
 use crate::broker::Broker;
-use crate::dispatch::{self, Call, Outcome};
+use crate::dispatch::{self, Call, Outcome, Reply};
 use crate::fetch_session::TopicKey;
 use crate::metrics::Traffic;
 use crate::partition::{Partition, PartitionError, Written};
@@ -47,11 +49,19 @@ enum Appended<E: Env> {
     ToValidate(Arc<Partition<E>>, Bytes, i32),
 }
 
-pub(crate) fn handle<E: Env>(call: Call<E>, body: Decoder) -> Outcome<E> {
-    let request = match dispatch::decode_body::<ProduceRequest>(body, call.version()) {
-        Ok(request) => request,
-        Err(reason) => return Outcome::Malformed(reason),
-    };
+pub(crate) fn handle<E: Env>(
+    call: Call<E>,
+    request: ProduceRequest,
+    mut reply: Reply<ProduceRequest, E>,
+) -> Outcome<E> {
+    let access = call.access();
+    let denial = access.as_ref().and_then(|access| access.check_transaction(&request).err());
+    let records = request
+        .topic_data
+        .iter()
+        .flat_map(|topic| &topic.partition_data)
+        .filter_map(|data| data.records.as_ref()?.as_bytes());
+    reply.charge(QuotaKind::Produce, records.map(|records| records.len() as u64).sum());
     let Call { broker, head, .. } = call;
     let acks = request.acks;
     let timeout = Duration::from_millis(request.timeout_ms.max(0) as u64);
@@ -59,7 +69,13 @@ pub(crate) fn handle<E: Env>(call: Call<E>, body: Decoder) -> Outcome<E> {
     let mut topics = Vec::with_capacity(request.topic_data.len());
     for topic in request.topic_data {
         let mut partitions = Vec::with_capacity(topic.partition_data.len());
+        let denial = denial
+            .or_else(|| access.as_ref()?.check_topic(Operation::Write, &topic.name, topic.topic_id).err());
         for data in &topic.partition_data {
+            if let Some(error) = denial {
+                partitions.push(failed(data.index, error));
+                continue;
+            }
             let partition = match head.api_version {
                 TOPIC_ID_VERSION.. => broker.partitions.by_id(topic.topic_id, data.index),
                 _ => broker.partitions.by_name(&topic.name, data.index),
@@ -110,7 +126,7 @@ pub(crate) fn handle<E: Env>(call: Call<E>, body: Decoder) -> Outcome<E> {
             }
             responses.push(TopicProduceResponse { name, topic_id, partition_responses });
         }
-        respond::<E>(&head, acks, responses)
+        respond(reply, acks, responses)
     };
     match dispatch::start(answer) {
         Outcome::Later(answer) if !all_appended => Outcome::Blocked(answer),
@@ -120,7 +136,7 @@ pub(crate) fn handle<E: Env>(call: Call<E>, body: Decoder) -> Outcome<E> {
 
 /// The answer's bytes. With `acks=0` the client reads none: an error can only be told by closing the connection.
 fn respond<E: Env>(
-    head: &RequestHead,
+    reply: Reply<ProduceRequest, E>,
     acks: i16,
     responses: Vec<TopicProduceResponse>,
 ) -> Option<crate::connection::Answer<E>> {
@@ -128,8 +144,7 @@ fn respond<E: Env>(
         let mut partitions = responses.iter().flat_map(|topic| &topic.partition_responses);
         return partitions.all(|partition| partition.error_code == 0).then(Vec::new);
     }
-    let response = ProduceResponse { responses, ..ProduceResponse::default() };
-    dispatch::encode::<ProduceRequest, E>(head.api_version, head.correlation_id, &response, &[])
+    reply.encode(ProduceResponse { responses, ..ProduceResponse::default() }, &[])
 }
 
 fn append<E: Env>(

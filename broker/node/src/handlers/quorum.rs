@@ -8,10 +8,10 @@ use model::{ErrorCode, LeaderEpoch, NodeId, Offset, Uuid};
 use quorum::{Fetched, LogEnd, ReplicaKey, Reply, ReplyContent, Request};
 use storage::{ReadRequest, SnapshotId};
 use wire::{
-    BeginQuorumEpochRequest, BeginQuorumEpochResponse, Decoder, EndQuorumEpochRequest,
-    EndQuorumEpochResponse, FetchRequest, FetchResponse, FetchSnapshotRequest, FetchSnapshotResponse,
-    Records, VoteRequest, VoteResponse, begin_quorum_epoch_response, end_quorum_epoch_response,
-    fetch_response, fetch_snapshot_request, fetch_snapshot_response, vote_response,
+    BeginQuorumEpochRequest, BeginQuorumEpochResponse, EndQuorumEpochRequest, EndQuorumEpochResponse,
+    FetchRequest, FetchResponse, FetchSnapshotRequest, FetchSnapshotResponse, Records, VoteRequest,
+    VoteResponse, begin_quorum_epoch_response, end_quorum_epoch_response, fetch_response,
+    fetch_snapshot_request, fetch_snapshot_response, vote_response,
 };
 
 use crate::connection::Answer;
@@ -177,11 +177,13 @@ pub(crate) async fn end_epoch<E: Env>(
 }
 
 /// Fetch on a controller's listener: the metadata log for the quorum's other nodes.
-pub(crate) fn fetch<E: Env>(call: Call<E>, body: Decoder) -> Outcome<E> {
-    match dispatch::decode_body::<FetchRequest>(body, call.version()) {
-        Ok(request) => dispatch::start(fetch_metadata(call, request)),
-        Err(reason) => Outcome::Malformed(reason),
-    }
+/// The controller's listener has no quotas, and a denial is complete, so the reply has nothing to add.
+pub(crate) fn fetch<E: Env>(
+    call: Call<E>,
+    request: FetchRequest,
+    _: dispatch::Reply<FetchRequest, E>,
+) -> Outcome<E> {
+    dispatch::start(fetch_metadata(call, request))
 }
 
 async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Option<Answer<E>> {
@@ -198,6 +200,10 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
     match (checked, asked) {
         (Ok(()), Some(asked)) => {
             let id = request.replica_id.max(request.replica_state.replica_id);
+            // A broker fetches from a new leader at once, and sends its first heartbeat up to an interval later.
+            if let Some(other) = call.broker.image().cluster.brokers.get(&NodeId(id)) {
+                *call.peer.broker.lock() = Some((other.id, other.epoch));
+            }
             let epoch = LeaderEpoch(asked.last_fetched_epoch);
             let fetch = Request::Fetch {
                 epoch: LeaderEpoch(asked.current_leader_epoch),

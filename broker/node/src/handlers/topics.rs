@@ -10,13 +10,18 @@ use wire::{
     DeleteTopicsRequest, DeleteTopicsResponse,
 };
 
+use super::mutation_quota::decide_within_quota;
 use crate::dispatch::Call;
 
 pub(crate) async fn create<E: Env>(call: Call<E>, request: CreateTopicsRequest) -> CreateTopicsResponse {
     let broker = &call.broker;
     let mut random = || broker.env.random_u64();
     let decided = call
-        .decide(&request, |context| controller::decide_create_topics(context, &request, &mut random))
+        .decide(&request, |context| {
+            decide_within_quota(&call, context, &request, |request| {
+                controller::decide_create_topics(context, request, &mut random)
+            })
+        })
         .await;
     decided.unwrap_or_else(|error| CreateTopicsResponse {
         topics: request
@@ -35,8 +40,13 @@ pub(crate) async fn create<E: Env>(call: Call<E>, request: CreateTopicsRequest) 
 
 pub(crate) async fn delete<E: Env>(call: Call<E>, request: DeleteTopicsRequest) -> DeleteTopicsResponse {
     let version = call.version();
-    let decided =
-        call.decide(&request, |context| controller::decide_delete_topics(context, &request, version)).await;
+    let decided = call
+        .decide(&request, |context| {
+            decide_within_quota(&call, context, &request, |request| {
+                controller::decide_delete_topics(context, request, version)
+            })
+        })
+        .await;
     decided.unwrap_or_else(|error| {
         let failed = |name: Option<String>, topic_id| DeletableTopicResult {
             name,
@@ -60,7 +70,11 @@ pub(crate) async fn create_partitions<E: Env>(
     let broker = &call.broker;
     let mut random = || broker.env.random_u64();
     let decided = call
-        .decide(&request, |context| controller::decide_create_partitions(context, &request, &mut random))
+        .decide(&request, |context| {
+            decide_within_quota(&call, context, &request, |request| {
+                controller::decide_create_partitions(context, request, &mut random)
+            })
+        })
         .await;
     decided.unwrap_or_else(|error| CreatePartitionsResponse {
         results: request

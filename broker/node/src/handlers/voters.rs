@@ -72,7 +72,7 @@ pub(crate) async fn add<E: Env>(call: Call<E>, request: AddRaftVoterRequest) -> 
         ..AddRaftVoterResponse::default()
     };
     if is_forwarded(&call) {
-        let forwarded = call.broker.forward(&request, call.version()).await;
+        let forwarded = call.forward(&request, Duration::ZERO).await;
         return forwarded.unwrap_or_else(|error| answer(error.code()));
     }
     answer(added(&call, request).await.err().unwrap_or(ErrorCode::None))
@@ -107,7 +107,7 @@ pub(crate) async fn remove<E: Env>(
         ..RemoveRaftVoterResponse::default()
     };
     if is_forwarded(&call) {
-        let forwarded = call.broker.forward_with_grace(&request, call.version(), RESIGNATION_GRACE).await;
+        let forwarded = call.forward(&request, RESIGNATION_GRACE).await;
         return forwarded.unwrap_or_else(|error| answer(error.code()));
     }
     let removed = async {

@@ -1,6 +1,5 @@
 //! What a node does for the whole cluster while it leads the quorum: it is the active controller.
 
-use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,8 +7,7 @@ use controller::{
     Heartbeats, Upkeep, decide_activation, decide_fence_stale_brokers, decide_register_controller,
     no_op_record,
 };
-use env::{Env, Net};
-use model::{BrokerEpoch, NodeId};
+use env::Env;
 use storage::LogAccess;
 
 use crate::broker::Broker;
@@ -17,8 +15,6 @@ use crate::metadata_log::{RecordError, Records};
 
 /// How often the active controller looks for what is due, at the least.
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
-/// When a broker is looked for whose connection has ended: a process that ends may close its sockets in any order.
-const LOOKS_AFTER: [Duration; 3] = [Duration::ZERO, Duration::from_millis(20), Duration::from_millis(200)];
 
 impl<E: Env> Broker<E> {
     /// Takes over whenever this node comes to lead the quorum. `bootstrap` is what an empty log begins with.
@@ -37,7 +33,7 @@ impl<E: Env> Broker<E> {
                 // Some may have ended with the controller before.
                 for broker in self.image().cluster.brokers.values() {
                     let (this, node, epoch) = (Arc::clone(&self), broker.id, broker.epoch);
-                    self.spawn("look-after-broker", async move { this.look_after(node, epoch).await });
+                    self.spawn("probe-liveness", async move { this.probe_liveness(node, epoch).await });
                 }
                 while env::timeout(&self.env, self.next_look(), led.changed()).await.is_none() {
                     if let Err(error) = self.fence_silent_brokers().await {
@@ -107,33 +103,7 @@ impl<E: Env> Broker<E> {
         })
     }
 
-    /// Ends a broker's session at once when nobody listens any more where it did: its process has ended. One that cannot be reached
-    /// may come back before its session ends.
-    pub(crate) async fn look_after(&self, node: NodeId, epoch: BrokerEpoch) {
-        for after in LOOKS_AFTER {
-            self.env.sleep(after).await;
-            let image = self.image();
-            let known = image.cluster.brokers.get(&node);
-            let known = known.filter(|other| other.epoch == epoch && self.metadata.is_active());
-            let Some(endpoint) = known.and_then(|other| other.endpoint(&self.config.inter_broker_listener))
-            else {
-                return;
-            };
-            let connecting = self.env.net().connect(&endpoint.host, endpoint.port);
-            let connected = env::timeout(&self.env, LOOK_INTERVAL, connecting).await;
-            if let Some(Err(error)) = connected
-                && error.kind() == ErrorKind::ConnectionRefused
-            {
-                self.heartbeats.lock().process_ended(node, epoch);
-                if let Err(error) = self.fence_silent_brokers().await {
-                    tracing::warn!(%error, "fence a broker whose process has ended");
-                }
-                return;
-            }
-        }
-    }
-
-    async fn fence_silent_brokers(&self) -> Result<(), RecordError> {
+    pub(super) async fn fence_silent_brokers(&self) -> Result<(), RecordError> {
         let is_due =
             self.heartbeats.lock().next_deadline().is_some_and(|deadline| deadline <= self.env.now());
         if !is_due {
@@ -142,7 +112,7 @@ impl<E: Env> Broker<E> {
         let fenced =
             self.decide(|context| decide_fence_stale_brokers(context, &mut self.heartbeats.lock())).await?;
         for node in fenced {
-            tracing::warn!(node = node.0, "fenced a broker that was silent");
+            tracing::warn!(node = node.0, "fenced a broker that has exited or missed its heartbeats");
         }
         Ok(())
     }

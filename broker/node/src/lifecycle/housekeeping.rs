@@ -239,7 +239,7 @@ impl<E: Env> Broker<E> {
             }
         }
         for at in self.unopened.all() {
-            tracing::warn!(partition = %at, "log was not opened for want of room");
+            tracing::warn!(partition = %at, "the log was never opened; the next start recovers all logs");
             is_clean = false;
         }
         self.metadata.stop();

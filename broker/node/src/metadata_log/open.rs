@@ -14,11 +14,12 @@ use quorum::{
     SnapshotPolicy, VoterEndpoint, VoterHistory, VoterSet,
 };
 use storage::{
-    FileCache, FileError, LeaderEpochs, LogAccess, LogConfig, OpenError, OpenLog, ReadError, StorageError,
-    list_snapshots, read_quorum_state,
+    FileCache, FileError, LeaderEpochs, LogAccess, LogConfig, MendError, OpenError, OpenLog, ReadError,
+    StorageError, Unrecoverable, list_snapshots, read_quorum_state,
 };
 use tokio::sync::{Notify, mpsc, watch};
 
+use super::identity::Identity;
 use super::peers::{ControllerAddress, Peers};
 use super::replay::Replayed;
 use super::{Leader, MetadataLog, State};
@@ -40,6 +41,19 @@ pub enum MetadataLogError {
     /// The log could not be read.
     #[error(transparent)]
     Read(#[from] ReadError),
+    /// Flushed records are corrupt.
+    #[error(
+        "the metadata log in {} is corrupt ({reason}). If other controllers have a leader, delete the file flushed-offset \
+         there and start this node again: it truncates its log and fetches the rest. On the only controller that loses all \
+         later metadata; see docs/operations/repair-corrupt-records.md",
+        dir.display()
+    )]
+    Corrupt {
+        /// The directory of the log.
+        dir: PathBuf,
+        /// Which offsets, and what is wrong with them.
+        reason: String,
+    },
     /// A record in it is not one that this version knows.
     #[error("metadata record at offset {offset}: {reason}")]
     Record {
@@ -87,6 +101,8 @@ pub(crate) struct OpenMetadataLog<E: Env> {
     /// `controller.quorum.bootstrap.servers`.
     pub(crate) bootstrap_controllers: Vec<ControllerAddress>,
     pub(crate) cluster: ClusterConfig,
+    /// How to log in to other controllers.
+    pub(crate) login: Option<client::Sasl>,
     pub(crate) snapshot: SnapshotPolicy,
     pub(crate) retention: RetentionPolicy,
 }
@@ -129,6 +145,7 @@ impl<E: Env> OpenMetadataLog<E> {
         };
         let log = Mutex::new(log.open().await?);
         storage::create(&log).await?;
+        self.repair(&log).await?;
         let (end, last_epoch) = log.with(|log| (log.log_end_offset(), log.leader_epochs().latest()));
         if snapshot.is_some_and(|id| replaces(id, end, last_epoch)) {
             storage::truncate_fully_and_start_at(&log, start, || true).await.map_err(ReadError::from)?;
@@ -137,6 +154,25 @@ impl<E: Env> OpenMetadataLog<E> {
         let skipped = i64::from(mistakes::is_made(Mistake::RecordBehindTheSnapshotIsSkipped));
         replayed.read_log(&self.dir, &log, start.plus(skipped), end).await?;
         Ok((log.into_inner(), base, replayed))
+    }
+
+    /// Restores the corrupt batch headers that recovery found. Other corruption prevents the start: a voter that truncated
+    /// flushed records could help to elect a leader that lacks committed ones.
+    async fn repair(&self, log: &Mutex<storage::Log<E>>) -> Result<(), MetadataLogError> {
+        for segment in log.with(|log| log.corrupt_segments().clone()) {
+            let no_copy = |_| std::future::ready(Err("they cannot be restored locally".to_owned()));
+            match storage::mend_segment(log, segment, Unrecoverable::Keep, no_copy).await {
+                Ok(_) => {}
+                Err(MendError::Log(error)) => return Err(error.into()),
+                Err(error) => {
+                    return Err(MetadataLogError::Corrupt {
+                        dir: self.dir.clone(),
+                        reason: error.to_string(),
+                    });
+                }
+            }
+        }
+        Ok(())
     }
 
     async fn join(
@@ -208,8 +244,9 @@ impl<E: Env> OpenMetadataLog<E> {
         Ok(Arc::new(MetadataLog {
             peers: Peers::new(
                 self.env.clone(),
-                self.node_id,
+                Identity { cluster_id: self.cluster_id.clone(), replica },
                 self.static_voters.into_iter().chain(servers).collect(),
+                self.login,
             ),
             env: self.env,
             dir: self.dir,
@@ -222,6 +259,7 @@ impl<E: Env> OpenMetadataLog<E> {
             work: Notify::new(),
             committed: watch::Sender::new(Offset(0)),
             leader: watch::Sender::new(Leader::default()),
+            has_leader: watch::Sender::new(false),
             led: watch::Sender::new(None),
             stopped: watch::Sender::new(false),
         }))

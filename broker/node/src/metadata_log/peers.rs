@@ -1,12 +1,23 @@
-//! Connections to the other controllers.
+//! Addresses of the other controllers, and connections to them.
+//!
+//! A controller can have three addresses: the one last learned from the network, the one in the voter set, and the one in
+//! the configuration. Any of them can be outdated and lead to another node or another cluster. If they differ, all are tried
+//! at once, and the first at which the controller proves its [identity](super::identity) is used. A single address needs
+//! no proof for the quorum's own requests, which a wrong receiver rejects. Requests to the active controller carry no
+//! cluster ID, so they are sent only to a verified address.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
+use std::fmt;
 use std::time::Duration;
 
 use client::{ClientError, Connection, ConnectionConfig};
 use env::Env;
-use model::NodeId;
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use model::{ErrorCode, NodeId};
 use parking_lot::Mutex;
+
+use super::identity::Identity;
 
 /// `controller.quorum.request.timeout.ms`: how long another controller may take to answer.
 pub(super) const REQUEST_LIMIT: Duration = Duration::from_secs(2);
@@ -20,8 +31,15 @@ pub struct ControllerAddress {
     pub port: u16,
 }
 
+impl fmt::Display for ControllerAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { host, port } = self;
+        if host.contains(':') { write!(f, "[{host}]:{port}") } else { write!(f, "{host}:{port}") }
+    }
+}
+
 /// What a connection is for. Answers come in order, and those of the quorum may wait for news.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Lane {
     /// The quorum's own messages.
     Quorum,
@@ -29,88 +47,185 @@ pub(crate) enum Lane {
     Controller,
 }
 
-/// See the module. One connection to each on each lane, made when first needed.
+/// The error code of a controller's response, or why there was no response.
+pub(super) type Outcome = Result<ErrorCode, ClientError>;
+
+/// One connection to each controller on each lane, made when first needed.
 pub(super) struct Peers<E: Env> {
     env: E,
-    node_id: NodeId,
+    identity: Identity,
     config: ConnectionConfig,
-    /// What the configuration says, and others; the quorum itself may know better.
-    addresses: Mutex<BTreeMap<NodeId, ControllerAddress>>,
-    connections: Mutex<HashMap<(NodeId, Lane), Connected<E>>>,
+    /// Static voters, and bootstrap servers under negative IDs.
+    configured: BTreeMap<NodeId, ControllerAddress>,
+    learned: Mutex<BTreeMap<NodeId, ControllerAddress>>,
+    outcomes: Mutex<BTreeMap<NodeId, Outcome>>,
+    connections: Mutex<BTreeMap<(NodeId, Lane), Connected<E>>>,
 }
 
 struct Connected<E: Env> {
     address: ControllerAddress,
     connection: Connection<E>,
+    /// Whether the other end is known to be the intended controller.
+    is_verified: bool,
 }
 
 impl<E: Env> Peers<E> {
-    pub(super) fn new(env: E, node_id: NodeId, addresses: BTreeMap<NodeId, ControllerAddress>) -> Self {
+    pub(super) fn new(
+        env: E,
+        identity: Identity,
+        configured: BTreeMap<NodeId, ControllerAddress>,
+        sasl: Option<client::Sasl>,
+    ) -> Self {
         let config = ConnectionConfig {
-            client_id: format!("raft-client-{node_id}"),
+            client_id: format!("raft-client-{}", identity.replica.id),
             connect_timeout: REQUEST_LIMIT,
+            sasl,
             ..ConnectionConfig::default()
         };
-        Self { env, node_id, config, addresses: Mutex::new(addresses), connections: Mutex::default() }
+        Self {
+            env,
+            identity,
+            config,
+            configured,
+            learned: Mutex::default(),
+            outcomes: Mutex::default(),
+            connections: Mutex::default(),
+        }
     }
 
     /// This node.
     pub(super) fn node_id(&self) -> NodeId {
-        self.node_id
+        self.identity.replica.id
     }
 
-    /// Where others, or the configuration, say that a node listens.
-    pub(super) fn address_of(&self, node: NodeId) -> Option<ControllerAddress> {
-        self.addresses.lock().get(&node).cloned()
+    pub(super) fn identity(&self) -> &Identity {
+        &self.identity
     }
 
-    /// Somebody says where a node listens.
+    /// `controller.quorum.bootstrap.servers` in the configured order, each with its negative stand-in ID.
+    pub(super) fn bootstrap_servers(&self) -> Vec<(NodeId, ControllerAddress)> {
+        self.configured.range(..NodeId(0)).rev().map(|(id, address)| (*id, address.clone())).collect()
+    }
+
+    /// The most recent address of a node. `recorded` is its address in the voter set.
+    pub(super) fn address_of(
+        &self,
+        node: NodeId,
+        recorded: Option<ControllerAddress>,
+    ) -> Option<ControllerAddress> {
+        self.candidates(node, recorded).into_iter().next()
+    }
+
+    /// The distinct addresses of a node, the most recent first.
+    fn candidates(&self, node: NodeId, recorded: Option<ControllerAddress>) -> Vec<ControllerAddress> {
+        let learned = self.learned.lock().get(&node).cloned();
+        let mut addresses = Vec::new();
+        for address in [learned, recorded, self.configured.get(&node).cloned()].into_iter().flatten() {
+            if !addresses.contains(&address) {
+                addresses.push(address);
+            }
+        }
+        addresses
+    }
+
+    /// Records the address that another node has reported for `node`, or at which `node` was found.
     pub(super) fn learn(&self, node: NodeId, address: ControllerAddress) {
-        self.addresses.lock().insert(node, address);
+        self.learned.lock().insert(node, address);
     }
 
-    /// A connection to a node. `known` is where this node's log says that it listens, which may be over; others may know better.
+    pub(super) fn record_outcome(&self, node: NodeId, outcome: Outcome) {
+        self.outcomes.lock().insert(node, outcome);
+    }
+
+    /// How the last request to a node ended.
+    pub(super) fn last_outcome(&self, node: NodeId) -> Option<Outcome> {
+        self.outcomes.lock().get(&node).cloned()
+    }
+
+    /// Records that `node` has served a fetch on `connection`, which only the leader can do.
+    pub(super) fn mark_verified(&self, node: NodeId, connection: &Connection<E>) {
+        if let Some(connected) = self.connections.lock().get_mut(&(node, Lane::Quorum)) {
+            connected.is_verified |= connected.connection.address() == connection.address();
+        }
+    }
+
+    /// A new connection to whichever node listens at `address`. It is not shared.
+    pub(super) async fn connect(&self, address: &ControllerAddress) -> Result<Connection<E>, ClientError> {
+        Connection::connect(&self.env, &address.host, address.port, &self.config).await
+    }
+
+    /// The shared connection to a node. `recorded` is its address in the voter set.
     pub(super) async fn connection(
         &self,
         node: NodeId,
         lane: Lane,
-        known: Option<ControllerAddress>,
+        recorded: Option<ControllerAddress>,
     ) -> Result<Connection<E>, ClientError> {
-        let told = self.addresses.lock().get(&node).cloned();
-        let addresses: Vec<ControllerAddress> = match (known, told) {
-            (Some(known), Some(told)) if known != told => vec![known, told],
-            (known, told) => known.or(told).into_iter().collect(),
-        };
-        {
-            let mut connections = self.connections.lock();
-            match connections.get(&(node, lane)) {
-                None => {}
-                Some(connected)
-                    if addresses.contains(&connected.address) && !connected.connection.is_closed() =>
-                {
-                    return Ok(connected.connection.clone());
-                }
-                // Its process has ended, and what waits for news of it on the other lane may never hear of that.
-                Some(_) => connections.retain(|(other, _), connected| {
-                    let stays = *other != node;
-                    if !stays {
-                        connected.connection.close();
-                    }
-                    stays
-                }),
-            }
+        let addresses = self.candidates(node, recorded);
+        if let Some(connection) = self.existing(node, lane, &addresses) {
+            return Ok(connection);
         }
-        let mut last = ClientError::Invalid(format!("nobody says where controller {node} listens"));
-        for address in addresses {
-            match Connection::connect(&self.env, &address.host, address.port, &self.config).await {
-                Ok(connection) => {
-                    let connected = Connected { address, connection: connection.clone() };
+        let is_ambiguous = addresses.len() > 1;
+        let must_verify = is_ambiguous || lane == Lane::Controller;
+        let mut attempts: FuturesUnordered<_> =
+            addresses.into_iter().map(|address| self.attempt(node, address, must_verify)).collect();
+        let mut failure = None;
+        while let Some(attempt) = attempts.next().await {
+            match attempt {
+                Ok(connected) => {
+                    if is_ambiguous {
+                        self.learn(node, connected.address.clone());
+                    }
+                    let connection = connected.connection.clone();
                     self.connections.lock().insert((node, lane), connected);
                     return Ok(connection);
                 }
-                Err(error) => last = error,
+                // A refusal takes precedence: the quorum concludes from it that the node's process has exited.
+                Err(_) if matches!(failure, Some(ClientError::Connect { is_refused: true, .. })) => {}
+                Err(error) => failure = Some(error),
             }
         }
-        Err(last)
+        Err(failure
+            .unwrap_or_else(|| ClientError::Invalid(format!("the address of controller {node} is unknown"))))
+    }
+
+    /// The open connection on a lane, unless the node's `addresses` make it doubtful.
+    fn existing(&self, node: NodeId, lane: Lane, addresses: &[ControllerAddress]) -> Option<Connection<E>> {
+        let mut connections = self.connections.lock();
+        let Connected { address, connection, is_verified } = connections.get(&(node, lane))?;
+        if connection.is_closed() {
+            // Its process has ended, and what waits for news of it on the other lane may never hear of that.
+            for lane in [Lane::Quorum, Lane::Controller] {
+                if let Some(connected) = connections.remove(&(node, lane)) {
+                    connected.connection.close();
+                }
+            }
+            return None;
+        }
+        if addresses.contains(address) && (*is_verified || addresses.len() == 1) {
+            return Some(connection.clone());
+        }
+        connections.remove(&(node, lane));
+        None
+    }
+
+    async fn attempt(
+        &self,
+        node: NodeId,
+        address: ControllerAddress,
+        must_verify: bool,
+    ) -> Result<Connected<E>, ClientError> {
+        let connection = self.connect(&address).await?;
+        if must_verify && !self.is_verified_at(node, &address) {
+            self.identity.verify(&connection, node).await?;
+        }
+        Ok(Connected { address, connection, is_verified: must_verify })
+    }
+
+    /// Whether the quorum's connection to `node` is open, verified, and leads to `address`.
+    fn is_verified_at(&self, node: NodeId, address: &ControllerAddress) -> bool {
+        self.connections.lock().get(&(node, Lane::Quorum)).is_some_and(|connected| {
+            connected.is_verified && connected.address == *address && !connected.connection.is_closed()
+        })
     }
 }

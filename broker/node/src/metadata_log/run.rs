@@ -66,7 +66,25 @@ impl<E: Env> MetadataLog<E> {
             }
         };
         let mut inbox = self.inbox.lock().await;
+        let log = Arc::clone(&self);
+        self.spawn("quorum-wait", async move { log.report_waiting().await });
+        for (server, address) in self.peers.bootstrap_servers() {
+            let log = Arc::clone(&self);
+            self.spawn("quorum-discovery", async move { log.discover(server, address).await });
+        }
         futures::join!(self.take_part(&mut inbox, commits), publishing);
+    }
+
+    /// Runs a task until the log is stopped.
+    fn spawn(self: &Arc<Self>, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
+        let log = Arc::clone(self);
+        self.env.spawn(name, async move {
+            tokio::select! {
+                biased;
+                () = log.ended() => {}
+                () = task => {}
+            }
+        });
     }
 
     async fn take_part(self: &Arc<Self>, inbox: &mut mpsc::Receiver<Notice>, commits: watch::Sender<()>) {
@@ -210,6 +228,8 @@ impl<E: Env> Driver<E> {
             };
             self.log.env.expose(&self.log.state.lock().quorum);
             self.log.leader.send_if_modified(|known| std::mem::replace(known, leader) != leader);
+            let has_leader = self.log.state.lock().quorum.has_working_leader();
+            self.log.has_leader.send_if_modified(|known| std::mem::replace(known, has_leader) != has_leader);
             for action in actions {
                 self.act(action, &mut events).await?;
             }
@@ -469,10 +489,10 @@ impl<E: Env> MetadataLog<E> {
             true => self.state.lock().quorum.endpoints().first().map(address),
             false => None,
         };
-        own.or_else(|| self.address_in_quorum(controller)).or_else(|| self.peers.address_of(controller))
+        own.or_else(|| self.peers.address_of(controller, self.address_in_quorum(controller)))
     }
 
-    fn address_in_quorum(&self, voter: NodeId) -> Option<ControllerAddress> {
+    pub(super) fn address_in_quorum(&self, voter: NodeId) -> Option<ControllerAddress> {
         self.state.lock().quorum.voters().get(voter)?.endpoints.first().map(address)
     }
 
@@ -493,8 +513,9 @@ impl<E: Env> MetadataLog<E> {
 
     /// The levels of `kraft.version` that a node speaks, asked where it says that it listens.
     pub(crate) async fn kraft_versions_of(&self, voter: &Voter) -> Result<RangeInclusive<i16>, ClientError> {
-        let address = voter.endpoints.first().map(address);
-        let connection = self.peers.connection(voter.key.id, Lane::Controller, address).await?;
+        let no_endpoint = || ClientError::Invalid(format!("controller {} has no endpoint", voter.key.id));
+        let address = voter.endpoints.first().map(address).ok_or_else(no_endpoint)?;
+        let connection = self.peers.connect(&address).await?;
         let request = ApiVersionsRequest {
             client_software_name: "ottla".to_owned(),
             client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -512,9 +533,15 @@ impl<E: Env> MetadataLog<E> {
             let connection = self.connection(to, Lane::Quorum).await?;
             let learn = |node, address| self.peers.learn(node, address);
             let own = self.state.lock().quorum.endpoints().to_vec();
-            messages::ask(&connection, &self.cluster_id, &own, request, learn).await
+            let (reply, records) = messages::ask(&connection, &self.cluster_id, &own, request, learn).await?;
+            if matches!(request, Request::Fetch { .. }) && reply.error.is_none() && reply.leader == Some(to) {
+                self.peers.mark_verified(to, &connection);
+            }
+            Ok((reply, records))
         };
-        asked.await.inspect_err(|error| tracing::debug!(to = to.0, %error, "ask another controller"))
+        let asked: Result<(Reply, Bytes), ClientError> = asked.await;
+        self.peers.record_outcome(to, asked.as_ref().map(|(reply, _)| reply.error).map_err(Clone::clone));
+        asked.inspect_err(|error| tracing::debug!(to = to.0, %error, "ask another controller"))
     }
 }
 

@@ -1,12 +1,16 @@
 //! Three nodes, each broker and controller, on simulated hosts.
 
+mod addresses;
 mod controller;
 mod crashes;
 mod damage;
 mod disks;
+mod liveness;
+mod mirror;
 mod nearest_replica;
 mod offsets;
 mod quorum;
+mod repair;
 mod replicas;
 mod throttle;
 
@@ -566,7 +570,10 @@ async fn reassign(world: &World, client: &Client<SimEnv>, partition: &TopicParti
     }
     loop {
         let metadata = client.all_topics().await.unwrap();
-        if metadata.topics[&*partition.topic].partition(partition.partition).unwrap().replicas == replicas {
+        // The broker that responds may not know a new topic yet.
+        let known =
+            metadata.topics.get(&*partition.topic).and_then(|topic| topic.partition(partition.partition));
+        if known.is_some_and(|known| known.replicas == replicas) {
             return;
         }
         world.sleep(Duration::from_millis(100)).await;

@@ -6,6 +6,7 @@ mod groups;
 mod log_dirs;
 mod logs;
 mod memory;
+mod security;
 
 use std::path::Path;
 use std::time::Duration;

@@ -12,7 +12,7 @@ use crate::properties::Properties;
 /// Entries that [`check`](super::keys::check) has accepted. A key that is asked for must be in the table and of the
 /// type asked for; anything else is a mistake of the program.
 pub(super) struct Entries<'a> {
-    properties: &'a Properties,
+    pub(super) properties: &'a Properties,
 }
 
 impl<'a> Entries<'a> {
@@ -35,7 +35,7 @@ impl<'a> Entries<'a> {
 
     /// An error at the place of this key, if it is given.
     pub(super) fn error(&self, key: &str, message: impl Into<String>) -> ConfigError {
-        ConfigError { place: self.properties.get(key).map(|entry| entry.place), message: message.into() }
+        ConfigError::at(self.properties, key, message)
     }
 
     fn value(&self, name: &str) -> Option<ConfigValue> {
@@ -91,6 +91,20 @@ impl<'a> Entries<'a> {
             Some(entry) => &entry.value,
             None => OWN_KEYS.iter().find(|own| own.name == key).map_or("", |own| own.default),
         }
+    }
+
+    pub(super) fn own_boolean(&self, key: &str) -> Result<bool, ConfigError> {
+        let value = self.own_text(key);
+        value
+            .to_lowercase()
+            .parse()
+            .map_err(|_| self.error(key, format!("{key} must be true or false, not '{value}'")))
+    }
+
+    pub(super) fn own_positive(&self, key: &str) -> Result<u64, ConfigError> {
+        let value = self.own_text(key);
+        let number = value.parse::<u32>().ok().filter(|number| *number > 0).map(u64::from);
+        number.ok_or_else(|| self.error(key, format!("{key} must be a whole number above 0, not '{value}'")))
     }
 
     /// A list; empty when there is none.

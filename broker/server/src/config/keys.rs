@@ -1,22 +1,35 @@
 //! Which keys there are: Kafka's, by the table, and our own; and which of them do something.
 
 use controller::config::{
-    ConfigKey, UpdateMode, broker_key, broker_key_of_name, broker_keys, topic_key, topic_keys,
-    validate_topic_default,
+    ConfigKey, UpdateMode, broker_key, broker_key_of_name, topic_keys, validate_topic_default,
 };
 
-use super::{ConfigError, Remark};
+use super::{ConfigError, Remark, unknown_keys};
 use crate::properties::{Place, Properties, Property};
 
 pub(super) const HTTP_LISTENER: &str = "ottla.http.listener";
 pub(super) const REPLICATION_ONLY: &str = "ottla.replication.by.inter.broker.listener.only";
 pub(super) const LOG_CHECK_BYTES: &str = "ottla.log.check.max.bytes.per.second";
+pub(super) const PRODUCE_VALIDATION: &str = "ottla.produce.validation";
+pub(super) const SUPER_USERS: &str = "super.users";
+pub(super) const ALLOW_WITHOUT_ACLS: &str = "allow.everyone.if.no.acl.found";
+pub(super) const ENFORCE: &str = "ottla.authorizer.enforce";
+pub(super) const INTERNAL_LISTENERS: &str = "ottla.internal.listeners";
+pub(super) const AUTHENTICATION_TIMEOUT: &str = "ottla.authentication.timeout.ms";
+pub(super) const UNAUTHENTICATED_MAX: &str = "ottla.max.unauthenticated.connections";
+pub(super) const REFUSED_SERIALS: &str = "ottla.ssl.refused.serials.location";
+pub(super) const PLAIN_USES_SCRAM: &str = "ottla.sasl.plain.scram.credentials";
+pub(super) const JWKS_TRUSTSTORE: &str = "ottla.sasl.oauthbearer.jwks.truststore.location";
+pub(super) const UNVERIFIED_ISSUER: &str = "sasl.oauthbearer.allow.unverified.issuer";
+pub(super) const UNVERIFIED_AUDIENCE: &str = "sasl.oauthbearer.allow.unverified.audience";
 
-/// A key that Kafka does not have.
+/// A key that is not in Kafka 4.3's table.
 #[derive(Clone, Copy, Debug)]
 pub struct OwnKey {
     /// Its name.
     pub name: &'static str,
+    /// Whether it may have the prefix `listener.name.<listener>.`.
+    pub is_per_listener: bool,
     /// Its value when it is not set.
     pub default: &'static str,
     /// What it does.
@@ -27,12 +40,22 @@ pub struct OwnKey {
 pub const OWN_KEYS: &[OwnKey] = &[
     OwnKey {
         name: HTTP_LISTENER,
+        is_per_listener: false,
         default: "",
         doc: "Address of the HTTP server for `/metrics`, `/healthz` and `/readyz`, as `host:port`. If empty, \
               the server is disabled.",
     },
     OwnKey {
+        name: PRODUCE_VALIDATION,
+        is_per_listener: false,
+        default: "records",
+        doc: "`records` validates every record of a produced batch, as Kafka does. `header` validates only the \
+              batch header and checksum, which saves decompressing the batch, but one faulty producer can then \
+              store a batch that stops the partition's consumers or makes them skip records.",
+    },
+    OwnKey {
         name: REPLICATION_ONLY,
+        is_per_listener: false,
         default: "false",
         doc: "If `true`, replica fetches are accepted only on the inter-broker listener. When that listener \
               requires client certificates, this stops a client on another listener from impersonating a \
@@ -40,23 +63,106 @@ pub const OWN_KEYS: &[OwnKey] = &[
     },
     OwnKey {
         name: LOG_CHECK_BYTES,
+        is_per_listener: false,
         default: "10485760",
-        doc: "Rate limit of the background scrub. After startup, the broker reads its existing records to \
-              find corruption while other replicas still have intact copies; 0 disables the scrub. Records \
-              that clients fetch are always verified.",
+        doc: "Rate limit of the background scrub. After startup and then weekly, the broker reads its records to \
+              find corruption while other replicas still have intact copies; 0 disables the scrub.",
+    },
+    OwnKey {
+        name: SUPER_USERS,
+        is_per_listener: false,
+        default: "",
+        doc: "Principals that the authorizer never restricts, separated by semicolons, such as \
+              `User:admin;User:CN=ops`.",
+    },
+    OwnKey {
+        name: ALLOW_WITHOUT_ACLS,
+        is_per_listener: false,
+        default: "false",
+        doc: "If `true`, everyone may use a resource for which no principal has an ACL.",
+    },
+    OwnKey {
+        name: ENFORCE,
+        is_per_listener: false,
+        default: "true",
+        doc: "If `false`, the authorizer stores ACLs and logs what they would deny, but allows everything.",
+    },
+    OwnKey {
+        name: INTERNAL_LISTENERS,
+        is_per_listener: false,
+        default: "",
+        doc: "Listeners whose peers are the reserved super user `Ottla:node`. Each must use SSL with \
+              `ssl.client.auth=required`, and trust a CA that signs only for nodes.",
+    },
+    OwnKey {
+        name: AUTHENTICATION_TIMEOUT,
+        is_per_listener: false,
+        default: "30000",
+        doc: "Time that a new connection has for its TLS handshake and SASL login.",
+    },
+    OwnKey {
+        name: UNAUTHENTICATED_MAX,
+        is_per_listener: false,
+        default: "2048",
+        doc: "Maximum number of connections on each listener that have not authenticated yet. Beyond it, \
+              the oldest of them is closed.",
+    },
+    OwnKey {
+        name: credentials::KEY_LOCATION,
+        is_per_listener: true,
+        default: "",
+        doc: "PEM file with the private key, if `ssl.keystore.location` has only the certificates.",
+    },
+    OwnKey {
+        name: REFUSED_SERIALS,
+        is_per_listener: true,
+        default: "",
+        doc: "Comma-separated files with the serial numbers of refused client certificates, in \
+              hexadecimal, one on each line. A missing file is empty. Changes also end open sessions.",
+    },
+    OwnKey {
+        name: PLAIN_USES_SCRAM,
+        is_per_listener: true,
+        default: "false",
+        doc: "If `true`, PLAIN verifies users that are not in `sasl.jaas.config` against their SCRAM \
+              credentials.",
+    },
+    OwnKey {
+        name: JWKS_TRUSTSTORE,
+        is_per_listener: true,
+        default: "",
+        doc: "PEM file with the CAs of the JWKS endpoint. By default, the system's or else Mozilla's root \
+              certificates.",
+    },
+    OwnKey {
+        name: UNVERIFIED_ISSUER,
+        is_per_listener: true,
+        default: "false",
+        doc: "Allows a JWKS endpoint without `sasl.oauthbearer.expected.issuer`.",
+    },
+    OwnKey {
+        name: UNVERIFIED_AUDIENCE,
+        is_per_listener: true,
+        default: "false",
+        doc: "Allows a JWKS endpoint without `sasl.oauthbearer.expected.audience`.",
     },
 ];
 
-/// Names that Kafka leaves to plug-ins of its own, and so are in no table.
-const PLUGIN_KEYS: &[&str] = &["allow.everyone.if.no.acl.found", "super.users"];
+/// The own key that `name` sets, with or without a listener's and a mechanism's prefix.
+fn own_key(name: &str) -> Option<&'static OwnKey> {
+    let is_prefixed = |key: &OwnKey| {
+        name.starts_with("listener.name.")
+            && name.strip_suffix(key.name).is_some_and(|prefix| prefix.ends_with('.'))
+    };
+    OWN_KEYS.iter().find(|key| key.name == name || key.is_per_listener && is_prefixed(key))
+}
+
 /// What begins so is for plug-ins of tiered storage.
 const PLUGIN_PREFIXES: &[&str] = &["rlmm.config.", "rsm.config."];
-const LISTENER_PREFIX: &str = "listener.name.";
 
 /// Keys that the table describes and that do nothing in this version.
 const NOT_YET: &[&str] = &[
     "background.threads",
-    "connection.failed.authentication.delay.ms",
     "controlled.shutdown.enable",
     "controller.quorum.append.linger.ms",
     "controller.quorum.request.timeout.ms",
@@ -69,7 +175,6 @@ const NOT_YET: &[&str] = &[
     "log.cleaner.threads",
     "log.local.retention.bytes",
     "log.local.retention.ms",
-    "max.connection.creation.rate",
     "max.request.partition.size.limit",
     "metadata.log.segment.ms",
     "num.io.threads",
@@ -95,10 +200,10 @@ const TOPICS_NOT_YET: &[&str] =
 /// Keys that are refused with another value than their default, since users would miss what they ask for; and that.
 pub const REFUSED: &[(&str, &str)] = &[
     ("alter.config.policy.class.name", "policies are"),
-    ("authorizer.class.name", "authorization is"),
     ("client.quota.callback.class", "quota callbacks are"),
     ("config.providers", "values from elsewhere are"),
     ("create.topic.policy.class.name", "policies are"),
+    ("delegation.token.secret.key", "delegation tokens are"),
     ("max.connections.per.ip.overrides", "limits for single addresses are"),
     ("remote.log.storage.system.enable", "tiered storage is"),
 ];
@@ -137,58 +242,71 @@ pub fn applies_at_run_time(key: &ConfigKey) -> bool {
     key.update != UpdateMode::ReadOnly && (APPLIED_LIVE.contains(&key.name) || is_topic_default())
 }
 
-/// Checks every name and value; the first mistake in the order of the file is the error.
+/// Checks every name and value. The error lists the invalid values and then the unknown keys, each in the order of the
+/// file.
 pub(super) fn check(properties: &Properties) -> Result<Vec<Remark>, ConfigError> {
     let mut entries: Vec<(&String, &Property)> = properties.iter().collect();
     entries.sort_by_key(|(_, entry)| entry.place);
-    for (name, entry) in &entries {
-        check_entry(name, &entry.value)
-            .map_err(|message| ConfigError { place: Some(entry.place), message })?;
-    }
-    for (name, entry) in &entries {
-        validate_topic_default(name, &entry.value)
-            .map_err(|message| ConfigError { place: Some(entry.place), message })?;
-    }
-    Ok(remarks(&entries))
+    check_continuations(&entries)?;
+    let invalid = entries.iter().filter_map(|(name, entry)| {
+        let message = check_value(name, &entry.value).err()?;
+        Some(ConfigError { place: Some(entry.place), message })
+    });
+    let unknown = entries.iter().filter(|(name, _)| !is_known(name));
+    let unknown: Vec<(&str, Place)> = unknown.map(|(name, entry)| (name.as_str(), entry.place)).collect();
+    let joined = invalid.chain(unknown_keys::error(&unknown)).reduce(|mut all, next| {
+        all.message.push_str("; ");
+        all.message.push_str(&next.to_string());
+        all
+    });
+    joined.map_or_else(|| Ok(remarks(&entries)), Err)
 }
 
-fn check_entry(name: &str, value: &str) -> Result<(), String> {
-    if let Some(key) = broker_key_of_name(name) {
-        return match key.parse(value) {
-            Ok(_) => Ok(()),
-            Err(invalid) => Err(format!("invalid value '{}' for {name}: {}", invalid.value, invalid.reason)),
-        };
-    }
-    let is_known = OWN_KEYS.iter().any(|key| key.name == name)
-        || PLUGIN_KEYS.contains(&name)
-        || PLUGIN_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
-    if is_known {
-        return Ok(());
-    }
-    if name.starts_with("zookeeper.") {
-        return Err(format!("unknown key '{name}': there is no ZooKeeper, only KRaft; remove it"));
-    }
-    Err(match (topic_key(name).and_then(|key| key.synonyms.first()), nearest(name)) {
-        (Some((broker_name, _)), _) => {
-            format!("unknown key '{name}': it is a topic's; its default for all topics is {broker_name}")
+/// Without backslashes, the further lines of a private key or a JAAS entry are unknown keys, which must not be printed.
+fn check_continuations(entries: &[(&String, &Property)]) -> Result<(), ConfigError> {
+    for pair in entries.windows(2) {
+        let [(name, entry), (next, next_entry)] = pair else { continue };
+        let is_complete = entry.value.ends_with(';') || entry.value.contains("-----END ");
+        let may_continue = ["sasl.jaas.config", "ssl.keystore.key"].iter().any(|key| name.ends_with(key));
+        if may_continue && !is_complete && !is_known(next) {
+            let message = format!(
+                "the value of {name} seems to continue at {}; end each of its lines but the last with \\",
+                next_entry.place
+            );
+            return Err(ConfigError { place: Some(entry.place), message });
         }
-        (None, Some(nearest)) => format!("unknown key '{name}'; did you mean '{nearest}'?"),
-        (None, None) => format!("unknown key '{name}'"),
-    })
+    }
+    Ok(())
 }
 
-/// The known key that differs the least, if it is not a wholly different one.
-fn nearest(name: &str) -> Option<String> {
-    let (prefix, rest) = match name.strip_prefix(LISTENER_PREFIX).and_then(|rest| rest.split_once('.')) {
-        Some((listener, rest)) => (format!("{LISTENER_PREFIX}{listener}."), rest),
-        None => (String::new(), name),
-    };
-    let names = broker_keys()
-        .filter(|key| !key.internal)
-        .map(|key| key.name)
-        .chain(OWN_KEYS.iter().map(|key| key.name));
-    let (distance, nearest) = names.map(|known| (strsim::osa_distance(rest, known), known)).min()?;
-    (distance <= rest.len() / 3).then(|| format!("{prefix}{nearest}"))
+fn check_value(name: &str, value: &str) -> Result<(), String> {
+    let Some(key) = broker_key_of_name(name) else { return Ok(()) };
+    match key.parse(value) {
+        Ok(_) => validate_topic_default(name, value),
+        Err(invalid) => Err(format!(
+            "invalid value '{}' for {name}: {}{}",
+            unknown_keys::printable(&invalid.value),
+            invalid.reason,
+            syntax_hint(&invalid.value)
+        )),
+    }
+}
+
+/// Explains the habits from shell scripts and INI files that a properties file takes literally.
+fn syntax_hint(value: &str) -> &'static str {
+    if value.starts_with(['"', '\'']) {
+        " (quotes are part of the value; remove them)"
+    } else if value.contains('#') {
+        " (a comment must be on a line of its own)"
+    } else {
+        ""
+    }
+}
+
+fn is_known(name: &str) -> bool {
+    broker_key_of_name(name).is_some()
+        || own_key(name).is_some()
+        || PLUGIN_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
 }
 
 fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
@@ -228,12 +346,15 @@ fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
 /// Whether the entry changes anything, or would not change anything in Kafka either.
 fn does_something(name: &str, value: &str) -> bool {
     // Of single listeners only what protects them is looked at.
-    let of_listener = || broker_key_of_name(name).filter(|key| key.name.starts_with("ssl."));
+    let is_protection = |key: &&ConfigKey| {
+        ["ssl.", "sasl.", "connections.max.reauth.ms"].iter().any(|start| key.name.starts_with(start))
+    };
+    let of_listener = || broker_key_of_name(name).filter(is_protection);
     match broker_key(name).or_else(of_listener) {
         Some(key) => {
             let is_default = value.is_empty() || key.parse(value).ok() == key.default_value();
             has_effect(key) || is_default || key.internal
         }
-        None => OWN_KEYS.iter().any(|key| key.name == name),
+        None => own_key(name).is_some(),
     }
 }

@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+pub(super) use model::node_properties::HostAndPort;
+use model::node_properties::{self, Endpoint, Roles};
 use node::{ListenerConfig, ListenerRole, SecurityProtocol};
-use process::TlsFiles;
 
+use super::ConfigError;
 use super::entries::Entries;
-use super::{ConfigError, tls};
 
 const ROLES: &str = "process.roles";
 const LISTENERS: &str = "listeners";
@@ -16,9 +17,15 @@ const PROTOCOLS: &str = "listener.security.protocol.map";
 const INTER_BROKER: &str = "inter.broker.listener.name";
 const CONTROLLERS: &str = "controller.listener.names";
 
-const PLAINTEXT: &str = "PLAINTEXT";
-const SSL: &str = "SSL";
-const SECURITY_PROTOCOLS: [&str; 4] = [PLAINTEXT, SSL, "SASL_PLAINTEXT", "SASL_SSL"];
+fn protocol_named(name: &str) -> Option<SecurityProtocol> {
+    match name {
+        "PLAINTEXT" => Some(SecurityProtocol::Plaintext),
+        "SSL" => Some(SecurityProtocol::Ssl),
+        "SASL_PLAINTEXT" => Some(SecurityProtocol::SaslPlaintext),
+        "SASL_SSL" => Some(SecurityProtocol::SaslSsl),
+        _ => None,
+    }
+}
 
 /// The listeners of a node, and those that it connects to.
 #[derive(Debug)]
@@ -29,54 +36,19 @@ pub(super) struct Listeners {
     pub(super) inter_broker: String,
     /// The name of the one by which controllers are asked.
     pub(super) controller: String,
-    /// What protects those whose protocol is SSL.
-    pub(super) tls: BTreeMap<String, TlsFiles>,
-}
-
-/// `host:port`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct HostAndPort {
-    /// Empty for all addresses; without the brackets of IPv6.
-    pub(super) host: String,
-    pub(super) port: u16,
-}
-
-impl HostAndPort {
-    pub(super) fn parse(text: &str) -> Option<Self> {
-        let (host, port) = text.rsplit_once(':')?;
-        let host = match host.strip_prefix('[') {
-            Some(host) => host.strip_suffix(']')?,
-            None => host,
-        };
-        let is_host_char = |c: char| c.is_ascii_alphanumeric() || "-%._:".contains(c);
-        let is_number = !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit());
-        if !host.chars().all(is_host_char) || !is_number {
-            return None;
-        }
-        Some(Self { host: host.to_owned(), port: port.parse().ok()? })
-    }
-}
-
-/// One entry of a list of listeners.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Endpoint {
-    name: String,
-    at: HostAndPort,
+    /// The security protocols of its own listeners and of the controllers'.
+    pub(super) protocols: BTreeMap<String, SecurityProtocol>,
+    /// All names in `listener.security.protocol.map`.
+    pub(super) mapped_names: BTreeSet<String>,
 }
 
 /// The role of a node that has one alone.
 pub(super) fn only_role(entries: &Entries<'_>) -> Result<Option<ListenerRole>, ConfigError> {
-    let roles: BTreeSet<String> = entries.list(ROLES).into_iter().collect();
-    let has = |role| roles.contains(role);
-    match (has("broker"), has("controller")) {
-        (true, true) => Ok(None),
-        (true, false) => Ok(Some(ListenerRole::Broker)),
-        (false, true) => Ok(Some(ListenerRole::Controller)),
-        (false, false) => {
-            let fault = if entries.is_given(ROLES) { "empty" } else { "missing" };
-            Err(entries.error(ROLES, format!("{ROLES} is {fault}; it must be broker, controller, or both")))
-        }
-    }
+    Ok(match node_properties::roles(entries.properties)? {
+        Roles::Combined => None,
+        Roles::Broker => Some(ListenerRole::Broker),
+        Roles::Controller => Some(ListenerRole::Controller),
+    })
 }
 
 /// The listeners. `host_name` gives this machine's name, which is advertised for those on all addresses.
@@ -85,29 +57,19 @@ pub(super) fn read(
     only_role: Option<ListenerRole>,
     host_name: impl Fn() -> String,
 ) -> Result<Listeners, ConfigError> {
-    let bound = endpoints(entries, LISTENERS)?;
+    let bound = node_properties::endpoints(entries.properties, LISTENERS)?;
     check_ports(entries, &bound)?;
     let controllers = controller_names(entries)?;
-    let protocols = security_protocols(entries, &bound, &controllers)?;
-    let mut tls = BTreeMap::new();
+    let mapped = security_protocols(entries, &bound, &controllers)?;
+    let mut protocols = BTreeMap::new();
     for name in bound.iter().map(|endpoint| &endpoint.name).chain(&controllers) {
-        match protocols.get(name).map(String::as_str) {
-            Some(PLAINTEXT) => {}
-            Some(SSL) => drop(tls.insert(name.clone(), tls::files(entries, name)?)),
-            Some(protocol) => {
-                let message = format!(
-                    "listener {name} has the security protocol {protocol}; only PLAINTEXT and SSL are served so far"
-                );
-                let key = if entries.is_given(PROTOCOLS) { PROTOCOLS } else { LISTENERS };
-                return Err(entries.error(key, message));
-            }
-            None => {
-                let key = if entries.is_given(PROTOCOLS) { PROTOCOLS } else { LISTENERS };
-                return Err(entries.error(key, format!("listener {name} has no entry in {PROTOCOLS}")));
-            }
-        }
+        let Some(protocol) = mapped.get(name) else {
+            let key = if entries.is_given(PROTOCOLS) { PROTOCOLS } else { LISTENERS };
+            return Err(entries.error(key, format!("listener {name} has no entry in {PROTOCOLS}")));
+        };
+        protocols.insert(name.clone(), *protocol);
     }
-    let advertised = endpoints(entries, ADVERTISED)?;
+    let advertised = node_properties::endpoints(entries.properties, ADVERTISED)?;
     for endpoint in &advertised {
         if !bound.iter().any(|bound| bound.name == endpoint.name) {
             let message = format!("{ADVERTISED} has listener {}, which {LISTENERS} has not", endpoint.name);
@@ -125,10 +87,7 @@ pub(super) fn read(
             Ok(ListenerConfig {
                 name: endpoint.name.clone(),
                 role,
-                security_protocol: match tls.contains_key(&endpoint.name) {
-                    true => SecurityProtocol::Ssl,
-                    false => SecurityProtocol::Plaintext,
-                },
+                security_protocol: protocols[&endpoint.name],
                 host: endpoint.at.host.clone(),
                 port: endpoint.at.port,
                 advertised_host: if advertised.host.is_empty() { host_name() } else { advertised.host },
@@ -155,31 +114,9 @@ pub(super) fn read(
         Some(ListenerRole::Controller) => String::new(),
         _ => inter_broker_name(entries, &own)?,
     };
-    let controller = entries.list(CONTROLLERS).first().map(|name| name.to_uppercase()).unwrap_or_default();
-    Ok(Listeners { own, inter_broker, controller, tls })
-}
-
-/// The entries of a list of listeners; no name may be there twice.
-fn endpoints(entries: &Entries<'_>, key: &str) -> Result<Vec<Endpoint>, ConfigError> {
-    let mut endpoints: Vec<Endpoint> = Vec::new();
-    for text in entries.list(key) {
-        let parsed = text.rsplit_once("://").and_then(|(name, at)| {
-            let name = name.trim().to_uppercase();
-            (!name.is_empty()).then_some(())?;
-            Some(Endpoint { name, at: HostAndPort::parse(at)? })
-        });
-        let endpoint = parsed.ok_or_else(|| {
-            entries.error(key, format!("{key}: '{text}' is not of the form NAME://host:port"))
-        })?;
-        if endpoints.iter().any(|other| other.name == endpoint.name) {
-            return Err(entries.error(key, format!("{key} has listener {} twice", endpoint.name)));
-        }
-        endpoints.push(endpoint);
-    }
-    if endpoints.is_empty() && (key == LISTENERS || entries.is_given(key)) {
-        return Err(entries.error(key, format!("{key} is empty")));
-    }
-    Ok(endpoints)
+    let controller =
+        node_properties::controller_listener_names(entries.properties).into_iter().next().unwrap_or_default();
+    Ok(Listeners { own, inter_broker, controller, protocols, mapped_names: mapped.into_keys().collect() })
 }
 
 /// Two listeners may share a port only when one is at an IPv4 and the other at an IPv6 address.
@@ -207,8 +144,7 @@ fn controller_names(entries: &Entries<'_>) -> Result<BTreeSet<String>, ConfigErr
     if !entries.is_given(CONTROLLERS) {
         return Err(entries.error(CONTROLLERS, format!("{CONTROLLERS} is missing")));
     }
-    let names = entries.list(CONTROLLERS).into_iter().map(|name| name.to_uppercase());
-    Ok(names.filter(|name| !name.is_empty()).collect())
+    Ok(node_properties::controller_listener_names(entries.properties).into_iter().collect())
 }
 
 /// The security protocol of each listener name. When the map is not given, controller listeners are plain text too,
@@ -217,7 +153,7 @@ fn security_protocols(
     entries: &Entries<'_>,
     listeners: &[Endpoint],
     controllers: &BTreeSet<String>,
-) -> Result<BTreeMap<String, String>, ConfigError> {
+) -> Result<BTreeMap<String, SecurityProtocol>, ConfigError> {
     let text = entries.text(PROTOCOLS).unwrap_or_default();
     let mut protocols = BTreeMap::new();
     for entry in text.split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
@@ -225,17 +161,18 @@ fn security_protocols(
         let Some((name, protocol)) = entry.rsplit_once(':') else {
             return wrong("is not of the form NAME:PROTOCOL");
         };
-        let protocol = protocol.trim().to_uppercase();
-        if !SECURITY_PROTOCOLS.contains(&protocol.as_str()) {
+        let Some(protocol) = protocol_named(&protocol.trim().to_uppercase()) else {
             return wrong("is none of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL");
-        }
+        };
         protocols.insert(name.trim().to_uppercase(), protocol);
     }
     if !entries.is_given(PROTOCOLS) {
         let mut names = listeners.iter().map(|listener| &listener.name).chain(controllers);
-        let is_secure = |name: &String| name != PLAINTEXT && SECURITY_PROTOCOLS.contains(&name.as_str());
+        let is_secure = |name: &String| {
+            protocol_named(name).is_some_and(|protocol| protocol != SecurityProtocol::Plaintext)
+        };
         if !names.any(is_secure) {
-            protocols.extend(controllers.iter().map(|name| (name.clone(), PLAINTEXT.to_owned())));
+            protocols.extend(controllers.iter().map(|name| (name.clone(), SecurityProtocol::Plaintext)));
         }
     }
     Ok(protocols)

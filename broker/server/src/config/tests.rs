@@ -1,9 +1,7 @@
 //! Goal: what `server.properties` may and may not say. Method: texts in, settings or the one line of the error out.
 
-use std::path::Path;
-
 use super::*;
-use crate::properties;
+use crate::properties::{self, Place};
 
 /// The least that a node must be told.
 const MINIMAL: &str = "\
@@ -52,11 +50,11 @@ fn names_and_values() {
     refuse("\n\nnum.partition=1", "line 7: unknown key 'num.partition'; did you mean 'num.partitions'?");
     refuse(
         "zookeeper.connect=a:2181",
-        "line 5: unknown key 'zookeeper.connect': there is no ZooKeeper, only KRaft; remove it",
+        "line 5: unknown key 'zookeeper.connect': for ZooKeeper mode, which is not supported; remove it",
     );
     refuse(
         "retention.ms=1",
-        "line 5: unknown key 'retention.ms': it is a topic's; its default for all topics is log.retention.ms",
+        "line 5: unknown key 'retention.ms': a topic config, whose default for all topics is log.retention.ms",
     );
     refuse(
         "listener.name.ext.max.connection=5",
@@ -80,9 +78,8 @@ fn names_and_values() {
         "log.cleanup.policy=remove",
         "line 5: invalid value 'remove' for log.cleanup.policy: 'remove' is not one of: compact, delete",
     );
-    // The first mistake from the top, not from the alphabet; and secrets are not shown.
-    refuse("x=1\nadvertised.listenrs=1", "line 5: unknown key 'x'");
-    with("delegation.token.secret.key=hush");
+    refuse("x=1", "line 5: unknown key 'x'; remove it");
+    with("ssl.key.password=hush");
     // A default for topics must suit topics.
     refuse("log.retention.ms=-2", "line 5: invalid value '-2' for log.retention.ms: must be at least -1");
     refuse(
@@ -90,6 +87,42 @@ fn names_and_values() {
         "line 5: invalid value '0' for log.retention.hours: must be at least 1, or -1 for no limit",
     );
     with("log.retention.hours=-7");
+}
+
+#[test]
+fn all_unknown_keys_and_invalid_values_are_named_at_once() {
+    refuse(
+        "confluent.license.topic.replication.factor=1\nmax.request.size=1\nconfluent.balancer.enable=false\n\
+         num.partitions=3 # three\ninter.broker.protocol.version=3.6\nzookeeper.connect=a:2181\nnum.partition=1\n\
+         redpanda.developer_mode=true\nstrimzi.authorization.client.id=a\nmy.plugin.secret=hush\nlog.retention.ms=\"5\"",
+        "line 8: invalid value '3 # three' for num.partitions: not a number of type INT (a comment must be on a line \
+         of its own); line 15: invalid value '\"5\"' for log.retention.ms: not a number of type LONG (quotes are part \
+         of the value; remove them); 9 unknown keys; remove or correct them: \
+         'confluent.license.topic.replication.factor' (line 5, for Confluent Platform), \
+         'max.request.size' (line 6, a client config), \
+         'confluent.balancer.enable' (line 7, for Confluent Platform), \
+         'inter.broker.protocol.version' (line 9, removed from Kafka), \
+         'zookeeper.connect' (line 10, for ZooKeeper mode, which is not supported), \
+         'num.partition' (line 11, did you mean 'num.partitions'?), \
+         'redpanda.developer_mode' (line 12, for Redpanda), \
+         'strimzi.authorization.client.id' (line 13, for Strimzi), \
+         'my.plugin.secret' (line 14)",
+    );
+}
+
+#[test]
+fn the_defaults_that_formatting_uses_are_those_of_the_key_table() {
+    let default = |name| controller::config::broker_key(name).unwrap().default_value().unwrap().to_text();
+    assert_eq!(default("log.dir"), node_properties::LOG_DIR_DEFAULT);
+    assert_eq!(default("listeners"), node_properties::LISTENERS_DEFAULT);
+}
+
+#[test]
+fn a_dedicated_controller_may_have_a_dedicated_metadata_directory() {
+    let node =
+        with("process.roles=controller\nlisteners=CONTROLLER://h:9093\nlog.dirs=/a\nmetadata.log.dir=/m")
+            .node;
+    assert_eq!(node.log_dirs, ["/m", "/a"].map(Path::new));
 }
 
 #[test]
@@ -138,7 +171,7 @@ fn a_node_with_one_role_knows_where_controllers_are() {
 #[test]
 fn what_is_not_served_is_refused() {
     with("process.roles=controller, broker");
-    refuse("authorizer.class.name=A", "line 5: authorizer.class.name: authorization is not served so far");
+    refuse("config.providers=file", "line 5: config.providers: values from elsewhere are not served so far");
     refuse(
         "create.topic.policy.class.name=A",
         "line 5: create.topic.policy.class.name: policies are not served so far",
@@ -151,8 +184,7 @@ fn what_is_not_served_is_refused() {
     refuse("log.dirs=/a,/a/b", "line 5: log.dirs names /a and /a/b; none may be in another");
     refuse(
         "log.dirs=/a\nmetadata.log.dir=/b",
-        "line 6: metadata.log.dir is none of the log directories; a directory of its own for the metadata log is not served \
-         so far",
+        "line 6: a broker does not support a metadata.log.dir that is not one of log.dirs; add it to log.dirs",
     );
     let voters = "controller.quorum.voters";
     refuse(
@@ -261,11 +293,8 @@ fn remarks() {
         ]
     );
     assert_eq!(
-        remarks("super.users=a\nmax.connection.creation.rate=5\nlistener.name.x.max.connections=5"),
-        warning(
-            "keys without an effect in this version: super.users, max.connection.creation.rate, \
-             listener.name.x.max.connections"
-        )
+        remarks("max.connection.creation.rate=5\nlistener.name.x.max.connections=5"),
+        warning("keys without an effect in this version: listener.name.x.max.connections")
     );
     assert_eq!(remarks("max.connection.creation.rate=2147483647"), [], "Kafka's default");
     assert_eq!(

@@ -1,7 +1,7 @@
 //! What the system counts of this process, by the names that every Prometheus client uses, and Kafka's two about its
 //! disk. A number that the system does not give is left out.
 
-use super::text::Text;
+use ::process::metrics::Text;
 
 pub(super) fn write(text: &mut Text) {
     let mut gauge = |name, help: &str, value: Option<u64>| {

@@ -9,8 +9,8 @@ use node::{Metrics, NodeView, PartitionView, QuorumPlace, QuorumRole, Traffic, T
 use quorum::{QuorumDescription, ReplicaDescription, ReplicaKey};
 use wire::ApiKey;
 
-use super::text::Text;
 use super::{Bounds, BrokerState, Sources, render, render_process};
+use ::process::metrics::Text;
 
 /// A page: its families' types, and its samples by name and labels.
 #[derive(Debug, Default)]

@@ -208,3 +208,62 @@ fn each_listener_is_protected_as_configured() {
         assert!(tls.is_none());
     });
 }
+
+/// A certificate for `localhost` that `issuer` signs, or that signs itself; with its key in front, and as an issuer.
+fn issue(
+    issuer: Option<&Issuer<'_, KeyPair>>,
+    change: impl FnOnce(&mut CertificateParams),
+) -> (Pem, Issuer<'static, KeyPair>) {
+    let (mut params, key) =
+        (CertificateParams::new(["localhost".to_owned()]).unwrap(), KeyPair::generate().unwrap());
+    change(&mut params);
+    let truststore = issuer
+        .map_or_else(|| params.self_signed(&key), |issuer| params.signed_by(&key, issuer))
+        .unwrap()
+        .pem();
+    (Pem { keystore: key.serialize_pem() + &truststore, truststore }, Issuer::new(params, key))
+}
+
+fn as_ca(name: &str) -> impl FnOnce(&mut CertificateParams) {
+    move |params| {
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        params.distinguished_name.push(rcgen::DnType::CommonName, name);
+    }
+}
+
+#[test]
+fn a_trusted_intermediate_ca_does_not_make_its_siblings_or_expired_certificates_trusted() {
+    check(|machine| async move {
+        let root = issue(None, as_ca("root")).1;
+        let [(ours, our_issuer), (sibling, sibling_issuer)] =
+            ["ours", "sibling"].map(|name| issue(Some(&root), as_ca(name)));
+        let with = |keystore: String| {
+            machine.with_tls(Pem { keystore, truststore: ours.truststore.clone() }.tls(MUTUAL))
+        };
+        let valid = with(issue(Some(&our_issuer), |_| {}).0.keystore);
+        let port = echo(&valid).await;
+        greet(&valid, port).await.unwrap();
+        let expired = issue(Some(&our_issuer), |params| params.not_after = rcgen::date_time_ymd(2001, 1, 1));
+        for other in
+            [issue(Some(&sibling_issuer), |_| {}).0.keystore + &sibling.truststore, expired.0.keystore]
+                .map(with)
+        {
+            greet(&other, port).await.unwrap_err();
+            greet(&valid, echo(&other).await).await.unwrap_err();
+        }
+    });
+}
+
+#[test]
+fn a_self_signed_certificate_in_the_trust_store_is_trusted_until_it_expires() {
+    check(|machine| async move {
+        for (year, is_trusted) in [(2999, true), (2001, false)] {
+            let (pem, _) = issue(None, |params| {
+                as_ca("localhost")(params);
+                params.not_after = rcgen::date_time_ymd(year, 1, 1);
+            });
+            let machine = machine.with_tls(pem.tls(TlsPolicy { checks_names: true, ..MUTUAL }));
+            assert_eq!(greet(&machine, echo(&machine).await).await.is_ok(), is_trusted);
+        }
+    });
+}

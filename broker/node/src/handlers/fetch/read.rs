@@ -50,6 +50,8 @@ pub(super) struct PartitionRead<E: Env> {
     /// counts as Apache Kafka's answer that cuts the last batch.
     pub(super) filled_bytes: u64,
     pub(super) ends_wait: bool,
+    /// Where the next fetch continues; `None` if the log had nothing for this one.
+    end_offset: Option<Offset>,
 }
 
 impl<E: Env> PartitionRead<E> {
@@ -67,13 +69,56 @@ impl<E: Env> PartitionRead<E> {
             size_bytes: 0,
             filled_bytes: 0,
             ends_wait: true,
+            end_offset: None,
         }
     }
 }
 
+/// Reads the partitions without a denial. `denials` may be empty.
+pub(super) async fn read_allowed<E: Env>(
+    broker: &Arc<Broker<E>>,
+    memory: &RequestMemoryShare,
+    partitions: &[PartitionFetch],
+    denials: &[Option<ErrorCode>],
+    limits: &Limits,
+) -> Vec<PartitionRead<E>> {
+    if denials.iter().all(Option::is_none) {
+        return read_enough(broker, memory, partitions, limits).await;
+    }
+    let allowed = partitions.iter().zip(denials).filter(|(_, denial)| denial.is_none());
+    let allowed: Vec<_> = allowed.map(|(partition, _)| partition.clone()).collect();
+    let mut reads = read_enough(broker, memory, &allowed, limits).await.into_iter();
+    let denied = |error| PartitionRead { aborted: Some(Vec::new()), ..PartitionRead::failed(error) };
+    denials.iter().filter_map(|denial| denial.map(denied).or_else(|| reads.next())).collect()
+}
+
+/// Reads all partitions, and [verifies](crate::read_positions) the batches for clients that seek or retry.
+async fn read_enough<E: Env>(
+    broker: &Arc<Broker<E>>,
+    memory: &RequestMemoryShare,
+    partitions: &[PartitionFetch],
+    limits: &Limits,
+) -> Vec<PartitionRead<E>> {
+    let mut reads = wait_for_enough(broker, memory, partitions, limits).await;
+    for (fetch, read) in partitions.iter().zip(&mut reads) {
+        let (Some(partition), Some(end)) = (&read.partition, read.end_offset) else { continue };
+        let offset = Offset(fetch.fetch_offset);
+        let must_verify =
+            partition.read_positions.lock().record(offset, end, read.size_bytes, broker.env.now());
+        if must_verify && let Err(error) = storage::verify_again(&**partition, offset, read.size_bytes).await
+        {
+            *read = PartitionRead {
+                partition: Some(Arc::clone(partition)),
+                ..failed_read(broker, partition, &error)
+            };
+        }
+    }
+    reads
+}
+
 /// Reads all partitions, again and again until there is enough, an error, or no time left. A fetch that holds memory
 /// has no time left when others wait for it: how long it waits is its client's choice, and what they wait is not.
-pub(super) async fn read_enough<E: Env>(
+async fn wait_for_enough<E: Env>(
     broker: &Arc<Broker<E>>,
     memory: &RequestMemoryShare,
     partitions: &[PartitionFetch],
@@ -244,19 +289,23 @@ async fn read_partition<E: Env>(
                 false => slice.size_bytes,
             },
             ends_wait: slice.is_from_older_segment,
+            // A corrupt header can also hide records.
+            end_offset: (slice.size_bytes > 0 || at_least_one && request.offset < upper_bound)
+                .then_some(slice.end_offset),
         },
-        Err(error) => {
-            broker.failure.read_failed(partition, &error);
-            let code = match &error {
-                // It may be mended soon.
-                ReadError::Corrupt { .. } if !broker.others_in_sync(partition).is_empty() => {
-                    ErrorCode::KafkaStorageError
-                }
-                error => error.code(),
-            };
-            PartitionRead::failed(code)
-        }
+        Err(error) => failed_read(broker, partition, &error),
     }
+}
+
+fn failed_read<E: Env>(broker: &Broker<E>, partition: &Partition<E>, error: &ReadError) -> PartitionRead<E> {
+    broker.failure.read_failed(partition, error);
+    PartitionRead::failed(match error {
+        // Clients retry this error, and the segment may be repaired soon.
+        ReadError::Corrupt { .. } if !broker.others_in_sync(partition).is_empty() => {
+            ErrorCode::KafkaStorageError
+        }
+        error => error.code(),
+    })
 }
 
 /// An epoch that the log knows nothing of, nor of any after it.

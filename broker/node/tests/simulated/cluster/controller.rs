@@ -24,7 +24,7 @@ fn wrapped<R: wire::Request>(request: &R, version: i16) -> EnvelopeRequest {
     }
     EnvelopeRequest {
         request_data: bytes.freeze().slice(SIZE_PREFIX_BYTES..),
-        request_principal: Some(Bytes::new()),
+        request_principal: Some(Bytes::from_static(b"\0\0\x05User\x06alice\0\0")),
         client_host_address: Bytes::from_static(&[127, 0, 0, 1]),
     }
 }

@@ -78,7 +78,6 @@ fn damaged_records_are_mended_once_another_replica_is_back() {
                 }
             };
             hosts[0].kill();
-            // Not the header, at which recovery would end the log (decision 0010).
             let path = Path::new(DIR).join(format!("{TOPIC}-{index}/00000000000000000000.log"));
             let file = hosts[0].boot().disk().open(&path, OpenMode::Create).unwrap();
             file.write_at(&mut [IoSlice::new(b"other")], BATCH_HEADER_SIZE_BYTES as u64).unwrap();

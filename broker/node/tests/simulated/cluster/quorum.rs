@@ -218,7 +218,10 @@ fn a_voter_finds_a_leader_that_is_new_to_it() {
             start_with(&new, config_with(NEW, &ROLES));
             let client = client_of_all(&world, &[1, 2, 3, NEW]).await;
             hosts[2].kill();
-            let knows = |quorum: &Quorum| quorum.listeners.contains_key(&NodeId(NEW));
+            let knows = |quorum: &Quorum| {
+                quorum.listeners.contains_key(&NodeId(NEW))
+                    && quorum.observers.iter().any(|observer| observer.id.0 == NEW)
+            };
             let quorum = quorum_that(&world, &client, knows).await;
             let observer = quorum.observers.iter().find(|observer| observer.id.0 == NEW).unwrap();
             let listeners = &quorum.listeners[&observer.id];

@@ -179,11 +179,7 @@ fn security_protocols_of_listeners() {
     );
     refuse(
         "listeners=SSL://:1,CONTROLLER://:2",
-        "listener SSL has the security protocol SSL, but ssl.keystore.location is not set",
-    );
-    refuse(
-        "listeners=PLAINTEXT://:1,CONTROLLER://:2\nlistener.security.protocol.map=PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT",
-        "listener PLAINTEXT has the security protocol SASL_SSL; only PLAINTEXT and SSL are served so far",
+        "listener CONTROLLER has no entry in listener.security.protocol.map",
     );
     refuse(
         &format!("{named}{map}=IN:TLS"),

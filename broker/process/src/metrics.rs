@@ -2,27 +2,31 @@
 
 use std::fmt::{Display, Write};
 
+/// The content type of a [`Text`].
+pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
+
 /// A page of series, written family by family.
 #[derive(Debug, Default)]
-pub(super) struct Text(String);
+pub struct Text(String);
 
 impl Text {
-    pub(super) fn into_string(self) -> String {
+    /// The finished page.
+    pub fn into_string(self) -> String {
         self.0
     }
 
     /// Numbers that only grow; `name` ends in `_total` by convention.
-    pub(super) fn counter(&mut self, name: &str, help: &str) -> Family<'_> {
+    pub fn counter(&mut self, name: &str, help: &str) -> Family<'_> {
         self.family(name, help, "counter")
     }
 
     /// Numbers that go up and down.
-    pub(super) fn gauge(&mut self, name: &str, help: &str) -> Family<'_> {
+    pub fn gauge(&mut self, name: &str, help: &str) -> Family<'_> {
         self.family(name, help, "gauge")
     }
 
     /// Quantiles of what was observed, and how often that was.
-    pub(super) fn summary(&mut self, name: &str, help: &str) -> Family<'_> {
+    pub fn summary(&mut self, name: &str, help: &str) -> Family<'_> {
         self.family(name, help, "summary")
     }
 
@@ -33,21 +37,23 @@ impl Text {
 }
 
 /// One family: its samples, each with labels of its own.
-pub(super) struct Family<'a> {
+#[derive(Debug)]
+pub struct Family<'a> {
     out: &'a mut String,
     name: String,
 }
 
 /// Names and values of labels.
-pub(super) type Labels<'a> = [(&'a str, &'a dyn Display)];
+pub type Labels<'a> = [(&'a str, &'a dyn Display)];
 
 impl Family<'_> {
-    pub(super) fn sample(&mut self, labels: &Labels<'_>, value: impl Display) -> &mut Self {
+    /// Adds one sample.
+    pub fn sample(&mut self, labels: &Labels<'_>, value: impl Display) -> &mut Self {
         self.line("", labels, &value)
     }
 
     /// How many observations a summary is made of.
-    pub(super) fn count(&mut self, labels: &Labels<'_>, value: impl Display) -> &mut Self {
+    pub fn count(&mut self, labels: &Labels<'_>, value: impl Display) -> &mut Self {
         self.line("_count", labels, &value)
     }
 

@@ -1,0 +1,227 @@
+//! Key stores and trust stores. They are reloaded when their files change; open connections are not affected.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use env::machine::{ClientAuth, Tls, TlsIdentity, TlsPolicy};
+use security::{Secret, keystore};
+
+use crate::{KeyError, Lookup, file, given};
+
+/// Ottla's key for a private key that is not in the file of its certificates.
+pub const KEY_LOCATION: &str = "ottla.ssl.key.location";
+
+/// What the `ssl.*` keys say.
+#[derive(Clone, Debug)]
+pub struct TlsSettings {
+    /// Together they hold the private key and its certificates.
+    keystore: Vec<Store>,
+    truststore: Option<Store>,
+    /// What the other side must present.
+    pub policy: TlsPolicy,
+}
+
+#[derive(Clone, Debug)]
+struct Store {
+    key: &'static str,
+    content: Content,
+    /// For PEM and for PKCS#12, tried in turn.
+    passwords: Vec<Secret>,
+}
+
+#[derive(Clone, Debug)]
+enum Content {
+    File(PathBuf),
+    Inline(Secret),
+}
+
+impl TlsSettings {
+    /// Reads the keys, but no file yet.
+    ///
+    /// # Errors
+    /// The first key that is wrong.
+    pub fn read(lookup: Lookup<'_>, client_auth: ClientAuth) -> Result<Self, KeyError> {
+        let store = |key: &'static str, password_keys: &[&str]| {
+            let value = given(lookup, key)?;
+            let content = if key.ends_with(".location") {
+                Content::File(value.into())
+            } else {
+                Content::Inline(value.into())
+            };
+            Some(Store {
+                key,
+                content,
+                passwords: password_keys.iter().filter_map(|key| lookup(key)).map(Secret::from).collect(),
+            })
+        };
+        for key in ["ssl.keystore.type", "ssl.truststore.type"] {
+            if given(lookup, key)
+                .is_some_and(|kind| !["PEM", "PKCS12", "JKS"].contains(&kind.to_uppercase().as_str()))
+            {
+                return Err(KeyError::new(key, "must be PEM or PKCS12"));
+            }
+        }
+        for (inline, location) in [
+            ("ssl.keystore.certificate.chain", "ssl.keystore.location"),
+            ("ssl.truststore.certificates", "ssl.truststore.location"),
+        ] {
+            if given(lookup, inline).and(given(lookup, location)).is_some() {
+                return Err(KeyError::new(
+                    inline,
+                    format!("cannot be combined with {location}; remove one of them"),
+                ));
+            }
+        }
+        if given(lookup, "ssl.engine.factory.class").is_some() {
+            return Err(KeyError::new(
+                "ssl.engine.factory.class",
+                "Java classes cannot be loaded; remove it",
+            ));
+        }
+        let keystore =
+            ["ssl.keystore.key", KEY_LOCATION, "ssl.keystore.certificate.chain", "ssl.keystore.location"];
+        let keystore = keystore
+            .into_iter()
+            .filter_map(|key| store(key, &["ssl.keystore.password", "ssl.key.password"]))
+            .collect();
+        let truststore = ["ssl.truststore.certificates", "ssl.truststore.location"]
+            .into_iter()
+            .find_map(|key| store(key, &["ssl.truststore.password"]));
+        if client_auth != ClientAuth::None && truststore.is_none() {
+            return Err(KeyError::new(
+                "ssl.client.auth",
+                "needs ssl.truststore.location, with the CAs that sign client certificates",
+            ));
+        }
+        let key = "ssl.endpoint.identification.algorithm";
+        let checks_names = match lookup(key).map(|algorithm| algorithm.to_lowercase()).as_deref() {
+            Some("") => false,
+            None | Some("https") => true,
+            Some(_) => return Err(KeyError::new(key, "must be https, or empty")),
+        };
+        Ok(Self { keystore, truststore, policy: TlsPolicy { client_auth, checks_names } })
+    }
+
+    /// Settings with these files, which have no password.
+    pub fn from_files(keystore: Option<PathBuf>, truststore: Option<PathBuf>, policy: TlsPolicy) -> Self {
+        let store = |key, path| Store { key, content: Content::File(path), passwords: Vec::new() };
+        let keystore = keystore.map(|path| store("ssl.keystore.location", path));
+        Self {
+            keystore: keystore.into_iter().collect(),
+            truststore: truststore.map(|path| store("ssl.truststore.location", path)),
+            policy,
+        }
+    }
+
+    /// Whether a key store is configured.
+    pub fn has_keystore(&self) -> bool {
+        !self.keystore.is_empty()
+    }
+
+    /// Whether a trust store is configured.
+    pub fn has_truststore(&self) -> bool {
+        self.truststore.is_some()
+    }
+
+    fn contents(&self) -> Result<Vec<Vec<u8>>, String> {
+        self.keystore.iter().chain(&self.truststore).map(Store::read).collect()
+    }
+
+    /// Passes the stores, as PEM, to `apply`.
+    fn with_identity<T>(
+        &self,
+        contents: &[Vec<u8>],
+        apply: impl FnOnce(TlsIdentity<'_>) -> Result<T, env::machine::TlsError>,
+    ) -> Result<T, String> {
+        let (keys, trusted) = contents.split_at(self.keystore.len());
+        let keys = self
+            .keystore
+            .iter()
+            .zip(keys)
+            .map(|(store, bytes)| store.convert(bytes, keystore::keystore_to_pem));
+        let trusted = self
+            .truststore
+            .iter()
+            .zip(trusted)
+            .map(|(store, bytes)| store.convert(bytes, keystore::truststore_to_pem));
+        let (keys, trusted) = (keys.collect::<Result<String, _>>()?, trusted.collect::<Result<String, _>>()?);
+        apply(TlsIdentity { keystore: keys.as_bytes(), truststore: trusted.as_bytes() }).map_err(|error| {
+            let names: Vec<_> = self.keystore.iter().chain(&self.truststore).map(Store::name).collect();
+            format!("{error} ({})", names.join(", "))
+        })
+    }
+}
+
+impl Store {
+    fn name(&self) -> String {
+        match &self.content {
+            Content::File(path) => format!("{}={}", self.key, path.display()),
+            Content::Inline(_) => self.key.to_owned(),
+        }
+    }
+
+    fn read(&self) -> Result<Vec<u8>, String> {
+        match &self.content {
+            Content::File(path) => file::read(path).map_err(|error| format!("{}: {error}", self.key)),
+            Content::Inline(text) => Ok(text.expose().into()),
+        }
+    }
+
+    fn convert(
+        &self,
+        bytes: &[u8],
+        to_pem: fn(&[u8], Option<&Secret>) -> Result<String, String>,
+    ) -> Result<String, String> {
+        let first = to_pem(bytes, self.passwords.first());
+        let converted = self
+            .passwords
+            .iter()
+            .skip(1)
+            .fold(first, |earlier, password| earlier.or_else(|_| to_pem(bytes, Some(password))));
+        converted.map_err(|reason| format!("{}: {reason}", self.name()))
+    }
+}
+
+/// TLS that follows its files.
+pub struct ReloadingTls {
+    settings: TlsSettings,
+    /// The contents that were last tried, and what came of them.
+    seen: (Vec<Vec<u8>>, Result<(), String>),
+    tls: Arc<Tls>,
+}
+
+impl ReloadingTls {
+    /// Reads the stores.
+    ///
+    /// # Errors
+    /// Which store cannot be used, and why.
+    pub fn open(settings: TlsSettings) -> Result<Self, String> {
+        let contents = settings.contents()?;
+        let tls =
+            Arc::new(settings.with_identity(&contents, |identity| Tls::new(settings.policy, identity))?);
+        Ok(Self { settings, seen: (contents, Ok(())), tls })
+    }
+
+    /// TLS with the newest stores that could be used.
+    pub fn tls(&self) -> Arc<Tls> {
+        Arc::clone(&self.tls)
+    }
+
+    /// Reloads the stores whenever they change. It never ends.
+    pub async fn follow(mut self) {
+        file::follow("TLS certificates", || self.reload()).await;
+    }
+
+    pub(crate) fn reload(&mut self) -> Result<(), String> {
+        let contents = self.settings.contents()?;
+        if contents != self.seen.0 {
+            let outcome = self.settings.with_identity(&contents, |identity| self.tls.replace(identity));
+            if outcome.is_ok() {
+                let keystore = self.settings.keystore.last().map(Store::name);
+                tracing::info!(keystore, "reloaded TLS certificates; new connections use them");
+            }
+            self.seen = (contents, outcome);
+        }
+        self.seen.1.clone()
+    }
+}

@@ -1,0 +1,186 @@
+//! The node's ACLs, and the checks of one request against them.
+
+use std::sync::Arc;
+
+use controller::{ApiError, acl_of};
+use image::MetadataImage;
+use imbl::ordmap::DiffItem;
+use model::{ErrorCode, Uuid};
+use parking_lot::RwLock;
+use security::Requester;
+use security::acl::{Authorizer, AuthorizerConfig, CLUSTER_NAME, Decision, Operation, ResourceType};
+use wire::ApiKey;
+use wire::frame::Listener;
+
+use crate::metrics::Metrics;
+
+/// The authorizer of a node, kept in step with the metadata.
+pub(crate) struct AccessControl {
+    config: AuthorizerConfig,
+    /// `None` until the first metadata image; only super users are allowed before that.
+    authorizer: RwLock<Option<Authorizer>>,
+    metrics: Arc<Metrics>,
+}
+
+impl AccessControl {
+    pub(crate) fn new(config: AuthorizerConfig, metrics: Arc<Metrics>) -> Self {
+        Self { config, authorizer: RwLock::new(None), metrics }
+    }
+
+    /// Applies all ACL changes between two images at once.
+    pub(crate) fn update(&self, before: &MetadataImage, image: &MetadataImage) {
+        let mut slot = self.authorizer.write();
+        let Some(authorizer) = &mut *slot else {
+            let mut authorizer = Authorizer::new(self.config.clone());
+            image.acls.values().for_each(|entry| authorizer.insert(&acl_of(entry)));
+            *slot = Some(authorizer);
+            return;
+        };
+        for change in before.acls.diff(&image.acls) {
+            match change {
+                DiffItem::Add(_, entry) => authorizer.insert(&acl_of(entry)),
+                DiffItem::Remove(_, entry) => authorizer.remove(&acl_of(entry)),
+                DiffItem::Update { old: (_, old), new: (_, new) } => {
+                    authorizer.remove(&acl_of(old));
+                    authorizer.insert(&acl_of(new));
+                }
+            }
+        }
+    }
+
+    pub(crate) fn is_super_user(&self, requester: &Requester) -> bool {
+        self.config.is_super_user(requester.principal())
+    }
+}
+
+/// The rights of one request's principal, who is not a super user.
+pub(crate) struct Access {
+    pub(crate) control: Arc<AccessControl>,
+    pub(crate) requester: Arc<Requester>,
+    /// Resolves topic ids.
+    pub(crate) image: Arc<MetadataImage>,
+    pub(crate) listener: Listener,
+    pub(crate) api: ApiKey,
+    pub(crate) version: i16,
+}
+
+impl Access {
+    fn decide(&self, operation: Operation, resource_type: ResourceType, name: &str) -> Decision {
+        let authorizer = self.control.authorizer.read();
+        let decide =
+            |authorizer: &Authorizer| authorizer.authorize(&self.requester, operation, resource_type, name);
+        authorizer.as_ref().map_or(Decision::NoMatchingAcl, decide)
+    }
+
+    /// Whether the request may perform the operation. A denial is logged.
+    pub(crate) fn check(&self, operation: Operation, resource_type: ResourceType, name: &str) -> bool {
+        let reason = match self.decide(operation, resource_type, name) {
+            Decision::Allowed => return true,
+            Decision::DeniedByAcl => "a DENY ACL matches",
+            Decision::NoMatchingAcl if self.control.authorizer.read().is_none() => {
+                "the ACLs are not loaded yet, and the principal is not in super.users"
+            }
+            Decision::NoMatchingAcl => "no ALLOW ACL matches",
+        };
+        let is_enforced = !self.control.config.only_logs_denials;
+        self.control.metrics.authorization_denials.add(1);
+        tracing::info!(
+            principal = self.requester.principal().as_str(),
+            host = self.requester.host(),
+            operation = operation.name(),
+            resource_type = resource_type.name(),
+            resource = name,
+            request = self.api.name(),
+            reason,
+            enforced = is_enforced,
+            "authorization denied"
+        );
+        !is_enforced
+    }
+
+    /// Whether ACLs allow the operation, as an alternative to a right that is then [checked](Self::check).
+    pub(crate) fn has(&self, operation: Operation, resource_type: ResourceType, name: &str) -> bool {
+        self.decide(operation, resource_type, name) == Decision::Allowed
+    }
+
+    /// Whether a response may include what needs this right. Nothing is logged, because the client did not name it.
+    pub(crate) fn reveals(&self, operation: Operation, resource_type: ResourceType, name: &str) -> bool {
+        self.control.config.only_logs_denials || self.has(operation, resource_type, name)
+    }
+
+    pub(crate) fn check_cluster(&self, operation: Operation) -> bool {
+        self.check(operation, ResourceType::Cluster, CLUSTER_NAME)
+    }
+
+    pub(crate) fn has_on_cluster(&self, operation: Operation) -> bool {
+        self.has(operation, ResourceType::Cluster, CLUSTER_NAME)
+    }
+
+    /// Whether ACLs allow the operation on at least one topic.
+    pub(super) fn has_on_any_topic(&self, operation: Operation) -> bool {
+        let authorizer = self.control.authorizer.read();
+        authorizer.as_ref().is_some_and(|authorizer| {
+            authorizer.authorize_any(&self.requester, operation, ResourceType::Topic)
+        })
+    }
+
+    /// Checks a topic that is given by its id or, if that is zero, by its name.
+    pub(crate) fn check_topic(&self, operation: Operation, name: &str, id: Uuid) -> Result<(), ErrorCode> {
+        let name = match id {
+            Uuid::ZERO => name,
+            id => self.topic_name(id).ok_or(ErrorCode::UnknownTopicId)?,
+        };
+        match self.check(operation, ResourceType::Topic, name) {
+            true => Ok(()),
+            false => Err(ErrorCode::TopicAuthorizationFailed),
+        }
+    }
+
+    /// CREATE on the cluster allows creating any topic.
+    pub(crate) fn check_topic_creation(&self, name: &str) -> bool {
+        self.has_on_cluster(Operation::Create) || self.check(Operation::Create, ResourceType::Topic, name)
+    }
+
+    pub(super) fn topic_name(&self, id: Uuid) -> Option<&str> {
+        self.image.topic_by_id(id).map(|topic| &*topic.name)
+    }
+
+    /// Reduces a bit set of operations (KIP-430) to those that are allowed, unless it says "not requested".
+    pub(super) fn restrict(&self, operations: &mut i32, resource_type: ResourceType, name: &str) {
+        if *operations != i32::MIN {
+            let allowed = resource_type
+                .operations()
+                .iter()
+                .filter(|operation| self.reveals(**operation, resource_type, name));
+            *operations &= allowed.map(|operation| 1 << operation.code()).sum::<i32>();
+        }
+    }
+
+    /// The same for the cluster, whose operations only a principal with DESCRIBE learns.
+    pub(super) fn restrict_cluster(&self, operations: &mut i32) {
+        if *operations != i32::MIN && !self.reveals(Operation::Describe, ResourceType::Cluster, CLUSTER_NAME)
+        {
+            *operations = 0;
+        }
+        self.restrict(operations, ResourceType::Cluster, CLUSTER_NAME);
+    }
+
+    /// The error for a missing right, which names it.
+    pub(super) fn denial(&self, operation: Operation, resource_type: ResourceType) -> ApiError {
+        let (code, resource) = match resource_type {
+            ResourceType::Topic => (ErrorCode::TopicAuthorizationFailed, "this topic"),
+            ResourceType::Group => (ErrorCode::GroupAuthorizationFailed, "this group"),
+            ResourceType::TransactionalId => {
+                (ErrorCode::TransactionalIdAuthorizationFailed, "this transactional id")
+            }
+            _ => (ErrorCode::ClusterAuthorizationFailed, "the cluster"),
+        };
+        let principal = self.requester.principal();
+        ApiError {
+            code,
+            message: format!(
+                "{principal} is not authorized: it needs an ACL that allows {operation} on {resource}"
+            ),
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! The rights to read and change mirror marks, and to write as a mirror link.
+
+use security::acl::Operation::{Alter, Describe, Write};
+use security::acl::ResourceType::Topic;
+use wire::alter_mirror_topics_response::AlterMirrorTopicResult;
+use wire::mirror_append_response::{MirrorAppendPartitionResult, MirrorAppendTopicResult};
+
+use super::{Access, RequiredRights, Verdict, remove_denied};
+use crate::handlers::mirror_append::is_probe;
+
+/// Lists only the topics with DESCRIBE.
+impl RequiredRights for wire::DescribeMirrorTopicsRequest {
+    fn authorize(&mut self, _: &Access) -> Verdict<Self::Response> {
+        Verdict::amend(|response: &mut Self::Response, access| {
+            response.topics.retain(|topic| access.reveals(Describe, Topic, &topic.name));
+        })
+    }
+}
+
+/// ALTER on each topic.
+impl RequiredRights for wire::AlterMirrorTopicsRequest {
+    fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
+        let denied = remove_denied(&mut self.topics, |topic| {
+            (!access.check(Alter, Topic, &topic.name)).then(|| {
+                let (error_code, error_message) = access.denial(Alter, Topic).fields();
+                AlterMirrorTopicResult { name: topic.name.clone(), error_code, error_message }
+            })
+        });
+        Verdict::append(denied, |response: &mut Self::Response| &mut response.topics)
+    }
+}
+
+/// WRITE on each topic, or DESCRIBE on a topic whose partitions are only probed.
+impl RequiredRights for wire::MirrorAppendRequest {
+    fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
+        let denied = remove_denied(&mut self.topics, |topic| {
+            let operation = if topic.partitions.iter().all(is_probe) { Describe } else { Write };
+            let code = access.check_topic(operation, &topic.name, topic.topic_id).err()?;
+            let denial = access.denial(operation, Topic);
+            let partitions = topic.partitions.iter().enumerate().map(|(position, partition)| {
+                MirrorAppendPartitionResult {
+                    index: partition.index,
+                    error_code: code.code(),
+                    // Once for each topic, which bounds the response by the request.
+                    error_message: (position == 0 && code == denial.code).then(|| denial.message.clone()),
+                    ..Default::default()
+                }
+            });
+            Some(MirrorAppendTopicResult { name: topic.name.clone(), partitions: partitions.collect() })
+        });
+        Verdict::append(denied, |response: &mut Self::Response| &mut response.topics)
+    }
+}

@@ -1,0 +1,86 @@
+//! How a node authenticates, authorizes and throttles its clients.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::Sasl;
+use security::acl::AuthorizerConfig;
+use security::certificate::Serial;
+use security::mapping::MappingRules;
+use security::oauth::KeySet;
+use security::sasl::{Mechanism, ServerConfig};
+use tokio::sync::{Notify, watch};
+
+/// The security settings of a node. The default authenticates and authorizes nothing.
+#[derive(Clone, Debug)]
+pub struct SecurityConfig {
+    /// `None` without `authorizer.class.name`: everything is allowed.
+    pub authorizer: Option<AuthorizerConfig>,
+    /// By listener name, for the listeners with TLS or SASL.
+    pub listeners: BTreeMap<String, Arc<ListenerSecurity>>,
+    /// How this node logs in to other brokers.
+    pub broker_login: Option<Sasl>,
+    /// How this node logs in to controllers.
+    pub controller_login: Option<Sasl>,
+    /// `ottla.authentication.timeout.ms`: the time for the TLS handshake and the SASL login together.
+    pub authentication_timeout: Duration,
+    /// `ottla.max.unauthenticated.connections`, for each listener.
+    pub unauthenticated_count_max: usize,
+    /// `sasl.server.max.receive.size`: the largest request before the login.
+    pub unauthenticated_bytes_max: usize,
+    /// `connection.failed.authentication.delay.ms`.
+    pub failed_authentication_delay: Duration,
+    /// `max.connection.creation.rate`, for each second.
+    pub connection_rate_max: Option<f64>,
+    /// How quotas are measured.
+    pub quota_windows: QuotaWindows,
+}
+
+impl Default for SecurityConfig {
+    fn default() -> Self {
+        let second = Duration::from_secs(1);
+        Self {
+            authorizer: None,
+            listeners: BTreeMap::new(),
+            broker_login: None,
+            controller_login: None,
+            authentication_timeout: 30 * second,
+            unauthenticated_count_max: 2048,
+            unauthenticated_bytes_max: 512 << 10,
+            failed_authentication_delay: second / 10,
+            connection_rate_max: None,
+            quota_windows: QuotaWindows { window: second, burst: 10 * second, mutation_burst: 11 * second },
+        }
+    }
+}
+
+/// The time spans of `quota.window.*` and `controller.quota.window.*`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct QuotaWindows {
+    /// The longest delay for request time or for a new connection.
+    pub window: Duration,
+    /// An idle client may use its quota for this long a time at once.
+    pub burst: Duration,
+    /// The same for controller mutations.
+    pub mutation_burst: Duration,
+}
+
+/// How one listener finds the principal of a connection. The watched values change while the node runs.
+#[derive(Debug, Default)]
+pub struct ListenerSecurity {
+    /// `ottla.internal.listeners`: every peer is the reserved super user. The listener must require certificates.
+    pub is_internal: bool,
+    /// `ssl.principal.mapping.rules`.
+    pub mapping_rules: MappingRules,
+    /// Client certificates that are refused, also on open connections.
+    pub refused_serials: watch::Sender<BTreeSet<Serial>>,
+    /// The SASL mechanisms and their credentials.
+    pub sasl: ServerConfig,
+    /// `connections.max.reauth.ms`, where it is above 0.
+    pub session_lifetimes: BTreeMap<Mechanism, Duration>,
+    /// The keys of the JWKS endpoint.
+    pub signing_keys: watch::Sender<KeySet>,
+    /// Notified when a token names a key that is not among them.
+    pub unknown_signing_key: Notify,
+}

@@ -1,0 +1,146 @@
+//! The identity of a connection: its TLS certificate, its SASL login, and when they stop being valid.
+//!
+//! On a SASL listener, only one ApiVersions and the SASL requests are served before the login. A session that has expired
+//! or whose credential was revoked ends at its next request.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use env::Env;
+use model::Instant;
+use security::certificate::{CertificateIdentity, Serial};
+use security::sasl::Mechanism;
+use security::scram::ScramMechanism;
+use security::{Principal, Requester};
+use tokio::sync::watch;
+use wire::ApiKey;
+
+use super::login::Stage;
+use super::{Answer, Peer};
+use crate::broker::Broker;
+use crate::config::ListenerSecurity;
+
+/// What happens to a frame.
+pub(super) enum Admission<E: Env> {
+    /// It is dispatched.
+    Dispatch(Bytes),
+    /// It was part of a login, and this is its response.
+    Respond(Answer<E>),
+    /// Authentication has failed: after a delay, the response is sent, and nothing more is served.
+    Fail(Answer<E>, String),
+    /// The connection is closed without a response.
+    Close(String),
+}
+
+pub(super) struct Session {
+    pub(super) requester: Arc<Requester>,
+    /// `None` on a PLAINTEXT listener.
+    pub(super) security: Option<Arc<ListenerSecurity>>,
+    certificate: Option<(Serial, watch::Receiver<BTreeSet<Serial>>)>,
+    /// `None` while no SASL exchange is due.
+    pub(super) stage: Option<Stage>,
+    pub(super) login: Option<ActiveLogin>,
+    /// The version of the credentials at the latest handshake.
+    pub(super) credentials_version: u64,
+}
+
+/// The latest successful SASL login.
+pub(super) struct ActiveLogin {
+    pub(super) mechanism: Mechanism,
+    pub(super) expires_at: Option<Instant>,
+    pub(super) renewed_at: Option<Instant>,
+    /// The SCRAM credential behind the login, and the version of the credentials in which it was last seen.
+    pub(super) credential: Option<(ScramMechanism, u64)>,
+}
+
+/// The shortest time between two re-authentications.
+const RENEWAL_INTERVAL_MIN: Duration = Duration::from_secs(1);
+
+impl Session {
+    /// The session of a connection whose TLS handshake, if any, is complete.
+    pub(super) fn new<E: Env>(
+        broker: &Broker<E>,
+        peer: &Peer,
+        certificate: Option<&[u8]>,
+    ) -> Result<Self, String> {
+        let security = broker.config.security.listeners.get(&peer.listener.name).cloned();
+        let has_sasl = peer.listener.security_protocol.has_sasl();
+        let is_internal = security.as_ref().is_some_and(|security| security.is_internal);
+        let mut principal = if is_internal { Principal::node() } else { Principal::anonymous() };
+        let mut serial = None;
+        if let (Some(security), Some(der)) = (&security, certificate) {
+            let identity =
+                CertificateIdentity::parse(der).ok_or("the client certificate cannot be parsed")?;
+            if !has_sasl && !security.is_internal {
+                let unmapped = || {
+                    format!("none of ssl.principal.mapping.rules matches the subject {:?}", identity.subject)
+                };
+                principal =
+                    Principal::user(&security.mapping_rules.apply(&identity.subject).ok_or_else(unmapped)?);
+            }
+            let mut refused = security.refused_serials.subscribe();
+            refused.mark_changed();
+            serial = Some((identity.serial, refused));
+        }
+        let requester = Arc::new(Requester::new(principal, peer.address.ip()));
+        let stage = has_sasl.then_some(Stage::AwaitsHandshake { has_api_versions: false });
+        let mut session =
+            Self { requester, security, certificate: serial, stage, login: None, credentials_version: 0 };
+        session.check_certificate()?;
+        Ok(session)
+    }
+
+    /// Whether the first login is done, or none is needed.
+    pub(super) fn is_authenticated(&self) -> bool {
+        self.stage.is_none() || self.login.is_some()
+    }
+
+    pub(super) fn admit<E: Env>(&mut self, broker: &Broker<E>, frame: Bytes) -> Admission<E> {
+        if let Err(reason) = self.check_certificate().and_then(|()| self.check_credential(broker)) {
+            return Admission::Close(reason);
+        }
+        if let (None, Some(ActiveLogin { expires_at: Some(expires_at), renewed_at, .. })) =
+            (&self.stage, &self.login)
+        {
+            let now = broker.env.now();
+            let is_handshake = frame.starts_with(&ApiKey::SaslHandshake.key().to_be_bytes());
+            if is_handshake && renewed_at.is_none_or(|at| now.saturating_since(at) >= RENEWAL_INTERVAL_MIN) {
+                self.stage = Some(Stage::AwaitsHandshake { has_api_versions: true });
+            } else if now >= *expires_at {
+                return Admission::Close(format!(
+                    "the session of {} has expired without re-authentication",
+                    self.requester.principal()
+                ));
+            }
+        }
+        match self.stage.take() {
+            None => Admission::Dispatch(frame),
+            Some(stage) => self.advance_login(broker, stage, frame),
+        }
+    }
+
+    fn check_certificate(&mut self) -> Result<(), String> {
+        let Some((serial, refused)) = &mut self.certificate else { return Ok(()) };
+        match refused.has_changed().unwrap_or(false) && refused.borrow_and_update().contains(serial) {
+            true => Err(format!(
+                "the certificate of {} is refused by its serial number {serial}",
+                self.requester.principal()
+            )),
+            false => Ok(()),
+        }
+    }
+
+    fn check_credential<E: Env>(&mut self, broker: &Broker<E>) -> Result<(), String> {
+        let Some((mechanism, seen)) = self.login.as_mut().and_then(|login| login.credential.as_mut()) else {
+            return Ok(());
+        };
+        let (version, principal) = (broker.credentials.version(), self.requester.principal());
+        let seen = std::mem::replace(seen, version);
+        if seen == version || broker.credentials.exists_since(*mechanism, principal.name(), seen) {
+            return Ok(());
+        }
+        Err(format!("the {mechanism} credential of {principal} was deleted"))
+    }
+}

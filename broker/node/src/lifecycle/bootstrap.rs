@@ -1,0 +1,74 @@
+//! The first records of a new cluster, from `bootstrap.checkpoint`.
+//!
+//! Formatting writes that file on every node, but only the first leader of an empty metadata log uses it. On a node
+//! that joins a cluster, the cluster's feature levels count and those of the file do not.
+
+use controller::{bootstrap_records, check_finalized_features, supported_features};
+use env::Env;
+use image::{MetadataImage, MetadataVersion};
+use storage::{FileError, LogDir, list_snapshots, metadata_partition_dir, read_bootstrap};
+use wire::MetadataRecord;
+
+use super::StartError;
+use crate::config::{ListenerRole, NodeConfig};
+use crate::metadata_log::Records;
+
+/// What this node writes if it becomes the leader of an empty metadata log.
+pub(super) struct Bootstrap {
+    /// The records.
+    pub(super) records: Records,
+    /// The features that the file enables and the records do not, as `name=level`.
+    disabled: Vec<String>,
+    /// Whether the node may be a voter while its log is empty.
+    may_start_cluster: bool,
+}
+
+impl Bootstrap {
+    /// Reads the file. `kafka-storage format` enables by default features that this version has only at level 0; a
+    /// cluster without data loses nothing by starting without them.
+    pub(super) async fn read<E: Env>(
+        env: &E,
+        config: &NodeConfig,
+        log_dir: &LogDir<E>,
+    ) -> Result<Self, FileError> {
+        if !config.has_role(ListenerRole::Controller) {
+            return Ok(Self { records: Vec::new(), disabled: Vec::new(), may_start_cluster: false });
+        }
+        let mut records: Records = match read_bootstrap(env, log_dir.path()).await? {
+            Some(records) => records.into_iter().map(|record| (record, 0)).collect(),
+            None => bootstrap_records(MetadataVersion::MAX, &Default::default()),
+        };
+        let supported = supported_features();
+        let mut disabled = Vec::new();
+        records.retain(|(record, _)| {
+            let MetadataRecord::FeatureLevel(feature) = record else { return true };
+            let is_missing = feature.feature_level > 0
+                && supported.get(feature.name.as_str()).is_some_and(|range| range.max == 0);
+            if is_missing {
+                disabled.push(format!("{}={}", feature.name, feature.feature_level));
+            }
+            !is_missing
+        });
+        // The first voters of a dynamic quorum are in a snapshot that formatting writes.
+        let may_start_cluster = config.static_voters.contains_key(&config.node_id)
+            || !list_snapshots(env, &metadata_partition_dir(log_dir.path())).await?.is_empty();
+        Ok(Self { records, disabled, may_start_cluster })
+    }
+
+    /// Refuses unsupported levels, whether they are in the log or this node may write them into an empty one.
+    pub(super) fn check(&self, image: &MetadataImage) -> Result<(), StartError> {
+        if image.features.metadata_version().is_some() || !self.may_start_cluster {
+            return Ok(check_finalized_features(image)?);
+        }
+        let mut image = image.clone();
+        self.records.iter().for_each(|(record, _)| image.apply(record));
+        check_finalized_features(&image)?;
+        if !self.disabled.is_empty() {
+            tracing::warn!(
+                features = self.disabled.join(","),
+                "bootstrap.checkpoint enables unsupported features; if this node starts a new cluster, they are at level 0"
+            );
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,58 @@
+//! What a mirror link does to a partition that this node leads. The link is checked under the partition's lock.
+
+use std::sync::Arc;
+
+use env::Env;
+use model::{ErrorCode, LeaderEpoch, Offset};
+use storage::{AppendError, AppendInfo, Log, LogAccess, MirroredBatches};
+
+use super::{Partition, PartitionError};
+
+impl<E: Env> Partition<E> {
+    /// The leader epoch and log end offset, if the partition belongs to `link` and ends at `expected_end`.
+    pub(crate) fn mirror_end(
+        &self,
+        link: &str,
+        expected_end: Option<Offset>,
+    ) -> Result<(LeaderEpoch, Offset), PartitionError> {
+        self.with(|log| {
+            let epoch =
+                self.leader_epoch().filter(|_| !self.is_being_cut()).ok_or(PartitionError::NotLeader)?;
+            log.check_mirror(link, expected_end)?;
+            Ok((epoch, log.log_end_offset()))
+        })
+    }
+
+    /// Appends batches at their own offsets, if enough replicas are in sync.
+    pub(crate) async fn append_mirrored(
+        self: &Arc<Self>,
+        env: &E,
+        link: &str,
+        expected_end: Offset,
+        batches: &MirroredBatches,
+    ) -> Result<(LeaderEpoch, AppendInfo), PartitionError> {
+        let epoch = self.with(|log| self.appending_epoch(log))?;
+        if !self.kept.lock().has_enough_in_sync() {
+            return Err(PartitionError::NotEnoughReplicas);
+        }
+        self.create(env).await.map_err(AppendError::from)?;
+        let admit = |log: &Log<E>| {
+            let epoch = self.leader_epoch().filter(|now| *now == epoch).ok_or(AppendError::NotLeader)?;
+            log.check_mirror(link, Some(expected_end)).map(|()| epoch)
+        };
+        let appended = storage::append_mirrored(&**self, batches, admit).await;
+        // Also after an error: the batches before a failed write are in the log.
+        self.commit(self.kept.lock());
+        self.followers.wake_all();
+        Ok((epoch, appended?))
+    }
+
+    /// Raises the log start offset, at most to the high watermark.
+    pub(crate) fn raise_mirror_start(&self, link: &str, start: Offset) -> Result<(), ErrorCode> {
+        self.with(|log| {
+            self.check_leader(-1)?;
+            log.check_mirror(link, None).map_err(|error| error.code())?;
+            log.delete_records(Some(start.min(log.high_watermark()))).map(drop).map_err(|error| error.code())
+        })
+    }
+}

@@ -1,0 +1,18 @@
+//! Who a client is and what it may do: principals, SASL, certificates, ACLs and quotas.
+//!
+//! This crate opens no socket and reads no file or clock. Time, randomness, credentials and keys are arguments.
+
+pub mod acl;
+pub mod certificate;
+pub mod jaas;
+pub mod keystore;
+pub mod mapping;
+pub mod oauth;
+mod principal;
+pub mod quota;
+pub mod sasl;
+pub mod scram;
+mod secret;
+
+pub use principal::{Principal, Requester};
+pub use secret::Secret;

@@ -1,0 +1,161 @@
+//! `ssl.principal.mapping.rules`: from a certificate's subject to a principal's name.
+
+use regex::{Captures, Regex, RegexBuilder};
+
+/// The memory that one compiled pattern may take.
+const PATTERN_BYTES_MAX: usize = 1 << 20;
+
+/// The rules in order. Patterns are matched in linear time, so look-around and back-references are refused.
+#[derive(Clone, Debug)]
+pub struct MappingRules(Vec<Rule>);
+
+#[derive(Clone, Debug)]
+enum Rule {
+    Default,
+    Replace { whole: Regex, pattern: Regex, replacement: String, case: Option<char> },
+}
+
+impl Default for MappingRules {
+    fn default() -> Self {
+        Self(vec![Rule::Default])
+    }
+}
+
+impl MappingRules {
+    /// Parses a comma-separated list of `DEFAULT` and `RULE:pattern/replacement/[L|U]`.
+    ///
+    /// # Errors
+    /// The first rule that is not valid, and why.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let is_separator = |character: char| character == ',' || character.is_whitespace();
+        let mut rest = text.trim_start_matches(is_separator);
+        let mut rules = Vec::new();
+        while !rest.is_empty() {
+            let number = rules.len() + 1;
+            let malformed = || {
+                format!(
+                    "rule {number} is neither DEFAULT nor RULE:pattern/replacement/ with an optional L or U"
+                )
+            };
+            if let Some(after) = rest.strip_prefix("DEFAULT") {
+                rules.push(Rule::Default);
+                rest = after;
+            } else {
+                let (pattern, after) =
+                    rest.strip_prefix("RULE:").and_then(until_slash).ok_or_else(malformed)?;
+                let (replacement, after) = until_slash(after).ok_or_else(malformed)?;
+                let case = after.chars().next().filter(|case| matches!(case, 'L' | 'U'));
+                let compile = |pattern: &str| {
+                    RegexBuilder::new(pattern).size_limit(PATTERN_BYTES_MAX).build().map_err(|error| {
+                        format!(
+                            "the pattern of rule {number} is not supported: {}",
+                            error.to_string().lines().last().unwrap_or_default()
+                        )
+                    })
+                };
+                let (pattern, whole) = (compile(pattern)?, compile(&format!("^(?:{pattern})$"))?);
+                rules.push(Rule::Replace { whole, pattern, replacement: replacement.to_owned(), case });
+                rest = &after[usize::from(case.is_some())..];
+            }
+            if rest.starts_with(|next| !is_separator(next)) {
+                return Err(malformed());
+            }
+            rest = rest.trim_start_matches(is_separator);
+        }
+        Ok(if rules.is_empty() { Self::default() } else { Self(rules) })
+    }
+
+    /// The name that the first matching rule gives; `None` if no rule matches the whole subject.
+    pub fn apply(&self, subject: &str) -> Option<String> {
+        self.0.iter().find_map(|rule| match rule {
+            Rule::Default => Some(subject.to_owned()),
+            Rule::Replace { whole, pattern, replacement, case } => whole.is_match(subject).then(|| {
+                let name = pattern.replace_all(subject, |groups: &Captures<'_>| expand(replacement, groups));
+                match case {
+                    Some('L') => name.to_lowercase(),
+                    Some(_) => name.to_uppercase(),
+                    None => name.into_owned(),
+                }
+            }),
+        })
+    }
+}
+
+/// Splits at the first slash that is not escaped.
+fn until_slash(text: &str) -> Option<(&str, &str)> {
+    let mut is_escaped = false;
+    text.split_once(|character| {
+        let is_end = character == '/' && !is_escaped;
+        is_escaped = character == '\\' && !is_escaped;
+        is_end
+    })
+}
+
+/// Expands a replacement as Java does: `$12` is the longest group number that exists, and other `$` stay text.
+fn expand(replacement: &str, groups: &Captures<'_>) -> String {
+    let mut name = String::new();
+    let mut rest = replacement;
+    while let Some(character) = rest.chars().next() {
+        rest = &rest[character.len_utf8()..];
+        let digit_count = rest.bytes().take_while(u8::is_ascii_digit).take(4).count();
+        let number = |length: usize| {
+            rest[..length].parse().ok().filter(|group| *group < groups.len()).map(|group| (group, length))
+        };
+        let named = rest.strip_prefix('{').and_then(|inner| inner.split_once('}'));
+        match (character, (1..=digit_count).rev().find_map(number), named) {
+            ('$', Some((group, length)), _) => {
+                name.push_str(groups.get(group).map_or("", |found| found.as_str()));
+                rest = &rest[length..];
+            }
+            ('$', None, Some((group, after))) => {
+                name.push_str(groups.name(group).map_or("", |found| found.as_str()));
+                rest = after;
+            }
+            ('\\', ..) => {
+                let mut characters = rest.chars();
+                name.extend(characters.next());
+                rest = characters.as_str();
+            }
+            _ => name.push(character),
+        }
+    }
+    name
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rules_have_javas_semantics() {
+        for (rules, subject, expected) in [
+            ("", "CN=a", Some("CN=a")),
+            ("RULE:^CN=(.*?),OU=Apps.*$/$1/L, DEFAULT", "CN=Shop,OU=Apps,O=x", Some("shop")),
+            ("RULE:^CN=(.*?),OU=Apps.*$/$1/L,\n DEFAULT", "CN=Shop,O=x", Some("CN=Shop,O=x")),
+            ("RULE:CN=(a{1,3})/$1_x/U", "CN=aa", Some("AA_X")),
+            ("RULE:CN=(a)/$1/", "CN=a,O=b", None),
+            ("RULE:CN=(a)/$12-$7/", "CN=a", Some("a2-$7")),
+            (r"RULE:CN=(?<team>\w+)\/(\w+)/${team}\/\$$2/", "CN=a/b", Some("a/$b")),
+        ] {
+            assert_eq!(MappingRules::parse(rules).unwrap().apply(subject).as_deref(), expected, "{rules}");
+        }
+    }
+
+    #[test]
+    fn invalid_rules_are_named() {
+        for (rules, expected) in [
+            ("DEFAULT,RULE:a/b", "rule 2 is neither"),
+            ("RULE:a/b/X", "rule 1 is neither"),
+            ("RULE:(?=a)a/b/", "look-around"),
+            ("RULE:a)|(b/c/", "not supported"),
+        ] {
+            assert!(MappingRules::parse(rules).unwrap_err().contains(expected), "{rules}");
+        }
+    }
+
+    #[test]
+    fn a_pattern_that_backtracks_in_java_ends() {
+        let rules = MappingRules::parse("RULE:^CN=(a+)+$/$1/").unwrap();
+        assert_eq!(rules.apply(&format!("CN={}!", "a".repeat(5000))), None);
+    }
+}

@@ -1,0 +1,164 @@
+//! Validation of the JSON Web Tokens that OAUTHBEARER clients present.
+
+mod keys;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+pub use keys::KeySet;
+use model::TimestampMs;
+use serde_json::{Map, Value};
+
+use crate::Secret;
+
+type Claims = Map<String, Value>;
+
+/// The longest token.
+const TOKEN_BYTES_MAX: usize = 64 << 10;
+
+/// What a token must satisfy.
+#[derive(Clone, Debug)]
+pub struct Validator {
+    /// Kafka's unsecured validator: tokens must have `"alg":"none"` instead of a signature. Anyone can make one.
+    pub is_unsecured: bool,
+    /// The required `iss`.
+    pub issuer: Option<String>,
+    /// `aud` must contain one of these, unless there are none.
+    pub audiences: Vec<String>,
+    /// `scope` must contain all of these.
+    pub required_scopes: Vec<String>,
+    /// The claim that lists the scopes.
+    pub scope_claim: String,
+    /// The claim that names the principal.
+    pub subject_claim: String,
+    /// The tolerance for `exp` and `nbf`.
+    pub clock_skew: Duration,
+}
+
+/// A token that was accepted.
+#[derive(Debug, PartialEq, Eq)]
+pub struct ValidToken {
+    /// The principal's name.
+    pub subject: String,
+    /// `exp`.
+    pub expires_at: TimestampMs,
+}
+
+/// Why a token was refused. The text contains no part of the signature.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TokenError {
+    /// The key set has no key with the token's id.
+    #[error("the token is signed with the key {0:?}, which the JWKS endpoint has not published")]
+    UnknownKey(String),
+    /// Any other reason.
+    #[error("the token {0}")]
+    Invalid(String),
+}
+
+fn invalid(reason: impl Into<String>) -> TokenError {
+    TokenError::Invalid(reason.into())
+}
+
+fn decode(text: &str) -> Option<Vec<u8>> {
+    URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok()
+}
+
+fn object(part: &str) -> Option<Claims> {
+    serde_json::from_slice(&decode(part)?).ok()
+}
+
+fn text<'a>(object: &'a Claims, name: &str) -> Option<&'a str> {
+    object.get(name)?.as_str()
+}
+
+/// The values of a claim that is a string or a list of strings.
+fn texts<'a>(claims: &'a Claims, name: &str) -> Vec<&'a str> {
+    match claims.get(name) {
+        Some(Value::Array(values)) => values.iter().filter_map(Value::as_str).collect(),
+        value => value.and_then(Value::as_str).into_iter().collect(),
+    }
+}
+
+fn time(claims: &Claims, name: &str) -> Option<i64> {
+    Some((claims.get(name)?.as_f64()? * 1000.0) as i64)
+}
+
+impl Validator {
+    /// Verifies the signature and then the claims.
+    ///
+    /// # Errors
+    /// The first requirement that the token fails.
+    pub fn validate(&self, token: &str, keys: &KeySet, now: TimestampMs) -> Result<ValidToken, TokenError> {
+        if token.len() > TOKEN_BYTES_MAX {
+            return Err(invalid(format!("is longer than {TOKEN_BYTES_MAX} bytes")));
+        }
+        let malformed = || invalid("is not a JSON Web Token");
+        let (signed, signature) = token.rsplit_once('.').ok_or_else(malformed)?;
+        let (header, claims) = signed.split_once('.').ok_or_else(malformed)?;
+        let (header, signature) = object(header).zip(decode(signature)).ok_or_else(malformed)?;
+        match (text(&header, "alg").ok_or_else(malformed)?, self.is_unsecured) {
+            _ if header.contains_key("crit") => return Err(invalid("has a critical header extension")),
+            ("none", true) if signature.is_empty() => {}
+            (_, true) => {
+                return Err(invalid("is signed, but the listener has no JWKS endpoint to verify it"));
+            }
+            ("none", false) => return Err(invalid("is not signed")),
+            (algorithm, false) => {
+                keys.verify(text(&header, "kid"), algorithm, signed.as_bytes(), &signature)?
+            }
+        }
+        self.check_claims(&object(claims).ok_or_else(malformed)?, now)
+    }
+
+    fn check_claims(&self, claims: &Claims, TimestampMs(now): TimestampMs) -> Result<ValidToken, TokenError> {
+        let missing = |name: &str| invalid(format!("has no claim '{name}'"));
+        let skew = i64::try_from(self.clock_skew.as_millis()).unwrap_or(i64::MAX);
+        let expires_at = time(claims, "exp").ok_or_else(|| missing("exp"))?;
+        if !self.is_unsecured && time(claims, "iat").is_none() {
+            return Err(missing("iat"));
+        }
+        if now.saturating_sub(skew) >= expires_at {
+            return Err(invalid(format!("expired {} s ago", now.saturating_sub(expires_at) / 1000)));
+        }
+        if time(claims, "nbf").is_some_and(|not_before| not_before > now.saturating_add(skew)) {
+            return Err(invalid("is not valid yet (nbf)"));
+        }
+        if let Some(issuer) = self.issuer.as_deref().filter(|issuer| text(claims, "iss") != Some(issuer)) {
+            return Err(invalid(format!(
+                "has the issuer {:?}, not {issuer:?}",
+                text(claims, "iss").unwrap_or_default()
+            )));
+        }
+        let audiences = texts(claims, "aud");
+        if !self.audiences.is_empty()
+            && !self.audiences.iter().any(|audience| audiences.contains(&audience.as_str()))
+        {
+            return Err(invalid(format!("has the audience {audiences:?}, none of {:?}", self.audiences)));
+        }
+        let scopes: Vec<_> =
+            texts(claims, &self.scope_claim).into_iter().flat_map(str::split_whitespace).collect();
+        if let Some(scope) = self.required_scopes.iter().find(|scope| !scopes.contains(&scope.as_str())) {
+            return Err(invalid(format!("lacks the scope {scope:?}")));
+        }
+        let subject = text(claims, &self.subject_claim).map(str::trim).filter(|subject| !subject.is_empty());
+        let subject = subject.ok_or_else(|| missing(&self.subject_claim))?.to_owned();
+        Ok(ValidToken { subject, expires_at: TimestampMs(expires_at) })
+    }
+}
+
+/// A token for Kafka's unsecured validator, with `iat` and `exp` added to the claims.
+pub fn unsecured_token(mut claims: Map<String, Value>, now: TimestampMs, lifetime: Duration) -> Secret {
+    let issued_at = now.0 / 1000;
+    claims.insert("iat".to_owned(), issued_at.into());
+    claims.insert("exp".to_owned(), issued_at.saturating_add_unsigned(lifetime.as_secs()).into());
+    let encode = |json: &str| URL_SAFE_NO_PAD.encode(json);
+    format!("{}.{}.", encode(r#"{"alg":"none"}"#), encode(&Value::Object(claims).to_string())).into()
+}
+
+/// When a token expires, without verifying it; `None` if it is not a JSON Web Token.
+pub fn expiry(token: &Secret) -> Option<TimestampMs> {
+    time(&object(token.expose().split('.').nth(1)?)?, "exp").map(TimestampMs)
+}

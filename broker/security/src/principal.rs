@@ -1,0 +1,136 @@
+//! The identity behind a request.
+
+use std::fmt;
+use std::net::IpAddr;
+
+/// An identity such as `User:alice`, as Kafka's `KafkaPrincipal`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Principal {
+    /// `type:name`, which is how ACLs refer to it.
+    text: String,
+    type_length: usize,
+}
+
+impl Principal {
+    const USER_TYPE: &str = "User";
+    const NODE: &str = "Ottla:node";
+
+    /// A principal of any type.
+    pub fn new(principal_type: &str, name: &str) -> Self {
+        Self { text: format!("{principal_type}:{name}"), type_length: principal_type.len() }
+    }
+
+    /// `User:<name>`. Every SASL login and every client certificate maps to a principal of this type.
+    pub fn user(name: &str) -> Self {
+        Self::new(Self::USER_TYPE, name)
+    }
+
+    /// `User:ANONYMOUS`, a client that has not authenticated.
+    pub fn anonymous() -> Self {
+        Self::user("ANONYMOUS")
+    }
+
+    /// `Ottla:node`, a peer on one of the cluster's internal listeners. It is always a super user, and no client can log in
+    /// as it because its type is not `User`.
+    pub fn node() -> Self {
+        Self::parse(Self::NODE).expect("it has a type")
+    }
+
+    /// Parses `type:name`; the name may contain further colons.
+    pub fn parse(text: &str) -> Option<Self> {
+        text.split_once(':').map(|(principal_type, name)| Self::new(principal_type, name))
+    }
+
+    /// Whether this is [`Principal::node`].
+    pub fn is_node(&self) -> bool {
+        self.text == Self::NODE
+    }
+
+    /// The type, usually `User`.
+    pub fn principal_type(&self) -> &str {
+        &self.text[..self.type_length]
+    }
+
+    /// The name without the type, as quotas use it.
+    pub fn name(&self) -> &str {
+        &self.text[self.type_length + 1..]
+    }
+
+    /// `type:name`.
+    pub fn as_str(&self) -> &str {
+        &self.text
+    }
+}
+
+impl fmt::Display for Principal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+/// A principal and the address that it connects from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Requester {
+    principal: Principal,
+    address: IpAddr,
+    host: String,
+}
+
+impl Requester {
+    /// An IPv4 address that arrives mapped into IPv6 counts as IPv4, as in Java.
+    pub fn new(principal: Principal, address: IpAddr) -> Self {
+        let address = address.to_canonical();
+        let host = match address {
+            IpAddr::V4(address) => address.to_string(),
+            IpAddr::V6(address) => address.segments().map(|segment| format!("{segment:x}")).join(":"),
+        };
+        Self { principal, address, host }
+    }
+
+    /// Who sends the request.
+    pub fn principal(&self) -> &Principal {
+        &self.principal
+    }
+
+    /// The client's address.
+    pub fn address(&self) -> IpAddr {
+        self.address
+    }
+
+    /// The address as Java prints it (IPv6 is not abbreviated), which is what an ACL's host is compared with.
+    pub fn host(&self) -> &str {
+        &self.host
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_may_contain_colons() {
+        let principal = Principal::parse("User:system:serviceaccount:shop:app").unwrap();
+        assert_eq!(
+            (principal.principal_type(), principal.name()),
+            ("User", "system:serviceaccount:shop:app")
+        );
+        assert_eq!(Principal::parse("alice"), None);
+    }
+
+    #[test]
+    fn no_user_name_gives_the_node_principal() {
+        assert!(Principal::node().is_node());
+        for name in ["node", "Ottla:node", ""] {
+            assert!(!Principal::user(name).is_node());
+        }
+    }
+
+    #[test]
+    fn hosts_have_javas_form() {
+        for (address, host) in
+            [("::1", "0:0:0:0:0:0:0:1"), ("::ffff:10.0.0.7", "10.0.0.7"), ("fd00::0a", "fd00:0:0:0:0:0:0:a")]
+        {
+            assert_eq!(Requester::new(Principal::anonymous(), address.parse().unwrap()).host(), host);
+        }
+    }
+}

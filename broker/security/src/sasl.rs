@@ -1,0 +1,67 @@
+//! The token exchanges of SASL PLAIN (RFC 4616), SCRAM (RFC 5802) and OAUTHBEARER (RFC 7628), for both sides.
+
+mod client;
+mod messages;
+mod server;
+#[cfg(test)]
+mod tests;
+
+use std::fmt;
+use std::str::FromStr;
+
+pub use client::{ClientExchange, ClientStep};
+pub use server::{Failure, Login, ServerConfig, ServerContext, ServerExchange, ServerStep};
+
+use crate::scram::ScramMechanism;
+
+/// A supported SASL mechanism.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Mechanism {
+    /// `PLAIN`.
+    Plain,
+    /// `SCRAM-SHA-256` or `SCRAM-SHA-512`.
+    Scram(ScramMechanism),
+    /// `OAUTHBEARER`.
+    OAuthBearer,
+}
+
+impl Mechanism {
+    /// All of them.
+    pub const ALL: [Self; 4] = [
+        Self::Plain,
+        Self::Scram(ScramMechanism::Sha256),
+        Self::Scram(ScramMechanism::Sha512),
+        Self::OAuthBearer,
+    ];
+
+    /// The name in a handshake.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Plain => "PLAIN",
+            Self::Scram(mechanism) => mechanism.name(),
+            Self::OAuthBearer => "OAUTHBEARER",
+        }
+    }
+}
+
+impl fmt::Display for Mechanism {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+impl FromStr for Mechanism {
+    type Err = String;
+
+    /// Reads a configured name, in any case.
+    fn from_str(name: &str) -> Result<Self, String> {
+        let name = name.trim();
+        Self::ALL.into_iter().find(|mechanism| mechanism.name().eq_ignore_ascii_case(name)).ok_or_else(|| {
+            let what = match name.eq_ignore_ascii_case("GSSAPI") {
+                true => "Kerberos (GSSAPI)".to_owned(),
+                false => format!("the SASL mechanism '{}'", name.escape_debug()),
+            };
+            format!("{what} is not supported; use SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER")
+        })
+    }
+}

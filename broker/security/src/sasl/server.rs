@@ -1,0 +1,297 @@
+//! The broker's side of a SASL exchange.
+
+use std::collections::BTreeMap;
+
+use model::TimestampMs;
+
+use super::Mechanism;
+use super::messages::{self, SEPARATOR, attribute, split_gs2_header};
+use crate::Secret;
+use crate::oauth::{KeySet, TokenError, Validator};
+use crate::scram::{Credential, ScramMechanism};
+use crate::secret::is_same;
+
+/// The longest user name and client nonce.
+const FIELD_BYTES_MAX: usize = 4096;
+const INVALID_TOKEN: &str = r#"{"status":"invalid_token"}"#;
+
+/// How a listener verifies logins.
+#[derive(Clone, Debug, Default)]
+pub struct ServerConfig {
+    /// `sasl.enabled.mechanisms`.
+    pub mechanisms: Vec<Mechanism>,
+    /// The `user_<name>` options of PLAIN's JAAS entry.
+    pub plain_users: BTreeMap<String, Secret>,
+    /// Whether PLAIN verifies other users against their SCRAM credentials.
+    pub plain_uses_scram: bool,
+    /// Validates OAUTHBEARER tokens; all are refused without it.
+    pub oauth: Option<Validator>,
+}
+
+/// What a step of an exchange may read.
+pub struct ServerContext<'a> {
+    /// The listener's settings.
+    pub config: &'a ServerConfig,
+    /// Finds a user's SCRAM credential.
+    pub credential: &'a dyn Fn(ScramMechanism, &str) -> Option<Credential>,
+    /// The identity provider's signing keys.
+    pub keys: &'a KeySet,
+    /// The wall clock.
+    pub now: TimestampMs,
+    /// Cryptographically secure random bits.
+    pub random: &'a mut dyn FnMut() -> u64,
+    /// Finds some user's credential, the same one on every broker for the same name. An unknown user's is made to look like it.
+    pub nearest_credential: &'a dyn Fn(ScramMechanism, &str) -> Option<Credential>,
+}
+
+impl ServerContext<'_> {
+    fn decoy(&self, mechanism: ScramMechanism, user: &str) -> Credential {
+        Credential::decoy(mechanism, (self.nearest_credential)(mechanism, user), user)
+    }
+}
+
+/// A successful login.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Login {
+    /// The principal's name.
+    pub user: String,
+    /// When the token expires.
+    pub expires_at: Option<TimestampMs>,
+    /// The stored credential that the login was verified against.
+    pub credential: Option<ScramMechanism>,
+}
+
+/// A failed login.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    /// For the client. It is the same for an unknown user and a wrong password.
+    pub message: String,
+    /// For the broker's log. It contains no secret.
+    pub reason: String,
+}
+
+/// The result of one client token.
+#[derive(Debug)]
+pub enum ServerStep {
+    /// Send this and wait for the next token.
+    Challenge(Vec<u8>),
+    /// As `Challenge`, for a token that was signed with an unknown key: the key set should be fetched again.
+    UnknownKey(Vec<u8>),
+    /// Send this; the client is authenticated.
+    Success(Vec<u8>, Login),
+    /// Close the connection.
+    Failure(Failure),
+}
+
+/// One login in progress.
+#[derive(Debug)]
+pub struct ServerExchange {
+    mechanism: Mechanism,
+    state: State,
+}
+
+#[derive(Debug)]
+enum State {
+    Start,
+    AwaitsProof(Box<ScramState>),
+    /// OAUTHBEARER reports an error as a challenge first.
+    AwaitsAcknowledgement(Failure),
+    Ended,
+}
+
+#[derive(Debug)]
+struct ScramState {
+    user: String,
+    is_known: bool,
+    credential: Credential,
+    channel_binding: String,
+    client_nonce: String,
+    nonce: String,
+    /// The start of RFC 5802's `AuthMessage`.
+    transcript: String,
+}
+
+impl Failure {
+    fn public(reason: impl std::fmt::Display) -> Self {
+        Self { message: format!("Authentication failed: {reason}"), reason: reason.to_string() }
+    }
+
+    fn malformed(mechanism: impl std::fmt::Display) -> Self {
+        Self::public(format_args!("the {mechanism} message is malformed"))
+    }
+
+    fn invalid_credentials(user: &str, is_known: bool) -> Self {
+        let user = user.chars().take(200).flat_map(char::escape_debug).collect::<String>();
+        Self {
+            message: "Authentication failed: Invalid username or password".to_owned(),
+            reason: if is_known {
+                format!("wrong password for user '{user}'")
+            } else {
+                format!("unknown user '{user}'")
+            },
+        }
+    }
+}
+
+fn check_authorization_id(authorization_id: Option<&str>, user: &str) -> Result<(), Failure> {
+    match authorization_id.is_none_or(|id| id == user) {
+        true => Ok(()),
+        false => Err(Failure::public("the authorization id differs from the user name")),
+    }
+}
+
+impl ServerExchange {
+    /// Starts an exchange after a successful handshake.
+    pub fn new(mechanism: Mechanism) -> Self {
+        Self { mechanism, state: State::Start }
+    }
+
+    /// The mechanism of the handshake.
+    pub fn mechanism(&self) -> Mechanism {
+        self.mechanism
+    }
+
+    /// Evaluates the client's next token.
+    pub fn step(&mut self, token: &[u8], context: &mut ServerContext<'_>) -> ServerStep {
+        let state = std::mem::replace(&mut self.state, State::Ended);
+        let step = match (state, self.mechanism, str::from_utf8(token)) {
+            (State::AwaitsAcknowledgement(failure), ..) => Err(failure),
+            (State::Start, Mechanism::Plain, Ok(message)) => plain(message, context),
+            (State::Start, Mechanism::OAuthBearer, Ok(message)) => self.bearer(message, context),
+            (State::Start, Mechanism::Scram(mechanism), Ok(message)) => {
+                self.scram_first(mechanism, message, context)
+            }
+            (State::AwaitsProof(state), Mechanism::Scram(mechanism), Ok(message)) => {
+                scram_final(mechanism, message, *state)
+            }
+            _ => Err(Failure::malformed(self.mechanism)),
+        };
+        step.unwrap_or_else(ServerStep::Failure)
+    }
+
+    fn scram_first(
+        &mut self,
+        mechanism: ScramMechanism,
+        message: &str,
+        context: &mut ServerContext<'_>,
+    ) -> Result<ServerStep, Failure> {
+        let malformed = || Failure::malformed(mechanism);
+        let (header, bare) = split_gs2_header(message).ok_or_else(malformed)?;
+        let mut attributes = bare.split(',');
+        let user =
+            attribute(&mut attributes, "n=").and_then(messages::unescape_name).ok_or_else(malformed)?;
+        let client_nonce = attribute(&mut attributes, "r=").ok_or_else(malformed)?;
+        if bare.len() > 3 * FIELD_BYTES_MAX || !client_nonce.bytes().all(|byte| byte.is_ascii_graphic()) {
+            return Err(malformed());
+        }
+        if attributes.any(|extension| extension.eq_ignore_ascii_case("tokenauth=true")) {
+            return Err(Failure::public("delegation tokens are not supported; log in with a SCRAM password"));
+        }
+        check_authorization_id(header.authorization_id.as_deref(), &user)?;
+        let decoy = context.decoy(mechanism, &user);
+        let stored = (context.credential)(mechanism, &user);
+        let (is_known, credential) = (stored.is_some(), stored.unwrap_or(decoy));
+        let nonce = format!("{client_nonce}{}", messages::nonce(context.random));
+        let challenge =
+            format!("r={nonce},s={},i={}", messages::encode(&credential.salt), credential.iterations);
+        self.state = State::AwaitsProof(Box::new(ScramState {
+            user,
+            is_known,
+            credential,
+            channel_binding: messages::encode(header.text),
+            client_nonce: client_nonce.to_owned(),
+            nonce,
+            transcript: format!("{bare},{challenge}"),
+        }));
+        Ok(ServerStep::Challenge(challenge.into_bytes()))
+    }
+
+    fn bearer(&mut self, message: &str, context: &ServerContext<'_>) -> Result<ServerStep, Failure> {
+        let malformed = || Failure::malformed(Mechanism::OAuthBearer);
+        let (header, rest) = split_gs2_header(message).ok_or_else(malformed)?;
+        let fields = rest
+            .strip_prefix(SEPARATOR)
+            .and_then(|rest| rest.strip_suffix(SEPARATOR))
+            .ok_or_else(malformed)?;
+        let authorization = fields.split(SEPARATOR).find_map(|field| field.strip_prefix("auth="));
+        let (scheme, token) = authorization.and_then(|value| value.split_once(' ')).ok_or_else(malformed)?;
+        let validator = context
+            .config
+            .oauth
+            .as_ref()
+            .filter(|_| scheme.eq_ignore_ascii_case("bearer"))
+            .ok_or_else(malformed)?;
+        match validator.validate(token.trim(), context.keys, context.now) {
+            Ok(token) => {
+                check_authorization_id(header.authorization_id.as_deref(), &token.subject)?;
+                Ok(ServerStep::Success(
+                    Vec::new(),
+                    Login { user: token.subject, expires_at: Some(token.expires_at), credential: None },
+                ))
+            }
+            Err(error) => {
+                self.state = State::AwaitsAcknowledgement(Failure {
+                    message: INVALID_TOKEN.to_owned(),
+                    reason: error.to_string(),
+                });
+                Ok(match error {
+                    TokenError::UnknownKey(_) => ServerStep::UnknownKey(INVALID_TOKEN.into()),
+                    TokenError::Invalid(_) => ServerStep::Challenge(INVALID_TOKEN.into()),
+                })
+            }
+        }
+    }
+}
+
+fn plain(message: &str, context: &ServerContext<'_>) -> Result<ServerStep, Failure> {
+    let [authorization_id, user, password] = message.splitn(4, '\0').collect::<Vec<_>>()[..] else {
+        return Err(Failure::malformed(Mechanism::Plain));
+    };
+    if user.is_empty() || password.is_empty() || user.len().max(password.len()) > FIELD_BYTES_MAX {
+        return Err(Failure::public(format_args!(
+            "the user name and the password must have 1 to {FIELD_BYTES_MAX} bytes"
+        )));
+    }
+    check_authorization_id(Some(authorization_id).filter(|id| !id.is_empty()), user)?;
+    let (is_known, is_valid, credential) = match context.config.plain_users.get(user) {
+        Some(expected) => (true, expected.matches(password), None),
+        None if context.config.plain_uses_scram => {
+            let mut mechanisms = ScramMechanism::ALL.into_iter().rev();
+            let stored =
+                mechanisms.find_map(|mechanism| Some((mechanism, (context.credential)(mechanism, user)?)));
+            let decoy = || (ScramMechanism::Sha512, context.decoy(ScramMechanism::Sha512, user));
+            let (is_known, (mechanism, credential)) = (stored.is_some(), stored.unwrap_or_else(decoy));
+            (is_known, credential.verifies(mechanism, password), Some(mechanism))
+        }
+        None => (false, Secret::default().matches(password), None),
+    };
+    match is_known && is_valid {
+        true => {
+            Ok(ServerStep::Success(Vec::new(), Login { user: user.to_owned(), expires_at: None, credential }))
+        }
+        false => Err(Failure::invalid_credentials(user, is_known)),
+    }
+}
+
+fn scram_final(mechanism: ScramMechanism, message: &str, state: ScramState) -> Result<ServerStep, Failure> {
+    let malformed = || Failure::malformed(mechanism);
+    let (without_proof, proof) = message.rsplit_once(",p=").ok_or_else(malformed)?;
+    let mut attributes = without_proof.split(',');
+    let channel_binding = attribute(&mut attributes, "c=").ok_or_else(malformed)?;
+    let nonce = attribute(&mut attributes, "r=").ok_or_else(malformed)?;
+    let proof = messages::decode(proof).ok_or_else(malformed)?;
+    // librdkafka before 2.6.1 puts its own nonce in front of the combined one.
+    let is_our_nonce = nonce == state.nonce || nonce.strip_prefix(&state.client_nonce) == Some(&state.nonce);
+    if !is_our_nonce || channel_binding != state.channel_binding {
+        return Err(Failure::public("the nonce or the GS2 header changed during the SCRAM exchange"));
+    }
+    let transcript = format!("{},{without_proof}", state.transcript);
+    let signature = mechanism.hmac(&state.credential.stored_key, transcript.as_bytes());
+    let is_valid = is_same(&mechanism.hash(&messages::xor(&proof, &signature)), &state.credential.stored_key);
+    if !(is_valid && state.is_known && proof.len() == signature.len()) {
+        return Err(Failure::invalid_credentials(&state.user, state.is_known));
+    }
+    let verifier = messages::encode(mechanism.hmac(&state.credential.server_key, transcript.as_bytes()));
+    let login = Login { user: state.user, expires_at: None, credential: Some(mechanism) };
+    Ok(ServerStep::Success(format!("v={verifier}").into_bytes(), login))
+}

@@ -1,0 +1,186 @@
+use std::collections::BTreeMap;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use model::TimestampMs;
+
+use super::*;
+use crate::oauth::{self, KeySet};
+use crate::scram::Credential;
+
+const SHA256: ScramMechanism = ScramMechanism::Sha256;
+const NOW: TimestampMs = TimestampMs(1_000_000);
+/// The example of RFC 7677.
+const SALT: &str = "W22ZaJ0SNY7soEsUEjb6gQ==";
+
+fn salted(mechanism: ScramMechanism) -> Vec<u8> {
+    mechanism.salt_password("pencil", &STANDARD.decode(SALT).unwrap(), 4096)
+}
+
+fn step(exchange: &mut ServerExchange, token: impl AsRef<[u8]>) -> ServerStep {
+    let config = ServerConfig {
+        mechanisms: Mechanism::ALL.into(),
+        plain_users: [("admin".to_owned(), "secret".into())].into(),
+        plain_uses_scram: true,
+        oauth: Some(oauth::Validator { is_unsecured: true, ..oauth::tests::validator() }),
+    };
+    let credential = |mechanism, user: &str| {
+        let known = ["user", "a,b=ü"].contains(&user);
+        known.then(|| Credential::new(mechanism, &salted(mechanism), &STANDARD.decode(SALT).unwrap(), 4096))
+    };
+    let keys = KeySet::default();
+    let mut context = ServerContext {
+        config: &config,
+        credential: &credential,
+        keys: &keys,
+        now: NOW,
+        random: &mut || 7,
+        nearest_credential: &|mechanism, _| Some(Credential::new(mechanism, b"secret", &[0; 3], 4100)),
+    };
+    exchange.step(token.as_ref(), &mut context)
+}
+
+/// The result, and how many tokens the client sent.
+fn run(
+    mechanism: Mechanism,
+    (mut client, mut token): (ClientExchange, Vec<u8>),
+) -> (Result<Login, Failure>, usize) {
+    let mut server = ServerExchange::new(mechanism);
+    for count in 1.. {
+        match step(&mut server, &token) {
+            ServerStep::Challenge(challenge) | ServerStep::UnknownKey(challenge) => {
+                let Ok(ClientStep::Send(next)) = client.step(&challenge) else {
+                    panic!("the client stopped")
+                };
+                token = next;
+            }
+            ServerStep::Success(last, login) => {
+                assert_eq!(client.step(&last), Ok(ClientStep::Done));
+                return (Ok(login), count);
+            }
+            ServerStep::Failure(failure) => return (Err(failure), count),
+        }
+    }
+    unreachable!()
+}
+
+fn scram(mechanism: ScramMechanism, user: &str, password: &str) -> (Result<Login, Failure>, usize) {
+    run(Mechanism::Scram(mechanism), ClientExchange::scram(mechanism, user, &password.into(), || 1))
+}
+
+fn plain(user: &str, password: &str) -> Result<Login, Failure> {
+    run(Mechanism::Plain, ClientExchange::plain(user, &password.into())).0
+}
+
+fn challenge(exchange: &mut ServerExchange, first: &str) -> String {
+    let ServerStep::Challenge(challenge) = step(exchange, first) else { panic!("{first} was refused") };
+    String::from_utf8(challenge).unwrap()
+}
+
+/// Whether a login with the right password succeeds, if the final message starts as `without_proof` says.
+fn succeeds_with(without_proof: impl Fn(&str) -> String) -> bool {
+    let mut server = ServerExchange::new(Mechanism::Scram(SHA256));
+    let challenge = challenge(&mut server, "n,,n=user,r=abc");
+    let without_proof = without_proof(&challenge.split(',').next().unwrap()[2..]);
+    let key = SHA256.client_key(&salted(SHA256));
+    let signature =
+        SHA256.hmac(&SHA256.hash(&key), format!("n=user,r=abc,{challenge},{without_proof}").as_bytes());
+    let last = format!("{without_proof},p={}", STANDARD.encode(messages::xor(&key, &signature)));
+    matches!(step(&mut server, last), ServerStep::Success(..))
+}
+
+#[test]
+fn the_keys_match_the_example_of_rfc_7677() {
+    let nonce = "rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
+    let transcript = format!("n=user,r=rOprNGfwEbeRWgbNEkqO,r={nonce},s={SALT},i=4096,c=biws,r={nonce}");
+    let credential = Credential::new(SHA256, &salted(SHA256), b"", 4096);
+    let verifier = STANDARD.encode(SHA256.hmac(&credential.server_key, transcript.as_bytes()));
+    assert_eq!(verifier, "6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=");
+}
+
+#[test]
+fn the_right_password_logs_in() {
+    for mechanism in ScramMechanism::ALL {
+        let login = Login { user: "a,b=ü".to_owned(), expires_at: None, credential: Some(mechanism) };
+        assert_eq!(scram(mechanism, "a,b=ü", "pencil"), (Ok(login), 2));
+    }
+    assert_eq!(plain("admin", "secret").unwrap().credential, None);
+    assert_eq!(plain("user", "pencil").unwrap().credential, Some(ScramMechanism::Sha512));
+}
+
+#[test]
+fn an_unknown_user_looks_like_a_wrong_password() {
+    let seen = |(result, count): (Result<Login, Failure>, usize)| (result.unwrap_err().message, count);
+    assert_eq!(seen(scram(SHA256, "nobody", "pencil")), seen(scram(SHA256, "user", "pen")));
+    for (user, password) in [("nobody", "pencil"), ("admin", "pencil")] {
+        assert_eq!(plain(user, password).unwrap_err().message, plain("user", "pen").unwrap_err().message);
+    }
+    let salt = |user: &str| {
+        challenge(&mut ServerExchange::new(Mechanism::Scram(SHA256)), &format!("n,,n={user},r=a"))
+    };
+    assert_eq!(salt("nobody"), salt("nobody"));
+    assert_ne!(salt("nobody"), salt("other"));
+    assert!(salt("nobody").ends_with(",i=4100"), "like the stored credentials");
+}
+
+#[test]
+fn the_nonce_must_be_the_servers_or_old_librdkafkas_form_of_it() {
+    assert!(succeeds_with(|nonce| format!("c=biws,r={nonce}")));
+    assert!(succeeds_with(|nonce| format!("c=biws,r=abc{nonce}")));
+    assert!(!succeeds_with(|nonce| format!("c=biws,r=x{nonce}")));
+    assert!(!succeeds_with(|nonce| format!("c=biws,r={nonce}x")));
+    assert!(!succeeds_with(|_| "c=biws,r=abc".to_owned()));
+    assert!(!succeeds_with(|nonce| format!("c=eSws,r={nonce}")));
+    assert!(!succeeds_with(|nonce| format!("r={nonce}")));
+}
+
+#[test]
+fn invalid_first_messages_are_refused() {
+    let scram = Mechanism::Scram(SHA256);
+    for (mechanism, token, expected) in [
+        (Mechanism::Plain, "user\0admin\0secret", "authorization id differs"),
+        (Mechanism::Plain, "\0admin\0secret\0", "malformed"),
+        (Mechanism::Plain, "\0nobody\0", "1 to 4096 bytes"),
+        (scram, "n,a=admin,n=user,r=abc", "authorization id differs"),
+        (scram, "y,,n=user,r=abc", "malformed"),
+        (scram, "p=tls-unique,,n=user,r=abc", "malformed"),
+        (scram, "n,,n=user", "malformed"),
+        (scram, "n,,n=a=b,r=abc", "malformed"),
+        (scram, "n,,n=user,r=abc,tokenauth=true", "delegation tokens are not supported"),
+        (Mechanism::OAuthBearer, "n,,\u{1}auth=Basic a\u{1}\u{1}", "malformed"),
+    ] {
+        let ServerStep::Failure(failure) = step(&mut ServerExchange::new(mechanism), token) else {
+            panic!("{token:?}")
+        };
+        assert!(failure.message.contains(expected), "{token:?}: {failure:?}");
+    }
+    assert!("gssapi".parse::<Mechanism>().unwrap_err().starts_with("Kerberos (GSSAPI) is not supported"));
+}
+
+#[test]
+fn the_client_refuses_a_broker_that_weakens_scram() {
+    let start = || ClientExchange::scram(SHA256, "user", &"pencil".into(), || 0).0;
+    let nonce = messages::nonce(&mut || 0);
+    for (challenge, expected) in [
+        (format!("r={nonce}x,s={SALT},i=1"), "1 SCRAM iterations"),
+        (format!("r={nonce}x,s={SALT},i=2000000000"), "2000000000 SCRAM iterations"),
+        (format!("r=x{nonce},s={SALT},i=4096"), "nonce"),
+        (format!("r={nonce}x,i=4096"), "malformed"),
+    ] {
+        assert!(start().step(challenge.as_bytes()).unwrap_err().contains(expected), "{challenge}");
+    }
+    let mut client = start();
+    client.step(format!("r={nonce}x,s={SALT},i=4096").as_bytes()).unwrap();
+    assert!(client.step(b"v=AAAA").unwrap_err().contains("did not prove"));
+}
+
+#[test]
+fn a_bearer_token_gives_its_subject_and_expiry_and_a_bad_one_is_reported_as_a_challenge() {
+    let claims = serde_json::json!({"sub": "app", "iss": "idp", "aud": "kafka"}).as_object().unwrap().clone();
+    let token = oauth::unsecured_token(claims, NOW, std::time::Duration::from_secs(60));
+    let extensions = BTreeMap::from([("trace".to_owned(), "1".to_owned())]);
+    let login = run(Mechanism::OAuthBearer, ClientExchange::bearer(&token, &extensions)).0.unwrap();
+    assert_eq!((login.user.as_str(), login.expires_at), ("app", Some(TimestampMs(1_060_000))));
+    let (result, count) = run(Mechanism::OAuthBearer, ClientExchange::bearer(&"a.b.c".into(), &extensions));
+    assert_eq!((result.unwrap_err().message.as_str(), count), (r#"{"status":"invalid_token"}"#, 2));
+}

@@ -1,0 +1,228 @@
+//! The keys of TLS, SASL, authorization and quotas. A configuration that would be less strict than it reads is refused.
+
+mod keys;
+mod sasl;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use credentials::{JwksSettings, RefusedSerials, TlsSettings};
+use env::machine::ClientAuth;
+use node::{ListenerSecurity, QuotaWindows, SecurityConfig, SecurityProtocol};
+use security::Principal;
+use security::acl::AuthorizerConfig;
+use security::mapping::MappingRules;
+
+use super::entries::Entries;
+use super::listeners::Listeners;
+use super::{ConfigError, Remark, keys as own};
+use keys::ListenerKeys;
+
+const AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+/// What must be loaded before the node starts, and kept current while it runs.
+#[derive(Clone, Debug, Default)]
+pub struct SecuritySources {
+    /// The stores of the listeners with TLS, which connections to those listeners use too.
+    pub tls: BTreeMap<String, TlsSettings>,
+    /// The files of refused client certificates.
+    pub refused_serials: Vec<RefusedSerials>,
+    /// The JWKS endpoints, each with its listener.
+    pub jwks: Vec<(JwksSettings, Arc<ListenerSecurity>)>,
+}
+
+pub(super) fn read(
+    entries: &Entries<'_>,
+    listeners: &Listeners,
+    remarks: &mut Vec<Remark>,
+) -> Result<(SecurityConfig, SecuritySources), ConfigError> {
+    let mut sources = SecuritySources::default();
+    let mut by_name = BTreeMap::new();
+    let internal = internal_listeners(entries, listeners)?;
+    for (name, protocol) in &listeners.protocols {
+        let keys = ListenerKeys::new(entries, name);
+        let is_bound = listeners.own.iter().any(|listener| listener.name == *name);
+        let tls = protocol.has_tls().then(|| tls(&keys, *protocol, is_bound)).transpose()?;
+        let is_internal = internal.contains(name);
+        let requires_certificate =
+            tls.as_ref().is_some_and(|tls| tls.policy.client_auth == ClientAuth::Required);
+        if is_internal && is_bound && !(*protocol == SecurityProtocol::Ssl && requires_certificate) {
+            let message = format!(
+                "{} names {name}, whose peers would be super users without a certificate; it needs the security protocol SSL and ssl.client.auth=required",
+                own::INTERNAL_LISTENERS
+            );
+            return Err(entries.error(own::INTERNAL_LISTENERS, message));
+        }
+        sources.tls.extend(tls.map(|tls| (name.clone(), tls)));
+        if is_bound && *protocol != SecurityProtocol::Plaintext {
+            by_name.insert(name.clone(), listener(&keys, *protocol, is_internal, &mut sources, remarks)?);
+        }
+    }
+    let mut login = |listener: &String, mechanism_key| match listeners.protocols.get(listener) {
+        Some(protocol) if protocol.has_sasl() => sasl::node_login(
+            &ListenerKeys::new(entries, listener),
+            mechanism_key,
+            by_name.get(listener),
+            remarks,
+        ),
+        _ => Ok(None),
+    };
+    let config = SecurityConfig {
+        authorizer: authorizer(entries)?,
+        broker_login: login(&listeners.inter_broker, "sasl.mechanism.inter.broker.protocol")?,
+        controller_login: login(&listeners.controller, "sasl.mechanism.controller.protocol")?,
+        listeners: by_name,
+        authentication_timeout: Duration::from_millis(entries.own_positive(own::AUTHENTICATION_TIMEOUT)?),
+        unauthenticated_count_max: entries.own_positive(own::UNAUTHENTICATED_MAX)? as usize,
+        unauthenticated_bytes_max: usize::try_from(entries.int("sasl.server.max.receive.size")).unwrap_or(0),
+        failed_authentication_delay: entries.millis("connection.failed.authentication.delay.ms")?,
+        connection_rate_max: Some(entries.int("max.connection.creation.rate"))
+            .filter(|rate| *rate < i32::MAX)
+            .map(|rate| f64::from(rate.max(1))),
+        quota_windows: quota_windows(entries),
+    };
+    remarks.extend(unused_keys(entries, listeners, config.authorizer.is_some()).map(Remark::Warning));
+    Ok((config, sources))
+}
+
+/// Warnings about keys that look like protection and give none.
+fn unused_keys<'a>(
+    entries: &'a Entries<'_>,
+    listeners: &'a Listeners,
+    has_authorizer: bool,
+) -> impl Iterator<Item = String> + 'a {
+    entries.properties.keys().filter_map(move |key| {
+        if !has_authorizer
+            && [own::SUPER_USERS, own::ALLOW_WITHOUT_ACLS, own::ENFORCE].contains(&key.as_str())
+        {
+            return Some(format!(
+                "{key} has no effect, and everything is allowed, because authorizer.class.name is not set"
+            ));
+        }
+        let (listener, rest) = key.strip_prefix("listener.name.")?.split_once('.')?;
+        let is_unknown = !listeners.mapped_names.contains(&listener.to_uppercase());
+        (is_unknown && (rest.contains("ssl.") || rest.contains("sasl.")))
+            .then(|| format!("{key} has no effect, because there is no listener {listener}"))
+    })
+}
+
+fn internal_listeners(entries: &Entries<'_>, listeners: &Listeners) -> Result<Vec<String>, ConfigError> {
+    let key = own::INTERNAL_LISTENERS;
+    let names: Vec<_> = split(entries.own_text(key), ',').map(str::to_uppercase).collect();
+    match names.iter().find(|name| !listeners.mapped_names.contains(*name)) {
+        Some(name) => {
+            Err(entries
+                .error(key, format!("{key} names {name}, which is not in listener.security.protocol.map")))
+        }
+        None => Ok(names),
+    }
+}
+
+fn split(list: &str, separator: char) -> impl Iterator<Item = &str> {
+    list.split(separator).map(str::trim).filter(|part| !part.is_empty())
+}
+
+fn tls(
+    keys: &ListenerKeys<'_>,
+    protocol: SecurityProtocol,
+    is_bound: bool,
+) -> Result<TlsSettings, ConfigError> {
+    if keys.text("ssl.cipher.suites").is_some() {
+        return Err(keys.error(
+            "ssl.cipher.suites",
+            "cannot be changed; remove it: only suites with forward secrecy and AEAD are served",
+        ));
+    }
+    if keys
+        .text("ssl.enabled.protocols")
+        .is_some_and(|list| !split(&list, ',').any(|version| version == "TLSv1.2"))
+    {
+        return Err(
+            keys.error("ssl.enabled.protocols", "cannot be changed; remove it: TLS 1.3 and 1.2 are served")
+        );
+    }
+    // As in Kafka, a SASL listener asks for certificates only if its own key says so.
+    let client_auth = keys
+        .text("ssl.client.auth")
+        .filter(|_| is_bound && (!protocol.has_sasl() || keys.is_own("ssl.client.auth")));
+    let client_auth = match client_auth.as_deref() {
+        Some("required") => ClientAuth::Required,
+        Some("requested") => ClientAuth::Requested,
+        _ => ClientAuth::None,
+    };
+    let settings = TlsSettings::read(&|key| keys.given(key), client_auth)
+        .map_err(|error| keys.error(error.key, error.reason))?;
+    if is_bound && !settings.has_keystore() {
+        return Err(keys
+            .error("ssl.keystore.location", format!("is not set, but listener {} uses TLS", keys.listener)));
+    }
+    Ok(settings)
+}
+
+fn listener(
+    keys: &ListenerKeys<'_>,
+    protocol: SecurityProtocol,
+    is_internal: bool,
+    sources: &mut SecuritySources,
+    remarks: &mut Vec<Remark>,
+) -> Result<Arc<ListenerSecurity>, ConfigError> {
+    let key = "principal.builder.class";
+    if keys.text(key).is_some_and(|class| !class.ends_with(".DefaultKafkaPrincipalBuilder")) {
+        return Err(keys.error(key, "Java classes cannot be loaded; use ssl.principal.mapping.rules"));
+    }
+    let key = "ssl.principal.mapping.rules";
+    let mapping_rules =
+        MappingRules::parse(&keys.text(key).unwrap_or_default()).map_err(|reason| keys.error(key, reason))?;
+    let mut security = ListenerSecurity { is_internal, mapping_rules, ..Default::default() };
+    let jwks = if protocol.has_sasl() { sasl::configure(keys, &mut security, remarks)? } else { None };
+    if let Some(paths) = keys.text(own::REFUSED_SERIALS) {
+        let paths = split(&paths, ',').map(Into::into).collect();
+        sources.refused_serials.push(RefusedSerials { paths, list: security.refused_serials.clone() });
+    }
+    let security = Arc::new(security);
+    sources.jwks.extend(jwks.map(|jwks| (jwks, Arc::clone(&security))));
+    Ok(security)
+}
+
+fn authorizer(entries: &Entries<'_>) -> Result<Option<AuthorizerConfig>, ConfigError> {
+    let key = "authorizer.class.name";
+    match entries.text(key).as_deref() {
+        None | Some("") => return Ok(None),
+        Some(AUTHORIZER) => {}
+        Some(_) => {
+            return Err(entries
+                .error(key, format!("{key} must be {AUTHORIZER}, or empty; Java classes cannot be loaded")));
+        }
+    }
+    let key = own::SUPER_USERS;
+    let super_users = split(entries.own_text(key), ';').map(|text| {
+        Principal::parse(text).filter(|principal| !principal.name().contains(",User:")).ok_or_else(|| {
+            entries.error(
+                key,
+                format!(
+                    "{key} must list principals such as User:admin, separated by semicolons, not '{text}'"
+                ),
+            )
+        })
+    });
+    Ok(Some(AuthorizerConfig {
+        super_users: super_users.collect::<Result<_, _>>()?,
+        allows_resources_without_acls: entries.own_boolean(own::ALLOW_WITHOUT_ACLS)?,
+        only_logs_denials: !entries.own_boolean(own::ENFORCE)?,
+    }))
+}
+
+fn quota_windows(entries: &Entries<'_>) -> QuotaWindows {
+    let span = |size_key, count: i64| Duration::from_secs((entries.long(size_key) * count.max(1)) as u64);
+    QuotaWindows {
+        window: span("quota.window.size.seconds", 1),
+        burst: span("quota.window.size.seconds", entries.long("quota.window.num") - 1),
+        mutation_burst: span(
+            "controller.quota.window.size.seconds",
+            entries.long("controller.quota.window.num"),
+        ),
+    }
+}

@@ -1,0 +1,202 @@
+//! The SASL mechanisms of a listener, and the login with which this node connects to such a listener.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::Sasl;
+use credentials::{Endpoint, JwksSettings, TlsSettings};
+use env::machine::{ClientAuth, TlsPolicy};
+use node::ListenerSecurity;
+use security::jaas::JaasEntry;
+use security::oauth::Validator;
+use security::sasl::Mechanism;
+
+use super::keys::ListenerKeys;
+use super::split;
+use crate::config::{ConfigError, Remark, keys as own};
+
+const MECHANISMS: &str = "sasl.enabled.mechanisms";
+const JAAS: &str = "sasl.jaas.config";
+const HANDLER: &str = "sasl.server.callback.handler.class";
+const JWKS_URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
+const UNSECURED_HANDLER: &str = "OAuthBearerUnsecuredValidatorCallbackHandler";
+/// Kafka's own server callback handlers.
+const HANDLERS: [&str; 4] = [
+    "PlainServerCallbackHandler",
+    "ScramServerCallbackHandler",
+    "OAuthBearerValidatorCallbackHandler",
+    UNSECURED_HANDLER,
+];
+
+/// Returns the JWKS endpoint, if the listener has one.
+pub(super) fn configure(
+    keys: &ListenerKeys<'_>,
+    security: &mut ListenerSecurity,
+    remarks: &mut Vec<Remark>,
+) -> Result<Option<JwksSettings>, ConfigError> {
+    let names = keys.given(MECHANISMS).filter(|names| split(names, ',').next().is_some()).ok_or_else(|| {
+        let reason = format!("is not set, but listener {} uses SASL; list some of SCRAM-SHA-512, SCRAM-SHA-256, PLAIN and OAUTHBEARER", keys.listener);
+        keys.error(MECHANISMS, reason)
+    })?;
+    let mut jwks = None;
+    for name in split(&names, ',') {
+        let mechanism: Mechanism = name.parse().map_err(|reason: String| keys.error(MECHANISMS, reason))?;
+        let keys = keys.of_mechanism(mechanism);
+        let entry = credentials::jaas_entry(&|key| keys.given(key))
+            .map_err(|error| keys.error(error.key, error.reason))?;
+        let is_kafkas = |class: &String| {
+            class.starts_with("org.apache.kafka.") && HANDLERS.iter().any(|handler| class.ends_with(handler))
+        };
+        if keys.text(HANDLER).is_some_and(|class| !is_kafkas(&class)) {
+            return Err(keys.error(HANDLER, "Java classes cannot be loaded, and logins would not be verified as it verifies them; remove it"));
+        }
+        match mechanism {
+            Mechanism::Scram(_) => {}
+            Mechanism::Plain => {
+                let sasl = &mut security.sasl;
+                sasl.plain_users = entry
+                    .with_prefix("user_")
+                    .map(|(user, password)| (user.to_owned(), password.clone()))
+                    .collect();
+                sasl.plain_uses_scram = keys.is_true(own::PLAIN_USES_SCRAM)?;
+                if sasl.plain_users.is_empty() && !sasl.plain_uses_scram {
+                    let reason = format!(
+                        "PLAIN has no users; add user_<name>=\"<password>\" options to {}, or set {}=true",
+                        keys.full_name(JAAS),
+                        own::PLAIN_USES_SCRAM
+                    );
+                    return Err(keys.error(MECHANISMS, reason));
+                }
+            }
+            Mechanism::OAuthBearer => {
+                jwks = jwks_settings(&keys, &entry)?;
+                security.sasl.oauth = Some(if jwks.is_some() {
+                    validator(&keys)?
+                } else {
+                    unsecured_validator(&keys, &entry, remarks)?
+                });
+            }
+        }
+        security.sasl.mechanisms.push(mechanism);
+        let lifetime = keys.duration("connections.max.reauth.ms", Duration::from_millis);
+        security.session_lifetimes.extend((!lifetime.is_zero()).then_some((mechanism, lifetime)));
+    }
+    Ok(jwks)
+}
+
+fn jwks_settings(keys: &ListenerKeys<'_>, entry: &JaasEntry) -> Result<Option<JwksSettings>, ConfigError> {
+    let Some(url) = keys.text(JWKS_URL) else { return Ok(None) };
+    let tls = match keys.text(own::JWKS_TRUSTSTORE) {
+        Some(path) => TlsSettings::from_files(
+            None,
+            Some(path.into()),
+            TlsPolicy { client_auth: ClientAuth::None, checks_names: true },
+        ),
+        // Kafka takes the endpoint's ssl.* keys from the JAAS entry.
+        None => TlsSettings::read(&|key| entry.option(key).map(str::to_owned), ClientAuth::None)
+            .map_err(|error| keys.error(JAAS, format_args!("{}: {}", error.key, error.reason)))?,
+    };
+    let millis = |key| keys.duration(key, Duration::from_millis);
+    Ok(Some(JwksSettings {
+        endpoint: Endpoint::parse(&url, tls).map_err(|reason| keys.error(JWKS_URL, reason))?,
+        refresh_interval: millis("sasl.oauthbearer.jwks.endpoint.refresh.ms"),
+        backoff_min: millis("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms"),
+        backoff_max: millis("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms"),
+    }))
+}
+
+fn validator(keys: &ListenerKeys<'_>) -> Result<Validator, ConfigError> {
+    let key = "sasl.oauthbearer.jwt.validator.class";
+    if keys.text(key).is_some_and(|class| !class.starts_with("org.apache.kafka.")) {
+        return Err(keys.error(key, "Java classes cannot be loaded; remove it"));
+    }
+    let expected = |key: &str, waiver: &str| {
+        match keys.text(key).filter(|value| split(value, ',').next().is_some()) {
+        None if !keys.is_true(waiver)? => {
+            Err(keys.error(JWKS_URL, format!("needs {key}, or tokens that were issued for other services would be accepted; to accept that risk, set {waiver}=true")))
+        }
+        value => Ok(value),
+    }
+    };
+    let issuer = expected("sasl.oauthbearer.expected.issuer", own::UNVERIFIED_ISSUER)?;
+    let audiences =
+        expected("sasl.oauthbearer.expected.audience", own::UNVERIFIED_AUDIENCE)?.unwrap_or_default();
+    Ok(Validator {
+        is_unsecured: false,
+        issuer,
+        audiences: split(&audiences, ',').map(str::to_owned).collect(),
+        required_scopes: Vec::new(),
+        scope_claim: String::new(),
+        subject_claim: keys.text("sasl.oauthbearer.sub.claim.name").unwrap_or_default(),
+        clock_skew: keys.duration("sasl.oauthbearer.clock.skew.seconds", Duration::from_secs),
+    })
+}
+
+fn unsecured_validator(
+    keys: &ListenerKeys<'_>,
+    entry: &JaasEntry,
+    remarks: &mut Vec<Remark>,
+) -> Result<Validator, ConfigError> {
+    let is_requested = match keys.text(HANDLER) {
+        Some(class) => class.ends_with(UNSECURED_HANDLER),
+        None => entry.with_prefix("unsecuredValidator").next().is_some(),
+    };
+    if !is_requested {
+        let reason = format!(
+            "OAUTHBEARER needs {JWKS_URL}; to accept unsigned tokens in a test, set {}=org.apache.kafka.common.security.oauthbearer.internals.unsecured.{UNSECURED_HANDLER}",
+            keys.full_name(HANDLER)
+        );
+        return Err(keys.error(MECHANISMS, reason));
+    }
+    remarks.push(Remark::Warning(format!(
+        "listener {} accepts unsigned OAUTHBEARER tokens: anyone can log in as any user",
+        keys.listener
+    )));
+    let option = |name: &str, default: &'static str| {
+        entry.option(&format!("unsecuredValidator{name}")).unwrap_or(default).to_owned()
+    };
+    let skew = option("AllowableClockSkewMs", "0")
+        .parse()
+        .map_err(|_| keys.error(JAAS, "unsecuredValidatorAllowableClockSkewMs must be a number"))?;
+    Ok(Validator {
+        is_unsecured: true,
+        issuer: None,
+        audiences: Vec::new(),
+        required_scopes: option("RequiredScope", "").split_whitespace().map(str::to_owned).collect(),
+        scope_claim: option("ScopeClaimName", "scope"),
+        subject_claim: option("PrincipalClaimName", "sub"),
+        clock_skew: Duration::from_millis(skew),
+    })
+}
+
+/// `own` is this node's listener of that name, if it has one.
+pub(super) fn node_login(
+    keys: &ListenerKeys<'_>,
+    mechanism_key: &str,
+    own: Option<&Arc<ListenerSecurity>>,
+    remarks: &mut Vec<Remark>,
+) -> Result<Option<Sasl>, ConfigError> {
+    let listener = keys.listener;
+    let name = keys.given(mechanism_key).ok_or_else(|| {
+        keys.error(
+            mechanism_key,
+            format!("is not set, but nodes connect to each other on the SASL listener {listener}"),
+        )
+    })?;
+    let mechanism: Mechanism = name.parse().map_err(|reason: String| keys.error(mechanism_key, reason))?;
+    if own.is_some_and(|own| !own.sasl.mechanisms.contains(&mechanism)) {
+        return Err(
+            keys.error(mechanism_key, format!("{mechanism} is not in {MECHANISMS} of listener {listener}"))
+        );
+    }
+    let keys = keys.of_mechanism(mechanism);
+    let login = credentials::client_login(mechanism, &|key| keys.given(key))
+        .map_err(|error| keys.error(error.key, error.reason))?;
+    if login.is_none() {
+        remarks.push(Remark::Warning(format!(
+            "{} has no credentials, so this node cannot connect to others on listener {listener}",
+            keys.full_name(JAAS)
+        )));
+    }
+    Ok(login)
+}

@@ -1,0 +1,164 @@
+use security::sasl::Mechanism;
+
+use super::*;
+use crate::config::Settings;
+use crate::properties;
+
+fn read(protocol: &str, lines: &str) -> Result<Settings, String> {
+    let text = format!(
+        "process.roles=broker,controller\nnode.id=1\nlog.dirs=/data\ncontroller.listener.names=CONTROLLER\n\
+         listeners=PLAINTEXT://a:1,CONTROLLER://a:2,APPS://a:3\n\
+         listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,APPS:{protocol}\n{lines}"
+    );
+    Settings::from_properties(&properties::parse(text.as_bytes()).unwrap()).map_err(|error| error.message)
+}
+
+const STORES: &str =
+    "ssl.keystore.location=/k.p12\nssl.keystore.password=secret\nssl.truststore.location=/t\n";
+const OAUTH: &str =
+    "sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=https://idp/keys\n";
+
+#[test]
+fn the_most_specific_key_counts() {
+    let client_auth = |protocol, lines: &str| {
+        let settings =
+            read(protocol, &format!("{STORES}sasl.enabled.mechanisms=SCRAM-SHA-512\n{lines}")).unwrap();
+        settings.security.tls["APPS"].policy.client_auth
+    };
+    assert_eq!(client_auth("SSL", "ssl.client.auth=required"), ClientAuth::Required);
+    assert_eq!(
+        client_auth("SSL", "ssl.client.auth=required\nlistener.name.apps.ssl.client.auth=none"),
+        ClientAuth::None
+    );
+    assert_eq!(client_auth("SSL", "listener.name.APPS.ssl.client.auth=required"), ClientAuth::Required);
+    assert_eq!(client_auth("SASL_SSL", "ssl.client.auth=required"), ClientAuth::None);
+    assert_eq!(client_auth("SASL_SSL", "listener.name.apps.ssl.client.auth=required"), ClientAuth::Required);
+
+    let lines = "sasl.enabled.mechanisms=GSSAPI\nlistener.name.apps.sasl.enabled.mechanisms=PLAIN, scram-sha-256\n\
+                 connections.max.reauth.ms=5000\nlistener.name.apps.plain.connections.max.reauth.ms=0\n\
+                 inter.broker.listener.name=APPS\nsasl.mechanism.inter.broker.protocol=PLAIN\n\
+                 listener.name.apps.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \\\n  \
+                 username=\"admin\" password=\"a\" \\\n  user_admin=\"a\" user_shop=\"b\";\n";
+    let settings = read("SASL_PLAINTEXT", lines).unwrap();
+    let apps = &settings.node.security.listeners["APPS"];
+    assert_eq!(apps.sasl.plain_users.keys().collect::<Vec<_>>(), ["admin", "shop"]);
+    assert_eq!(apps.session_lifetimes, [("SCRAM-SHA-256".parse().unwrap(), Duration::from_secs(5))].into());
+    assert_eq!(settings.node.security.broker_login.unwrap().mechanism(), Mechanism::Plain);
+    assert_eq!(settings.remarks, []);
+}
+
+#[test]
+fn the_authorizer_has_kafkas_keys() {
+    let lines = format!(
+        "authorizer.class.name={AUTHORIZER}\nsuper.users=User:CN=a,O=b; User:c;\nottla.authorizer.enforce=false"
+    );
+    let settings = read("PLAINTEXT", &lines).unwrap();
+    let authorizer = settings.node.security.authorizer.unwrap();
+    assert_eq!(authorizer.super_users, [Principal::user("CN=a,O=b"), Principal::user("c")].into());
+    assert!(authorizer.only_logs_denials && !authorizer.allows_resources_without_acls);
+    assert_eq!(settings.remarks, []);
+}
+
+#[test]
+fn unsigned_tokens_need_an_explicit_request() {
+    let jaas = |option| {
+        format!(
+            "sasl.enabled.mechanisms=OAUTHBEARER\nsasl.jaas.config=OAuthBearerLoginModule required {option};"
+        )
+    };
+    let error = read("SASL_PLAINTEXT", &jaas("unsecuredLoginStringClaim_sub=\"a\"")).unwrap_err();
+    assert!(error.contains("OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url"), "{error}");
+    let is_unsecured = |lines: &str| {
+        read("SASL_PLAINTEXT", lines).unwrap().node.security.listeners["APPS"]
+            .sasl
+            .oauth
+            .as_ref()
+            .unwrap()
+            .is_unsecured
+    };
+    let explicit = jaas("unsecuredValidatorPrincipalClaimName=\"sub\"");
+    assert!(is_unsecured(&explicit));
+    assert!(!is_unsecured(&format!(
+        "{explicit}\n{OAUTH}sasl.oauthbearer.expected.issuer=a\nlistener.name.apps.sasl.oauthbearer.allow.unverified.audience=true"
+    )));
+}
+
+#[test]
+fn what_would_be_less_strict_than_it_reads_is_refused() {
+    let scram = "sasl.enabled.mechanisms=SCRAM-SHA-512\n";
+    for (protocol, lines, expected) in [
+        ("SSL", String::new(), "ssl.keystore.location: is not set, but listener APPS uses TLS"),
+        (
+            "SSL",
+            "ssl.keystore.location=/k\nssl.client.auth=required".to_owned(),
+            "ssl.client.auth: needs ssl.truststore.location",
+        ),
+        ("SSL", format!("{STORES}ssl.enabled.protocols=TLSv1.3"), "ssl.enabled.protocols: cannot be changed"),
+        ("SSL", format!("{STORES}ssl.endpoint.identification.algorithm=ldap"), "must be https, or empty"),
+        ("SSL", format!("{STORES}ssl.principal.mapping.rules=RULE:a"), "rule 1 is neither"),
+        ("SSL", format!("{STORES}principal.builder.class=a.B"), "Java classes cannot be loaded"),
+        ("SSL", format!("{STORES}ottla.internal.listeners=APPS"), "super users without a certificate"),
+        ("PLAINTEXT", "ottla.internal.listeners=CONTROLLER".to_owned(), "super users without a certificate"),
+        ("PLAINTEXT", "ottla.internal.listeners=OTHER".to_owned(), "not in listener.security.protocol.map"),
+        (
+            "PLAINTEXT",
+            "authorizer.class.name=kafka.security.authorizer.AclAuthorizer".to_owned(),
+            "must be org.apache.kafka.metadata",
+        ),
+        (
+            "PLAINTEXT",
+            format!("authorizer.class.name={AUTHORIZER}\nsuper.users=User:a,User:b"),
+            "separated by semicolons",
+        ),
+        ("PLAINTEXT", "delegation.token.secret.key=a".to_owned(), "delegation tokens are not"),
+        ("SASL_PLAINTEXT", String::new(), "sasl.enabled.mechanisms: is not set"),
+        ("SASL_PLAINTEXT", "sasl.enabled.mechanisms=GSSAPI".to_owned(), "Kerberos (GSSAPI) is not supported"),
+        (
+            "SASL_PLAINTEXT",
+            "sasl.enabled.mechanisms=PLAIN".to_owned(),
+            "options to listener.name.apps.plain.sasl.jaas.config",
+        ),
+        (
+            "SASL_PLAINTEXT",
+            format!("{scram}listener.name.apps.scram-sha-512.sasl.server.callback.handler.class=a.B"),
+            "Java classes cannot be loaded",
+        ),
+        (
+            "SASL_PLAINTEXT",
+            format!("{scram}inter.broker.listener.name=APPS"),
+            "sasl.mechanism.inter.broker.protocol: is not set",
+        ),
+        ("SASL_PLAINTEXT", OAUTH.to_owned(), "needs sasl.oauthbearer.expected.issuer"),
+        (
+            "SASL_PLAINTEXT",
+            format!("{OAUTH}sasl.oauthbearer.expected.issuer=a"),
+            "needs sasl.oauthbearer.expected.audience",
+        ),
+    ] {
+        let error = read(protocol, &lines).unwrap_err();
+        assert!(error.contains(expected), "{lines}: {error}");
+    }
+}
+
+#[test]
+fn the_further_lines_of_a_secret_are_not_printed_as_unknown_keys() {
+    for lines in [
+        "ssl.keystore.key=-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----",
+        "listener.name.apps.ssl.keystore.key=\n-----BEGIN PRIVATE KEY-----\nhunter2",
+        "sasl.jaas.config=PlainLoginModule required password=\n\"hunter2\";",
+    ] {
+        let error = read("PLAINTEXT", lines).unwrap_err();
+        assert!(error.contains("seems to continue at line 8") && !error.contains("hunter2"), "{error}");
+    }
+}
+
+#[test]
+fn keys_that_protect_nothing_are_warned_about() {
+    let remarks =
+        read("PLAINTEXT", "super.users=User:a\nlistener.name.app.ssl.client.auth=required").unwrap().remarks;
+    let warnings = [
+        "listener.name.app.ssl.client.auth has no effect, because there is no listener app",
+        "super.users has no effect, and everything is allowed, because authorizer.class.name is not set",
+    ];
+    assert_eq!(remarks, warnings.map(|text| Remark::Warning(text.to_owned())));
+}
