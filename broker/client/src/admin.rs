@@ -3,15 +3,19 @@
 //! Calls about many things answer for each of them, in the order asked; what failed for a passing reason is retried
 //! alone, so that a retry never meets its own success.
 
+mod acls;
 mod cluster;
 mod configs;
 mod elections;
 mod features;
 mod groups;
+mod mirror;
 mod offsets;
 mod quorum;
+mod quotas;
 mod reassignments;
 mod topics;
+mod users;
 
 pub use cluster::{DescribedCluster, LogDir, LogDirReplica};
 pub use configs::{
@@ -20,11 +24,14 @@ pub use configs::{
 pub use elections::ElectionType;
 pub use features::{Feature, UpgradeType};
 pub use groups::{DescribedGroup, DescribedMember, ListedGroup};
+pub use mirror::{MirrorChange, MirrorMark, MirrorTopic};
 pub(crate) use offsets::Committer;
 pub use offsets::{ListedOffset, OffsetCommit, OffsetSpec};
 pub use quorum::{ControllerListener, Quorum, QuorumReplica};
+pub use quotas::QuotaEntity;
 pub use reassignments::Reassignment;
 pub use topics::{CreateTopic, CreatedTopic, DescribedPartition, DescribedTopic, NewPartitions};
+pub use users::{ScramChange, ScramCredentials};
 
 use std::time::Duration;
 

@@ -4,14 +4,18 @@
 //! controller. An error is retried by its class (see [`ClientError::retry_class`]) until the deadline of
 //! [`crate::ClientConfig`]; calls about many things (topics, groups, partitions) retry only those that failed.
 
+mod address;
 mod calls;
 mod pool;
+mod race;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
+use futures::FutureExt;
 use model::{ErrorCode, LeaderEpoch, NodeId, PartitionIndex, TopicPartition, Uuid};
 use parking_lot::Mutex;
 use wire::metadata_request::{MetadataRequest, MetadataRequestTopic};
@@ -20,7 +24,7 @@ pub(crate) use calls::{Outcomes, Route};
 pub use pool::Lane;
 
 use crate::metadata::{Metadata, Topic};
-use crate::retry::Attempts;
+use crate::retry::{Attempts, LastRetried};
 use crate::{ClientConfig, ClientError, Connection};
 use pool::Pool;
 
@@ -44,6 +48,7 @@ struct Inner<E: Env> {
     /// Held while metadata is fetched, so that many that miss it ask once.
     refreshing: tokio::sync::Mutex<()>,
     coordinators: Mutex<BTreeMap<String, NodeId>>,
+    last_retried: LastRetried,
 }
 
 #[derive(Default)]
@@ -65,11 +70,7 @@ impl<E: Env> Client<E> {
     /// A client of the cluster at `config.bootstrap`; connects when first used. An address that is not `host:port`
     /// is an error.
     pub fn new(env: E, config: ClientConfig) -> Result<Client<E>, ClientError> {
-        let bootstrap =
-            config.bootstrap.iter().map(|address| parse_address(address)).collect::<Result<Vec<_>, _>>()?;
-        if bootstrap.is_empty() {
-            return Err(ClientError::Invalid("no bootstrap server given".to_owned()));
-        }
+        let bootstrap = address::parse_all(&config.bootstrap)?;
         let pool = Pool::new(env.clone(), config.connection.clone());
         Ok(Client {
             inner: Arc::new(Inner {
@@ -80,6 +81,7 @@ impl<E: Env> Client<E> {
                 metadata: Mutex::default(),
                 refreshing: tokio::sync::Mutex::new(()),
                 coordinators: Mutex::default(),
+                last_retried: LastRetried::default(),
             }),
         })
     }
@@ -99,11 +101,16 @@ impl<E: Env> Client<E> {
         Arc::clone(&self.inner.metadata.lock().metadata)
     }
 
+    /// The most recent error that any call retried. It explains a call that its caller stopped waiting for.
+    pub fn last_retried_error(&self) -> Option<ClientError> {
+        self.inner.last_retried.lock().clone()
+    }
+
     /// Asks for the brokers again, with retries.
     pub async fn refresh(&self) -> Result<Arc<Metadata>, ClientError> {
         let mut attempts = self.attempts("Metadata");
         loop {
-            match self.fetch_metadata(&Topics::None).await {
+            match attempts.run(self.env(), Route::Any, pin!(self.fetch_metadata(&Topics::None))).await {
                 Ok(_) => return Ok(self.metadata()),
                 Err(error) => attempts.pause(self.env(), error).await?,
             }
@@ -114,7 +121,7 @@ impl<E: Env> Client<E> {
     pub async fn all_topics(&self) -> Result<Arc<Metadata>, ClientError> {
         let mut attempts = self.attempts("Metadata");
         loop {
-            match self.fetch_metadata(&Topics::All).await {
+            match attempts.run(self.env(), Route::Any, pin!(self.fetch_metadata(&Topics::All))).await {
                 Ok(_) => return Ok(self.metadata()),
                 Err(error) => attempts.pause(self.env(), error).await?,
             }
@@ -133,7 +140,7 @@ impl<E: Env> Client<E> {
         }
         let mut attempts = self.attempts("Metadata");
         loop {
-            match self.fetch_topic(name).await {
+            match attempts.run(self.env(), Route::Any, pin!(self.fetch_topic(name))).await {
                 Ok(topic) => return Ok(topic),
                 Err(error) => attempts.pause(self.env(), error).await?,
             }
@@ -240,6 +247,14 @@ impl<E: Env> Client<E> {
         let metadata = self.metadata();
         let known: Vec<_> = metadata.brokers.values().collect();
         let start = if known.is_empty() { 0 } else { self.env().random_u64() as usize % known.len() };
+        if let Some(stagger) = self.config().connect_stagger {
+            let known = known[start..].iter().chain(&known[..start]);
+            let known = known.map(|broker| self.inner.pool.node(broker, Lane::Shared).boxed());
+            let bootstrap = self.inner.bootstrap.iter();
+            let bootstrap = bootstrap.map(|(host, port)| self.inner.pool.bootstrap(host, *port).boxed());
+            let candidates: Vec<_> = known.chain(bootstrap).collect();
+            return race::first_success(self.env(), stagger, candidates).await;
+        }
         for offset in 0..known.len() {
             let broker = known[(start + offset) % known.len()];
             match self.inner.pool.node(broker, Lane::Shared).await {
@@ -282,41 +297,16 @@ impl<E: Env> Client<E> {
     }
 
     pub(crate) fn attempts(&self, what: &'static str) -> Attempts {
-        Attempts::new(self.env(), self.config(), what, self.config().deadline)
+        self.attempts_within(what, self.config().deadline)
+    }
+
+    /// The attempts of a call that has a limit of its own.
+    pub(crate) fn attempts_within(&self, what: &'static str, limit: Duration) -> Attempts {
+        Attempts::new(self.env(), self.config(), what, limit, Arc::clone(&self.inner.last_retried))
     }
 
     /// How long one request may take when a call has `attempts` left.
     pub(crate) fn request_limit(&self, attempts: &Attempts) -> Duration {
         attempts.left(self.env(), self.config().request_timeout)
-    }
-}
-
-/// Splits `host:port`, `[v6]:port` or `host` (port 9092).
-fn parse_address(address: &str) -> Result<(String, u16), ClientError> {
-    let invalid = || ClientError::Invalid(format!("'{address}' is not host:port"));
-    let address = address.trim();
-    let (host, port) = match address.rsplit_once(':') {
-        Some((host, port)) if !host.contains(':') || host.starts_with('[') => {
-            (host, port.parse().map_err(|_| invalid())?)
-        }
-        _ => (address, 9092),
-    };
-    let host = host.trim_start_matches('[').trim_end_matches(']');
-    if host.is_empty() { Err(invalid()) } else { Ok((host.to_owned(), port)) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn addresses() {
-        assert_eq!(parse_address("a:1").unwrap(), ("a".to_owned(), 1));
-        assert_eq!(parse_address(" a ").unwrap(), ("a".to_owned(), 9092));
-        assert_eq!(parse_address("[::1]:9").unwrap(), ("::1".to_owned(), 9));
-        assert_eq!(parse_address("::1").unwrap(), ("::1".to_owned(), 9092));
-        for bad in ["", ":1", "a:b", "a:70000"] {
-            assert!(parse_address(bad).is_err(), "{bad}");
-        }
     }
 }

@@ -7,7 +7,7 @@ use crate::connection::ConnectionConfig;
 /// How a [`crate::Client`] behaves.
 #[derive(Clone, Debug)]
 pub struct ClientConfig {
-    /// Where to find the cluster: `host:port` each, asked in turn.
+    /// Where to find the cluster: `host:port` or `PLAINTEXT://host:port`, tried in turn. An entry may be a list.
     pub bootstrap: Vec<String>,
     /// Every connection's settings.
     pub connection: ConnectionConfig,
@@ -15,6 +15,12 @@ pub struct ClientConfig {
     pub request_timeout: Duration,
     /// How long a call with all its retries may take.
     pub deadline: Duration,
+    /// How long after the deadline an attempt that is still running is abandoned. With `None` it runs into the limits of
+    /// its own connections and requests, which also close a connection that hangs: right for a long-lived client.
+    pub deadline_grace: Option<Duration>,
+    /// How long connecting to any broker waits for one address before it also tries the next. With `None` it tries one
+    /// at a time.
+    pub connect_stagger: Option<Duration>,
     /// The wait before the first retry; doubles with each, with ±20 % of jitter.
     pub retry_backoff_min: Duration,
     /// The longest wait between retries.
@@ -38,6 +44,8 @@ impl Default for ClientConfig {
             connection: ConnectionConfig::default(),
             request_timeout: Duration::from_secs(30),
             deadline: Duration::from_secs(60),
+            deadline_grace: None,
+            connect_stagger: None,
             retry_backoff_min: Duration::from_millis(100),
             retry_backoff_max: Duration::from_secs(1),
             metadata_age_max: Duration::from_secs(300),

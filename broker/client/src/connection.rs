@@ -8,6 +8,7 @@
 //! It knows no topics, no retries and no other node. Consumers, producers, followers and the controller channel all
 //! build on it.
 
+mod sasl;
 mod versions;
 
 #[cfg(test)]
@@ -17,16 +18,18 @@ use std::collections::VecDeque;
 use std::io;
 use std::marker::PhantomData;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use env::{Conn, ConnOf, ConnReader, ConnWriter, Env, FileOf, Net, Part};
 use futures::FutureExt;
 use parking_lot::Mutex;
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 use wire::Chunk;
 use wire::frame::{self, SIZE_PREFIX_BYTES};
 
+pub use sasl::{Sasl, TokenSource};
 pub use versions::ApiVersions;
 
 use crate::ClientError;
@@ -35,6 +38,9 @@ use crate::ClientError;
 const READ_AHEAD_BYTES_MAX: usize = 1 << 20;
 /// What is reserved for a read when nothing is known of what comes.
 const READ_BYTES_MIN: usize = 8 << 10;
+
+/// How a TLS alert starts.
+const TLS_ALERT: [u8; 2] = [21, 3];
 
 type Writer<E> = <ConnOf<E> as Conn<FileOf<E>>>::Writer;
 type Reader<E> = <ConnOf<E> as Conn<FileOf<E>>>::Reader;
@@ -50,6 +56,8 @@ pub struct ConnectionConfig {
     pub in_flight_max: usize,
     /// The longest answer that is accepted.
     pub response_bytes_max: usize,
+    /// How to log in. The connection re-authenticates before its session expires (KIP-368).
+    pub sasl: Option<Sasl>,
 }
 
 impl Default for ConnectionConfig {
@@ -59,6 +67,7 @@ impl Default for ConnectionConfig {
             connect_timeout: Duration::from_secs(10),
             in_flight_max: 16,
             response_bytes_max: 128 << 20,
+            sasl: None,
         }
     }
 }
@@ -93,7 +102,8 @@ impl<E: Env> Drop for Handle<E> {
 struct Shared {
     address: Arc<str>,
     state: Mutex<State>,
-    closing: Notify,
+    /// Becomes true when the connection is closed.
+    ended: watch::Sender<bool>,
 }
 
 struct State {
@@ -102,6 +112,7 @@ struct State {
     /// `None` once closed.
     outgoing: Option<mpsc::Sender<Outgoing>>,
     closed: Option<ClientError>,
+    response_count: u64,
 }
 
 /// A request that waits for its answer; answers come in the order of requests.
@@ -149,12 +160,20 @@ impl<E: Env> Connection<E> {
     ) -> Result<Connection<E>, ClientError> {
         let address: Arc<str> =
             if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }.into();
+        let is_accepted = AtomicBool::new(false);
+        let limit = config.connect_timeout;
+        let awaited = if config.sasl.is_some() { "ApiVersions or the SASL login" } else { "ApiVersions" };
         let late = || ClientError::Connect {
             address: address.to_string(),
-            reason: format!("timed out after {:?}", config.connect_timeout),
+            reason: match is_accepted.load(Ordering::Relaxed) {
+                true => {
+                    format!("it accepted the connection but did not respond to {awaited} within {limit:?}")
+                }
+                false => format!("timed out after {limit:?}"),
+            },
             is_refused: false,
         };
-        env::timeout(env, config.connect_timeout, Self::open(env, host, port, &address, config))
+        env::timeout(env, limit, Self::open(env, host, port, &address, config, &is_accepted))
             .await
             .unwrap_or_else(|| Err(late()))
     }
@@ -165,18 +184,17 @@ impl<E: Env> Connection<E> {
         port: u16,
         address: &Arc<str>,
         config: &ConnectionConfig,
+        is_accepted: &AtomicBool,
     ) -> Result<Connection<E>, ClientError> {
         let conn = env.net().connect(host, port).await.map_err(|error| match error.kind() {
-            // Somebody is there, and one of the two does not believe the other.
-            io::ErrorKind::InvalidData => {
-                ClientError::Closed { address: address.to_string(), reason: format!("no TLS: {error}") }
-            }
+            io::ErrorKind::InvalidData => tls_failure(address, &error),
             kind => ClientError::Connect {
                 address: address.to_string(),
                 reason: error.to_string(),
                 is_refused: kind == io::ErrorKind::ConnectionRefused,
             },
         })?;
+        is_accepted.store(true, Ordering::Relaxed);
         let (reader, writer) = conn.split();
         let in_flight_max = config.in_flight_max.max(1);
         let (outgoing, to_write) = mpsc::channel(in_flight_max);
@@ -187,8 +205,9 @@ impl<E: Env> Connection<E> {
                 pending: VecDeque::new(),
                 outgoing: Some(outgoing),
                 closed: None,
+                response_count: 0,
             }),
-            closing: Notify::new(),
+            ended: watch::Sender::new(false),
         });
         env.spawn("client-write", write_frames::<E>(Arc::clone(&shared), writer, to_write));
         env.spawn("client-read", read_frames::<E>(Arc::clone(&shared), reader, config.response_bytes_max));
@@ -200,7 +219,19 @@ impl<E: Env> Connection<E> {
             versions: ApiVersions::default(),
         };
         handle.versions = versions::negotiate(&handle).await?;
-        Ok(Connection { handle: Arc::new(handle) })
+        let handle = Arc::new(handle);
+        if let Some(login) = &config.sasl {
+            sasl::start_session(&handle, login, config).await?;
+        }
+        Ok(Connection { handle })
+    }
+
+    /// Whether the other side closed the connection at the first request after ApiVersions, as a SASL listener does.
+    pub(crate) fn was_closed_at_first_request(&self) -> bool {
+        let state = self.handle.shared.state.lock();
+        matches!(state.closed, Some(ClientError::Closed { .. }))
+            && state.response_count == 1
+            && state.next_correlation_id > 1
     }
 
     /// Host and port, for messages.
@@ -286,7 +317,7 @@ impl<E: Env> Connection<E> {
             Some(answer) => answer,
             None => {
                 let api = R::API_KEY.name();
-                self.handle.shared.close(&format!("no answer to {api} within {limit:?}"));
+                self.handle.shared.close(&format!("no answer to {api} within {limit:.1?}"));
                 Err(ClientError::RequestTimeout { address: self.address().to_owned(), api, limit })
             }
         }
@@ -366,7 +397,7 @@ impl Shared {
             state.outgoing = None;
             std::mem::take(&mut state.pending)
         };
-        self.closing.notify_one();
+        self.ended.send_replace(true);
         for request in pending {
             // The caller may have stopped waiting.
             let _ = request.answer.send(Err(error.clone()));
@@ -376,7 +407,11 @@ impl Shared {
     /// Hands an answer to the request that waits for it.
     fn answer(&self, frame: Bytes) -> Result<(), String> {
         let correlation_id = frame::correlation_id(&frame).map_err(|error| error.to_string())?;
-        let pending = self.state.lock().pending.pop_front();
+        let pending = {
+            let mut state = self.state.lock();
+            state.response_count += 1;
+            state.pending.pop_front()
+        };
         match pending {
             Some(pending) if pending.correlation_id == correlation_id => {
                 let _ = pending.answer.send(Ok(frame));
@@ -423,7 +458,8 @@ async fn read_frames<E: Env>(shared: Arc<Shared>, mut reader: Reader<E>, frame_b
     let error = {
         let mut reading =
             std::pin::pin!(read_until_broken::<E>(&shared, &mut reader, frame_bytes_max).fuse());
-        let mut closing = std::pin::pin!(shared.closing.notified().fuse());
+        let mut ended = shared.ended.subscribe();
+        let mut closing = std::pin::pin!(ended.wait_for(|ended| *ended).map(drop).fuse());
         futures::select_biased! {
             () = closing => return,
             error = reading => error,
@@ -454,6 +490,13 @@ async fn read_until_broken<E: Env>(
                     continue;
                 }
                 Ok(size) => SIZE_PREFIX_BYTES + size - buffer.len(),
+                Err(_) if !has_answered && prefix.starts_with(&TLS_ALERT) => {
+                    let reason = "the listener uses TLS, but this client sent plaintext; set security.protocol to SSL or SASL_SSL";
+                    return ClientError::Authentication {
+                        address: shared.address.to_string(),
+                        reason: reason.to_owned(),
+                    };
+                }
                 // It has never spoken Kafka's protocol, and will not the next time either.
                 Err(error) if !has_answered => {
                     return ClientError::Malformed {
@@ -469,10 +512,25 @@ async fn read_until_broken<E: Env>(
             buffer.reserve(missing_bytes.clamp(READ_BYTES_MIN, READ_AHEAD_BYTES_MAX));
         }
         match reader.read(&mut buffer).await {
+            Ok(0) if !has_answered => {
+                let reason = "closed by the other side before its first response; a broker logs why, such as a connection limit or a refused certificate";
+                return closed(reason.to_owned());
+            }
             Ok(0) => return closed("closed by the other side".to_owned()),
             Ok(_) => {}
+            // With TLS 1.3, the client learns only here that its certificate was refused.
+            Err(error) if !has_answered && error.kind() == io::ErrorKind::InvalidData => {
+                return tls_failure(&shared.address, &error);
+            }
             Err(error) => return closed(format!("read failed: {error}")),
         }
+    }
+}
+
+fn tls_failure(address: &str, error: &io::Error) -> ClientError {
+    ClientError::Authentication {
+        address: address.to_owned(),
+        reason: format!("the TLS handshake failed: {error}"),
     }
 }
 

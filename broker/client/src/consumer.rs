@@ -105,6 +105,11 @@ impl<E: Env> Consumer<E> {
         self.fetcher.high_watermark(partition)
     }
 
+    /// The most recent error of a partition that is being retried.
+    pub fn retried_error(&self) -> Option<&ClientError> {
+        self.fetcher.retried_error()
+    }
+
     /// Waits for records, at most `limit` (joining a group may take longer, as long as its members need). Errors are
     /// those of the group; partitions' errors are in the answer.
     pub async fn poll(&mut self, limit: Duration) -> Result<Fetched, ClientError> {
@@ -139,9 +144,13 @@ impl<E: Env> Consumer<E> {
     /// next member starts from the last commit.
     pub async fn commit(&mut self) -> Result<(), ClientError> {
         self.commit_at = None;
-        let stored = std::mem::take(&mut self.stored);
-        let Some(member) = self.member.as_ref().filter(|_| !stored.is_empty()) else { return Ok(()) };
-        for (partition, outcome) in member.commit(&stored).await {
+        let outcomes = match &self.member {
+            Some(member) if !self.stored.is_empty() => member.commit(&self.stored).await,
+            _ => Vec::new(),
+        };
+        // Only after the response, so that closing still commits what a cancelled poll did not.
+        self.stored.clear();
+        for (partition, outcome) in outcomes {
             use model::ErrorCode::{IllegalGeneration, RebalanceInProgress, UnknownMemberId};
             match outcome {
                 Ok(()) => {}

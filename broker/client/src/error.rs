@@ -48,7 +48,7 @@ pub enum ClientError {
         reason: String,
     },
     /// The answer did not come in time; the request may or may not have been carried out.
-    #[error("{address} did not answer {api} within {limit:?}")]
+    #[error("{address} did not respond to {api} within {limit:.1?}")]
     RequestTimeout {
         /// Host and port.
         address: String,
@@ -65,6 +65,14 @@ pub enum ClientError {
         /// The request's name.
         api: &'static str,
         /// What is wrong with it.
+        reason: String,
+    },
+    /// The TLS handshake or the SASL login failed, or the listener needs another security protocol.
+    #[error("cannot authenticate to {address}: {reason}")]
+    Authentication {
+        /// Host and port.
+        address: String,
+        /// The cause, and what to check.
         reason: String,
     },
     /// The node serves no version of this API that can say what is asked.
@@ -108,8 +116,17 @@ pub enum ClientError {
         reason: String,
     },
     /// A record's fate is not known: its batch may have been written, but no answer said so before its deadline.
-    #[error("no acknowledgement within {0:?}; the record may have been written")]
-    DeliveryTimeout(Duration),
+    #[error(
+        "partition {partition} did not acknowledge within {limit:?} ({reason}); the record may have been written"
+    )]
+    DeliveryTimeout {
+        /// The topic and partition.
+        partition: String,
+        /// How long was waited.
+        limit: Duration,
+        /// What the producer was waiting for.
+        reason: String,
+    },
     /// The producer, consumer or client was closed.
     #[error("closed by this client")]
     ShutDown,
@@ -178,7 +195,7 @@ impl ClientError {
             self,
             ClientError::Deadline { .. }
                 | ClientError::RequestTimeout { .. }
-                | ClientError::DeliveryTimeout(_)
+                | ClientError::DeliveryTimeout { .. }
         )
     }
 }

@@ -7,6 +7,7 @@
 //!
 //! Fetches carry no session: each names all its partitions.
 
+mod reading;
 mod records;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -31,6 +32,7 @@ pub use self::records::{FetchedPartition, FetchedRecords};
 use crate::admin::OffsetSpec;
 use crate::client::Lane;
 use crate::{Client, ClientError, RetryClass};
+use reading::{Position, Reading};
 
 /// The highest version of Fetch that names topics.
 const NAMED_VERSION_MAX: i16 = 12;
@@ -65,6 +67,9 @@ pub struct FetcherConfig {
     pub reset: Option<OffsetSpec>,
     /// What a batch may decompress to.
     pub decompressed_bytes_max: usize,
+    /// How long a partition may fail with retriable errors, such as having no leader, before that is reported as
+    /// [`ClientError::Deadline`]. `None` retries for ever.
+    pub retry_timeout: Option<Duration>,
 }
 
 impl Default for FetcherConfig {
@@ -78,6 +83,7 @@ impl Default for FetcherConfig {
             check_crcs: true,
             reset: Some(OffsetSpec::Latest),
             decompressed_bytes_max: ::records::DECOMPRESSED_BYTES_MAX,
+            retry_timeout: None,
         }
     }
 }
@@ -110,28 +116,14 @@ pub struct Fetcher<E: Env> {
     ready: VecDeque<Answer>,
 }
 
-/// Where one partition is read.
-struct Reading {
-    position: Position,
-    is_paused: bool,
-    /// Not asked for before this.
-    not_before: Instant,
-    high_watermark: Option<Offset>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Position {
-    At(Offset),
-    /// To be looked up.
-    Unresolved(OffsetSpec),
-}
-
 struct Answer {
     node: NodeId,
     /// What was asked for: the name behind each topic id, and each partition's position.
     asked: BTreeMap<TopicPartition, Offset>,
     names: BTreeMap<Uuid, String>,
     response: Result<FetchResponse, ClientError>,
+    /// How long the request took.
+    elapsed: Duration,
 }
 
 impl<E: Env> Fetcher<E> {
@@ -160,7 +152,8 @@ impl<E: Env> Fetcher<E> {
 
     fn set(&mut self, partition: TopicPartition, position: Position) {
         let now = self.client.env().now();
-        let reading = Reading { position, is_paused: false, not_before: now, high_watermark: None };
+        let reading =
+            Reading { position, is_paused: false, not_before: now, high_watermark: None, failing: None };
         if self.partitions.insert(partition.clone(), reading).is_none() {
             self.turns.push_back(partition);
         }
@@ -190,6 +183,11 @@ impl<E: Env> Fetcher<E> {
     /// The end of what consumers may see, as of the last answer.
     pub fn high_watermark(&self, partition: &TopicPartition) -> Option<Offset> {
         self.partitions.get(partition)?.high_watermark
+    }
+
+    /// The most recent error of a partition that is being retried.
+    pub fn retried_error(&self) -> Option<&ClientError> {
+        self.partitions.values().find_map(|reading| reading.failing.as_ref().map(|(_, error)| error))
     }
 
     /// What is assigned.
@@ -307,7 +305,8 @@ impl<E: Env> Fetcher<E> {
 
     /// Asks for the topics of partitions whose leader is not known.
     async fn find_leaders(&mut self, leaderless: Vec<TopicPartition>, fetched: &mut Fetched) {
-        let not_before = self.client.env().now() + self.client.config().retry_backoff_min;
+        let began = self.client.env().now();
+        let not_before = began + self.client.config().retry_backoff_min;
         let mut topics: Vec<String> = leaderless.iter().map(|partition| partition.topic.clone()).collect();
         topics.dedup();
         let asked = self.client.fetch_topics(&topics).await;
@@ -319,15 +318,17 @@ impl<E: Env> Fetcher<E> {
                 continue;
             }
             reading.not_before = not_before;
+            let (times, limit) = ((began, self.client.env().now()), self.config.retry_timeout);
+            let coded = |code: ErrorCode| ClientError::broker(format!("partition {partition}"), code.code());
             let error = match (&asked, known) {
-                (Err(error), _) => error.clone(),
-                (Ok(()), Some(_)) => continue,
-                (Ok(()), None) => {
-                    let unknown = ErrorCode::UnknownTopicOrPartition.code();
-                    ClientError::broker(format!("partition {partition}"), unknown)
+                (Err(error), _) if limit.is_some() && error.retry_class() != RetryClass::Never => {
+                    reading.retry(error.clone(), times, limit)
                 }
+                (Err(error), _) => Some(error.clone()),
+                (Ok(()), Some(_)) => reading.retry(coded(ErrorCode::LeaderNotAvailable), times, limit),
+                (Ok(()), None) => Some(coded(ErrorCode::UnknownTopicOrPartition)),
             };
-            fetched.errors.push((partition, error));
+            fetched.errors.extend(error.map(|error| (partition, error)));
         }
     }
 
@@ -380,8 +381,9 @@ impl<E: Env> Fetcher<E> {
                 ClientError::check(|| format!("fetch from broker {node}"), response.error_code, None)?;
                 Ok(response)
             };
+            let began = client.env().now();
             let response = fetch.await;
-            Answer { node, asked, names, response }
+            Answer { node, asked, names, response, elapsed: client.env().now().saturating_since(began) }
         };
         // A task of its own, which goes on while nobody polls: it may hold what others wait for, such as the turn to ask for
         // metadata.
@@ -407,7 +409,7 @@ impl<E: Env> Fetcher<E> {
             Ok(response) => response,
             Err(error) => {
                 for partition in answer.asked.into_keys() {
-                    self.failed(partition, error.clone(), fetched);
+                    self.failed_after(answer.elapsed, partition, error.clone(), fetched);
                 }
                 return;
             }
@@ -443,6 +445,7 @@ impl<E: Env> Fetcher<E> {
         }
         let Some(reading) = self.partitions.get_mut(&partition) else { return };
         reading.high_watermark = Some(Offset(data.high_watermark));
+        reading.failing = None;
         let bytes = data.records.as_ref().and_then(|records| records.as_bytes()).cloned().unwrap_or_default();
         if bytes.is_empty() {
             return;
@@ -487,6 +490,17 @@ impl<E: Env> Fetcher<E> {
 
     /// Decides about a partition's error: look again, go elsewhere, or tell.
     fn failed(&mut self, partition: TopicPartition, error: ClientError, fetched: &mut Fetched) {
+        self.failed_after(Duration::ZERO, partition, error, fetched);
+    }
+
+    /// As [`Fetcher::failed`], for a request that took `elapsed` to fail.
+    fn failed_after(
+        &mut self,
+        elapsed: Duration,
+        partition: TopicPartition,
+        error: ClientError,
+        fetched: &mut Fetched,
+    ) {
         let config = self.client.config();
         let (min, max) = (config.retry_backoff_min, config.retry_backoff_max);
         let now = self.client.env().now();
@@ -497,11 +511,16 @@ impl<E: Env> Fetcher<E> {
             return;
         }
         reading.not_before = now + if class == RetryClass::Never { max } else { min };
-        match class {
-            RetryClass::AfterRefresh => self.client.forget_leader(&partition),
-            RetryClass::Later => {}
-            RetryClass::Never => fetched.errors.push((partition, error)),
+        if class == RetryClass::AfterRefresh {
+            self.client.forget_leader(&partition);
         }
+        // Not the time of sending: the caller may have left the response waiting for long.
+        let began = Instant::from_origin(now.since_origin().saturating_sub(elapsed));
+        let error = match class {
+            RetryClass::Never => Some(error),
+            _ => reading.retry(error, (began, now), self.config.retry_timeout),
+        };
+        fetched.errors.extend(error.map(|error| (partition, error)));
     }
 }
 

@@ -9,6 +9,7 @@
 
 mod assignor;
 mod protocol;
+mod ranked;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,10 +27,10 @@ use wire::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
 
 pub use assignor::Assignor;
 pub(crate) use protocol::decode_assignment;
+pub use ranked::{Rank, RankedMember};
 
 use crate::admin::Committer;
 use crate::client::{Lane, Outcomes, Route};
-use crate::retry::Attempts;
 use crate::{Client, ClientError, OffsetCommit};
 use assignor::Subscriber;
 
@@ -141,7 +142,7 @@ impl<E: Env> GroupMember<E> {
             self.generation = -1;
         }
         let limit = self.config.rebalance_timeout + self.client.config().deadline;
-        let mut attempts = Attempts::new(self.client.env(), self.client.config(), "JoinGroup", limit);
+        let mut attempts = self.client.attempts_within("JoinGroup", limit);
         loop {
             let error = match self.join_once().await {
                 Ok(partitions) => {

@@ -1,11 +1,18 @@
 //! Waits between attempts, and the deadline over all of them.
 
+use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
 use model::{ErrorCode, Instant};
+use parking_lot::Mutex;
 
+use crate::client::Route;
 use crate::{ClientConfig, ClientError, RetryClass};
+
+/// The most recent error that any call of a client retried.
+pub(crate) type LastRetried = Arc<Mutex<Option<ClientError>>>;
 
 /// The attempts of one call: counts them, spaces them, and ends them at the deadline.
 pub(crate) struct Attempts {
@@ -16,11 +23,21 @@ pub(crate) struct Attempts {
     backoff_min: Duration,
     backoff_max: Duration,
     count: u32,
+    grace: Option<Duration>,
+    /// The error of the previous attempt.
+    previous: Option<ClientError>,
+    last_retried: LastRetried,
 }
 
 impl Attempts {
     /// The attempts of a call that may take `limit` in all.
-    pub(crate) fn new<E: Env>(env: &E, config: &ClientConfig, what: &'static str, limit: Duration) -> Self {
+    pub(crate) fn new<E: Env>(
+        env: &E,
+        config: &ClientConfig,
+        what: &'static str,
+        limit: Duration,
+        last_retried: LastRetried,
+    ) -> Self {
         Self {
             what,
             limit,
@@ -29,7 +46,35 @@ impl Attempts {
             backoff_min: config.retry_backoff_min,
             backoff_max: config.retry_backoff_max,
             count: 0,
+            grace: config.deadline_grace,
+            previous: None,
+            last_retried,
         }
+    }
+
+    /// Runs one attempt by `route`. One that outlasts [`ClientConfig::deadline_grace`] fails as the previous one did.
+    /// It is passed pinned because it is large: each function that owned it would hold a copy.
+    pub(crate) async fn run<E: Env, T>(
+        &self,
+        env: &E,
+        route: Route<'_>,
+        attempt: Pin<&mut impl Future<Output = Result<T, ClientError>>>,
+    ) -> Result<T, ClientError> {
+        let outcome = self.bounded(env, attempt).await;
+        outcome.unwrap_or_else(|| Err(self.previous.clone().unwrap_or_else(|| route.no_response())))
+    }
+
+    /// The output of `step`; `None` when [`ClientConfig::deadline_grace`] ends it, or no time is left for a retry.
+    pub(crate) async fn bounded<E: Env, T>(
+        &self,
+        env: &E,
+        step: Pin<&mut impl Future<Output = T>>,
+    ) -> Option<T> {
+        let Some(grace) = self.grace else { return Some(step.await) };
+        if self.previous.is_some() && env.now() >= self.ends_at {
+            return None;
+        }
+        env::timeout(env, (self.ends_at + grace).saturating_since(env.now()), step).await
     }
 
     /// What is left of the deadline, at most `limit`.
@@ -61,6 +106,8 @@ impl Attempts {
             });
         }
         tracing::debug!(call = self.what, attempt = self.count, %error, ?wait, "trying again");
+        *self.last_retried.lock() = Some(error.clone());
+        self.previous = Some(error);
         env.sleep(wait).await;
         Ok(())
     }
@@ -76,6 +123,23 @@ pub(crate) fn backoff(min: Duration, max: Duration, count: u32, random: u64) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_attempt_that_hangs_is_abandoned_and_names_what_it_waited_for() {
+        let run = |env| async move {
+            let config = ClientConfig { deadline_grace: Some(Duration::ZERO), ..Default::default() };
+            let limit = Duration::from_millis(1);
+            let mut attempts = Attempts::new(&env, &config, "OffsetFetch", limit, LastRetried::default());
+            let route = Route::Coordinator("g", crate::Lane::Shared);
+            let error =
+                attempts.run::<_, ()>(&env, route, std::pin::pin!(std::future::pending())).await.unwrap_err();
+            assert_eq!(
+                attempts.pause(&env, error).await.unwrap_err().to_string(),
+                "OffsetFetch did not succeed within 1ms; last error: no response from the coordinator of group g"
+            );
+        };
+        env::machine::run(1, run).unwrap();
+    }
 
     #[test]
     fn backoff_doubles_is_capped_and_jitters_by_a_fifth() {

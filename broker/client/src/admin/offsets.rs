@@ -351,7 +351,7 @@ pub(crate) struct Committer<'a> {
 }
 
 /// Groups partitions by topic, as requests do.
-fn by_topic<T>(
+pub(super) fn by_topic<T>(
     keys: &[TopicPartition],
     partition: impl Fn(&TopicPartition) -> T,
 ) -> impl Iterator<Item = (String, Vec<T>)> {

@@ -1,6 +1,7 @@
 //! Calls with retries: one request to one place, or many keys each answered for itself.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::time::Duration;
 
 use env::Env;
@@ -24,6 +25,18 @@ pub(crate) enum Route<'a> {
     Coordinator(&'a str, Lane),
 }
 
+impl Route<'_> {
+    /// The error of an attempt by this route that was abandoned.
+    pub(crate) fn no_response(self) -> ClientError {
+        ClientError::NotAvailable(match self {
+            Route::Any => "no response from the cluster".to_owned(),
+            Route::Controller => "no response from the controller".to_owned(),
+            Route::Broker(id) => format!("no response from broker {id}"),
+            Route::Coordinator(group, _) => format!("no response from the coordinator of group {group}"),
+        })
+    }
+}
+
 /// What is known about each of many keys after a call.
 pub(crate) type Outcomes<K, V> = Vec<(K, Result<V, ClientError>)>;
 
@@ -40,14 +53,16 @@ impl<E: Env> Client<E> {
         let mut attempts = self.attempts(R::API_KEY.name());
         loop {
             let limit = self.request_limit(&attempts);
-            let answered = self.call_once::<R>(route, version_max, &build, limit).await;
+            let answered = attempts
+                .run(self.env(), route, pin!(self.call_once::<R>(route, version_max, &build, limit)))
+                .await;
             match answered.and_then(|response| check(&response).map(|()| response)) {
                 Ok(response) => return Ok(response),
                 Err(error) => {
                     let class = error.retry_class();
                     attempts.pause(self.env(), error).await?;
                     if class == RetryClass::AfterRefresh {
-                        self.look_again(route).await;
+                        attempts.bounded(self.env(), pin!(self.look_again(route))).await;
                     }
                 }
             }
@@ -134,11 +149,19 @@ impl<E: Env> Client<E> {
         let mut attempts = self.attempts(what);
         let mut settled: BTreeMap<K, Result<V, ClientError>> = BTreeMap::new();
         let mut open = keys.clone();
+        let mut failed: BTreeMap<K, ClientError> = BTreeMap::new();
         while !open.is_empty() {
-            let outcomes = attempt(open.clone(), self.request_limit(&attempts)).await;
-            let mut failed: BTreeMap<K, ClientError> = BTreeMap::new();
+            let limit = self.request_limit(&attempts);
+            let outcomes = attempts.bounded(self.env(), pin!(attempt(open.clone(), limit))).await;
             match outcomes {
-                Ok(outcomes) => {
+                // Abandoned: each key keeps the error of its previous attempt.
+                None => {
+                    for key in &open {
+                        failed.entry(key.clone()).or_insert_with(|| route.no_response());
+                    }
+                }
+                Some(Ok(outcomes)) => {
+                    failed.clear();
                     for (key, outcome) in outcomes {
                         match outcome {
                             Err(error) if !attempts.is_final(self.env(), &error) => {
@@ -156,7 +179,7 @@ impl<E: Env> Client<E> {
                         failed.entry(key.clone()).or_insert_with(missing);
                     }
                 }
-                Err(error) => failed.extend(open.iter().map(|key| (key.clone(), error.clone()))),
+                Some(Err(error)) => failed.extend(open.iter().map(|key| (key.clone(), error.clone()))),
             }
             let Some(error) = failed.values().next().cloned() else { break };
             let refresh = failed.values().any(|error| error.retry_class() == RetryClass::AfterRefresh);
@@ -179,7 +202,7 @@ impl<E: Env> Client<E> {
                 break;
             }
             if refresh {
-                self.look_again(route).await;
+                attempts.bounded(self.env(), pin!(self.look_again(route))).await;
             }
         }
         keys.into_iter().filter_map(|key| settled.remove(&key).map(|outcome| (key, outcome))).collect()

@@ -28,6 +28,8 @@ pub enum Lane {
     Fetch,
     /// Requests of a group's member to its coordinator, which wait for other members.
     Group,
+    /// Heartbeats, which must not wait for other requests.
+    Heartbeat,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -90,7 +92,13 @@ impl<E: Env> Pool<E> {
         {
             return Err(error.clone());
         }
-        let connected = Connection::connect(&self.env, host, port, &self.config).await;
+        let mut connected = Connection::connect(&self.env, host, port, &self.config).await;
+        let may_lack_login = self.config.sasl.is_none()
+            && slot.connection.as_ref().is_some_and(Connection::was_closed_at_first_request);
+        if let (true, Ok(connection)) = (may_lack_login, &connected) {
+            connected =
+                connection.require_no_login(self.config.connect_timeout).await.map(|()| connection.clone());
+        }
         slot.connection = connected.as_ref().ok().cloned();
         slot.failure = connected.as_ref().err().map(|error| (self.env.now(), error.clone()));
         connected

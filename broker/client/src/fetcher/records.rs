@@ -25,8 +25,8 @@ pub struct FetchedPartition {
     pub log_start_offset: Offset,
     /// The batches, whole but for the last.
     pub bytes: Bytes,
-    pub(super) aborted: Vec<(ProducerId, Offset)>,
-    pub(super) decompressed_bytes_max: usize,
+    pub(crate) aborted: Vec<(ProducerId, Offset)>,
+    pub(crate) decompressed_bytes_max: usize,
 }
 
 impl FetchedPartition {
@@ -44,6 +44,12 @@ impl FetchedPartition {
             batch: None,
             decompressed_bytes_max: self.decompressed_bytes_max,
         }
+    }
+
+    /// The batches that [`FetchedPartition::records`] would open, as they are. Their CRCs are not checked.
+    pub fn committed_batches(&self) -> Result<Vec<Bytes>, records::BatchError> {
+        let mut records = self.records();
+        std::iter::from_fn(|| records.next_committed().transpose()).collect()
     }
 }
 
@@ -64,8 +70,15 @@ pub struct FetchedRecords {
 impl FetchedRecords {
     /// Opens the next batch that has records to show; `false` at the end.
     fn next_batch(&mut self) -> Result<bool, records::BatchError> {
+        let Some(bytes) = self.next_committed()? else { return Ok(false) };
+        self.batch = Some(RecordIter::new(&bytes, self.decompressed_bytes_max)?);
+        Ok(true)
+    }
+
+    /// Takes the next batch that is neither aborted, a control batch, nor before the position.
+    fn next_committed(&mut self) -> Result<Option<Bytes>, records::BatchError> {
         loop {
-            let Some(batch) = Batches::new(&self.rest).next().transpose()? else { return Ok(false) };
+            let Some(batch) = Batches::new(&self.rest).next().transpose()? else { return Ok(None) };
             let (header, size) = (batch.header, batch.bytes.len());
             let is_ended_abort =
                 header.attributes.is_control() && is_abort(&batch, self.decompressed_bytes_max)?;
@@ -84,8 +97,7 @@ impl FetchedRecords {
             if is_aborted || header.last_offset() < self.first_offset {
                 continue;
             }
-            self.batch = Some(RecordIter::new(&bytes, self.decompressed_bytes_max)?);
-            return Ok(true);
+            return Ok(Some(bytes));
         }
     }
 

@@ -103,6 +103,10 @@ struct Queue {
     /// Batches from this id on need a new epoch.
     gap: Option<u64>,
     not_before: Instant,
+    /// The most recent failure since the last acknowledgement.
+    last_error: Option<ClientError>,
+    /// The last time that a batch was due, the partition had no known leader.
+    is_leaderless: bool,
 }
 
 struct Batch {
@@ -299,10 +303,12 @@ impl Accumulator {
         match verdict {
             Verdict::Settled(acked) => {
                 queue.is_known = self.rules.idempotent;
+                queue.last_error = None;
                 self.released_bytes += batch.settle(Ok(acked));
             }
             Verdict::Retry(error) => {
                 tracing::debug!(%partition, attempt = batch.attempts, %error, "produce failed, trying again");
+                queue.last_error = Some(error);
                 queue.is_recovering = true;
                 let wait =
                     backoff(self.rules.backoff_min, self.rules.backoff_max, batch.attempts - 1, random);
@@ -326,22 +332,47 @@ impl Accumulator {
         self.expire(now);
     }
 
+    /// Notes whether a partition that is due lacks a leader, for the error of a batch that expires.
+    pub(super) fn set_leaderless(&mut self, partition: &TopicPartition, is_leaderless: bool) {
+        if let Some(queue) = self.queues.get_mut(partition) {
+            queue.is_leaderless = is_leaderless;
+        }
+    }
+
+    /// Notes that a partition's leader cannot be reached, for the error of a batch that expires.
+    pub(super) fn set_unreachable(&mut self, partition: &TopicPartition, error: &ClientError) {
+        if let Some(queue) = self.queues.get_mut(partition) {
+            queue.last_error = Some(error.clone());
+        }
+    }
+
     /// Gives up what is older than the delivery timeout. Batches in flight are waited for: their requests end in time.
     pub(super) fn expire(&mut self, now: Instant) {
         let limit = self.rules.delivery_timeout;
-        for queue in self.queues.values_mut() {
+        let lacks_identity = self.rules.idempotent && self.identity.is_none();
+        for (partition, queue) in &mut self.queues {
             let is_late = |batch: &Batch| batch.created_at + limit <= now;
+            let expired = |queue: &Queue| ClientError::DeliveryTimeout {
+                partition: partition.to_string(),
+                limit,
+                reason: match &queue.last_error {
+                    Some(error) => format!("last error: {error}"),
+                    None if queue.is_leaderless => "it has no leader".to_owned(),
+                    None if lacks_identity => "no broker assigned a producer id".to_owned(),
+                    None => "its leader did not respond".to_owned(),
+                },
+            };
             while queue.waiting.front().is_some_and(is_late) {
                 let Some(batch) = queue.waiting.pop_front() else { break };
                 if batch.sequence.is_some() {
                     queue.widen_gap(batch.id + 1);
                 }
-                self.released_bytes += batch.settle(Err(ClientError::DeliveryTimeout(limit)));
+                self.released_bytes += batch.settle(Err(expired(queue)));
             }
             if queue.waiting.is_empty()
                 && let Some(batch) = queue.collecting.take_if(|batch| is_late(batch))
             {
-                self.released_bytes += batch.settle(Err(ClientError::DeliveryTimeout(limit)));
+                self.released_bytes += batch.settle(Err(expired(queue)));
             }
         }
         self.queues.retain(|_, queue| !queue.is_forgettable());

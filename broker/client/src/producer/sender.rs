@@ -109,7 +109,9 @@ impl<E: Env> Sender<E> {
         let mut leaderless: BTreeSet<String> = BTreeSet::new();
         let mut by_leader: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
         for partition in due {
-            match metadata.leader(&partition.topic, partition.partition) {
+            let leader = metadata.leader(&partition.topic, partition.partition);
+            state.accumulator.set_leaderless(&partition, leader.is_none());
+            match leader {
                 Some((leader, _)) => by_leader.entry(leader).or_default().push(partition),
                 None => {
                     leaderless.insert(partition.topic);
@@ -161,7 +163,7 @@ impl<E: Env> Sender<E> {
                 if let Err(error) = &connected {
                     tracing::debug!(node = %id, %error, "cannot connect to a leader");
                     self.pause(now);
-                    self.forget_topics_of(id);
+                    self.forget_topics_of(id, error);
                 }
                 if let Some(node) = self.nodes.get_mut(&id) {
                     node.is_connecting = false;
@@ -213,12 +215,14 @@ impl<E: Env> Sender<E> {
     }
 
     /// The leader may have moved from a node that cannot be reached.
-    fn forget_topics_of(&self, id: NodeId) {
+    fn forget_topics_of(&self, id: NodeId, error: &ClientError) {
         let metadata = self.shared.client.metadata();
         let of_node = |topic: &&Arc<crate::Topic>| topic.partitions.iter().any(|p| p.leader == id);
         for topic in metadata.topics.values().filter(of_node) {
             for partition in topic.partitions.iter().filter(|partition| partition.leader == id) {
-                self.shared.client.forget_leader(&TopicPartition::new(topic.name.clone(), partition.index));
+                let partition = TopicPartition::new(topic.name.clone(), partition.index);
+                self.shared.client.forget_leader(&partition);
+                self.shared.state.lock().accumulator.set_unreachable(&partition, error);
             }
         }
     }

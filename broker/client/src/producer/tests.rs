@@ -319,13 +319,24 @@ fn the_first_batch_of_a_producer_goes_alone() {
 }
 
 #[test]
-fn records_that_wait_too_long_fail() {
-    let mut world = World::new();
-    world.step(&Step::Append(0));
-    world.now = world.now + DELIVERY_TIMEOUT;
-    world.accumulator.expire(world.now);
-    let fate = world.deliveries[0].3.borrow().clone();
-    assert_eq!(fate, Some(Err(ClientError::DeliveryTimeout(DELIVERY_TIMEOUT))));
+fn records_that_wait_too_long_fail_with_what_they_waited_for() {
+    let reason_after = |prepare: fn(&mut Accumulator)| {
+        let mut world = World::new();
+        world.step(&Step::Append(0));
+        prepare(&mut world.accumulator);
+        world.now = world.now + DELIVERY_TIMEOUT;
+        world.accumulator.expire(world.now);
+        let fate = world.deliveries[0].3.borrow().clone();
+        match fate {
+            Some(Err(ClientError::DeliveryTimeout { limit: DELIVERY_TIMEOUT, reason, .. })) => reason,
+            other => panic!("{other:?}"),
+        }
+    };
+    assert_eq!(reason_after(|waiting| waiting.set_leaderless(&partition(0), true)), "it has no leader");
+    assert_eq!(
+        reason_after(|waiting| waiting.set_unreachable(&partition(0), &ClientError::ShutDown)),
+        "last error: closed by this client"
+    );
 }
 
 #[test]

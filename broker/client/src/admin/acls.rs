@@ -1,0 +1,124 @@
+//! Creating, describing and deleting ACLs.
+
+use std::collections::BTreeSet;
+
+use env::Env;
+use security::acl::{Acl, AclFilter, Operation, PatternType, Permission, ResourceType};
+use wire::create_acls_request::AclCreation;
+use wire::delete_acls_request::DeleteAclsFilter;
+use wire::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
+
+use crate::client::{Outcomes, Route};
+use crate::{Client, ClientError};
+
+/// The most ACLs or filters in one request.
+const ENTRIES_PER_REQUEST_MAX: usize = 2_000;
+
+/// The ACL of a resource and an entry in a response, which may be the same struct.
+macro_rules! acl {
+    ($resource:expr, $entry:expr) => {
+        Acl {
+            resource_type: ResourceType::from_code($resource.resource_type),
+            resource_name: $resource.resource_name.clone(),
+            pattern_type: PatternType::from_code($resource.pattern_type),
+            principal: $entry.principal.clone(),
+            host: $entry.host.clone(),
+            operation: Operation::from_code($entry.operation),
+            permission: Permission::from_code($entry.permission_type),
+        }
+    };
+}
+
+macro_rules! filter {
+    ($type:ident, $filter:expr) => {
+        $type {
+            resource_type_filter: $filter.resource_type.code(),
+            resource_name_filter: $filter.resource_name.clone(),
+            pattern_type_filter: $filter.pattern_type.code(),
+            principal_filter: $filter.principal.clone(),
+            host_filter: $filter.host.clone(),
+            operation: $filter.operation.code(),
+            permission_type: $filter.permission.code(),
+        }
+    };
+}
+
+fn creation(acl: &Acl) -> AclCreation {
+    AclCreation {
+        resource_type: acl.resource_type.code(),
+        resource_name: acl.resource_name.clone(),
+        resource_pattern_type: acl.pattern_type.code(),
+        principal: acl.principal.clone(),
+        host: acl.host.clone(),
+        operation: acl.operation.code(),
+        permission_type: acl.permission.code(),
+    }
+}
+
+impl<E: Env> Client<E> {
+    /// Creates ACLs. Creating one that exists succeeds.
+    pub async fn create_acls(&self, acls: &[Acl]) -> Outcomes<Acl, ()> {
+        let mut outcomes = Vec::new();
+        for acls in acls.chunks(ENTRIES_PER_REQUEST_MAX) {
+            let created =
+                self.each("CreateAcls", Route::Controller, acls.to_vec(), |acls, limit| async move {
+                    let request = CreateAclsRequest { creations: acls.iter().map(creation).collect() };
+                    let response =
+                        self.call_once(Route::Controller, i16::MAX, |_| request.clone(), limit).await?;
+                    let results = acls.into_iter().zip(response.results).map(|(acl, result)| {
+                        let checked = ClientError::check(
+                            || format!("ACL {acl}"),
+                            result.error_code,
+                            result.error_message.as_deref(),
+                        );
+                        (acl, checked)
+                    });
+                    Ok(results.collect())
+                });
+            outcomes.extend(created.await);
+        }
+        outcomes
+    }
+
+    /// The ACLs that `filter` selects, as one broker knows them. It may lag behind a change for a moment.
+    pub async fn describe_acls(&self, filter: &AclFilter) -> Result<BTreeSet<Acl>, ClientError> {
+        let check = |response: &wire::DescribeAclsResponse| {
+            ClientError::check(|| "ACLs".to_owned(), response.error_code, response.error_message.as_deref())
+        };
+        let response =
+            self.call(Route::Any, i16::MAX, |_| filter!(DescribeAclsRequest, filter), check).await?;
+        Ok(response
+            .resources
+            .iter()
+            .flat_map(|resource| resource.acls.iter().map(|entry| acl!(resource, entry)))
+            .collect())
+    }
+
+    /// Deletes the ACLs that the filters select, and returns them. `AclFilter::from` selects exactly one ACL.
+    pub async fn delete_acls(&self, filters: &[AclFilter]) -> Result<BTreeSet<Acl>, ClientError> {
+        let mut deleted = BTreeSet::new();
+        for filters in filters.chunks(ENTRIES_PER_REQUEST_MAX) {
+            let request = DeleteAclsRequest {
+                filters: filters.iter().map(|filter| filter!(DeleteAclsFilter, filter)).collect(),
+            };
+            let check = |response: &wire::DeleteAclsResponse| {
+                response.filter_results.iter().try_for_each(|result| {
+                    ClientError::check(
+                        || "ACLs".to_owned(),
+                        result.error_code,
+                        result.error_message.as_deref(),
+                    )
+                })
+            };
+            let response = self.call(Route::Controller, i16::MAX, |_| request.clone(), check).await?;
+            deleted.extend(
+                response
+                    .filter_results
+                    .iter()
+                    .flat_map(|result| &result.matching_acls)
+                    .map(|acl| acl!(acl, acl)),
+            );
+        }
+        Ok(deleted)
+    }
+}

@@ -1,0 +1,133 @@
+//! Mirror marks, which reserve a topic for one mirror link. Only Ottla serves these APIs.
+
+use std::collections::BTreeMap;
+
+use env::Env;
+use model::{Offset, PartitionIndex, TopicPartition, Uuid};
+use wire::alter_mirror_topics_request::{AlterMirrorTopic, AlterMirrorTopicsRequest};
+use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, MirrorAppendTopic};
+use wire::{DescribeMirrorTopicsRequest, DescribeMirrorTopicsResponse};
+
+use super::offsets::by_topic;
+use super::timeout_ms;
+use crate::client::{Outcomes, Route};
+use crate::{Client, ClientError};
+
+/// The mirror mark of a topic. An empty string is unset.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MirrorMark {
+    /// The only link that may write to the topic.
+    pub link: String,
+    /// The link's own state for the topic; brokers do not interpret it.
+    pub info: String,
+}
+
+/// A topic that has a mirror mark.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MirrorTopic {
+    /// The topic's name.
+    pub name: String,
+    /// The topic's id.
+    pub id: Uuid,
+    /// Its mark, of which at least one part is set.
+    pub mark: MirrorMark,
+}
+
+/// A compare-and-set of one topic's mirror mark.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MirrorChange {
+    /// The topic's name.
+    pub name: String,
+    /// The id that the topic must have; [`Uuid::ZERO`] accepts any.
+    pub id: Uuid,
+    /// The mark that the topic must have, unless it already has `mark`.
+    pub expected: MirrorMark,
+    /// The new mark.
+    pub mark: MirrorMark,
+    /// Adds partitions if the topic has fewer than this.
+    pub partition_count: Option<i32>,
+}
+
+impl<E: Env> Client<E> {
+    /// Lists the topics that have a mirror mark and that the principal may describe, from one broker's metadata.
+    ///
+    /// # Errors
+    /// [`ClientError::Unsupported`] if the broker does not serve mirror marks.
+    pub async fn describe_mirror_topics(&self) -> Result<Vec<MirrorTopic>, ClientError> {
+        let check = |response: &DescribeMirrorTopicsResponse| {
+            let subject = || "mirror topics".to_owned();
+            ClientError::check(subject, response.error_code, response.error_message.as_deref())
+        };
+        let build = |_| DescribeMirrorTopicsRequest::default();
+        let response = self.call(Route::Any, i16::MAX, build, check).await?;
+        let topics = response.topics.into_iter().map(|topic| MirrorTopic {
+            name: topic.name,
+            id: topic.topic_id,
+            mark: MirrorMark { link: topic.link, info: topic.info },
+        });
+        Ok(topics.collect())
+    }
+
+    /// Changes mirror marks, atomically for each topic. A topic whose mark is neither the expected nor the new one
+    /// fails with `INVALID_UPDATE_VERSION`.
+    pub async fn alter_mirror_topics(&self, changes: &[MirrorChange]) -> Outcomes<String, ()> {
+        let by_name: BTreeMap<&str, &MirrorChange> = changes.iter().map(|c| (c.name.as_str(), c)).collect();
+        let by_name = &by_name;
+        let names = changes.iter().map(|change| change.name.clone()).collect();
+        self.each("AlterMirrorTopics", Route::Controller, names, |names, limit| async move {
+            let topic = |change: &&MirrorChange| AlterMirrorTopic {
+                name: change.name.clone(),
+                topic_id: change.id,
+                expected_link: change.expected.link.clone(),
+                expected_info: change.expected.info.clone(),
+                link: change.mark.link.clone(),
+                info: change.mark.info.clone(),
+                partition_count: change.partition_count.unwrap_or(-1),
+            };
+            let build = |_| AlterMirrorTopicsRequest {
+                timeout_ms: timeout_ms(limit),
+                topics: names.iter().filter_map(|name| by_name.get(name.as_str())).map(topic).collect(),
+            };
+            let response = self.call_once(Route::Controller, i16::MAX, build, limit).await?;
+            let outcomes = response.topics.into_iter().map(|topic| {
+                let subject = || format!("topic {}", topic.name);
+                let checked = ClientError::check(subject, topic.error_code, topic.error_message.as_deref());
+                (topic.name, checked)
+            });
+            Ok(outcomes.collect())
+        })
+        .await
+    }
+
+    /// Returns each partition's log end offset once its high watermark has reached it. A partition whose leader does
+    /// not (yet) see `link` in the topic's mark fails with `PRODUCER_FENCED`.
+    pub async fn mirror_end_offsets(
+        &self,
+        link: &str,
+        partitions: &[TopicPartition],
+    ) -> Outcomes<TopicPartition, Offset> {
+        self.each_by_leader("MirrorAppend", partitions.to_vec(), |connection, keys, limit| async move {
+            let probe =
+                |key: &TopicPartition| MirrorAppendPartition { index: key.partition.0, ..Default::default() };
+            let topics = by_topic(&keys, probe)
+                .map(|(name, partitions)| MirrorAppendTopic { name, topic_id: Uuid::ZERO, partitions })
+                .collect();
+            // The broker gives up first, so that one slow partition does not hide the results of the others.
+            let request =
+                MirrorAppendRequest { link: link.to_owned(), timeout_ms: timeout_ms(limit / 2), topics };
+            let response = connection.request(&request, limit).await?;
+            let mut outcomes = Vec::new();
+            for topic in response.topics {
+                for partition in topic.partitions {
+                    let key = TopicPartition::new(topic.name.clone(), PartitionIndex(partition.index));
+                    let message = partition.error_message.as_deref();
+                    let checked =
+                        ClientError::check(|| format!("partition {key}"), partition.error_code, message);
+                    outcomes.push((key, checked.map(|()| Offset(partition.log_end_offset))));
+                }
+            }
+            Ok(outcomes)
+        })
+        .await
+    }
+}

@@ -1,0 +1,11 @@
+//! Fetching and producing whole record batches, without opening them.
+
+mod fetcher;
+mod producer;
+mod routing;
+mod session;
+mod single;
+
+pub use fetcher::{BatchFetcher, FetchFailure, FetchPosition};
+pub use producer::{Acknowledged, BatchProducer, IdempotentProducer};
+pub use single::OpenTransaction;

@@ -1,0 +1,457 @@
+//! Writes ready-made batches in order, with several requests in flight: by idempotent Produce, or by MirrorAppend at
+//! their own offsets.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use bytes::Bytes;
+use env::Env;
+use futures::StreamExt;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use model::{
+    ErrorCode, Instant, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition, Uuid,
+};
+use records::BatchHeader;
+use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, MirrorAppendTopic};
+use wire::produce_request::{PartitionProduceData, TopicProduceData};
+use wire::{ProduceRequest, ProduceResponse};
+
+use super::routing::{self, by_topic};
+use crate::{Client, ClientError, Connection, Lane, RetryClass};
+
+/// The last version of Produce that names topics.
+pub(super) const NAMED_PRODUCE_VERSION: i16 = 12;
+/// A broker recognises the duplicates of a producer's last five batches.
+const IN_FLIGHT_MAX: usize = 5;
+const REQUEST_BYTES: usize = 2 << 20;
+/// A broker that has no state of a producer accepts any sequence number, so a batch could overtake one that failed.
+/// Batches are pipelined only this soon after an acknowledgement.
+const PIPELINE_WINDOW: Duration = Duration::from_secs(10);
+
+/// The identity of an idempotent producer, from [`Client::init_producer`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct IdempotentProducer {
+    pub(super) id: ProducerId,
+    pub(super) epoch: ProducerEpoch,
+}
+
+/// A write that all in-sync replicas have.
+#[derive(Debug)]
+pub struct Acknowledged<T> {
+    /// What was passed with it.
+    pub tag: T,
+    /// Where a produced batch starts; after an append, the log end offset.
+    pub offset: Offset,
+}
+
+struct Write<T> {
+    bytes: Bytes,
+    /// For MirrorAppend: the expected log end and the new log start.
+    offsets: (Offset, Offset),
+    tag: T,
+    result: Option<Result<Offset, ClientError>>,
+}
+
+struct Queue<T> {
+    topic_id: Uuid,
+    producer: Option<(IdempotentProducer, i32)>,
+    writes: VecDeque<Write<T>>,
+    /// The number of the first write; those of a replaced queue are never used again.
+    first: u64,
+    sent: usize,
+    in_flight: usize,
+    has_error: bool,
+    failing_since: Option<Instant>,
+    acknowledged_at: Option<Instant>,
+    leader: Option<NodeId>,
+}
+
+struct Leader<E: Env> {
+    connection: Option<Connection<E>>,
+    is_connecting: bool,
+    in_flight: usize,
+    /// Partitions that may have something to send, in turn.
+    ready: VecDeque<TopicPartition>,
+    is_ready: BTreeSet<TopicPartition>,
+}
+
+impl<E: Env> Default for Leader<E> {
+    fn default() -> Self {
+        let (ready, is_ready) = Default::default();
+        Self { connection: None, is_connecting: false, in_flight: 0, ready, is_ready }
+    }
+}
+
+type Results = BTreeMap<TopicPartition, Result<Offset, ClientError>>;
+type Events<T> = Vec<(TopicPartition, Result<Acknowledged<T>, ClientError>)>;
+
+enum Step<E: Env> {
+    Refreshed,
+    Connected(NodeId, Result<Connection<E>, ClientError>),
+    Responded(NodeId, Vec<(TopicPartition, u64)>, Result<Results, ClientError>),
+}
+
+/// Writes whole batches with `acks=all`. The caller bounds what it queues. It works only while
+/// [`BatchProducer::next`] is polled.
+pub struct BatchProducer<E: Env, T> {
+    client: Client<E>,
+    /// The mirror link in whose name it appends; without one it produces.
+    link: Option<String>,
+    retry_limit: Duration,
+    queues: BTreeMap<TopicPartition, Queue<T>>,
+    queue_count: u64,
+    leaders: BTreeMap<NodeId, Leader<E>>,
+    leaderless: BTreeSet<TopicPartition>,
+    is_refreshing: bool,
+    steps: FuturesUnordered<BoxFuture<'static, Step<E>>>,
+}
+
+impl<E: Env, T: Send> BatchProducer<E, T> {
+    /// A producer that gives a partition up when it has failed for `retry_limit`. With `link` it uses MirrorAppend.
+    pub fn new(client: Client<E>, link: Option<String>, retry_limit: Duration) -> Self {
+        Self {
+            client,
+            link,
+            retry_limit,
+            queues: BTreeMap::new(),
+            queue_count: 0,
+            leaders: BTreeMap::new(),
+            leaderless: BTreeSet::new(),
+            is_refreshing: false,
+            steps: FuturesUnordered::new(),
+        }
+    }
+
+    /// Opens a partition. For Produce, `producer` must not have written to it before.
+    pub fn assign(
+        &mut self,
+        partition: &TopicPartition,
+        topic_id: Uuid,
+        producer: Option<IdempotentProducer>,
+    ) {
+        self.queue_count += 1;
+        let queue = Queue {
+            topic_id,
+            producer: producer.map(|producer| (producer, 0)),
+            writes: VecDeque::new(),
+            first: self.queue_count << 40,
+            sent: 0,
+            in_flight: 0,
+            has_error: false,
+            failing_since: None,
+            acknowledged_at: None,
+            leader: routing::leader(&self.client, partition, topic_id).map(|(id, _)| id),
+        };
+        self.queues.insert(partition.clone(), queue);
+    }
+
+    /// Closes a partition and drops what is queued; what is in flight may still be written.
+    pub fn remove(&mut self, partition: &TopicPartition) {
+        self.queues.remove(partition);
+        self.leaderless.remove(partition);
+    }
+
+    /// Queues exactly one batch for Produce, and sets its producer, sequence number and CRC.
+    pub fn produce(&mut self, partition: &TopicPartition, mut batch: Vec<u8>, tag: T) {
+        let producer = self.queues.get_mut(partition).and_then(|queue| queue.producer.as_mut());
+        if let (Some((producer, sequence)), Ok(header)) = (producer, BatchHeader::parse(&batch)) {
+            records::set_producer(&mut batch, producer.id, producer.epoch, *sequence);
+            *sequence = records::increment_sequence(*sequence, header.record_count);
+        }
+        self.append(partition, batch, (Offset::UNKNOWN, Offset::UNKNOWN), tag);
+    }
+
+    /// Queues any number of batches for MirrorAppend. `offsets` are the expected log end and the new log start.
+    pub fn append(
+        &mut self,
+        partition: &TopicPartition,
+        batches: Vec<u8>,
+        offsets: (Offset, Offset),
+        tag: T,
+    ) {
+        if let Some(queue) = self.queues.get_mut(partition) {
+            queue.writes.push_back(Write { bytes: batches.into(), offsets, tag, result: None });
+            self.wake(partition);
+        }
+    }
+
+    /// Waits for acknowledgements, which come in order for each partition. A partition with an error is removed, and
+    /// its remaining batches may or may not have been written. Cancelling it loses nothing.
+    pub async fn next(&mut self) -> Events<T> {
+        loop {
+            self.send();
+            let Some(step) = self.steps.next().await else { return std::future::pending().await };
+            let mut events = Vec::new();
+            match step {
+                Step::Refreshed => {
+                    self.is_refreshing = false;
+                    std::mem::take(&mut self.leaderless)
+                        .into_iter()
+                        .for_each(|at| self.route(at, &mut events));
+                }
+                Step::Connected(id, connected) => {
+                    let leader = self.leaders.entry(id).or_default();
+                    (leader.is_connecting, leader.connection) = (false, connected.clone().ok());
+                    if let Err(error) = connected {
+                        leader.ready.clear();
+                        for partition in std::mem::take(&mut leader.is_ready) {
+                            let is_idle = |queue: &Queue<T>| queue.leader == Some(id) && queue.in_flight == 0;
+                            if self.queues.get(&partition).is_some_and(is_idle) {
+                                self.retry(partition, error.clone(), &mut events);
+                            }
+                        }
+                    }
+                }
+                Step::Responded(id, sent, mut results) => {
+                    self.leaders.entry(id).or_default().in_flight -= 1;
+                    for (partition, number) in sent {
+                        let result = match &mut results {
+                            Ok(results) => results.remove(&partition).unwrap_or_else(|| {
+                                Err(ClientError::NotAvailable(format!("the response lacks {partition}")))
+                            }),
+                            Err(error) => Err(error.clone()),
+                        };
+                        self.on_result(partition, number, result, &mut events);
+                    }
+                }
+            }
+            if !events.is_empty() {
+                return events;
+            }
+        }
+    }
+
+    fn wake(&mut self, partition: &TopicPartition) {
+        let Some(queue) = self.queues.get(partition).filter(|queue| queue.sent < queue.writes.len()) else {
+            return;
+        };
+        let Some(id) = queue.leader else {
+            self.leaderless.insert(partition.clone());
+            return;
+        };
+        let leader = self.leaders.entry(id).or_default();
+        if !leader.is_ready.contains(partition) {
+            leader.is_ready.insert(partition.clone());
+            leader.ready.push_back(partition.clone());
+        }
+    }
+
+    fn route(&mut self, partition: TopicPartition, events: &mut Events<T>) {
+        let Some(queue) = self.queues.get_mut(&partition).filter(|queue| queue.leader.is_none()) else {
+            return;
+        };
+        queue.leader = routing::leader(&self.client, &partition, queue.topic_id).map(|(id, _)| id);
+        match queue.leader {
+            Some(_) => self.wake(&partition),
+            None => {
+                let error = ClientError::NotAvailable(format!("partition {partition} has no leader"));
+                self.retry(partition, error, events);
+            }
+        }
+    }
+
+    /// Sends a partition's writes again from the first, or gives it up. Nothing of it is in flight.
+    fn retry(&mut self, partition: TopicPartition, error: ClientError, events: &mut Events<T>) {
+        let Some(queue) = self.queues.get_mut(&partition) else { return };
+        let now = self.client.env().now();
+        let is_final =
+            error.retry_class() == RetryClass::Never || error.code() == Some(ErrorCode::CorruptMessage);
+        if is_final || now.saturating_since(*queue.failing_since.get_or_insert(now)) >= self.retry_limit {
+            self.remove(&partition);
+            return events.push((partition, Err(error)));
+        }
+        queue.writes.iter_mut().for_each(|write| write.result = None);
+        (queue.sent, queue.has_error, queue.acknowledged_at, queue.leader) = (0, false, None, None);
+        self.wake(&partition);
+    }
+
+    fn on_result(
+        &mut self,
+        partition: TopicPartition,
+        number: u64,
+        result: Result<Offset, ClientError>,
+        events: &mut Events<T>,
+    ) {
+        let Some(queue) = self.queues.get_mut(&partition) else { return };
+        let Some(index) = number.checked_sub(queue.first) else { return };
+        let Some(write) = queue.writes.get_mut(index as usize) else { return };
+        queue.has_error |= result.is_err();
+        write.result = Some(result);
+        queue.in_flight -= 1;
+        while let Some(Write { tag, result: Some(Ok(offset)), .. }) =
+            queue.writes.pop_front_if(|write| matches!(write.result, Some(Ok(_))))
+        {
+            (queue.first, queue.sent) = (queue.first + 1, queue.sent - 1);
+            (queue.acknowledged_at, queue.failing_since) = (Some(self.client.env().now()), None);
+            events.push((partition.clone(), Ok(Acknowledged { tag, offset })));
+        }
+        match queue.writes.front().and_then(|write| write.result.clone()) {
+            Some(Err(error)) if queue.in_flight == 0 => self.retry(partition, error, events),
+            _ => self.wake(&partition),
+        }
+    }
+
+    fn send(&mut self) {
+        if !self.leaderless.is_empty() && !std::mem::replace(&mut self.is_refreshing, true) {
+            self.steps.push(routing::refresh(&self.client, &self.leaderless, Step::Refreshed));
+        }
+        let now = self.client.env().now();
+        for (&id, leader) in &mut self.leaders {
+            while !leader.ready.is_empty() && leader.in_flight < IN_FLIGHT_MAX && !leader.is_connecting {
+                let Some(connection) =
+                    leader.connection.as_ref().filter(|connection| !connection.is_closed())
+                else {
+                    // Otherwise a batch on the new connection could overtake one that failed with the old.
+                    if leader.in_flight == 0 {
+                        leader.is_connecting = true;
+                        let client = self.client.clone();
+                        self.steps.push(Box::pin(async move {
+                            Step::Connected(id, client.broker(id, Lane::Produce).await)
+                        }));
+                    }
+                    break;
+                };
+                let (mut parts, mut size_bytes) = (BTreeMap::new(), 0);
+                for _ in 0..leader.ready.len() {
+                    let Some(partition) = leader.ready.pop_front_if(|_| size_bytes < REQUEST_BYTES) else {
+                        break;
+                    };
+                    let queue = self.queues.get_mut(&partition).filter(|queue| queue.leader == Some(id));
+                    let Some((part, has_more)) = queue.and_then(|queue| queue.take(now)) else {
+                        leader.is_ready.remove(&partition);
+                        continue;
+                    };
+                    size_bytes += part.bytes.len();
+                    match has_more {
+                        true => leader.ready.push_back(partition.clone()),
+                        false => drop(leader.is_ready.remove(&partition)),
+                    }
+                    parts.insert(partition, part);
+                }
+                if !parts.is_empty() {
+                    leader.in_flight += 1;
+                    let limit = self.client.config().request_timeout;
+                    let response = match &self.link {
+                        Some(link) => send_append(connection.clone(), link, &parts, limit),
+                        None => send_produce(connection.clone(), &parts, limit),
+                    };
+                    let sent = parts.into_iter().map(|(partition, part)| (partition, part.number)).collect();
+                    self.steps.push(Box::pin(async move { Step::Responded(id, sent, response.await) }));
+                }
+            }
+        }
+    }
+}
+
+/// One partition's part of a request.
+struct Part {
+    number: u64,
+    topic_id: Uuid,
+    bytes: Bytes,
+    offsets: (Offset, Offset),
+}
+
+impl<T> Queue<T> {
+    /// The next write that may be sent, and whether more are queued.
+    fn take(&mut self, now: Instant) -> Option<(Part, bool)> {
+        let may_pipeline = self.acknowledged_at.is_some_and(|at| now.saturating_since(at) < PIPELINE_WINDOW);
+        if self.has_error || self.sent >= if may_pipeline { IN_FLIGHT_MAX } else { 1 } {
+            return None;
+        }
+        let Write { bytes, offsets, .. } = self.writes.get(self.sent)?;
+        let number = self.first + self.sent as u64;
+        let part = Part { number, topic_id: self.topic_id, bytes: bytes.clone(), offsets: *offsets };
+        (self.sent, self.in_flight) = (self.sent + 1, self.in_flight + 1);
+        Some((part, self.sent < self.writes.len()))
+    }
+}
+
+type Parts = BTreeMap<TopicPartition, Part>;
+type Responding = BoxFuture<'static, Result<Results, ClientError>>;
+
+/// The broker gives up before the client, which keeps the connection and tells which partitions were slow.
+fn broker_timeout_ms(limit: Duration) -> i32 {
+    (limit / 2).as_millis() as i32
+}
+
+fn result(
+    topic: &str,
+    index: i32,
+    code: i16,
+    message: Option<&str>,
+    offset: i64,
+) -> (TopicPartition, Result<Offset, ClientError>) {
+    let partition = TopicPartition::new(topic, PartitionIndex(index));
+    let checked = ClientError::check(|| format!("partition {partition}"), code, message);
+    (partition, checked.map(|()| Offset(offset)))
+}
+
+/// A Produce request with `acks=all` for batches that are sorted by partition.
+pub(super) fn produce_request<'a>(
+    batches: impl Iterator<Item = (&'a TopicPartition, Bytes)>,
+    limit: Duration,
+) -> ProduceRequest {
+    let data = |at: &TopicPartition, bytes: Bytes| PartitionProduceData {
+        index: at.partition.0,
+        records: Some(bytes.into()),
+    };
+    let topics = by_topic(batches.map(|(at, bytes)| (at, Uuid::ZERO, data(at, bytes))).collect()).into_iter();
+    let topic_data =
+        topics.map(|(name, topic_id, partition_data)| TopicProduceData { name, topic_id, partition_data });
+    ProduceRequest {
+        acks: -1,
+        timeout_ms: broker_timeout_ms(limit),
+        topic_data: topic_data.collect(),
+        ..Default::default()
+    }
+}
+
+pub(super) fn produce_results(response: &ProduceResponse) -> Results {
+    let mut results = Results::new();
+    for topic in &response.responses {
+        results.extend(topic.partition_responses.iter().map(|part| {
+            result(&topic.name, part.index, part.error_code, part.error_message.as_deref(), part.base_offset)
+        }));
+    }
+    results
+}
+
+fn send_produce<E: Env>(connection: Connection<E>, parts: &Parts, limit: Duration) -> Responding {
+    let request =
+        produce_request(parts.iter().map(|(partition, part)| (partition, part.bytes.clone())), limit);
+    let version = connection.version_of::<ProduceRequest>(NAMED_PRODUCE_VERSION);
+    let response = version.and_then(|version| connection.send(&request, version));
+    Box::pin(async move { Ok(produce_results(&connection.wait(response?, limit).await?)) })
+}
+
+fn send_append<E: Env>(connection: Connection<E>, link: &str, parts: &Parts, limit: Duration) -> Responding {
+    let data = |partition: &TopicPartition, part: &Part| MirrorAppendPartition {
+        index: partition.partition.0,
+        expected_end_offset: part.offsets.0.0,
+        log_start_offset: part.offsets.1.0,
+        records: (!part.bytes.is_empty()).then(|| part.bytes.clone().into()),
+    };
+    let topics =
+        by_topic(parts.iter().map(|(at, part)| (at, part.topic_id, data(at, part))).collect()).into_iter();
+    let topics =
+        topics.map(|(name, topic_id, partitions)| MirrorAppendTopic { name, topic_id, partitions }).collect();
+    let request = MirrorAppendRequest { link: link.to_owned(), timeout_ms: broker_timeout_ms(limit), topics };
+    let version = connection.version_of::<MirrorAppendRequest>(i16::MAX);
+    let response = version.and_then(|version| connection.send(&request, version));
+    Box::pin(async move {
+        let mut results = Results::new();
+        for topic in connection.wait(response?, limit).await?.topics {
+            results.extend(topic.partitions.iter().map(|part| {
+                result(
+                    &topic.name,
+                    part.index,
+                    part.error_code,
+                    part.error_message.as_deref(),
+                    part.log_end_offset,
+                )
+            }));
+        }
+        Ok(results)
+    })
+}

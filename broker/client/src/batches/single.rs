@@ -1,0 +1,141 @@
+//! Single requests about batches, with the client's usual retries.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use env::Env;
+use model::{LeaderEpoch, Offset, PartitionIndex, ProducerId, TopicPartition, Uuid};
+use wire::describe_producers_request::TopicRequest;
+use wire::fetch_request::{FetchPartition, FetchTopic};
+use wire::{
+    DescribeProducersRequest, FetchRequest, InitProducerIdRequest, InitProducerIdResponse, ProduceRequest,
+};
+
+use super::fetcher::{NAMED_FETCH_VERSION, PARTITION_BYTES_MAX, read};
+use super::producer::{NAMED_PRODUCE_VERSION, produce_request, produce_results};
+use super::{FetchPosition, IdempotentProducer};
+use crate::client::{Outcomes, Route};
+use crate::{Client, ClientError, FetchedPartition, IsolationLevel};
+
+/// A transaction that is neither committed nor aborted in a partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OpenTransaction {
+    /// Its producer.
+    pub producer_id: ProducerId,
+    /// Its first record.
+    pub first_offset: Offset,
+}
+
+fn only<V>(
+    what: &str,
+    partition: &TopicPartition,
+    outcomes: Outcomes<TopicPartition, V>,
+) -> Result<V, ClientError> {
+    let missing = || ClientError::NotAvailable(format!("the response to {what} lacks {partition}"));
+    outcomes.into_iter().next().ok_or_else(missing)?.1
+}
+
+impl<E: Env> Client<E> {
+    /// Gets a new producer id.
+    pub async fn init_producer(&self) -> Result<IdempotentProducer, ClientError> {
+        let build = |_| InitProducerIdRequest {
+            transactional_id: None,
+            transaction_timeout_ms: -1,
+            ..Default::default()
+        };
+        let check = |response: &InitProducerIdResponse| {
+            ClientError::check(|| "a new producer id".to_owned(), response.error_code, None)
+        };
+        let response = self.call(Route::Any, i16::MAX, build, check).await?;
+        Ok(IdempotentProducer { id: response.producer_id.into(), epoch: response.producer_epoch.into() })
+    }
+
+    /// Writes one batch to each partition with `acks=all`, and returns its offset. A retry may write it twice.
+    pub async fn produce_batches(
+        &self,
+        batches: &BTreeMap<TopicPartition, Bytes>,
+    ) -> Outcomes<TopicPartition, Offset> {
+        self.each_by_leader(
+            "Produce",
+            batches.keys().cloned().collect(),
+            |connection, keys, limit| async move {
+                let request = produce_request(keys.iter().map(|key| (key, batches[key].clone())), limit);
+                let version = connection.version_of::<ProduceRequest>(NAMED_PRODUCE_VERSION)?;
+                Ok(produce_results(&connection.request_at(&request, version, limit).await?)
+                    .into_iter()
+                    .collect())
+            },
+        )
+        .await
+    }
+
+    /// Fetches about 1 MiB of committed batches from `offset` on, without waiting for more.
+    pub async fn fetch_batches(
+        &self,
+        partition: &TopicPartition,
+        offset: Offset,
+    ) -> Result<FetchedPartition, ClientError> {
+        let outcomes =
+            self.each_by_leader("Fetch", vec![partition.clone()], |connection, _, limit| async move {
+                let leader = self.metadata().leader(&partition.topic, partition.partition);
+                let partitions = vec![FetchPartition {
+                    partition: partition.partition.0,
+                    current_leader_epoch: leader.map_or(-1, |(_, epoch)| epoch.0),
+                    fetch_offset: offset.0,
+                    partition_max_bytes: PARTITION_BYTES_MAX,
+                    ..Default::default()
+                }];
+                let request = FetchRequest {
+                    isolation_level: IsolationLevel::ReadCommitted as i8,
+                    topics: vec![FetchTopic {
+                        topic: partition.topic.clone(),
+                        topic_id: Uuid::ZERO,
+                        partitions,
+                    }],
+                    ..Default::default()
+                };
+                let version = connection.version_of::<FetchRequest>(NAMED_FETCH_VERSION)?;
+                let response = connection.request_at(&request, version, limit).await?;
+                let Some(data) = response.responses.into_iter().flat_map(|topic| topic.partitions).next()
+                else {
+                    return Ok(Vec::new());
+                };
+                ClientError::check(|| format!("partition {partition}"), data.error_code, None)?;
+                let fetched = read(partition, &mut FetchPosition { offset, epoch: LeaderEpoch::NONE }, data)
+                    .map_err(|error| ClientError::Corrupt {
+                        partition: partition.to_string(),
+                        reason: error.to_string(),
+                    });
+                Ok(vec![(partition.clone(), fetched)])
+            });
+        only("Fetch", partition, outcomes.await)
+    }
+
+    /// Lists the open transactions of a partition. Kafka serves this from version 3.0.
+    pub async fn open_transactions(
+        &self,
+        partition: &TopicPartition,
+    ) -> Result<Vec<OpenTransaction>, ClientError> {
+        let what = "DescribeProducers";
+        let outcomes =
+            self.each_by_leader(what, vec![partition.clone()], |connection, _, limit| async move {
+                let PartitionIndex(index) = partition.partition;
+                let topics =
+                    vec![TopicRequest { name: partition.topic.clone(), partition_indexes: vec![index] }];
+                let response = connection.request(&DescribeProducersRequest { topics }, limit).await?;
+                let mut open = Vec::new();
+                for found in response.topics.into_iter().flat_map(|topic| topic.partitions) {
+                    ClientError::check(|| format!("partition {partition}"), found.error_code, None)?;
+                    for producer in found.active_producers {
+                        let first_offset = Offset(producer.current_txn_start_offset);
+                        let producer_id = producer.producer_id.into();
+                        open.extend(
+                            (first_offset.0 >= 0).then_some(OpenTransaction { producer_id, first_offset }),
+                        );
+                    }
+                }
+                Ok(vec![(partition.clone(), Ok(open))])
+            });
+        only(what, partition, outcomes.await)
+    }
+}

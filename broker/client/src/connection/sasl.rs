@@ -1,0 +1,199 @@
+//! The SASL login of a connection, and its renewal (KIP-368).
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use env::Env;
+use futures::future::BoxFuture;
+use model::ErrorCode;
+use security::Secret;
+use security::sasl::{ClientExchange, ClientStep, Mechanism};
+use security::scram::ScramMechanism;
+use tokio::sync::Semaphore;
+use wire::{ApiKey, Request, SaslAuthenticateRequest, SaslHandshakeRequest};
+
+use super::{Connection, ConnectionConfig, Handle};
+use crate::ClientError;
+
+/// The handshake after which tokens travel in SaslAuthenticate.
+const HANDSHAKE_VERSION: i16 = 1;
+/// The part of a session's lifetime after which it is renewed.
+const RENEWAL_SHARE: f64 = 0.8;
+/// Brokers refuse to renew a session more often.
+const RENEWAL_INTERVAL_MIN: Duration = Duration::from_millis(1100);
+
+/// Supplies OAUTHBEARER tokens. It is asked for every login, so it should cache them.
+pub trait TokenSource: Debug + Send + Sync {
+    /// A valid token, or why there is none.
+    fn token(&self) -> BoxFuture<'_, Result<Secret, String>>;
+}
+
+/// A fixed token.
+impl TokenSource for Secret {
+    fn token(&self) -> BoxFuture<'_, Result<Secret, String>> {
+        Box::pin(async { Ok(self.clone()) })
+    }
+}
+
+/// A SASL mechanism with the client's credentials.
+#[derive(Clone, Debug)]
+pub enum Sasl {
+    /// `PLAIN`.
+    Plain {
+        /// The user name.
+        user: String,
+        /// The password.
+        password: Secret,
+    },
+    /// `SCRAM-SHA-256` or `SCRAM-SHA-512`.
+    Scram {
+        /// Which of the two.
+        mechanism: ScramMechanism,
+        /// The user name.
+        user: String,
+        /// The password.
+        password: Secret,
+    },
+    /// `OAUTHBEARER`.
+    OAuthBearer {
+        /// Where tokens come from.
+        tokens: Arc<dyn TokenSource>,
+        /// SASL extensions (KIP-342).
+        extensions: BTreeMap<String, String>,
+    },
+}
+
+impl Sasl {
+    /// The mechanism.
+    pub fn mechanism(&self) -> Mechanism {
+        match self {
+            Self::Plain { .. } => Mechanism::Plain,
+            Self::Scram { mechanism, .. } => Mechanism::Scram(*mechanism),
+            Self::OAuthBearer { .. } => Mechanism::OAuthBearer,
+        }
+    }
+
+    async fn start(&self, env: &impl Env) -> Result<(ClientExchange, Vec<u8>), String> {
+        Ok(match self {
+            Self::Plain { user, password } => ClientExchange::plain(user, password),
+            Self::Scram { mechanism, user, password } => {
+                ClientExchange::scram(*mechanism, user, password, || env.random_u64())
+            }
+            Self::OAuthBearer { tokens, extensions } => {
+                ClientExchange::bearer(&tokens.token().await?, extensions)
+            }
+        })
+    }
+}
+
+/// Logs in, and keeps renewing a session that expires.
+pub(super) async fn start_session<E: Env>(
+    handle: &Arc<Handle<E>>,
+    sasl: &Sasl,
+    config: &ConnectionConfig,
+) -> Result<(), ClientError> {
+    if let Some(lifetime) = log_in(handle, sasl).await? {
+        let renewal =
+            renew(handle.env.clone(), Arc::downgrade(handle), lifetime, sasl.clone(), config.clone());
+        handle.env.spawn("client-reauthenticate", renewal);
+    }
+    Ok(())
+}
+
+async fn renew<E: Env>(
+    env: E,
+    handle: Weak<Handle<E>>,
+    mut lifetime: Duration,
+    sasl: Sasl,
+    config: ConnectionConfig,
+) {
+    loop {
+        let Some(mut ended) = handle.upgrade().map(|handle| handle.shared.ended.subscribe()) else { return };
+        let wait = lifetime.mul_f64(RENEWAL_SHARE).max(RENEWAL_INTERVAL_MIN);
+        if env::timeout(&env, wait, ended.wait_for(|ended| *ended)).await.is_some() {
+            return;
+        }
+        let Some(handle) = handle.upgrade() else { return };
+        // No other request may come between the tokens.
+        let _all_slots = handle.slots.acquire_many(config.in_flight_max.max(1) as u32).await;
+        match env::timeout(&env, config.connect_timeout, log_in(&handle, &sasl)).await {
+            Some(Ok(Some(next))) => lifetime = next,
+            Some(Ok(None)) => return,
+            Some(Err(error)) => return handle.shared.close(&format!("re-authentication failed: {error}")),
+            None => return handle.shared.close("re-authentication timed out"),
+        }
+    }
+}
+
+/// Returns the session's lifetime, if it has one.
+async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Duration>, ClientError> {
+    let failed =
+        |reason: String| ClientError::Authentication { address: handle.shared.address.to_string(), reason };
+    let no_sasl =
+        || failed("the listener does not use SASL; set security.protocol to PLAINTEXT or SSL".to_owned());
+    let version =
+        handle.versions.highest_common::<SaslAuthenticateRequest>(i16::MAX).map_err(|_| no_sasl())?;
+    let (mut exchange, mut token) = sasl.start(&handle.env).await.map_err(failed)?;
+    let mechanism = sasl.mechanism();
+    let handshake =
+        ask(handle, &SaslHandshakeRequest { mechanism: mechanism.to_string() }, HANDSHAKE_VERSION).await?;
+    match ErrorCode::from_code(handshake.error_code) {
+        ErrorCode::None => {}
+        ErrorCode::UnsupportedSaslMechanism => {
+            let enabled = handshake.mechanisms.join(" or ");
+            return Err(failed(format!(
+                "the listener has not enabled {mechanism}; set sasl.mechanism to {enabled}"
+            )));
+        }
+        _ => return Err(no_sasl()),
+    }
+    loop {
+        let response = ask(handle, &SaslAuthenticateRequest { auth_bytes: token.into() }, version).await?;
+        if response.error_code != 0 {
+            let message = response
+                .error_message
+                .unwrap_or_else(|| ErrorCode::from_code(response.error_code).to_string());
+            return Err(failed(format!("SASL {mechanism} login was refused: {message}")));
+        }
+        match exchange.step(&response.auth_bytes).map_err(failed)? {
+            ClientStep::Send(next) => token = next,
+            ClientStep::Done => {
+                return Ok(u64::try_from(response.session_lifetime_ms)
+                    .ok()
+                    .filter(|ms| *ms > 0)
+                    .map(Duration::from_millis));
+            }
+        }
+    }
+}
+
+/// Sends a request without one of the connection's slots, which a renewal holds.
+async fn ask<E: Env, R: Request>(
+    handle: &Handle<E>,
+    request: &R,
+    version: i16,
+) -> Result<R::Response, ClientError> {
+    let slot = Arc::new(Semaphore::new(1)).try_acquire_owned().expect("the semaphore is new");
+    handle.send_in(slot, request, version)?.wait().await
+}
+
+impl<E: Env> Connection<E> {
+    /// Fails if the listener requires SASL. Other listeners reject the handshake and keep the connection.
+    pub(crate) async fn require_no_login(&self, limit: Duration) -> Result<(), ClientError> {
+        if self.versions().range(ApiKey::SaslHandshake).is_none() {
+            return Ok(());
+        }
+        let response = self.request_at(&SaslHandshakeRequest::default(), HANDSHAKE_VERSION, limit).await?;
+        if ErrorCode::from_code(response.error_code) != ErrorCode::UnsupportedSaslMechanism {
+            return Ok(());
+        }
+        let reason = format!(
+            "the listener requires a SASL login, and this client has none; set security.protocol to SASL_SSL or SASL_PLAINTEXT, \
+             sasl.mechanism to {}, and sasl.jaas.config",
+            response.mechanisms.join(" or ")
+        );
+        Err(ClientError::Authentication { address: self.address().to_owned(), reason })
+    }
+}
