@@ -1,0 +1,194 @@
+//! Copies the ACLs of the link's topics and groups if it is asked to, and reports the ACLs and users that the target lacks.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::kafka_mirror_link::LinkState;
+use api::mirror_worker::{Problem, Reason};
+use client::{Client, ClientError};
+use env::Env;
+use model::ErrorCode;
+use security::acl::{Acl, AclFilter, Operation, PatternType, Permission, ResourceType, WILDCARD};
+
+use crate::link::{Link, Route, Routes, Session};
+use crate::mark::digest;
+use crate::problem::{Side, is_denied, is_unsupported, of_link, some_of};
+
+const SYNC_INTERVAL: Duration = Duration::from_secs(5);
+const COMPARE_INTERVAL: Duration = Duration::from_secs(20);
+/// Brokers log every denial.
+const DENIED_INTERVAL: Duration = Duration::from_secs(600);
+/// The state record with the digests of the ACLs that the link has created, which are the only ones that it deletes.
+const CREATED: &str = "acls";
+/// The start of the names of the users that the operator creates for links.
+const LINK_USERS: &str = "ottla-mirror";
+
+pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
+    let link = session.link;
+    let syncs = link.config.settings.acls.sync && link.config.settings.state != LinkState::Paused;
+    loop {
+        let routes = session.routes().await;
+        let mut interval = if syncs || routes.is_empty() { SYNC_INTERVAL } else { COMPARE_INTERVAL };
+        match if routes.is_empty() { Ok(Vec::new()) } else { round(session, &routes, syncs).await } {
+            Ok(warnings) => link.monitor.set("acls", Vec::new(), warnings),
+            Err((side, error)) if syncs => {
+                let problem =
+                    Problem { reason: Reason::AclSyncFailed, ..side.failed("copy the ACLs", &error) };
+                link.monitor.set("acls", vec![problem], Vec::new());
+            }
+            Err((_, error)) if is_denied(&error) => {
+                interval = DENIED_INTERVAL;
+                let message = "the link may not describe both clusters, so it cannot tell whether the target has the \
+                               source's users and ACLs; compare them yourself before a switch";
+                link.monitor.set(
+                    "acls",
+                    Vec::new(),
+                    vec![of_link(Reason::AccessNotCompared, message.to_owned())],
+                );
+            }
+            Err((_, error)) => tracing::debug!(%error, "failed to compare users and ACLs; retrying"),
+        }
+        link.env().sleep(interval).await;
+    }
+}
+
+/// All ACLs; `None` on a cluster without an authorizer.
+async fn acls_of<E: Env>(client: &Client<E>) -> Result<Option<BTreeSet<Acl>>, ClientError> {
+    match client.describe_acls(&AclFilter::default()).await {
+        Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => Ok(None),
+        acls => acls.map(Some),
+    }
+}
+
+async fn users_of<E: Env>(client: &Client<E>) -> Result<BTreeSet<String>, ClientError> {
+    match client.describe_scram_credentials().await {
+        Err(error) if is_unsupported(&error) => Ok(BTreeSet::new()),
+        users => Ok(users?.into_keys().collect()),
+    }
+}
+
+/// The target's counterparts of an ACL, as far as it concerns the link's topics and groups. `present` are the target's.
+fn counterparts<E: Env>(link: &Link<E>, routes: &Routes, present: &BTreeSet<Acl>, mut acl: Acl) -> Vec<Acl> {
+    let name = acl.resource_name.clone();
+    let prefix = (acl.pattern_type == PatternType::Prefixed)
+        .then_some(name.as_str())
+        .or((name == WILDCARD).then_some(""));
+    let is_covered = prefix.is_some() && present.contains(&acl);
+    if link.mm2.is_some() && acl.resource_type == ResourceType::Topic {
+        // As MirrorMaker 2 does: these copies are writable, and only the link should write to them.
+        match (acl.permission, acl.operation) {
+            (Permission::Allow, Operation::Write) => return Vec::new(),
+            (Permission::Allow, Operation::All) => acl.operation = Operation::Read,
+            _ => {}
+        }
+    }
+    let has_all_groups = link.config.settings.groups.include.iter().any(|pattern| pattern == ".*");
+    let mut acls = match (acl.resource_type, prefix) {
+        _ if acl.principal.contains(LINK_USERS) => Vec::new(),
+        // A pattern would also cover topics of the target that are not the link's.
+        (ResourceType::Topic, _) => {
+            let matches = |route: &&Arc<Route>| {
+                prefix.map_or(route.source == name, |prefix| route.source.starts_with(prefix))
+            };
+            let copies =
+                routes.values().filter(matches).filter(|route| !is_covered || route.target != route.source);
+            let literal = |route: &Arc<Route>| Acl {
+                resource_name: route.target.clone(),
+                pattern_type: PatternType::Literal,
+                ..acl.clone()
+            };
+            copies.map(literal).collect()
+        }
+        (ResourceType::Group, Some(prefix))
+            if !prefix.starts_with("__") && (has_all_groups || acl.permission == Permission::Deny) =>
+        {
+            vec![acl]
+        }
+        (ResourceType::Group, None) if link.filters.includes_group(&name) => vec![acl],
+        _ => Vec::new(),
+    };
+    acls.retain(|acl| link.config.target.allows(&acl.resource_name));
+    acls
+}
+
+fn describe(acl: &Acl) -> String {
+    let Acl { principal, permission, operation, resource_type, pattern_type, resource_name, host } = acl;
+    format!(
+        "{permission} {principal} from {host} to {operation} {pattern_type} {resource_type} {resource_name}"
+    )
+}
+
+async fn round<E: Env>(
+    session: &Session<'_, E>,
+    routes: &Routes,
+    syncs: bool,
+) -> Result<Vec<Problem>, (Side, ClientError)> {
+    let link = session.link;
+    let (on_source, on_target) = (|error| (Side::Source, error), |error| (Side::Target, error));
+    let mut warnings = Vec::new();
+    if let Some(source) = acls_of(&link.source).await.map_err(on_source)? {
+        let present = acls_of(&link.target).await.map_err(on_target)?.unwrap_or_default();
+        let wanted: BTreeSet<Acl> =
+            source.iter().flat_map(|acl| counterparts(link, routes, &present, acl.clone())).collect();
+        let missing: Vec<Acl> = wanted.difference(&present).cloned().collect();
+        if syncs {
+            // An ACL of a topic that was switched or excluded stays, so only those that the link would still copy count.
+            let is_stale = |acl: &&Acl| match acl.resource_type {
+                ResourceType::Topic
+                    if acl.pattern_type == PatternType::Literal && acl.resource_name != WILDCARD =>
+                {
+                    routes.values().any(|route| route.target == acl.resource_name)
+                }
+                _ => !source.contains(acl),
+            };
+            let stale: Vec<&Acl> = present.difference(&wanted).filter(is_stale).collect();
+            apply(session, &missing, stale).await.map_err(on_target)?;
+        } else if !missing.is_empty() {
+            let message = format!(
+                "the target lacks ACLs of the source: {}; apply the same KafkaUser resources there, or set acls.sync",
+                some_of(missing.iter().map(describe))
+            );
+            warnings.push(of_link(Reason::AclsMissing, message));
+        }
+    }
+    let mut users = users_of(&link.source).await.map_err(on_source)?;
+    users.retain(|user| !user.contains(LINK_USERS));
+    if !users.is_empty() {
+        let present = users_of(&link.target).await.map_err(on_target)?;
+        users.retain(|user| !present.contains(user));
+    }
+    if !users.is_empty() {
+        let message = format!(
+            "the target lacks SCRAM users of the source: {}; passwords cannot be copied, so create them there",
+            some_of(users)
+        );
+        warnings.push(of_link(Reason::UsersMissing, message));
+    }
+    Ok(warnings)
+}
+
+/// Creates the missing ACLs, and deletes those of `stale` that the link has created.
+async fn apply<E: Env>(
+    session: &Session<'_, E>,
+    missing: &[Acl],
+    mut stale: Vec<&Acl>,
+) -> Result<(), ClientError> {
+    let (target, store) = (&session.link.target, &session.store);
+    let id = |acl: &Acl| digest(&describe(acl));
+    let mut created: BTreeSet<u64> = store.get(CREATED).unwrap_or_default();
+    if !missing.is_empty() {
+        created.extend(missing.iter().map(id));
+        store.put(&[store.record(CREATED.to_owned(), &created)]).await?;
+        target.create_acls(missing).await.into_iter().try_for_each(|(_, outcome)| outcome)?;
+        tracing::info!(count = missing.len(), "created ACLs on the target");
+    }
+    stale.retain(|acl| created.remove(&id(acl)));
+    if !stale.is_empty() {
+        let filters: Vec<AclFilter> = stale.into_iter().cloned().map(AclFilter::from).collect();
+        target.delete_acls(&filters).await?;
+        store.put(&[store.record(CREATED.to_owned(), &created)]).await?;
+        tracing::info!(count = filters.len(), "deleted ACLs that the source no longer has");
+    }
+    Ok(())
+}

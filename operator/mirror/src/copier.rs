@@ -1,0 +1,379 @@
+//! Moves batches from the source to the target, for the partitions that this worker owns.
+//!
+//! A partition is started (`start`), then fetched, converted (`convert`) and written (`flow`). On any failure its buffered
+//! batches are dropped and it is started again later, so a partition that is stuck holds no memory.
+
+mod convert;
+mod flow;
+mod problems;
+mod start;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::kafka_mirror_link::LinkState;
+use api::mirror_worker::{Problem, Reason};
+use client::{BatchFetcher, BatchProducer, ClientError, FetchPosition, FetchedPartition};
+use env::Env;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
+use model::{Instant, Offset, TopicPartition};
+use tokio::sync::watch;
+
+use crate::link::{Route, Routes, Session};
+use crate::partition::{PartitionState, Progress};
+use crate::problem::Side;
+use crate::store::{Pair, Store};
+use convert::Contents;
+pub(crate) use convert::fuzz;
+use start::Started;
+
+/// No fetch is sent while this much is buffered.
+const BUFFER_BYTES: usize = 12 << 20;
+/// A partition is not fetched while this much of it is buffered.
+const PARTITION_BUFFER_BYTES: usize = 3 << 20;
+/// A partition whose writes are not acknowledged for this long is paused, and its buffer counts against a second
+/// allowance of [`BUFFER_BYTES`], so that it does not hold up the others.
+const STALL: Duration = Duration::from_secs(2);
+const FETCH_BYTES: usize = 4 << 20;
+/// How long writes to a partition are retried before its buffer is dropped.
+const RETRY_LIMIT: Duration = Duration::from_secs(15);
+const RESTART_BACKOFF: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(5));
+const TICK: Duration = Duration::from_millis(200);
+
+/// The record that stores a partition's progress.
+pub(crate) fn progress_record<E: Env>(
+    session: &Session<'_, E>,
+    route: &Route,
+    at: &TopicPartition,
+    progress: &Progress,
+) -> Pair {
+    let key = Progress::key(route, at.partition.0);
+    match session.link.keeps_offsets() {
+        // Any worker may append, so the one that has seen the latest epoch is right.
+        true => {
+            let epoch = progress.epochs.last().map_or(-1, |(epoch, _)| i64::from(*epoch));
+            Store::<E>::versioned(key, (epoch, progress.next), progress)
+        }
+        false => session.store.record(key, progress),
+    }
+}
+
+/// A partition that is being copied.
+struct Copying {
+    target: TopicPartition,
+    batch_bytes_max: usize,
+    /// The source offset after everything that is queued.
+    queued_end: i64,
+    /// The target's log start; `None` if it does not follow the source's.
+    log_start: Option<i64>,
+    buffered_bytes: usize,
+    writes: usize,
+    /// The last acknowledgement, or the first write after it.
+    written_at: Instant,
+    /// Batches of a new leader epoch, which wait until that epoch is stored.
+    held: Option<FetchedPartition>,
+    /// What stops the partition once the batches before it are written.
+    obstacle: Option<Problem>,
+}
+
+enum Phase {
+    Waiting(Instant),
+    Starting,
+    Copying(Box<Copying>),
+    Paused,
+}
+
+struct Slot {
+    route: Arc<Route>,
+    phase: Phase,
+    /// Changes whenever the partition is started, so that late results are recognised.
+    attempt: u64,
+    failures: u32,
+}
+
+/// What is known about a write when it is acknowledged.
+struct Tag {
+    source: TopicPartition,
+    size_bytes: usize,
+    contents: Contents,
+}
+
+type Attempt = (TopicPartition, u64);
+
+enum Done {
+    Started(Vec<(Attempt, Result<Started, Problem>)>),
+    Stored(Vec<Attempt>, Result<(), ClientError>),
+}
+
+struct Copier<'a, E: Env> {
+    session: &'a Session<'a, E>,
+    fetcher: BatchFetcher<E>,
+    producer: BatchProducer<E, Tag>,
+    slots: BTreeMap<TopicPartition, Slot>,
+    /// The source's partition for each of the target's.
+    sources: BTreeMap<TopicPartition, TopicPartition>,
+    tasks: FuturesUnordered<BoxFuture<'a, Done>>,
+    attempts: u64,
+    buffered_bytes: usize,
+    stalled_bytes: usize,
+    bytes_per_second: Option<u64>,
+    /// When the bandwidth limit allows the next fetch.
+    fetch_at: Instant,
+}
+
+/// Copies until `is_draining` is raised and the buffered batches are written.
+pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch::Receiver<bool>) {
+    let (link, env) = (session.link, session.link.env());
+    let limit = link.config.max_bytes_per_second.as_ref();
+    let bytes_per_second = limit.map(|limit| (limit.bytes() / u64::from(session.rank.count)).max(1));
+    let fetch_bytes =
+        bytes_per_second.map_or(FETCH_BYTES, |rate| (rate / 4).clamp(1, FETCH_BYTES as u64) as usize);
+    let appends_as = link.keeps_offsets().then(|| link.id().to_owned());
+    let mut copier = Copier {
+        session,
+        fetcher: BatchFetcher::new(link.source.clone(), fetch_bytes),
+        producer: BatchProducer::new(link.target.clone(), appends_as, RETRY_LIMIT),
+        slots: BTreeMap::new(),
+        sources: BTreeMap::new(),
+        tasks: FuturesUnordered::new(),
+        attempts: 0,
+        buffered_bytes: 0,
+        stalled_bytes: 0,
+        bytes_per_second,
+        fetch_at: env.now(),
+    };
+    let mut routes = session.routes.subscribe();
+    let mut tick = Box::pin(env.sleep_until(env.now() + TICK));
+    let mut drained = Box::pin(is_draining.changed());
+    loop {
+        let (fetch_at, is_limited) = (copier.fetch_at, copier.fetch_at > env.now());
+        let may_fetch =
+            copier.buffered_bytes < BUFFER_BYTES + copier.stalled_bytes.min(BUFFER_BYTES) && !is_limited;
+        tokio::select! {
+            biased;
+            _ = &mut drained => break,
+            _ = routes.changed() => {
+                let current = routes.borrow_and_update().clone().unwrap_or_default();
+                copier.set_routes(&current);
+                copier.start_due();
+            }
+            () = &mut tick => {
+                tick.set(env.sleep_until(env.now() + TICK));
+                copier.pause_stalled();
+                copier.start_due();
+            }
+            Some(done) = copier.tasks.next() => copier.on_done(done),
+            events = copier.producer.next() => copier.on_written(events),
+            fetched = copier.fetcher.next(may_fetch) => copier.on_fetched(fetched),
+            () = async { env.sleep_until(fetch_at).await }, if is_limited => {}
+        }
+    }
+    while copier
+        .slots
+        .values()
+        .any(|slot| matches!(&slot.phase, Phase::Copying(copying) if copying.writes > 0))
+    {
+        let events = copier.producer.next().await;
+        copier.on_written(events);
+    }
+}
+
+impl<'a, E: Env> Copier<'a, E> {
+    fn update<T>(&self, at: &TopicPartition, change: impl FnOnce(&mut PartitionState) -> T) -> Option<T> {
+        self.session.link.monitor.lock().partitions.get_mut(at).map(change)
+    }
+
+    fn set_routes(&mut self, routes: &Routes) {
+        let is_same = |a: &Route, b: &Route| {
+            let is_paused = |route: &Route| route.state == LinkState::Paused;
+            (&a.copy_id, a.source_id, is_paused(a)) == (&b.copy_id, b.source_id, is_paused(b))
+        };
+        let is_kept =
+            |at: &TopicPartition, old: &Route| routes.get(&at.topic).is_some_and(|new| is_same(old, new));
+        let gone = self.slots.iter().filter(|(at, slot)| !is_kept(at, &slot.route));
+        for at in gone.map(|(at, _)| at.clone()).collect::<Vec<_>>() {
+            self.halt(&at, Phase::Paused);
+            self.slots.remove(&at);
+        }
+        let mut state = self.session.link.monitor.lock();
+        state.partitions.retain(|at, partition| is_kept(at, &partition.route));
+        for route in routes.values() {
+            for at in route.source_partitions().filter(|at| self.session.owns(at)) {
+                state.partitions.entry(at.clone()).or_insert_with(|| PartitionState::new(Arc::clone(route)));
+                let phase = Phase::Waiting(Instant::default());
+                self.slots.entry(at).or_insert_with(|| Slot {
+                    route: Arc::clone(route),
+                    phase,
+                    attempt: 0,
+                    failures: 0,
+                });
+            }
+        }
+    }
+
+    fn pause_stalled(&mut self) {
+        let now = self.session.link.env().now();
+        self.stalled_bytes = 0;
+        for (at, slot) in &self.slots {
+            if let Phase::Copying(copying) = &slot.phase
+                && copying.writes > 0
+                && now.saturating_since(copying.written_at) > STALL
+            {
+                self.stalled_bytes += copying.buffered_bytes;
+                self.fetcher.set_paused(at, true);
+            }
+        }
+    }
+
+    fn start_due(&mut self) {
+        let session = self.session;
+        session.link.monitor.lock().base.buffered_bytes = self.buffered_bytes as u64;
+        let now = session.link.env().now();
+        // Those that have failed repeatedly start by themselves, because a call takes as long as its slowest partition.
+        let mut due: [Vec<(Attempt, Arc<Route>)>; 2] = Default::default();
+        for (at, slot) in &mut self.slots {
+            if matches!(slot.phase, Phase::Waiting(until) if until <= now) {
+                self.attempts += 1;
+                (slot.phase, slot.attempt) = (Phase::Starting, self.attempts);
+                due[usize::from(slot.failures > 1)]
+                    .push(((at.clone(), slot.attempt), Arc::clone(&slot.route)));
+            }
+        }
+        for due in due.into_iter().filter(|due| !due.is_empty()) {
+            self.tasks.push(async move { Done::Started(start::start(session, due).await) }.boxed());
+        }
+    }
+
+    /// Stops fetching and writing a partition, and drops its buffer.
+    fn halt(&mut self, at: &TopicPartition, phase: Phase) {
+        let Some(slot) = self.slots.get_mut(at) else { return };
+        if let Phase::Copying(copying) = std::mem::replace(&mut slot.phase, phase) {
+            self.fetcher.remove(at);
+            self.producer.remove(&copying.target);
+            self.sources.remove(&copying.target);
+            self.buffered_bytes -= copying.buffered_bytes;
+        }
+        self.update(at, |partition| partition.is_copying = false);
+    }
+
+    /// Halts a partition until its backoff has passed. What may be a change of leader is reported only if it repeats.
+    fn fail(&mut self, at: &TopicPartition, problem: Problem) {
+        let Some(slot) = self.slots.get_mut(at) else { return };
+        let backoff = (RESTART_BACKOFF.0 * (1 << slot.failures.min(8))).min(RESTART_BACKOFF.1);
+        slot.failures += 1;
+        let may_pass = matches!(problem.reason, Reason::SourceUnavailable | Reason::TargetUnavailable);
+        let is_reported = !may_pass || slot.failures > 2;
+        self.halt(at, Phase::Waiting(self.session.link.env().now() + backoff));
+        self.update(at, |partition| {
+            if !is_reported {
+                tracing::info!(partition = %at, "{}", problem.message);
+            } else if partition
+                .problem
+                .replace(problem.clone())
+                .is_none_or(|old| old.reason != problem.reason)
+            {
+                tracing::warn!(reason = ?problem.reason, partition = %at, "{}", problem.message);
+            }
+        });
+    }
+
+    /// Clears the problem of a partition that has made progress.
+    fn recover(&mut self, at: &TopicPartition) {
+        if let Some(slot) = self.slots.get_mut(at) {
+            slot.failures = 0;
+        }
+        if self.update(at, |partition| partition.problem.take()).flatten().is_some() {
+            tracing::info!(partition = %at, "copying again");
+        }
+    }
+
+    fn is_current(&self, (at, attempt): &Attempt) -> bool {
+        self.slots.get(at).is_some_and(|slot| slot.attempt == *attempt)
+    }
+
+    fn copying(&mut self, at: &TopicPartition) -> Option<&mut Copying> {
+        match &mut self.slots.get_mut(at)?.phase {
+            Phase::Copying(copying) => Some(copying),
+            _ => None,
+        }
+    }
+
+    fn on_done(&mut self, done: Done) {
+        match done {
+            Done::Started(results) => {
+                for (attempt, result) in results {
+                    match result {
+                        _ if !self.is_current(&attempt) => {}
+                        Ok(started) => self.on_started(&attempt.0, started),
+                        Err(problem) => self.fail(&attempt.0, problem),
+                    }
+                }
+            }
+            Done::Stored(attempts, stored) => {
+                for attempt in attempts {
+                    let (at, is_current) = (&attempt.0, self.is_current(&attempt));
+                    let held =
+                        self.copying(at).filter(|_| is_current).and_then(|copying| copying.held.take());
+                    match (held, &stored) {
+                        (None, _) => {}
+                        (Some(held), Ok(())) => {
+                            self.unbuffer(at, held.bytes.len());
+                            self.enqueue(&held);
+                        }
+                        (Some(_), Err(error)) => {
+                            self.fail(at, Side::Target.failed("write to the state topic", error))
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    fn on_started(&mut self, at: &TopicPartition, started: Started) {
+        let Some(slot) = self.slots.get_mut(at) else { return };
+        let (route, next) = (Arc::clone(&slot.route), started.progress.next);
+        let position = FetchPosition { offset: Offset(next), epoch: started.progress.epoch_before(next) };
+        let is_paused = route.state == LinkState::Paused;
+        let target = route.target_of(at);
+        slot.phase = match is_paused {
+            true => Phase::Paused,
+            false => Phase::Copying(Box::new(Copying {
+                target: target.clone(),
+                batch_bytes_max: started.batch_bytes_max,
+                queued_end: next,
+                log_start: started.follows_log_start.then_some(0),
+                buffered_bytes: 0,
+                writes: 0,
+                written_at: Instant::default(),
+                held: None,
+                obstacle: None,
+            })),
+        };
+        self.update(at, |partition| {
+            partition.lag.advance(next);
+            partition.is_dirty |= !is_paused;
+            (partition.progress, partition.is_copying) = (Some(started.progress), !is_paused);
+            partition.tombstone_ms = started.tombstone_ms;
+        });
+        if is_paused {
+            return self.recover(at);
+        }
+        self.sources.insert(target.clone(), at.clone());
+        self.fetcher.assign(at, route.source_id, position);
+        self.producer.assign(&target, route.target_id, started.producer);
+        // The copy starts later than the target ends. An empty copy then also starts there.
+        if self.session.link.keeps_offsets() && started.target_end < next {
+            let log_start = if started.target_end == 0 { Offset(next) } else { Offset::UNKNOWN };
+            let contents = Contents { next, ..Contents::default() };
+            self.write(
+                at,
+                convert::empty_batch(next - 1),
+                contents,
+                Some((Offset(started.target_end), log_start)),
+            );
+        }
+    }
+}

@@ -1,0 +1,275 @@
+//! Turns fetched batches into those that the target gets. Aborted batches and markers are dropped, and no producer id
+//! of the source remains. A batch is opened only where the target cannot take it whole.
+
+use bytes::Bytes;
+use client::FetchedPartition;
+use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+use records::{
+    Batch, BatchAttributes, BatchBuilder, BatchError, BatchHeader, Compression, DECOMPRESSED_BYTES_MAX,
+    RecordIter, RecordView, TimestampType,
+};
+
+/// Produce takes one batch for each partition, so a backlog of small batches is merged: from this many in one fetch if
+/// they are uncompressed, and from this many and below this size if not.
+const MERGE_UNCOMPRESSED: usize = 4;
+const MERGE_COMPRESSED: (usize, usize) = (64, 1024);
+const MERGED_BYTES: usize = 512 << 10;
+
+/// What one write contains.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Contents {
+    /// The source offset after it.
+    pub(super) next: i64,
+    /// Its records' source offsets, as first offsets and lengths; empty where offsets are kept.
+    pub(super) runs: Vec<(i64, i64)>,
+    pub(super) record_count: u64,
+    pub(super) max_timestamp: Option<i64>,
+}
+
+/// Why the batches from some offset on cannot be copied.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Failure {
+    Unreadable(i64, BatchError),
+    TooLarge { offset: i64, size_bytes: usize, limit: usize },
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Converted {
+    pub(super) pieces: Vec<(Vec<u8>, Contents)>,
+    /// The source offset up to which the pieces are complete.
+    pub(super) next: i64,
+    pub(super) failure: Option<Failure>,
+}
+
+/// A batch without records that ends with `offset`.
+pub(super) fn empty_batch(offset: i64) -> Vec<u8> {
+    BatchHeader::of_removed(Offset(offset), LeaderEpoch::NONE).without_records().to_vec()
+}
+
+/// Parses a batch and checks its CRC, which is about to be replaced.
+fn checked(bytes: &Bytes) -> Result<(BatchHeader, Compression), BatchError> {
+    let batch = Batch::parse(bytes)?;
+    batch.verify_crc()?;
+    let header = batch.header;
+    let is_sound = header.last_offset_delta >= 0
+        && (0..i64::MAX - i64::from(i32::MAX)).contains(&header.base_offset.0)
+        && (0..=i64::from(header.last_offset_delta) + 1).contains(&i64::from(header.record_count));
+    if !is_sound {
+        return Err(BatchError::Count { count: header.record_count });
+    }
+    Ok((header, header.attributes.compression()?))
+}
+
+/// Passes the records of a batch from `from` on to `visit`.
+fn open(
+    bytes: &Bytes,
+    from: i64,
+    mut visit: impl FnMut(&RecordView<'_>) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let records =
+        RecordIter::new(bytes, DECOMPRESSED_BYTES_MAX).map_err(|error| Failure::Unreadable(from, error))?;
+    let (mut next, end) = (records.header().base_offset.0, records.header().next_offset().0);
+    for (index, record) in records.views().enumerate() {
+        let record = record.map_err(|error| Failure::Unreadable(from, error))?;
+        if !(next..end).contains(&record.offset.0) {
+            let problem = "its offset is out of order";
+            return Err(Failure::Unreadable(from, BatchError::Record { index: index as u32, problem }));
+        }
+        next = record.offset.0 + 1;
+        if record.offset.0 >= from {
+            visit(&record)?;
+        }
+    }
+    Ok(())
+}
+
+/// Appends a batch without its transactional flag. Its CRC is stale.
+fn append_plain(to: &mut Vec<u8>, bytes: &[u8], header: BatchHeader) {
+    let transactional = BatchAttributes::new(Compression::None, TimestampType::CreateTime, true, false);
+    let attributes = BatchAttributes(header.attributes.0 & !transactional.0);
+    to.extend_from_slice(&BatchHeader { attributes, leader_epoch: LeaderEpoch::NONE, ..header }.to_bytes());
+    to.extend_from_slice(&bytes[records::BATCH_HEADER_SIZE_BYTES..]);
+}
+
+fn committed(fetched: &FetchedPartition) -> (Vec<Bytes>, Converted) {
+    let mut converted = Converted { next: fetched.first_offset.0, ..Converted::default() };
+    let batches = fetched.committed_batches().map_err(|error| Failure::Unreadable(converted.next, error));
+    (batches.map_err(|failure| converted.failure = Some(failure)).unwrap_or_default(), converted)
+}
+
+/// Mode OffsetPreserving: one write with all batches at their own offsets, which ends where the fetch did.
+pub(super) fn keeping_offsets(fetched: &FetchedPartition) -> Converted {
+    let (batches, converted) = committed(fetched);
+    keep(&batches, converted, fetched.next_offset.0)
+}
+
+fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
+    let mut bytes =
+        Vec::with_capacity(batches.iter().map(Bytes::len).sum::<usize>() + records::BATCH_HEADER_SIZE_BYTES);
+    let mut contents = Contents { next: converted.next, ..Contents::default() };
+    let mut add = |batch: &Bytes| {
+        let (mut header, _) = checked(batch).map_err(|error| Failure::Unreadable(contents.next, error))?;
+        let mut batch = batch.clone();
+        if header.base_offset.0 < contents.next && header.record_count > 0 {
+            let (from, last) = (contents.next, header.last_offset().0);
+            let rest = BatchHeader {
+                base_offset: Offset(from),
+                last_offset_delta: (last - from).max(0) as i32,
+                ..header
+            };
+            let builder = BatchBuilder::remainder_of(&rest, header.delete_horizon());
+            let mut builder = builder.map_err(|error| Failure::Unreadable(from, error))?;
+            open(&batch, from, |record| {
+                builder.push_view(record);
+                Ok(())
+            })?;
+            if builder.is_empty() {
+                return Ok(());
+            }
+            batch = builder.build();
+            header = BatchHeader::parse(&batch).map_err(|error| Failure::Unreadable(from, error))?;
+        }
+        if header.record_count > 0 {
+            let start = bytes.len();
+            append_plain(&mut bytes, &batch, header);
+            records::set_producer(&mut bytes[start..], ProducerId::NONE, ProducerEpoch(-1), -1);
+            contents.next = header.next_offset().0;
+            contents.record_count += header.record_count.unsigned_abs() as u64;
+            contents.max_timestamp =
+                contents.max_timestamp.max(Some(header.max_timestamp.0).filter(|time| *time > 0));
+        }
+        Ok(())
+    };
+    converted.failure = converted.failure.take().or_else(|| batches.iter().try_for_each(&mut add).err());
+    if converted.failure.is_none() && contents.next < end {
+        bytes.extend(empty_batch(end - 1));
+        contents.next = end;
+    }
+    converted.next = contents.next;
+    converted.pieces.extend((!bytes.is_empty()).then_some((bytes, contents)));
+    converted
+}
+
+/// Mode MirrorMaker2: batches that Produce accepts, of at most `limit` bytes.
+pub(super) fn renumbering(fetched: &FetchedPartition, limit: usize) -> Converted {
+    let (batches, converted) = committed(fetched);
+    renumber(&batches, converted, fetched.next_offset.0, limit)
+}
+
+fn renumber(batches: &[Bytes], converted: Converted, end: i64, limit: usize) -> Converted {
+    let from = converted.next;
+    let mut encoder = Encoder { converted, limit, open: None };
+    let added = batches.iter().try_for_each(|batch| encoder.add(batch, from, batches.len()));
+    let failure = encoder.close().and(added).err();
+    let mut converted = encoder.converted;
+    converted.failure = converted.failure.or(failure);
+    if converted.failure.is_none() {
+        converted.next = end;
+    }
+    converted
+}
+
+struct Encoder {
+    converted: Converted,
+    limit: usize,
+    /// The batch that is being built.
+    open: Option<(Compression, BatchBuilder, Contents)>,
+}
+
+impl Encoder {
+    fn add(&mut self, bytes: &Bytes, from: i64, batch_count: usize) -> Result<(), Failure> {
+        let (header, codec) =
+            checked(bytes).map_err(|error| Failure::Unreadable(self.converted.next, error))?;
+        let count = i64::from(header.record_count);
+        let is_merged = match codec {
+            Compression::None => batch_count >= MERGE_UNCOMPRESSED && bytes.len() < MERGED_BYTES / 8,
+            _ => batch_count >= MERGE_COMPRESSED.0 && bytes.len() < MERGE_COMPRESSED.1,
+        };
+        let fits_whole = header.base_offset.0 >= from
+            && count == i64::from(header.last_offset_delta) + 1
+            && header.attributes.timestamp_type() == TimestampType::CreateTime
+            && !header.attributes.has_delete_horizon()
+            && bytes.len() <= self.limit;
+        if count == 0 {
+            return Ok(());
+        }
+        if is_merged || !fits_whole {
+            return open(bytes, from.max(header.base_offset.0), |record| self.add_record(record, codec));
+        }
+        self.close()?;
+        let mut batch = Vec::with_capacity(bytes.len());
+        append_plain(&mut batch, bytes, BatchHeader { base_offset: Offset(0), ..header });
+        let contents = Contents {
+            next: header.next_offset().0,
+            runs: vec![(header.base_offset.0, count)],
+            record_count: count.unsigned_abs(),
+            max_timestamp: Some(header.max_timestamp.0).filter(|time| *time > 0),
+        };
+        self.push(batch, contents);
+        Ok(())
+    }
+
+    fn add_record(&mut self, record: &RecordView<'_>, codec: Compression) -> Result<(), Failure> {
+        const OVERHEAD: usize = 40;
+        let length = |field: Option<&[u8]>| field.map_or(0, <[u8]>::len);
+        let headers: usize = record.headers().map(|(key, value)| key.len() + length(value) + 10).sum();
+        let size_bytes = OVERHEAD + length(record.key) + length(record.value) + headers;
+        // Compression can add a little.
+        let room = MERGED_BYTES.min((self.limit - self.limit / 8).saturating_sub(64));
+        if self
+            .open
+            .as_ref()
+            .is_some_and(|(open, builder, _)| *open != codec || builder.size_bytes() + size_bytes > room)
+        {
+            self.close()?;
+        }
+        let new = || (codec, BatchBuilder::new().compression(codec, None), Contents::default());
+        let (_, builder, contents) = self.open.get_or_insert_with(new);
+        let mut renumbered = *record;
+        renumbered.offset = Offset(i64::from(builder.record_count()));
+        builder.push_view(&renumbered);
+        match contents.runs.last_mut() {
+            Some((_, length)) if contents.next == record.offset.0 => *length += 1,
+            _ => contents.runs.push((record.offset.0, 1)),
+        }
+        (contents.next, contents.record_count) = (record.offset.0 + 1, contents.record_count + 1);
+        contents.max_timestamp =
+            contents.max_timestamp.max(Some(record.timestamp.0).filter(|time| *time > 0));
+        Ok(())
+    }
+
+    fn close(&mut self) -> Result<(), Failure> {
+        let Some((_, builder, contents)) = self.open.take() else { return Ok(()) };
+        let batch = builder.build();
+        if batch.len() > self.limit {
+            return Err(Failure::TooLarge {
+                offset: contents.next - 1,
+                size_bytes: batch.len(),
+                limit: self.limit,
+            });
+        }
+        self.push(batch.into(), contents);
+        Ok(())
+    }
+
+    fn push(&mut self, batch: Vec<u8>, contents: Contents) {
+        self.converted.next = contents.next;
+        self.converted.pieces.push((batch, contents));
+    }
+}
+
+/// Converts `data` as a batch with a correct CRC, in both modes.
+pub(crate) fn fuzz(data: &[u8]) {
+    let Ok(batch) = Batch::parse(data) else { return };
+    let mut bytes = batch.bytes.to_vec();
+    records::set_producer(&mut bytes, ProducerId::NONE, ProducerEpoch(-1), -1);
+    let (batches, end) = ([Bytes::from(bytes)], batch.header.next_offset().0);
+    let from =
+        || Converted { next: batch.header.base_offset.0.saturating_add(1).max(0), ..Converted::default() };
+    if from().next < end {
+        let _ = (keep(&batches, from(), end), renumber(&batches, from(), end, 1024));
+    }
+}
+
+#[cfg(test)]
+mod tests;

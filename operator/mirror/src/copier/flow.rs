@@ -1,0 +1,213 @@
+//! The way of batches through the copier: from a fetch to the acknowledgement of their write.
+
+use std::time::Duration;
+
+use api::mirror_worker::Problem;
+use client::{Acknowledged, ClientError, FetchFailure, FetchedPartition};
+use env::Env;
+use futures::FutureExt;
+use model::{Instant, Offset, TopicPartition};
+use records::Batches;
+
+use super::convert::{self, Contents};
+use super::problems::{conversion_problem, fetch_problem, write_problem};
+use super::{Copier, Done, PARTITION_BUFFER_BYTES, Phase, Slot, TICK, Tag, progress_record};
+use crate::partition::PartitionState;
+
+impl<E: Env> Copier<'_, E> {
+    pub(super) fn on_fetched(
+        &mut self,
+        results: Vec<Result<FetchedPartition, (TopicPartition, FetchFailure)>>,
+    ) {
+        let session = self.session;
+        let (mut records, mut waiting, mut size_bytes) = (Vec::new(), Vec::new(), 0);
+        for result in results {
+            let fetched = match result {
+                Ok(fetched) => fetched,
+                Err((at, failure)) => {
+                    self.obstruct(&at, fetch_problem(&at, failure));
+                    continue;
+                }
+            };
+            let at = fetched.partition.clone();
+            size_bytes += fetched.bytes.len();
+            let record = self.update(&at, |partition| {
+                partition.lag.source_start = fetched.log_start_offset.0.max(0);
+                let progress = partition.progress.as_mut()?;
+                let mut has_new_epoch = false;
+                for header in Batches::new(&fetched.bytes).map_while(Result::ok).map(|batch| batch.header) {
+                    has_new_epoch |= progress
+                        .note_epoch(header.leader_epoch, header.base_offset.max(fetched.first_offset).0);
+                }
+                // The target's log end is the progress, so the epoch that belongs to it has to be stored first.
+                (has_new_epoch && session.link.keeps_offsets())
+                    .then(|| progress_record(session, &partition.route, &at, progress))
+            });
+            let attempt = self.slots.get(&at).map_or(0, |slot| slot.attempt);
+            match (record.flatten(), self.copying(&at)) {
+                (Some(record), Some(copying)) => {
+                    let held_bytes = fetched.bytes.len();
+                    (copying.buffered_bytes, copying.held) =
+                        (copying.buffered_bytes + held_bytes, Some(fetched));
+                    self.buffered_bytes += held_bytes;
+                    self.fetcher.set_paused(&at, true);
+                    records.push(record);
+                    waiting.push((at, attempt));
+                }
+                _ => self.enqueue(&fetched),
+            }
+        }
+        if !records.is_empty() {
+            self.tasks.push(async move { Done::Stored(waiting, session.store.put(&records).await) }.boxed());
+        }
+        if let Some(rate) = self.bytes_per_second {
+            // The time that the fetch itself took counts, up to a tick.
+            let earliest = Instant::from_origin(session.link.env().now().since_origin().saturating_sub(TICK));
+            self.fetch_at =
+                self.fetch_at.max(earliest) + Duration::from_secs_f64(size_bytes as f64 / rate as f64);
+        }
+    }
+
+    /// Stops a partition once what is queued has been written.
+    fn obstruct(&mut self, at: &TopicPartition, problem: Problem) {
+        self.fetcher.remove(at);
+        match self.copying(at) {
+            Some(copying) if copying.writes > 0 => copying.obstacle = Some(problem),
+            _ => self.fail(at, problem),
+        }
+    }
+
+    pub(super) fn enqueue(&mut self, fetched: &FetchedPartition) {
+        let (at, link) = (&fetched.partition, self.session.link);
+        let Some(copying) = self.copying(at) else { return };
+        let converted = match link.keeps_offsets() {
+            true => convert::keeping_offsets(fetched),
+            false => convert::renumbering(fetched, copying.batch_bytes_max),
+        };
+        let expected_end = Offset(std::mem::replace(&mut copying.queued_end, converted.next));
+        let start = fetched.log_start_offset.0.min(converted.next);
+        let has_moved = copying
+            .log_start
+            .as_mut()
+            .is_some_and(|known| std::mem::replace(known, start.max(*known)) < start);
+        let offsets = link
+            .keeps_offsets()
+            .then_some((expected_end, if has_moved { Offset(start) } else { Offset::UNKNOWN }));
+        let mut pieces = converted.pieces;
+        if pieces.is_empty() && has_moved {
+            pieces.push((Vec::new(), Contents { next: converted.next, ..Contents::default() }));
+        }
+        let is_idle = pieces.is_empty() && copying.writes == 0;
+        if let Some(timestamp) = pieces.first().and_then(|(_, contents)| contents.max_timestamp) {
+            let now = link.env().wall_clock().0;
+            self.update(at, |partition| {
+                partition.meters.age_ms.record(now.saturating_sub(timestamp) as f64, now);
+                if partition.record_count == 0 {
+                    partition.lag.backdate(timestamp);
+                }
+            });
+        }
+        for (bytes, contents) in pieces {
+            self.write(at, bytes, contents, offsets);
+        }
+        if is_idle {
+            self.advance(at, converted.next, |_| {});
+        }
+        match converted.failure {
+            Some(failure) => self.obstruct(at, conversion_problem(at, failure)),
+            None if is_idle && converted.next >= fetched.last_stable_offset.0 => self.recover(at),
+            None => {}
+        }
+        self.unbuffer(at, 0);
+    }
+
+    pub(super) fn write(
+        &mut self,
+        at: &TopicPartition,
+        bytes: Vec<u8>,
+        contents: Contents,
+        offsets: Option<(Offset, Offset)>,
+    ) {
+        let Some(Slot { phase: Phase::Copying(copying), .. }) = self.slots.get_mut(at) else { return };
+        if copying.writes == 0 {
+            copying.written_at = self.session.link.env().now();
+        }
+        let tag = Tag { source: at.clone(), size_bytes: bytes.len(), contents };
+        (copying.writes, copying.buffered_bytes) =
+            (copying.writes + 1, copying.buffered_bytes + tag.size_bytes);
+        self.buffered_bytes += tag.size_bytes;
+        match offsets {
+            Some(offsets) => self.producer.append(&copying.target, bytes, offsets, tag),
+            None => self.producer.produce(&copying.target, bytes, tag),
+        }
+    }
+
+    /// Releases buffered bytes, and pauses or resumes the partition by what is left.
+    pub(super) fn unbuffer(&mut self, at: &TopicPartition, size_bytes: usize) {
+        // After a failure, one fetch shows whether the target takes writes again.
+        let has_failed = self.slots.get(at).is_some_and(|slot| slot.failures > 0);
+        let limit = if has_failed { 1 } else { PARTITION_BUFFER_BYTES };
+        let Some(copying) = self.copying(at) else { return };
+        copying.buffered_bytes -= size_bytes;
+        let is_full = copying.buffered_bytes >= limit || copying.held.is_some();
+        self.buffered_bytes -= size_bytes;
+        self.fetcher.set_paused(at, is_full);
+    }
+
+    fn advance(&self, at: &TopicPartition, next: i64, also: impl FnOnce(&mut PartitionState)) {
+        let keeps_offsets = self.session.link.keeps_offsets();
+        self.update(at, |partition| {
+            partition.lag.advance(next);
+            if let Some(progress) = &mut partition.progress {
+                partition.is_dirty |= std::mem::replace(&mut progress.next, next) != next && !keeps_offsets;
+            }
+            also(partition);
+        });
+    }
+
+    pub(super) fn on_written(
+        &mut self,
+        events: Vec<(TopicPartition, Result<Acknowledged<Tag>, ClientError>)>,
+    ) {
+        let (now, instant) = (self.session.link.env().wall_clock().0, self.session.link.env().now());
+        for (target, result) in events {
+            let Acknowledged { tag: Tag { source: at, size_bytes, contents }, offset } = match result {
+                Ok(acknowledged) => acknowledged,
+                Err(error) => {
+                    if let Some(at) = self.sources.get(&target).cloned() {
+                        self.fail(&at, write_problem(&error));
+                    }
+                    continue;
+                }
+            };
+            let Some(copying) = self.copying(&at) else { continue };
+            (copying.writes, copying.written_at) = (copying.writes - 1, instant);
+            // Markers and aborted batches after the last write count as copied too.
+            let next = if copying.writes == 0 { copying.queued_end } else { contents.next };
+            let obstacle = if copying.writes == 0 { copying.obstacle.take() } else { None };
+            self.advance(&at, next, |partition| {
+                let mut target = offset.0;
+                for (source, length) in contents.runs {
+                    partition
+                        .progress
+                        .iter_mut()
+                        .for_each(|progress| progress.map.add(source, target, length));
+                    target += length;
+                }
+                partition.record_count += contents.record_count;
+                partition.byte_count += size_bytes as u64;
+                partition.meters.records.record(contents.record_count as f64, now);
+                partition.meters.bytes.record(size_bytes as f64, now);
+                if let Some(timestamp) = contents.max_timestamp {
+                    partition.meters.latency_ms.record(now.saturating_sub(timestamp) as f64, now);
+                }
+            });
+            self.unbuffer(&at, size_bytes);
+            match obstacle {
+                Some(problem) => self.fail(&at, problem),
+                None if size_bytes > 0 => self.recover(&at),
+                None => {}
+            }
+        }
+    }
+}

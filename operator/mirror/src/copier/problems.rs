@@ -1,0 +1,75 @@
+//! The problems that stop a partition.
+
+use api::mirror_worker::{Problem, Reason};
+use client::{ClientError, FetchFailure};
+use model::{ErrorCode, TopicPartition};
+use records::BatchError;
+
+use super::convert::Failure;
+use crate::problem::{Side, of_link};
+
+pub(super) const START_AFRESH: &str = "delete the topic on the target to copy it afresh, or exclude it";
+
+pub(super) fn truncated(at: &TopicPartition, offset: i64, end: i64) -> Problem {
+    let range = format!("at offsets {offset} to {}", end - 1);
+    let message = format!(
+        "the source was truncated: the copy of {at} has records {range} that the source has lost; {START_AFRESH}"
+    );
+    of_link(Reason::SourceTruncated, message)
+}
+
+pub(super) fn fetch_problem(at: &TopicPartition, failure: FetchFailure) -> Problem {
+    match failure {
+        // The next start compares the offsets and names the range.
+        FetchFailure::OutOfRange => {
+            of_link(Reason::SourceUnavailable, format!("the position in {at} is outside the source's log"))
+        }
+        FetchFailure::Truncated { from, position } => truncated(at, from.0, position.0),
+        FetchFailure::Unreadable(offset, error) => {
+            conversion_problem(at, Failure::Unreadable(offset.0, error))
+        }
+        FetchFailure::Refused(error) => Side::Source.failed("fetch", &error),
+    }
+}
+
+pub(super) fn conversion_problem(at: &TopicPartition, failure: Failure) -> Problem {
+    let (reason, message) = match failure {
+        Failure::Unreadable(offset, BatchError::OldMagic(magic)) => (
+            Reason::UnsupportedMessageFormat,
+            format!(
+                "{at} has records in message format v{magic} at offset {offset}, and only v2 is copied; set \
+                 message.format.version to 0.11 or later on the source, let the old records expire and use onGap: Skip, \
+                 or exclude the topic"
+            ),
+        ),
+        Failure::Unreadable(offset, error) => (
+            Reason::CorruptRecords,
+            format!(
+                "the batch at offset {offset} of {at} on the source is unreadable: {error}; repair or delete it there"
+            ),
+        ),
+        Failure::TooLarge { offset, size_bytes, limit } => (
+            Reason::RecordTooLarge,
+            format!(
+                "the record at offset {offset} of {at} needs {size_bytes} bytes, and the copy's max.message.bytes is \
+                 {limit}; raise it with configs.set"
+            ),
+        ),
+    };
+    of_link(reason, message)
+}
+
+pub(super) fn write_problem(error: &ClientError) -> Problem {
+    use ErrorCode::{DuplicateSequenceNumber, OutOfOrderSequenceNumber, ProducerFenced, UnknownProducerId};
+    let problem = Side::Target.failed("write", error);
+    match error.code() {
+        // A new start finds the target's log end, and gets a new producer id.
+        Some(OutOfOrderSequenceNumber | DuplicateSequenceNumber | UnknownProducerId | ProducerFenced) => {
+            Problem { reason: Reason::TargetUnavailable, ..problem }
+        }
+        Some(ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge) => {
+            Problem { reason: Reason::RecordTooLarge, ..problem }
+        }
+        _ => problem,
+    }
+}

@@ -1,0 +1,108 @@
+//! Measures the lag of a worker's partitions, also of those that are paused or stopped.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use api::mirror_worker::{Problem, Reason};
+use client::{Client, ClientError, IsolationLevel, OffsetSpec};
+use env::Env;
+use model::TopicPartition;
+
+use crate::link::Session;
+use crate::partition::PartitionState;
+use crate::problem::{Side, of_link, of_partition, some_of};
+
+const INTERVAL: Duration = Duration::from_secs(2);
+/// The interval until every partition has started.
+const FIRST_INTERVAL: Duration = Duration::from_millis(250);
+
+/// How long an open transaction may hold a copy back before it is a problem.
+const TRANSACTION_PATIENCE_SECONDS: f64 = 60.0;
+
+pub(crate) type Offsets = BTreeMap<TopicPartition, Result<i64, ClientError>>;
+
+/// The log starts or high watermarks of partitions.
+pub(crate) async fn offsets<E: Env>(
+    client: &Client<E>,
+    partitions: &[TopicPartition],
+    spec: OffsetSpec,
+) -> Offsets {
+    let wanted = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
+    let listed = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+    listed
+        .into_iter()
+        .map(|(at, listed)| (at, listed.map(|listed| listed.offset.unwrap_or_default().0)))
+        .collect()
+}
+
+/// Names the open transactions at which copies stand. `behind` has the end of each copy and of its source.
+pub(crate) async fn held_back<E: Env>(
+    source: &Client<E>,
+    behind: &BTreeMap<TopicPartition, (i64, i64)>,
+) -> Vec<Problem> {
+    let wanted = behind.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
+    let mut problems = Vec::new();
+    for (at, stable) in source.list_offsets(&wanted, IsolationLevel::ReadCommitted).await {
+        let (copied, end) = behind[&at];
+        let stable = stable.ok().and_then(|stable| stable.offset);
+        let Some(stable) = stable.filter(|stable| stable.0 < end && stable.0 <= copied) else { continue };
+        // Kafka before 3.0 does not name the producers.
+        let open = source.open_transactions(&at).await.unwrap_or_default();
+        let producers = match open.is_empty() {
+            true => String::new(),
+            false => format!(" of producer id {}", some_of(open.iter().map(|open| open.producer_id))),
+        };
+        let message = format!(
+            "an open transaction{producers} holds back {at} at offset {stable}; commit or abort it, or wait for its timeout"
+        );
+        problems.push(of_partition(&at, of_link(Reason::OpenTransaction, message)));
+    }
+    problems
+}
+
+pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
+    let link = session.link;
+    session.routes().await;
+    let (mut was_failing, mut rounds) = (false, 0);
+    loop {
+        link.env()
+            .sleep(if rounds < 20 && !link.monitor.lock().is_measured { FIRST_INTERVAL } else { INTERVAL })
+            .await;
+        rounds += 1;
+        let partitions: Vec<TopicPartition> = link.monitor.lock().partitions.keys().cloned().collect();
+        let now = link.env().wall_clock().0;
+        let ends = offsets(&link.source, &partitions, OffsetSpec::Latest).await;
+        let mut problems: Vec<Problem> = Vec::new();
+        {
+            let mut state = link.monitor.lock();
+            for (at, end) in ends {
+                match (state.partitions.get_mut(&at), end) {
+                    (Some(partition), Ok(end)) => partition.lag.observe(end, now),
+                    (Some(_), Err(error)) => {
+                        problems.push(of_partition(&at, Side::Source.failed("read", &error)))
+                    }
+                    (None, _) => {}
+                }
+            }
+            let has_started =
+                state.partitions.values().all(|state| state.progress.is_some() || state.problem.is_some());
+            state.is_measured |= has_started;
+        }
+        // One failure may be a change of leader.
+        let is_lasting = std::mem::replace(&mut was_failing, !problems.is_empty());
+        link.monitor.set("lag", if is_lasting { problems } else { Vec::new() }, Vec::new());
+        let is_behind = |state: &PartitionState| {
+            state.is_copying
+                && state.lag.records() > 0
+                && state.lag.seconds(now) > TRANSACTION_PATIENCE_SECONDS
+        };
+        let behind: BTreeMap<TopicPartition, (i64, i64)> = {
+            let state = link.monitor.lock();
+            let behind = state.partitions.iter().filter(|(_, state)| is_behind(state));
+            behind
+                .filter_map(|(at, state)| Some((at.clone(), (state.lag.copied?, state.lag.source_end))))
+                .collect()
+        };
+        link.monitor.set("transactions", held_back(&link.source, &behind).await, Vec::new());
+    }
+}

@@ -1,0 +1,48 @@
+//! The worker of a mirror link. It copies topics, their configs and group offsets from a source to a target cluster,
+//! and promotes or fails over the copies. docs/mirroring.md describes it for users.
+//!
+//! The workers of a link join one group on the target and divide the partitions by rank (`worker`). Each discovers the
+//! topics (`topics`) and copies its partitions (`copier`). Rank 0 also creates topics, copies configs and ACLs, and
+//! carries out promotions.
+//!
+//! Invariant: knows no Kubernetes, and reaches the clusters only through `Env`. All durable state is on the target.
+
+mod acls;
+mod configs;
+mod copier;
+mod filters;
+mod groups;
+mod lag;
+mod link;
+mod mark;
+mod mm2;
+mod monitor;
+mod offset_map;
+mod partition;
+mod problem;
+mod promotion;
+mod store;
+mod switch;
+mod topics;
+mod worker;
+
+pub use filters::check_filters;
+pub use link::client_config;
+pub use monitor::{CheckpointStats, Monitor, PartitionStats, Summary};
+pub use store::{links, read_report};
+pub use switch::{fail_over, release, switched_topics};
+pub use worker::run;
+
+/// Gives `data` to every parser of what a worker reads from a cluster; for fuzzing.
+pub fn fuzz(data: &[u8]) {
+    let (key, value) = data.split_at(data.first().map_or(0, |length| usize::from(*length).min(data.len())));
+    let key = key.get(1..).unwrap_or_default();
+    let _ = (mm2::formats::parse_sync(key, value), mm2::formats::parse_checkpoint(key, value));
+    let _ = mm2::formats::parse_progress("MirrorSourceConnector", "a", key, value);
+    let _ = mark::Info::parse(&String::from_utf8_lossy(data));
+    if let Ok(progress) = serde_json::from_slice::<partition::Progress>(data) {
+        let _ = (progress.map.translate(progress.next), progress.epoch_before(progress.next));
+    }
+    let _ = serde_json::from_slice(data).map(|report| api::mirror_worker::Report::merge([report]));
+    copier::fuzz(data);
+}

@@ -1,0 +1,123 @@
+//! What all parts of a worker share.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::kafka_mirror_link::{LinkState, MirrorMode};
+use api::mirror_worker::{Endpoint, MirrorMaker2Names, WorkerConfig};
+use client::{Client, ClientConfig, Rank, RankedMember};
+use env::Env;
+use model::{PartitionIndex, TopicPartition, Uuid};
+use parking_lot::Mutex;
+use tokio::sync::watch;
+
+use crate::filters::Filters;
+use crate::monitor::Monitor;
+use crate::store::Store;
+
+/// The settings of a worker's client for one side, without TLS and SASL. Calls give up early, because every caller
+/// reports the failure and tries again.
+pub fn client_config(endpoint: &Endpoint, link: &str) -> ClientConfig {
+    let mut config = ClientConfig {
+        bootstrap: vec![endpoint.bootstrap_servers.clone()],
+        request_timeout: Duration::from_secs(10),
+        deadline: Duration::from_secs(5),
+        connect_stagger: Some(Duration::from_millis(500)),
+        retry_backoff_max: Duration::from_millis(500),
+        metadata_topics_max: usize::MAX,
+        ..ClientConfig::default()
+    };
+    config.connection.client_id = format!("ottla-mirror.{link}");
+    config.connection.connect_timeout = Duration::from_secs(5);
+    config
+}
+
+/// A link, for as long as its file is unchanged.
+pub(crate) struct Link<E: Env> {
+    pub(crate) source: Client<E>,
+    pub(crate) target: Client<E>,
+    pub(crate) config: WorkerConfig,
+    pub(crate) filters: Filters,
+    /// In mode MirrorMaker2.
+    pub(crate) mm2: Option<MirrorMaker2Names>,
+    pub(crate) monitor: Monitor,
+    pub(crate) member: RankedMember<E>,
+}
+
+impl<E: Env> Link<E> {
+    pub(crate) fn env(&self) -> &E {
+        self.target.env()
+    }
+
+    pub(crate) fn id(&self) -> &str {
+        &self.config.name
+    }
+
+    pub(crate) fn keeps_offsets(&self) -> bool {
+        self.config.settings.mode == MirrorMode::OffsetPreserving
+    }
+}
+
+/// A source topic whose copy is ready to take records.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Route {
+    pub(crate) source: String,
+    pub(crate) source_id: Uuid,
+    pub(crate) target: String,
+    pub(crate) target_id: Uuid,
+    /// Identifies this copy in the state topic; a copy that is deleted and created again has another.
+    pub(crate) copy_id: String,
+    /// The partitions that exist on both sides.
+    pub(crate) partition_count: i32,
+    /// The partitions below this number start at the source's end.
+    pub(crate) latest: i32,
+    pub(crate) state: LinkState,
+}
+
+impl Route {
+    pub(crate) fn source_partitions(&self) -> impl Iterator<Item = TopicPartition> + Send + '_ {
+        (0..self.partition_count).map(|index| TopicPartition::new(&self.source, PartitionIndex(index)))
+    }
+
+    pub(crate) fn target_of(&self, source: &TopicPartition) -> TopicPartition {
+        TopicPartition::new(&self.target, source.partition)
+    }
+}
+
+/// By source topic.
+pub(crate) type Routes = Arc<BTreeMap<String, Arc<Route>>>;
+
+/// A worker during one generation of its group.
+pub(crate) struct Session<'a, E: Env> {
+    pub(crate) link: &'a Link<E>,
+    pub(crate) rank: Rank,
+    pub(crate) store: Store<E>,
+    /// `None` until the topics were discovered once.
+    pub(crate) routes: watch::Sender<Option<Routes>>,
+    /// Held while group offsets are copied.
+    pub(crate) group_sync: tokio::sync::Mutex<()>,
+    /// Held while progress is stored.
+    pub(crate) flushing: tokio::sync::Mutex<()>,
+    pub(crate) mm2_state: Mutex<crate::mm2::State>,
+}
+
+impl<E: Env> Session<'_, E> {
+    /// Whether this worker does what is done once for the link.
+    pub(crate) fn leads(&self) -> bool {
+        self.rank.index == 0
+    }
+
+    /// Whether this worker copies the source's partition.
+    pub(crate) fn owns(&self, partition: &TopicPartition) -> bool {
+        let start = client::murmur2(partition.topic.as_bytes()).unsigned_abs();
+        start.wrapping_add(partition.partition.0.unsigned_abs()) % self.rank.count == self.rank.index
+    }
+
+    /// The current routes, once the topics were discovered.
+    pub(crate) async fn routes(&self) -> Routes {
+        let mut routes = self.routes.subscribe();
+        let found = routes.wait_for(Option::is_some).await;
+        found.ok().and_then(|routes| routes.clone()).unwrap_or_default()
+    }
+}

@@ -1,0 +1,99 @@
+//! The state of a topic in mode OffsetPreserving, which is stored in its mirror mark.
+
+use client::MirrorMark;
+use serde::{Deserialize, Serialize};
+
+/// Follows a link's id in the mark of a source topic that its promotion made read-only.
+pub(crate) const FENCE_SUFFIX: &str = "/fence";
+/// Follows a link's id while a failover has shut out the workers and reads the final offsets.
+pub(crate) const STOPPING_SUFFIX: &str = "/stopping";
+
+/// The `info` of a mark.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct Info {
+    pub(crate) link: String,
+    pub(crate) stage: Stage,
+    pub(crate) source_cluster_id: String,
+    pub(crate) source_topic_id: String,
+    /// The clusters that the records came through, the source last.
+    pub(crate) origins: Vec<String>,
+    /// One more than the source topic's. Of two topics that were each other's copy, the later copy has the higher.
+    pub(crate) generation: u32,
+    /// The log ends at the switch; while adopting, those that the topic must have.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) ends: Option<Ends>,
+    /// The partitions below this number start at the source's end.
+    pub(crate) latest: i32,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Stage {
+    /// An existing topic was made read-only; its log ends are still to be verified.
+    Adopting,
+    #[default]
+    Mirroring,
+    Promoted,
+    FailedOver,
+    /// The topic is the source of a promotion.
+    Fenced,
+}
+
+impl Info {
+    pub(crate) fn parse(text: &str) -> Option<Info> {
+        serde_json::from_str(text).ok()
+    }
+
+    pub(crate) fn has_switched(&self) -> bool {
+        matches!(self.stage, Stage::Promoted | Stage::FailedOver)
+    }
+
+    /// The mark with this info; the topic is writable if `link` is empty.
+    pub(crate) fn mark(&self, link: impl Into<String>) -> MirrorMark {
+        MirrorMark { link: link.into(), info: serde_json::to_string(self).unwrap_or_default() }
+    }
+}
+
+/// The log end offsets of a topic, in constant size. Empty partitions do not count.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Ends {
+    pub(crate) sum: u64,
+    pub(crate) digest: u64,
+}
+
+impl Ends {
+    /// From the offsets in the order of the partitions.
+    pub(crate) fn of(offsets: &[i64]) -> Ends {
+        let mut ends = Ends::default();
+        for (index, offset) in offsets.iter().enumerate().filter(|(_, offset)| **offset > 0) {
+            ends.sum = ends.sum.wrapping_add(offset.unsigned_abs());
+            ends.digest = digest(&format!("{}:{index}:{offset}", ends.digest));
+        }
+        ends
+    }
+}
+
+/// FNV-1a. Its results are stored, so it must not change.
+pub(crate) fn digest(text: &str) -> u64 {
+    text.bytes()
+        .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ends_tell_partitions_apart_and_ignore_empty_ones() {
+        assert_eq!(Ends::of(&[0, 0]), Ends::default());
+        assert_eq!(Ends::of(&[3, 4]), Ends::of(&[3, 4, 0]));
+        assert_ne!(Ends::of(&[3, 4]), Ends::of(&[4, 3]));
+    }
+
+    #[test]
+    fn the_stored_format_is_stable() {
+        let stored = r#"{"link":"dr","stage":"Promoted","sourceClusterId":"c","sourceTopicId":"t","origins":["c"],"generation":1,"ends":{"sum":7,"digest":9},"latest":0}"#;
+        assert_eq!(Info::parse(stored).unwrap().mark("").info, stored);
+        assert_eq!(digest("a"), 0xaf63_dc4c_8601_ec8c);
+    }
+}

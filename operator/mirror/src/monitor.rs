@@ -1,0 +1,264 @@
+//! The state of a worker as others see it: its report and its metrics.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use api::mirror_worker::{Problem, Reason, Report, TopicReport, TopicState};
+use model::{TimestampMs, TopicPartition};
+use parking_lot::{Mutex, MutexGuard};
+
+use crate::partition::PartitionState;
+use crate::problem::{of_link, of_partition};
+
+const WINDOW_MS: i64 = 30_000;
+/// How long a skipped range is reported.
+const SKIPPED_MS: i64 = 24 * 3_600_000;
+
+/// A handle to a worker's state; clones share it.
+#[derive(Clone, Default)]
+pub struct Monitor {
+    state: Arc<Mutex<State>>,
+}
+
+#[derive(Default)]
+pub(crate) struct State {
+    pub(crate) clock: Option<Box<dyn Fn() -> TimestampMs + Send>>,
+    /// The report without problems and figures.
+    pub(crate) base: Report,
+    pub(crate) is_discovered: bool,
+    pub(crate) is_measured: bool,
+    /// The worker's own partitions, by their names on the source.
+    pub(crate) partitions: BTreeMap<TopicPartition, PartitionState>,
+    /// By group and target partition.
+    pub(crate) checkpoints: BTreeMap<(String, TopicPartition), Meter>,
+    /// Problems and warnings, by the activity that found them.
+    findings: BTreeMap<&'static str, (Vec<Problem>, Vec<Problem>)>,
+}
+
+/// The last, least, greatest and mean value of the past 30 to 60 seconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Summary {
+    /// The last value.
+    pub last: f64,
+    /// The least.
+    pub min: f64,
+    /// The greatest.
+    pub max: f64,
+    /// The mean.
+    pub avg: f64,
+}
+
+/// The figures of one partition.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct PartitionStats {
+    /// The topic's name on the source.
+    pub topic: String,
+    /// Its name on the target.
+    pub target_topic: String,
+    /// The partition.
+    pub partition: i32,
+    /// Whether it is being copied.
+    pub is_copying: bool,
+    /// Offsets between the end of the copy and the source's high watermark.
+    pub lag_records: u64,
+    /// How long ago the copy was last known to be complete.
+    pub lag_seconds: f64,
+    /// Records that this worker has copied.
+    pub record_count: u64,
+    /// Bytes that this worker has written.
+    pub byte_count: u64,
+    /// Records per second.
+    pub record_rate: f64,
+    /// Bytes per second.
+    pub byte_rate: f64,
+    /// From the newest timestamp of a batch to its fetch.
+    pub record_age_ms: Summary,
+    /// From the newest timestamp of a batch to the target's acknowledgement.
+    pub replication_latency_ms: Summary,
+}
+
+/// The figures of one group's offset in one partition.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct CheckpointStats {
+    /// The group.
+    pub group: String,
+    /// The topic's name on the target.
+    pub target_topic: String,
+    /// The partition.
+    pub partition: i32,
+    /// From reading the offset on the source to storing its translation.
+    pub latency_ms: Summary,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Window {
+    start: i64,
+    count: f64,
+    sum: f64,
+    min: f64,
+    max: f64,
+}
+
+/// Values in the current and the previous window.
+#[derive(Debug, Default)]
+pub(crate) struct Meter {
+    last: f64,
+    windows: [Window; 2],
+}
+
+impl Meter {
+    pub(crate) fn record(&mut self, value: f64, now: i64) {
+        if now - self.windows[0].start >= WINDOW_MS || self.windows[0].count == 0.0 {
+            self.windows =
+                [Window { start: now, count: 0.0, sum: 0.0, min: value, max: value }, self.windows[0]];
+        }
+        let window = &mut self.windows[0];
+        (window.count, window.sum) = (window.count + 1.0, window.sum + value);
+        (window.min, window.max, self.last) = (window.min.min(value), window.max.max(value), value);
+    }
+
+    fn recent(&self, now: i64) -> Option<Window> {
+        let recent = self
+            .windows
+            .into_iter()
+            .filter(|window| window.count > 0.0 && now - window.start < 2 * WINDOW_MS);
+        recent.reduce(|a, b| Window {
+            start: a.start.min(b.start),
+            count: a.count + b.count,
+            sum: a.sum + b.sum,
+            min: a.min.min(b.min),
+            max: a.max.max(b.max),
+        })
+    }
+
+    fn summary(&self, now: i64) -> Summary {
+        let summary =
+            |all: Window| Summary { last: self.last, min: all.min, max: all.max, avg: all.sum / all.count };
+        self.recent(now).map_or(Summary { last: self.last, ..Summary::default() }, summary)
+    }
+
+    fn rate(&self, now: i64) -> f64 {
+        self.recent(now).map_or(0.0, |all| all.sum * 1000.0 / (now - all.start).max(WINDOW_MS) as f64)
+    }
+}
+
+impl State {
+    fn now(&self) -> i64 {
+        self.clock.as_ref().map_or(0, |clock| clock().0)
+    }
+
+    /// Forgets what belongs to a generation of the group. Lag and counters stay.
+    pub(crate) fn end_generation(&mut self) {
+        (self.base.workers, self.base.buffered_bytes, self.base.recopy) = (0, 0, None);
+        (self.is_discovered, self.is_measured) = (false, false);
+        self.findings.retain(|activity, _| ["group", "failover"].contains(activity));
+        self.checkpoints.clear();
+        for partition in self.partitions.values_mut() {
+            (partition.progress, partition.is_dirty, partition.is_copying) = (None, false, false);
+        }
+    }
+}
+
+impl Monitor {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock()
+    }
+
+    /// Replaces what an activity has found, and logs what is new.
+    pub(crate) fn set(&self, activity: &'static str, problems: Vec<Problem>, warnings: Vec<Problem>) {
+        let mut state = self.lock();
+        let old = state.findings.entry(activity).or_default();
+        let key = |problem: &Problem| (problem.reason, problem.topic.clone(), problem.partition);
+        let known: std::collections::BTreeSet<_> = old.0.iter().chain(&old.1).map(key).collect();
+        for new in problems.iter().chain(&warnings).filter(|new| !known.contains(&key(new))) {
+            tracing::warn!(reason = ?new.reason, topic = new.topic, "{}", new.message);
+        }
+        *old = (problems, warnings);
+    }
+
+    /// Sets or clears the one problem of an activity.
+    pub(crate) fn set_outcome<T>(&self, activity: &'static str, outcome: Result<T, Problem>) {
+        self.set(activity, outcome.err().into_iter().collect(), Vec::new());
+    }
+
+    /// The worker's report.
+    pub fn report(&self) -> Report {
+        let state = self.lock();
+        let mut report = Report { time_ms: state.now(), ..state.base.clone() };
+        report.is_current = state.is_discovered && state.is_measured;
+        for (problems, warnings) in state.findings.values() {
+            report.problems.extend(problems.iter().cloned());
+            report.warnings.extend(warnings.iter().cloned());
+        }
+        for (at, partition) in &state.partitions {
+            let topic = report.topics.entry(at.topic.clone());
+            let topic = topic.or_insert_with(|| TopicReport {
+                target: partition.route.target.clone(),
+                ..Default::default()
+            });
+            let (lag, seconds) = (&partition.lag, partition.lag.seconds(report.time_ms));
+            topic.partitions += 1;
+            topic.source_records += u64::try_from(lag.source_end - lag.source_start).unwrap_or(0);
+            topic.lag_records += lag.records();
+            topic.lag_seconds = topic.lag_seconds.max(seconds);
+            if let Some(problem) = &partition.problem {
+                topic.state = topic.state.max(TopicState::Failed);
+                report.problems.push(of_partition(at, problem.clone()));
+            } else if partition.progress.is_none() {
+                topic.state = topic.state.max(TopicState::Pending);
+            }
+            let mut warn = |reason, message| report.warnings.push(of_partition(at, of_link(reason, message)));
+            let skipped = partition.progress.as_ref().and_then(|progress| progress.skipped);
+            if let Some((from, to, _)) = skipped.filter(|(.., when)| report.time_ms - when < SKIPPED_MS) {
+                let message = format!(
+                    "skipped offsets {from} to {to} of {at}, which the source deleted before they were copied"
+                );
+                warn(Reason::RecordsSkipped, message);
+            }
+            if let Some(limit) =
+                partition.tombstone_ms.filter(|limit| lag.records() > 0 && seconds * 1000.0 > *limit as f64)
+            {
+                let message = format!(
+                    "the copy of {at} is further behind than delete.retention.ms ({limit}), so keys that were deleted on \
+                     the source may stay in the copy; raise that config, or delete the copy to start afresh"
+                );
+                warn(Reason::TombstonesAtRisk, message);
+            }
+        }
+        report.keep_most_important();
+        report
+    }
+
+    /// The figures of the worker's partitions.
+    pub fn partitions(&self) -> Vec<PartitionStats> {
+        let state = self.lock();
+        let now = state.now();
+        let stats = |(at, partition): (&TopicPartition, &PartitionState)| PartitionStats {
+            topic: at.topic.clone(),
+            target_topic: partition.route.target.clone(),
+            partition: at.partition.0,
+            is_copying: partition.is_copying && partition.problem.is_none(),
+            lag_records: partition.lag.records(),
+            lag_seconds: partition.lag.seconds(now),
+            record_count: partition.record_count,
+            byte_count: partition.byte_count,
+            record_rate: partition.meters.records.rate(now),
+            byte_rate: partition.meters.bytes.rate(now),
+            record_age_ms: partition.meters.age_ms.summary(now),
+            replication_latency_ms: partition.meters.latency_ms.summary(now),
+        };
+        state.partitions.iter().map(stats).collect()
+    }
+
+    /// The figures of the group offsets that the worker has copied.
+    pub fn checkpoints(&self) -> Vec<CheckpointStats> {
+        let state = self.lock();
+        let stats = |((group, at), meter): (&(String, TopicPartition), &Meter)| CheckpointStats {
+            group: group.clone(),
+            target_topic: at.topic.clone(),
+            partition: at.partition.0,
+            latency_ms: meter.summary(state.now()),
+        };
+        state.checkpoints.iter().map(stats).collect()
+    }
+}

@@ -1,0 +1,187 @@
+//! What a worker knows about one of its partitions.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use api::mirror_worker::Problem;
+use model::LeaderEpoch;
+use serde::{Deserialize, Serialize};
+
+use crate::link::Route;
+use crate::monitor::Meter;
+use crate::offset_map::OffsetMap;
+
+const END_SAMPLES_MAX: usize = 32;
+
+/// The durable state of a partition's copy.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Progress {
+    /// The source offset to copy next. In mode OffsetPreserving the target's log end supersedes it, unless that is 0.
+    pub(crate) next: i64,
+    /// The source's leader epochs from the one before `next` on, each with the first offset that was seen in it.
+    pub(crate) epochs: Vec<(i32, i64)>,
+    pub(crate) map: OffsetMap,
+    /// The last range that `onGap: Skip` left out, and when, in milliseconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) skipped: Option<(i64, i64, i64)>,
+    /// Whether MirrorMaker 2's progress and checkpoints are about an earlier copy, which was deleted.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) ignores_peer: bool,
+}
+
+impl Progress {
+    pub(crate) fn key(route: &Route, partition: i32) -> String {
+        format!("progress/{}/{partition}", route.copy_id)
+    }
+
+    /// The source's leader epoch of the batch before `offset`.
+    pub(crate) fn epoch_before(&self, offset: i64) -> LeaderEpoch {
+        let entry = self.epochs.iter().rfind(|(_, first)| *first < offset);
+        entry.map_or(LeaderEpoch::NONE, |(epoch, _)| LeaderEpoch(*epoch))
+    }
+
+    /// Notes the epoch of a fetched batch, and returns whether it is new.
+    pub(crate) fn note_epoch(&mut self, epoch: LeaderEpoch, offset: i64) -> bool {
+        let is_new = epoch.0 > self.epochs.last().map_or(-1, |(last, _)| *last);
+        if is_new {
+            let copied = self.epochs.iter().filter(|(_, first)| *first < self.next).count();
+            self.epochs.drain(..copied.saturating_sub(1));
+            self.epochs.push((epoch.0, offset));
+        }
+        is_new
+    }
+}
+
+/// One partition, as the copier, the lag monitor and the group sync share it.
+#[derive(Debug)]
+pub(crate) struct PartitionState {
+    pub(crate) route: Arc<Route>,
+    /// `None` until the partition was started in this generation.
+    pub(crate) progress: Option<Progress>,
+    /// Whether `progress` has changed since it was stored.
+    pub(crate) is_dirty: bool,
+    pub(crate) is_copying: bool,
+    pub(crate) problem: Option<Problem>,
+    /// `delete.retention.ms` of a compacted source topic.
+    pub(crate) tombstone_ms: Option<i64>,
+    pub(crate) lag: Lag,
+    pub(crate) record_count: u64,
+    pub(crate) byte_count: u64,
+    pub(crate) meters: Box<Meters>,
+}
+
+/// Measurements over a recent window.
+#[derive(Debug, Default)]
+pub(crate) struct Meters {
+    pub(crate) records: Meter,
+    pub(crate) bytes: Meter,
+    pub(crate) age_ms: Meter,
+    pub(crate) latency_ms: Meter,
+}
+
+impl PartitionState {
+    pub(crate) fn new(route: Arc<Route>) -> Self {
+        let (lag, meters) = Default::default();
+        Self {
+            route,
+            progress: None,
+            is_dirty: false,
+            is_copying: false,
+            problem: None,
+            tombstone_ms: None,
+            lag,
+            record_count: 0,
+            byte_count: 0,
+            meters,
+        }
+    }
+}
+
+/// How far a copy is behind. Times are milliseconds since 1970.
+#[derive(Debug, Default)]
+pub(crate) struct Lag {
+    pub(crate) source_start: i64,
+    pub(crate) source_end: i64,
+    /// The source offset up to which the copy is complete; `None` while that is unknown.
+    pub(crate) copied: Option<i64>,
+    /// The source's ends that the copy has not reached, and when each was seen.
+    ends: VecDeque<(i64, i64)>,
+    /// The latest time at which everything in the source is known to be in the copy.
+    complete_at: Option<i64>,
+}
+
+impl Lag {
+    /// Notes the source's high watermark.
+    pub(crate) fn observe(&mut self, end: i64, now: i64) {
+        self.source_end = end;
+        self.ends.pop_back_if(|(last, _)| *last >= end);
+        if self.ends.len() >= END_SAMPLES_MAX {
+            let mut index = 0;
+            self.ends.retain(|_| {
+                index += 1;
+                index % 2 == 1
+            });
+        }
+        self.ends.push_back((end, now));
+        self.complete_at.get_or_insert(now);
+        self.settle();
+    }
+
+    pub(crate) fn advance(&mut self, copied: i64) {
+        self.copied = Some(copied);
+        self.settle();
+    }
+
+    /// Notes the timestamp of the first record that a worker fetched, which says how old a backlog is.
+    pub(crate) fn backdate(&mut self, timestamp: i64) {
+        if timestamp > 0 && !self.ends.is_empty() {
+            self.complete_at = self.complete_at.map(|at| at.min(timestamp));
+        }
+    }
+
+    fn settle(&mut self) {
+        while let Some((_, at)) = self.ends.pop_front_if(|(end, _)| Some(*end) <= self.copied) {
+            self.complete_at = Some(at);
+        }
+    }
+
+    pub(crate) fn records(&self) -> u64 {
+        u64::try_from(self.source_end - self.copied.unwrap_or(self.source_start)).unwrap_or(0)
+    }
+
+    /// Zero for a complete copy, unless the source has not been seen for a while.
+    pub(crate) fn seconds(&self, now: i64) -> f64 {
+        const FRESH_MS: i64 = 10_000;
+        let age = self.complete_at.map_or(0, |at| (now - at).max(0));
+        if self.records() == 0 && age < FRESH_MS { 0.0 } else { age as f64 / 1000.0 }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lag_in_seconds_is_the_age_of_the_last_complete_copy() {
+        let mut lag = Lag::default();
+        lag.advance(0);
+        for (end, at) in [(0, 1000), (10, 2000), (20, 3000), (30, 4000)] {
+            lag.observe(end, at);
+        }
+        assert_eq!((lag.records(), lag.seconds(5000)), (30, 4.0));
+        lag.advance(25);
+        assert_eq!((lag.records(), lag.seconds(5000)), (5, 2.0));
+        lag.advance(30);
+        assert_eq!((lag.records(), lag.seconds(5000), lag.seconds(64_000)), (0, 0.0, 60.0));
+    }
+
+    #[test]
+    fn an_epoch_that_was_stored_ahead_counts_only_once_its_records_are_copied() {
+        let mut progress = Progress::default();
+        assert!(progress.note_epoch(LeaderEpoch(1), 0) && !progress.note_epoch(LeaderEpoch(1), 5));
+        progress.next = 10;
+        assert!(progress.note_epoch(LeaderEpoch(4), 10));
+        assert_eq!([0, 10, 11].map(|offset| progress.epoch_before(offset).0), [-1, 1, 4]);
+    }
+}

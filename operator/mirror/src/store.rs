@@ -1,0 +1,218 @@
+//! A link's state topic on the target, and the reading and writing of small compacted topics in general.
+//!
+//! Keys are text, and values are JSON with a version. A worker that has lost its place in the group may still write, so
+//! the highest version of a key counts, not the last record. A version starts with the offset of the record with which
+//! its writer began the generation.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicI64, Ordering};
+
+use api::mirror_worker::{Report, STATE_PREFIX, state_topic};
+use bytes::Bytes;
+use client::{Client, ClientError, CreateTopic, IsolationLevel, OffsetSpec};
+use env::Env;
+use model::{ErrorCode, Offset, PartitionIndex, TopicPartition};
+use parking_lot::Mutex;
+use records::{BatchBuilder, Compression};
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::{Deserialize, Serialize};
+
+const BATCH_BYTES: usize = 256 << 10;
+pub(crate) const REPORT_PREFIX: &str = "report/";
+
+/// A key and a value.
+pub(crate) type Pair = (Vec<u8>, Vec<u8>);
+
+pub(crate) fn first_partition(topic: &str) -> TopicPartition {
+    TopicPartition::new(topic, PartitionIndex(0))
+}
+
+/// The replication factor for a new topic: the cluster's default, or `wanted` if that is more and the cluster has the
+/// brokers. `name` is a topic that does not exist yet.
+pub(crate) async fn replication_factor<E: Env>(
+    client: &Client<E>,
+    name: &str,
+) -> impl Fn(usize) -> Option<i16> + use<E> {
+    let probe = CreateTopic { name: name.to_owned(), ..Default::default() };
+    let probed = client.create_topics(&[probe], true).await.pop().and_then(|(_, created)| created.ok());
+    let default = probed.map(|created| created.replication_factor);
+    let brokers = client.metadata().brokers.len();
+    move |wanted| Some(default?.max(i16::try_from(wanted.min(brokers)).ok()?).max(1))
+}
+
+/// Creates a compacted topic with one partition, unless it exists.
+pub(crate) async fn ensure_topic<E: Env>(client: &Client<E>, name: &str) -> Result<(), ClientError> {
+    if client.all_topics().await?.topics.contains_key(name) {
+        return Ok(());
+    }
+    let mut configs = vec![("cleanup.policy", "compact"), ("segment.bytes", "16777216")];
+    if name.starts_with(STATE_PREFIX) {
+        configs.extend([("segment.ms", "600000"), ("max.message.bytes", "8388608")]);
+    }
+    let topic = CreateTopic {
+        name: name.to_owned(),
+        partition_count: Some(1),
+        replication_factor: replication_factor(client, name).await(3),
+        assignments: Vec::new(),
+        configs: configs.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
+    };
+    for (_, created) in client.create_topics(&[topic], false).await {
+        match created {
+            Err(error) if error.code() != Some(ErrorCode::TopicAlreadyExists) => return Err(error),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Appends records, and returns the offset of the last batch.
+pub(crate) async fn append<E: Env>(
+    client: &Client<E>,
+    partition: &TopicPartition,
+    pairs: &[Pair],
+) -> Result<Offset, ClientError> {
+    let mut offset = Offset::UNKNOWN;
+    let mut rest = pairs.iter().peekable();
+    while rest.peek().is_some() {
+        let mut builder = BatchBuilder::new().compression(Compression::Lz4, None);
+        while let Some((key, value)) = rest.next_if(|_| builder.size_bytes() < BATCH_BYTES) {
+            builder.push(client.env().wall_clock(), Some(key), Some(value), &[]);
+        }
+        for (_, written) in
+            client.produce_batches(&BTreeMap::from([(partition.clone(), builder.build())])).await
+        {
+            offset = written?;
+        }
+    }
+    Ok(offset)
+}
+
+/// Passes the keyed records from `position` to the end to `visit`; a tombstone has an empty value.
+pub(crate) async fn read_to_end<E: Env>(
+    client: &Client<E>,
+    partition: &TopicPartition,
+    position: &mut Offset,
+    mut visit: impl FnMut(&[u8], &[u8]) + Send,
+) -> Result<(), ClientError> {
+    let mut has_reset = false;
+    loop {
+        let fetched = match client.fetch_batches(partition, *position).await {
+            Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) && !has_reset => {
+                let wanted = BTreeMap::from([(partition.clone(), OffsetSpec::Earliest)]);
+                for (_, start) in client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await {
+                    *position = start?.offset.unwrap_or_default();
+                }
+                has_reset = true;
+                continue;
+            }
+            fetched => fetched?,
+        };
+        for record in fetched.records() {
+            let record = record?;
+            if let Some(key) = &record.key {
+                visit(key, record.value.as_deref().unwrap_or_default());
+            }
+        }
+        *position = fetched.next_offset;
+        if fetched.next_offset == fetched.first_offset || fetched.next_offset >= fetched.last_stable_offset {
+            return Ok(());
+        }
+    }
+}
+
+type Version = (i64, i64);
+
+#[derive(Serialize, Deserialize)]
+struct Stored<T> {
+    version: Version,
+    value: T,
+}
+
+/// The state topic of a link, in memory.
+pub(crate) struct Store<E: Env> {
+    client: Client<E>,
+    partition: TopicPartition,
+    claim: i64,
+    writes: AtomicI64,
+    position: tokio::sync::Mutex<Offset>,
+    entries: Mutex<BTreeMap<String, (Version, Bytes)>>,
+}
+
+impl<E: Env> Store<E> {
+    /// Reads the topic as a writer whose records supersede those of all earlier writers.
+    pub(crate) async fn claim(client: &Client<E>, link: &str) -> Result<Self, ClientError> {
+        let partition = first_partition(&state_topic(link));
+        let claim = append(client, &partition, &[(b"claim".to_vec(), b"{}".to_vec())]).await?.0;
+        let (writes, position, entries) = Default::default();
+        let store = Self { client: client.clone(), partition, claim, writes, position, entries };
+        store.catch_up().await?;
+        // A new leader serves a lower high watermark at first.
+        if store.position.lock().await.0 <= claim {
+            return Err(ClientError::NotAvailable(format!(
+                "{} is not readable to its end yet",
+                store.partition
+            )));
+        }
+        Ok(store)
+    }
+
+    /// Reads what other workers have written.
+    pub(crate) async fn catch_up(&self) -> Result<(), ClientError> {
+        let mut position = self.position.lock().await;
+        read_to_end(&self.client, &self.partition, &mut position, |key, value| self.apply(key, value)).await
+    }
+
+    fn apply(&self, key: &[u8], value: &[u8]) {
+        let (Ok(key), Ok(stored)) =
+            (str::from_utf8(key), serde_json::from_slice::<Stored<IgnoredAny>>(value))
+        else {
+            return;
+        };
+        let mut entries = self.entries.lock();
+        if entries.get(key).is_none_or(|(version, _)| *version < stored.version)
+            && !key.starts_with(REPORT_PREFIX)
+        {
+            entries.insert(key.to_owned(), (stored.version, Bytes::copy_from_slice(value)));
+        }
+    }
+
+    pub(crate) fn get<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
+        let (_, bytes) = self.entries.lock().get(key)?.clone();
+        serde_json::from_slice::<Stored<T>>(&bytes).ok().map(|stored| stored.value)
+    }
+
+    /// A record that supersedes every one that was made before.
+    pub(crate) fn record(&self, key: String, value: &impl Serialize) -> Pair {
+        Self::versioned(key, (self.claim, self.writes.fetch_add(1, Ordering::Relaxed)), value)
+    }
+
+    /// A record with a version that the caller chooses.
+    pub(crate) fn versioned(key: String, version: Version, value: &impl Serialize) -> Pair {
+        (key.into_bytes(), serde_json::to_vec(&Stored { version, value }).unwrap_or_default())
+    }
+
+    pub(crate) async fn put(&self, records: &[Pair]) -> Result<(), ClientError> {
+        append(&self.client, &self.partition, records).await?;
+        records.iter().for_each(|(key, value)| self.apply(key, value));
+        Ok(())
+    }
+}
+
+/// The ids of the links that have written to this cluster.
+pub async fn links<E: Env>(target: &Client<E>) -> Result<Vec<String>, ClientError> {
+    let metadata = target.all_topics().await?;
+    Ok(metadata.topics.keys().filter_map(|name| name.strip_prefix(STATE_PREFIX)).map(str::to_owned).collect())
+}
+
+/// The reports that a link's workers last stored on the target, merged.
+pub async fn read_report<E: Env>(target: &Client<E>, link: &str) -> Result<Report, ClientError> {
+    let mut latest = BTreeMap::new();
+    let visit = |key: &[u8], value: &[u8]| {
+        if key.starts_with(REPORT_PREFIX.as_bytes()) {
+            latest.insert(key.to_vec(), value.to_vec());
+        }
+    };
+    read_to_end(target, &first_partition(&state_topic(link)), &mut Offset(0), visit).await?;
+    let reports = latest.values().filter_map(|value| serde_json::from_slice::<Stored<Report>>(value).ok());
+    Ok(Report { link: link.to_owned(), ..Report::merge(reports.map(|stored| stored.value)) })
+}

@@ -1,0 +1,174 @@
+//! Makes mirror topics writable without a worker or a source.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use api::mirror_worker::TopicState;
+use client::{Client, ClientError, MirrorChange, MirrorMark, MirrorTopic};
+use env::Env;
+use futures::future::join_all;
+use model::{ErrorCode, PartitionIndex, TopicPartition};
+
+use crate::mark::{Ends, Info, STOPPING_SUFFIX, Stage};
+
+/// How long a failover waits for a topic's final offsets. Without them, a link in the other direction copies afresh.
+const ENDS_WAIT: Duration = Duration::from_secs(3);
+/// How often, and at what interval, a leader is asked whether it has seen a change of the mark.
+const PROPAGATION: (u32, Duration) = (40, Duration::from_millis(50));
+
+pub(crate) fn change(topic: &MirrorTopic, mark: MirrorMark) -> MirrorChange {
+    MirrorChange {
+        name: topic.name.clone(),
+        id: topic.id,
+        expected: topic.mark.clone(),
+        mark,
+        partition_count: None,
+    }
+}
+
+fn partitions(topic: &str, count: usize) -> Vec<TopicPartition> {
+    (0..count).map(|index| TopicPartition::new(topic, PartitionIndex(index as i32))).collect()
+}
+
+/// The committed log ends of a topic, once all its leaders accept only `link`.
+pub(crate) async fn final_ends<E: Env>(
+    client: &Client<E>,
+    link: &str,
+    topic: &str,
+) -> Result<Vec<i64>, ClientError> {
+    let mut attempts = PROPAGATION.0;
+    loop {
+        let described = client.describe_topics(&[topic.to_owned()]).await.pop();
+        let missing = || ClientError::NotAvailable(format!("topic {topic} was not described"));
+        let count = described.ok_or_else(missing)?.1?.partitions.len();
+        let ends = client.mirror_end_offsets(link, &partitions(topic, count)).await;
+        match ends.into_iter().map(|(_, end)| end.map(|end| end.0)).collect::<Result<Vec<i64>, _>>() {
+            Err(error) if error.code() == Some(ErrorCode::ProducerFenced) && attempts > 0 => attempts -= 1,
+            ends => return ends,
+        }
+        client.env().sleep(PROPAGATION.1).await;
+    }
+}
+
+/// Waits briefly until the leaders of the topics have dropped `link`, so that a producer is not refused afterwards.
+pub(crate) async fn wait_until_writable<E: Env>(client: &Client<E>, link: &str, topics: &[String]) {
+    let metadata = client.metadata();
+    let known = topics.iter().filter_map(|name| metadata.topics.get(name));
+    let mut open: Vec<TopicPartition> =
+        known.flat_map(|topic| partitions(&topic.name, topic.partitions.len())).collect();
+    let wait = async {
+        while !open.is_empty() {
+            let probed = client.mirror_end_offsets(link, &open).await;
+            open =
+                probed.into_iter().filter(|(_, end)| end.is_ok()).map(|(partition, _)| partition).collect();
+            client.env().sleep(if open.is_empty() { Duration::ZERO } else { PROPAGATION.1 }).await;
+        }
+    };
+    env::timeout(client.env(), PROPAGATION.1 * PROPAGATION.0, wait).await;
+}
+
+/// Makes the link's mirror topics that `selects` accepts writable for good, and returns their names. It first shuts out
+/// the workers and notes the final offsets. After an error, calling it again completes the rest.
+pub async fn fail_over<E: Env>(
+    target: &Client<E>,
+    link: &str,
+    selects: impl Fn(&str) -> bool,
+) -> Result<Vec<String>, ClientError> {
+    let stopping = format!("{link}{STOPPING_SUFFIX}");
+    let mut topics = target.describe_mirror_topics().await?;
+    topics.retain(|topic| topic.mark.link == stopping || (topic.mark.link == link && selects(&topic.name)));
+    if topics.is_empty() {
+        return Ok(Vec::new());
+    }
+    let stop = |topic: &MirrorTopic| {
+        change(topic, MirrorMark { link: stopping.clone(), info: topic.mark.info.clone() })
+    };
+    let stops: Vec<MirrorChange> = topics.iter().map(stop).collect();
+    let mut first_error = None;
+    let mut stopped = Vec::new();
+    for (stop, (_, outcome)) in stops.iter().zip(target.alter_mirror_topics(&stops).await) {
+        match outcome {
+            Ok(()) => {
+                stopped.push(MirrorTopic { name: stop.name.clone(), id: stop.id, mark: stop.mark.clone() })
+            }
+            Err(error) => first_error = first_error.or(Some(error)),
+        }
+    }
+    let mut probes = Vec::new();
+    for topic in &stopped {
+        probes.push(Box::pin(env::timeout(
+            target.env(),
+            ENDS_WAIT,
+            final_ends(target, &stopping, &topic.name),
+        )));
+    }
+    let mut releases = Vec::new();
+    for (topic, ends) in stopped.iter().zip(join_all(probes).await) {
+        let ends = ends.and_then(Result::ok).map(|ends| Ends::of(&ends));
+        let info = Info::parse(&topic.mark.info).unwrap_or_default();
+        releases.push(change(
+            topic,
+            Info { link: link.to_owned(), stage: Stage::FailedOver, ends, ..info }.mark(""),
+        ));
+    }
+    let mut names = Vec::new();
+    for (name, outcome) in target.alter_mirror_topics(&releases).await {
+        match outcome {
+            Ok(()) => {
+                tracing::info!(link, topic = name, "failed over; the topic is writable");
+                names.push(name);
+            }
+            Err(error) => first_error = first_error.or(Some(error)),
+        }
+    }
+    wait_until_writable(target, &stopping, &names).await;
+    first_error.map_or(Ok(names), Err)
+}
+
+/// The link's topics on the target, by their stored state. `Mirroring` stands for every topic that is still read-only.
+pub async fn switched_topics<E: Env>(
+    target: &Client<E>,
+    link: &str,
+) -> Result<BTreeMap<String, TopicState>, ClientError> {
+    let state =
+        |topic: MirrorTopic| match Info::parse(&topic.mark.info).filter(|info| info.link == link)?.stage {
+            Stage::Adopting | Stage::Mirroring => Some((topic.name, TopicState::Mirroring)),
+            Stage::Promoted => Some((topic.name, TopicState::Promoted)),
+            Stage::FailedOver => Some((topic.name, TopicState::FailedOver)),
+            Stage::Fenced => None,
+        };
+    Ok(target.describe_mirror_topics().await?.into_iter().filter_map(state).collect())
+}
+
+/// Makes read-only topics writable, whichever link they belong to: the source of a promotion, or a mirror topic, which
+/// is failed over.
+pub async fn release<E: Env>(
+    client: &Client<E>,
+    topics: &[String],
+) -> Vec<(String, Result<(), ClientError>)> {
+    let mut outcomes = Vec::new();
+    for name in topics {
+        outcomes.push((name.clone(), release_one(client, name).await));
+    }
+    outcomes
+}
+
+async fn release_one<E: Env>(client: &Client<E>, name: &str) -> Result<(), ClientError> {
+    let marked = client.describe_mirror_topics().await?;
+    let Some(topic) = marked.iter().find(|topic| topic.name == name && !topic.mark.link.is_empty()) else {
+        return Err(ClientError::Invalid(format!(
+            "topic {name} does not exist, or no link has made it read-only"
+        )));
+    };
+    if Info::parse(&topic.mark.info).is_some_and(|info| info.stage != Stage::Fenced) {
+        let link = topic.mark.link.trim_end_matches(STOPPING_SUFFIX);
+        return fail_over(client, link, |other| other == name).await.map(drop);
+    }
+    let mark = MirrorMark { link: String::new(), info: topic.mark.info.clone() };
+    for (_, outcome) in client.alter_mirror_topics(&[change(topic, mark)]).await {
+        outcome?;
+    }
+    client.topic(name).await?;
+    wait_until_writable(client, &topic.mark.link, &[name.to_owned()]).await;
+    Ok(())
+}

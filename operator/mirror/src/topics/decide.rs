@@ -1,0 +1,309 @@
+//! Decides what becomes of each source topic, from what both clusters say. It calls neither.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use api::kafka_mirror_link::{LinkState, Naming};
+use api::mirror_worker::{
+    HEARTBEATS_TOPIC, MirrorMaker2Names, ORIGINS_PREFIX, Problem, Reason, TopicState, WorkerConfig,
+};
+use client::{Metadata, MirrorMark, MirrorTopic, Topic};
+use model::Uuid;
+
+use super::origins::{Origin, Origins};
+use crate::filters::{Filters, is_internal};
+use crate::link::Route;
+use crate::mark::{Ends, FENCE_SUFFIX, Info, STOPPING_SUFFIX, Stage};
+use crate::problem::of_topic;
+
+const TOPIC_NAME_BYTES_MAX: usize = 249;
+
+/// One cluster, as it was last read.
+#[derive(Default)]
+pub(crate) struct Cluster {
+    pub(crate) id: String,
+    pub(crate) metadata: Arc<Metadata>,
+    /// `None` if the cluster has no mirror marks.
+    pub(crate) marks: Option<BTreeMap<String, MirrorTopic>>,
+    pub(super) origins: Origins,
+}
+
+impl Cluster {
+    /// A topic with its mark, which may be empty.
+    pub(crate) fn marked(&self, topic: &Topic) -> MirrorTopic {
+        let known = self
+            .marks
+            .as_ref()
+            .and_then(|marks| marks.get(&topic.name))
+            .filter(|marked| marked.id == topic.id);
+        known.cloned().unwrap_or_else(|| MirrorTopic {
+            name: topic.name.clone(),
+            id: topic.id,
+            mark: MirrorMark::default(),
+        })
+    }
+
+    fn info(&self, topic: &Topic) -> Option<Info> {
+        Info::parse(&self.marked(topic).mark.info)
+    }
+
+    /// The links that fill a topic, each with the clusters that its records came through.
+    fn origins(&self, topic: &Topic) -> Vec<(String, Vec<String>)> {
+        let mirrored =
+            self.info(topic).filter(|info| matches!(info.stage, Stage::Mirroring | Stage::Adopting));
+        let claimed =
+            self.origins.of(&topic.name).filter(|(_, origin)| origin.topic_id == topic.id.to_string());
+        let claimed = claimed.map(|(link, origin)| (link.to_owned(), origin.origins.clone()));
+        mirrored.map(|info| (info.link, info.origins)).into_iter().chain(claimed).collect()
+    }
+}
+
+/// What a topic needs.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Decision {
+    /// Copy it; the copy lacks partitions if the source has more than the route.
+    Copy(Route),
+    /// Create the copy with this mark.
+    CreateMirror(Info),
+    /// Make an existing topic the copy if it has the log ends of the info; otherwise it has diverged, or is another topic.
+    Adopt {
+        info: Info,
+        is_reversal: bool,
+    },
+    /// Check the log ends again, now that the topic is read-only.
+    Verify(Info),
+    /// Create the copy if necessary, and store its origin.
+    Claim(Origin),
+    /// Complete an interrupted failover.
+    FinishFailover,
+    Report(TopicState),
+    Refuse(Problem),
+    Ignore,
+}
+
+/// A link and its two clusters.
+pub(super) struct Facts<'a> {
+    pub(super) config: &'a WorkerConfig,
+    pub(super) filters: &'a Filters,
+    pub(super) mm2: Option<&'a MirrorMaker2Names>,
+    pub(super) source: &'a Cluster,
+    pub(super) target: &'a Cluster,
+    /// Whether new copies start at the source's end.
+    pub(super) starts_at_end: bool,
+}
+
+impl Facts<'_> {
+    pub(super) fn target_name(&self, topic: &str) -> String {
+        self.mm2.map_or_else(|| topic.to_owned(), |names| names.target_name(topic))
+    }
+
+    fn is_own(&self, copy: &Topic) -> bool {
+        self.target.origins(copy).iter().any(|(link, _)| *link == self.config.name)
+    }
+
+    fn is_heartbeats(&self, topic: &str) -> bool {
+        self.mm2.is_some_and(|names| topic.rsplit(&names.settings.separator).next() == Some(HEARTBEATS_TOPIC))
+    }
+
+    pub(super) fn selects(&self, topic: &str) -> bool {
+        let separator = self.mm2.map_or(".", |names| &names.settings.separator);
+        let is_wanted = match self.mm2 {
+            Some(names) if self.is_heartbeats(topic) => names.settings.heartbeats,
+            _ => self.filters.includes_topic(topic),
+        };
+        // MirrorMaker 2 leaves no origins, so its own rule applies too: no alias in the name is the target's.
+        let returns = self.mm2.is_some_and(|names| {
+            let mut aliases = topic.rsplit(separator).skip(1);
+            (names.settings.naming == Naming::Prefixed || self.is_heartbeats(topic))
+                && aliases.any(|alias| alias == names.target_alias)
+                || topic.starts_with(&format!("{}{separator}", names.target_alias))
+                    && names.settings.naming == Naming::Prefixed
+        });
+        let is_granted =
+            self.config.source.allows(topic) && self.config.target.allows(&self.target_name(topic));
+        is_wanted && is_granted && !returns && !is_internal(topic, separator)
+    }
+
+    pub(super) fn decide(&self, topic: &Topic) -> Decision {
+        let name = self.target_name(&topic.name);
+        let refuse = |reason, message| Decision::Refuse(of_topic(reason, &topic.name, message));
+        let (other_link, mut origins) = self.source.origins(topic).into_iter().next().unwrap_or_default();
+        if origins.contains(&self.target.id) {
+            if self.mm2.is_none() || name != topic.name {
+                return Decision::Ignore;
+            }
+            let message = format!(
+                "topic {name} on the source is a copy from the target, made by link {other_link}, and a topic has one \
+                 origin; exclude it in one direction or use naming Prefixed, or delete topic \
+                 {ORIGINS_PREFIX}{other_link} on the source if that link is gone"
+            );
+            return refuse(Reason::TopicHasAnotherOrigin, message);
+        }
+        if name.len() > TOPIC_NAME_BYTES_MAX {
+            let message = format!(
+                "the name {name} is longer than {TOPIC_NAME_BYTES_MAX} characters; use a shorter alias, or exclude the topic"
+            );
+            return refuse(Reason::TargetRefused, message);
+        }
+        // Anyone may announce a copy without knowing its id, so that only holds up a topic that is not copied yet.
+        let is_announced = self.source.origins.of(&topic.name).any(|(_, origin)| origin.topic_id.is_empty());
+        if is_announced && !self.target.metadata.topics.get(&name).is_some_and(|copy| self.is_own(copy)) {
+            return Decision::Report(TopicState::Pending);
+        }
+        origins.push(self.source.id.clone());
+        let copy = self.target.metadata.topics.get(&name).map(Arc::as_ref);
+        let mut claims = copy.into_iter().flat_map(|copy| self.target.origins(copy));
+        if let Some((other, _)) = claims.find(|(link, _)| *link != self.config.name) {
+            let message = format!(
+                "topic {name} on the target is the copy of link {other}, and a topic has one origin; exclude it from \
+                 one of the links, or delete it on the target"
+            );
+            return refuse(Reason::TopicHasAnotherOrigin, message);
+        }
+        let latest = if self.starts_at_end { topic.partitions.len() as i32 } else { 0 };
+        match self.mm2 {
+            Some(_) => self.renumbered(topic, &name, copy, Origin { origins, latest, ..Origin::default() }),
+            None => self.mirrored(topic, copy, Info { origins, latest, ..Info::default() }),
+        }
+    }
+
+    fn route(&self, topic: &Topic, copy: &Topic, copy_id: String, latest: i32) -> Decision {
+        let is_fenced =
+            self.source.marked(topic).mark.link.strip_suffix(FENCE_SUFFIX) == Some(&self.config.name);
+        let state = match self.config.settings.state_of(&topic.name) {
+            LinkState::FailedOver => return Decision::Report(TopicState::Pending),
+            // Otherwise a revert would leave both sides read-only.
+            _ if is_fenced && self.mm2.is_none() => LinkState::Promoted,
+            state => state,
+        };
+        Decision::Copy(Route {
+            source: topic.name.clone(),
+            source_id: topic.id,
+            target: copy.name.clone(),
+            target_id: copy.id,
+            copy_id,
+            partition_count: topic.partitions.len().min(copy.partitions.len()) as i32,
+            latest,
+            state,
+        })
+    }
+
+    /// Refuses a source that is not the one that the copy was made from.
+    fn changed(&self, topic: &Topic, cluster_id: &str, topic_id: &str) -> Option<Decision> {
+        // A cluster gets topic ids when it is upgraded to Kafka 2.8.
+        let has_ids = topic.id != Uuid::ZERO && topic_id != Uuid::ZERO.to_string();
+        let change = match () {
+            () if cluster_id != self.source.id => {
+                format!("cluster {cluster_id}, but the source is cluster {}", self.source.id)
+            }
+            () if has_ids && topic_id != topic.id.to_string() => {
+                format!(
+                    "a topic with id {topic_id}, but the source's topic was recreated with id {}",
+                    topic.id
+                )
+            }
+            () => return None,
+        };
+        let message = format!(
+            "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; delete \
+             the topic on the target to copy it afresh, or exclude it",
+            topic.name
+        );
+        Some(Decision::Refuse(of_topic(Reason::SourceChanged, &topic.name, message)))
+    }
+
+    /// Mode MirrorMaker2.
+    fn renumbered(&self, topic: &Topic, name: &str, copy: Option<&Topic>, new: Origin) -> Decision {
+        let new = Origin { source_topic: topic.name.clone(), source_topic_id: topic.id.to_string(), ..new };
+        let stored = self
+            .target
+            .origins
+            .of(name)
+            .find(|(link, _)| *link == self.config.name)
+            .map(|(_, origin)| origin);
+        match (copy, stored) {
+            (Some(copy), Some(stored)) if stored.topic_id == copy.id.to_string() => {
+                let cluster_id = stored.origins.last().map_or("", String::as_str);
+                let changed = self.changed(topic, cluster_id, &stored.source_topic_id);
+                changed.unwrap_or_else(|| self.route(topic, copy, stored.copy_id.clone(), stored.latest))
+            }
+            (_, Some(stored)) if stored.topic_id.is_empty() => {
+                Decision::Claim(Origin { latest: stored.latest, ..new })
+            }
+            _ => Decision::Claim(new),
+        }
+    }
+
+    /// Mode OffsetPreserving.
+    fn mirrored(&self, topic: &Topic, copy: Option<&Topic>, new: Info) -> Decision {
+        let (link, name) = (&self.config.name, &topic.name);
+        let desired = self.config.settings.state_of(name);
+        let upstream = self.source.info(topic);
+        let new = Info {
+            link: link.clone(),
+            source_cluster_id: self.source.id.clone(),
+            source_topic_id: topic.id.to_string(),
+            generation: upstream.as_ref().map_or(0, |info| info.generation).saturating_add(1),
+            ..new
+        };
+        let Some(copy) = copy else {
+            return if desired == LinkState::FailedOver {
+                Decision::Ignore
+            } else {
+                Decision::CreateMirror(new)
+            };
+        };
+        let (mark, info) = (self.target.marked(copy).mark, self.target.info(copy));
+        if mark.link.strip_suffix(STOPPING_SUFFIX) == Some(link) {
+            return Decision::FinishFailover;
+        }
+        if let Some(info) = info.as_ref().filter(|_| mark.link == *link) {
+            return self.changed(topic, &info.source_cluster_id, &info.source_topic_id).unwrap_or_else(
+                || match info.stage {
+                    Stage::Adopting => Decision::Verify(info.clone()),
+                    _ => self.route(topic, copy, format!("{}.{}", copy.id, info.generation), info.latest),
+                },
+            );
+        }
+        let reversed = upstream.filter(|upstream| {
+            upstream.has_switched()
+                && (&upstream.source_cluster_id, &upstream.source_topic_id)
+                    == (&self.target.id, &copy.id.to_string())
+                && upstream.generation > info.as_ref().map_or(0, |info| info.generation)
+        });
+        let adopt = |ends, is_reversal| {
+            let latest = if is_reversal { 0 } else { new.latest };
+            Decision::Adopt {
+                info: Info { stage: Stage::Adopting, ends, latest, ..new.clone() },
+                is_reversal,
+            }
+        };
+        match (reversed, info) {
+            (Some(upstream), _) if matches!(desired, LinkState::Mirroring | LinkState::Paused) => {
+                adopt(upstream.ends, true)
+            }
+            (_, Some(info))
+                if info.has_switched()
+                    && (info.link == *link || info.source_cluster_id == self.source.id) =>
+            {
+                Decision::Report(if info.stage == Stage::Promoted {
+                    TopicState::Promoted
+                } else {
+                    TopicState::FailedOver
+                })
+            }
+            _ if desired == LinkState::FailedOver => Decision::Ignore,
+            (None, None) if mark.link.is_empty() => adopt(Some(Ends::default()), false),
+            // A later link in the other direction was promoted; this one's work is done.
+            (Some(_), _) => Decision::Report(TopicState::Promoted),
+            _ => Decision::Refuse(exists(name)),
+        }
+    }
+}
+
+pub(super) fn exists(topic: &str) -> Problem {
+    let message = format!(
+        "topic {topic} exists on the target and is not a copy of the source's; delete it there, or exclude it from the link"
+    );
+    of_topic(Reason::TopicExists, topic, message)
+}

@@ -1,0 +1,290 @@
+//! Creates, adopts and grows the copies. Only the worker with rank 0 does this.
+
+use std::collections::BTreeMap;
+
+use api::mirror_worker::{Problem, Reason, Recopy, origins_topic};
+use client::{ClientError, CreateTopic, MirrorChange, MirrorMark, NewPartitions, OffsetSpec, Topic};
+use env::Env;
+use model::{ErrorCode, TopicPartition, Uuid};
+
+use super::decide::{Decision, Facts, exists};
+use super::origins::Origin;
+use crate::lag::offsets;
+use crate::link::Link;
+use crate::mark::{Ends, Info, Stage, digest};
+use crate::problem::{Side, of_topic};
+use crate::store::{append, first_partition, replication_factor};
+use crate::{configs, switch};
+
+/// The most topics and partitions in one request; a controller limits the records of a request.
+const CREATIONS_MAX: (usize, usize) = (100, 4000);
+
+/// What came of a round.
+#[derive(Default)]
+pub(super) struct Prepared {
+    pub(super) problems: Vec<Problem>,
+    pub(super) recopy: Option<Recopy>,
+    /// Whether the target was changed, so that the next round should follow at once.
+    pub(super) has_changed: bool,
+}
+
+impl Prepared {
+    fn note<T>(&mut self, topic: &str, action: &str, outcome: Result<T, ClientError>) -> Option<T> {
+        use ErrorCode::{InvalidPartitions, InvalidUpdateVersion, TopicAlreadyExists};
+        match outcome {
+            Ok(value) => {
+                self.has_changed = true;
+                return Some(value);
+            }
+            // The metadata was out of date.
+            Err(error)
+                if matches!(
+                    error.code(),
+                    Some(TopicAlreadyExists | InvalidUpdateVersion | InvalidPartitions)
+                ) => {}
+            Err(error) => {
+                let mut problem = Side::Target.failed(action, &error);
+                if error.to_string().contains(wire::MIRROR_LINK_CONFIG)
+                    || error.to_string().contains(wire::MIRROR_INFO_CONFIG)
+                {
+                    problem.reason = Reason::TargetUnsupported;
+                }
+                self.problems.push(Problem { topic: Some(topic.to_owned()), ..problem });
+            }
+        }
+        None
+    }
+}
+
+pub(super) async fn prepare<E: Env>(
+    link: &Link<E>,
+    facts: &Facts<'_>,
+    decisions: &[(&Topic, Decision)],
+) -> Prepared {
+    let mut prepared = Prepared::default();
+    let (mut creations, mut claims, mut changes, mut growths) =
+        (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut diverged = Vec::new();
+    for (topic, decision) in decisions {
+        let name = facts.target_name(&topic.name);
+        let copy = facts.target.metadata.topics.get(&name);
+        let marked = copy.map(|copy| facts.target.marked(copy));
+        match (decision, copy.zip(marked)) {
+            (Decision::CreateMirror(info), _) => creations.push((*topic, name, Some(info.mark(link.id())))),
+            (Decision::Claim(origin), copy) => {
+                claims.push((name.clone(), origin, copy.as_ref().map(|(copy, _)| copy.id)));
+                creations.extend(copy.is_none().then_some((*topic, name, None)));
+            }
+            (Decision::Copy(_), Some((copy, marked))) if copy.partitions.len() < topic.partitions.len() => {
+                let count = topic.partitions.len() as i32;
+                match link.keeps_offsets() {
+                    true => changes.push(MirrorChange {
+                        partition_count: Some(count),
+                        ..switch::change(&marked, marked.mark.clone())
+                    }),
+                    false => growths.push(NewPartitions { topic: name, count, assignments: None }),
+                }
+            }
+            (Decision::Adopt { info, is_reversal }, Some((copy, marked))) => {
+                match log_offsets(&link.target, copy, OffsetSpec::Latest).await {
+                    Ok(ends) if Some(Ends::of(&ends)) == info.ends => {
+                        changes.push(switch::change(&marked, info.mark(link.id())))
+                    }
+                    Ok(ends) if *is_reversal => diverged.push((*topic, copy, ends, info.ends)),
+                    Ok(_) => prepared.problems.push(exists(&name)),
+                    Err(error) => drop(prepared.note::<()>(&name, "list offsets", Err(error))),
+                }
+            }
+            (Decision::Verify(info), Some((_, marked))) => {
+                match switch::final_ends(&link.target, link.id(), &name).await {
+                    Ok(ends) if Some(Ends::of(&ends)) == info.ends => {
+                        tracing::info!(topic = name, "adopted the existing topic as a mirror");
+                        let info = Info { stage: Stage::Mirroring, ends: None, ..info.clone() };
+                        changes.push(switch::change(&marked, info.mark(link.id())));
+                    }
+                    // A producer was faster than the mark.
+                    Ok(_) => changes.push(switch::change(&marked, MirrorMark::default())),
+                    Err(error) => drop(prepared.note::<()>(&name, "find the log ends", Err(error))),
+                }
+            }
+            (Decision::FinishFailover, _) => {
+                prepared.note(
+                    &name,
+                    "complete the failover",
+                    switch::fail_over(&link.target, link.id(), |_| false).await,
+                );
+            }
+            _ => {}
+        }
+    }
+    if !changes.is_empty() {
+        for (name, outcome) in link.target.alter_mirror_topics(&changes).await {
+            prepared.note(&name, "change the mirror topic", outcome);
+        }
+    }
+    if !growths.is_empty() {
+        for (name, outcome) in link.target.create_partitions(&growths, false).await {
+            prepared.note(&name, "add partitions", outcome);
+        }
+    }
+    // Before the topic exists, so that a link in the other direction never takes it for a local one.
+    let is_announced = |name: &str| facts.target.origins.of(name).any(|(other, _)| other == link.id());
+    let announced = claims.iter().filter(|(name, _, id)| id.is_none() && !is_announced(name));
+    let announced: Vec<(String, Origin)> =
+        announced.map(|(name, origin, _)| (name.clone(), (*origin).clone())).collect();
+    if store_origins(link, announced, &mut prepared).await {
+        let created = create(link, creations, &mut prepared).await;
+        let mut origins = Vec::new();
+        for (name, origin, id) in claims {
+            let Some(id) = id.or(created.get(&name).copied()) else { continue };
+            let copy_id = if id == Uuid::ZERO { Uuid::from_random(|| link.env().random_u64()) } else { id };
+            origins.push((
+                name,
+                Origin { topic_id: id.to_string(), copy_id: copy_id.to_string(), ..origin.clone() },
+            ));
+        }
+        store_origins(link, origins, &mut prepared).await;
+    }
+    recopy(link, diverged, &mut prepared).await;
+    prepared
+}
+
+async fn log_offsets<E: Env>(
+    client: &client::Client<E>,
+    topic: &Topic,
+    spec: OffsetSpec,
+) -> Result<Vec<i64>, ClientError> {
+    let partitions: Vec<TopicPartition> =
+        topic.partitions.iter().map(|partition| TopicPartition::new(&topic.name, partition.index)).collect();
+    offsets(client, &partitions, spec).await.into_values().collect()
+}
+
+async fn store_origins<E: Env>(
+    link: &Link<E>,
+    origins: Vec<(String, Origin)>,
+    prepared: &mut Prepared,
+) -> bool {
+    let Some((_, first)) = origins.first() else { return true };
+    let record = |(name, origin): &(String, Origin)| {
+        (name.clone().into_bytes(), serde_json::to_vec(origin).unwrap_or_default())
+    };
+    let records: Vec<_> = origins.iter().map(record).collect();
+    let stored = append(&link.target, &first_partition(&origins_topic(link.id())), &records).await;
+    prepared.note(&first.source_topic, "write to the topic of origins", stored).is_some()
+}
+
+/// Creates copies, and returns their ids.
+async fn create<E: Env>(
+    link: &Link<E>,
+    mut creations: Vec<(&Topic, String, Option<MirrorMark>)>,
+    prepared: &mut Prepared,
+) -> BTreeMap<String, Uuid> {
+    let mut ids = BTreeMap::new();
+    let mut rest = &mut creations[..];
+    while !rest.is_empty() {
+        let mut partitions = 0;
+        let fits = rest.iter().take(CREATIONS_MAX.0).take_while(|(topic, ..)| {
+            partitions += topic.partitions.len();
+            partitions <= CREATIONS_MAX.1
+        });
+        let (chunk, later) = rest.split_at_mut(fits.count().max(1));
+        rest = later;
+        let names: Vec<String> = chunk.iter().map(|(topic, ..)| topic.name.clone()).collect();
+        let mut configs = configs::initial(link, &names).await;
+        let factor = replication_factor(&link.target, &chunk[0].1).await;
+        let (mut topics, mut sources) = (Vec::new(), BTreeMap::new());
+        for (topic, name, mark) in chunk {
+            let mut configs = match configs.remove(&topic.name) {
+                Some(Ok(configs)) => configs,
+                other => {
+                    prepared.problems.extend(other.and_then(Result::err));
+                    continue;
+                }
+            };
+            if let Some(MirrorMark { link, info }) = mark.take() {
+                configs.extend([
+                    (wire::MIRROR_LINK_CONFIG.to_owned(), link),
+                    (wire::MIRROR_INFO_CONFIG.to_owned(), info),
+                ]);
+            }
+            sources.insert(name.clone(), topic.name.as_str());
+            topics.push(CreateTopic {
+                name: name.clone(),
+                partition_count: Some(topic.partitions.len() as i32),
+                replication_factor: factor(replicas(topic)),
+                assignments: Vec::new(),
+                configs,
+            });
+        }
+        for (name, created) in link.target.create_topics(&topics, false).await {
+            let source = sources.get(&name).copied().unwrap_or(&name);
+            if let Some(created) = prepared.note(source, "create the topic", created) {
+                tracing::info!(topic = name, source, "created a copy");
+                ids.insert(name, created.id);
+            }
+        }
+    }
+    ids
+}
+
+/// A topic's replication factor; a reassignment adds replicas for a while.
+pub(super) fn replicas(topic: &Topic) -> usize {
+    topic.partitions.iter().map(|partition| partition.replicas.len()).min().unwrap_or(1)
+}
+
+type Diverged<'a> = (&'a Topic, &'a std::sync::Arc<Topic>, Vec<i64>, Option<Ends>);
+
+/// Reports diverged topics with the records that a new copy loses, and deletes them if exactly that was approved.
+async fn recopy<E: Env>(link: &Link<E>, diverged: Vec<Diverged<'_>>, prepared: &mut Prepared) {
+    let (mut recopy, mut contents) = (Recopy::default(), String::new());
+    for (topic, copy, ends, at_switch) in diverged {
+        let own = log_offsets(&link.target, copy, OffsetSpec::Earliest)
+            .await
+            .map_err(|error| (Side::Target, error));
+        let upstream = log_offsets(&link.source, topic, OffsetSpec::Earliest)
+            .await
+            .map_err(|error| (Side::Source, error));
+        let (starts, source_starts) = match own.and_then(|own| Ok((own, upstream?))) {
+            Ok(starts) => starts,
+            Err((side, error)) => return prepared.problems.push(side.failed("list offsets", &error)),
+        };
+        let total = Ends::of(&ends).sum;
+        let present = total.saturating_sub(Ends::of(&starts).sum);
+        // Records that the source has deleted, or never had, do not come back either.
+        let older = starts
+            .iter()
+            .zip(&ends)
+            .zip(&source_starts)
+            .map(|((start, end), source)| (*source.min(end) - start).max(0));
+        let newer = total.saturating_sub(at_switch.map_or(0, |ends| ends.sum));
+        recopy.topics.insert(copy.name.clone(), (newer + older.sum::<i64>().unsigned_abs()).min(present));
+        contents.push_str(&format!("{}:{ends:?};", copy.id));
+    }
+    if recopy.topics.is_empty() {
+        return;
+    }
+    recopy.records_lost = recopy.topics.values().sum();
+    recopy.approval = format!("lose-{}-{:08x}", recopy.records_lost, digest(&contents) as u32);
+    if link.config.approval.as_ref() == Some(&recopy.approval) {
+        let names: Vec<String> = recopy.topics.keys().cloned().collect();
+        for (name, outcome) in link.target.delete_topics(&names).await {
+            if prepared.note(&name, "delete the diverged topic", outcome).is_some() {
+                tracing::warn!(
+                    topic = name,
+                    records_lost = recopy.topics[&name],
+                    "deleted a diverged topic, as approved"
+                );
+            }
+        }
+        return;
+    }
+    for (name, lost) in &recopy.topics {
+        let message = format!(
+            "topic {name} on the target has diverged: {lost} of its records are not on the source. Stop its writers and \
+             save what you need; then approve '{}' to delete it and copy it afresh",
+            recopy.approval
+        );
+        prepared.problems.push(of_topic(Reason::Diverged, name, message));
+    }
+    prepared.recopy = Some(recopy);
+}

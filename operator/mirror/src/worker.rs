@@ -1,0 +1,273 @@
+//! A worker's life: it joins the link's group, and runs everything else for one generation at a time.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use api::kafka_mirror_link::LinkState;
+use api::mirror_worker::{Problem, Reason, Report, TopicReport, WorkerConfig, origins_topic, state_topic};
+use client::{Client, ClientError, Rank, RankedMember};
+use env::Env;
+use futures::FutureExt;
+use futures::future::{BoxFuture, join_all};
+use model::ErrorCode;
+use tokio::sync::watch;
+
+use crate::filters::Filters;
+use crate::link::{Link, Session};
+use crate::monitor::{Monitor, State};
+use crate::problem::{Side, of_link};
+use crate::store::{REPORT_PREFIX, Store, ensure_topic};
+use crate::{acls, configs, copier, groups, lag, mm2, switch, topics};
+
+const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
+const RETRY: Duration = Duration::from_secs(1);
+const STORE_INTERVAL: Duration = Duration::from_secs(2);
+/// How long the end of a generation waits for writes in flight, and again for storing the progress.
+const DRAIN_LIMIT: Duration = Duration::from_secs(4);
+
+/// Runs a worker until `stop` completes; it then stores its progress and leaves the group. Failures are reported through
+/// `monitor` and retried.
+pub async fn run<E: Env>(
+    source: Client<E>,
+    target: Client<E>,
+    config: WorkerConfig,
+    monitor: Monitor,
+    stop: impl Future<Output = ()>,
+) {
+    let env = target.env().clone();
+    *monitor.lock() = State::default();
+    monitor.lock().clock = Some(Box::new(move || env.wall_clock()));
+    monitor.lock().base =
+        Report { link: config.name.clone(), revision: config.revision.clone(), ..Report::default() };
+    let filters = match config.violations().pop().map_or_else(|| Filters::new(&config.settings), Err) {
+        Ok(filters) => filters,
+        Err(violation) => {
+            monitor.set("config", vec![of_link(Reason::InvalidConfig, violation.to_string())], Vec::new());
+            return stop.await;
+        }
+    };
+    let member =
+        RankedMember::new(target.clone(), state_topic(&config.name), "ottla-mirror", SESSION_TIMEOUT);
+    let link = Link { source, target, mm2: config.mirror_maker2_names(), config, filters, monitor, member };
+    let (stopping, is_stopping) = watch::channel(false);
+    let mut work = take_part(&link, is_stopping).boxed();
+    tokio::select! {
+        biased;
+        () = stop => {}
+        () = fail_over(&link).boxed() => {}
+        () = &mut work => {}
+    }
+    stopping.send_replace(true);
+    work.await;
+    if let Some(Err(error)) = env::timeout(link.env(), RETRY, link.member.leave().boxed()).await {
+        tracing::info!(%error, "failed to leave the group; other workers take over after the session timeout");
+    }
+}
+
+/// Fails over what the file asks for, whatever the state of the group and the source.
+async fn fail_over<E: Env>(link: &Link<E>) {
+    let settings = &link.config.settings;
+    while settings.wants(LinkState::FailedOver) {
+        let selects = |topic: &str| settings.state_of(topic) == LinkState::FailedOver;
+        let outcome = switch::fail_over(&link.target, link.id(), selects).await;
+        link.monitor
+            .set_outcome("failover", outcome.map_err(|error| Side::Target.failed("fail over", &error)));
+        if settings.state == LinkState::FailedOver
+            && let Ok(topics) = switch::switched_topics(&link.target, link.id()).await
+        {
+            let report = |(name, state): (String, _)| {
+                (name.clone(), TopicReport { target: name, state, ..Default::default() })
+            };
+            let mut state = link.monitor.lock();
+            state.base.topics = topics.into_iter().map(report).collect();
+            (state.base.workers, state.is_discovered, state.is_measured) = (1, true, true);
+        }
+        link.env().sleep(STORE_INTERVAL).await;
+    }
+    std::future::pending().await
+}
+
+async fn raised(flag: &mut watch::Receiver<bool>) {
+    // The sender outlives every receiver.
+    let _ = flag.wait_for(|is_raised| *is_raised).await;
+}
+
+async fn take_part<E: Env>(link: &Link<E>, mut is_stopping: watch::Receiver<bool>) {
+    // The stored report then keeps the last known lag.
+    if link.config.settings.state == LinkState::FailedOver {
+        return raised(&mut is_stopping).await;
+    }
+    let mut failures = 0;
+    loop {
+        let joined = tokio::select! {
+            biased;
+            () = raised(&mut is_stopping) => return,
+            joined = async {
+                link.env().sleep(RETRY / 10 * failures.min(10)).await;
+                join(link).await
+            }.boxed() => joined,
+        };
+        match joined {
+            Ok(session) => {
+                failures = 0;
+                link.monitor.set_outcome("group", Ok(()));
+                run_generation(&session, &mut is_stopping).await;
+                link.monitor.lock().end_generation();
+            }
+            Err((action, error)) => {
+                use ErrorCode::{CoordinatorLoadInProgress, CoordinatorNotAvailable, NotCoordinator};
+                failures += 1;
+                let is_expected = is_rebalance(&error)
+                    || matches!(
+                        error.code(),
+                        Some(CoordinatorNotAvailable | CoordinatorLoadInProgress | NotCoordinator)
+                    );
+                if !is_expected || failures > 15 {
+                    link.monitor.set_outcome::<()>("group", Err(Side::Target.failed(action, &error)));
+                }
+            }
+        }
+    }
+}
+
+fn is_rebalance(error: &ClientError) -> bool {
+    use ErrorCode::{IllegalGeneration, RebalanceInProgress, UnknownMemberId};
+    matches!(error.code(), Some(RebalanceInProgress | IllegalGeneration | UnknownMemberId))
+}
+
+async fn join<E: Env>(link: &Link<E>) -> Result<Session<'_, E>, (&'static str, ClientError)> {
+    let during = |action| move |error| (action, error);
+    link.target.refresh().await.map_err(during("connect to a broker"))?;
+    if link.keeps_offsets() {
+        link.target.describe_mirror_topics().await.map_err(during("list the mirror topics"))?;
+    } else {
+        ensure_topic(&link.target, &origins_topic(link.id()))
+            .await
+            .map_err(during("create the topic of origins"))?;
+    }
+    ensure_topic(&link.target, &state_topic(link.id())).await.map_err(during("create the state topic"))?;
+    let rank = link.member.join().await.map_err(during("join the workers' group"))?;
+    let store = tokio::select! {
+        biased;
+        store = Store::claim(&link.target, link.id()).boxed() => store.map_err(during("read the state topic"))?,
+        error = heartbeat(link, rank).boxed() => return Err(("stay in the workers' group", error)),
+    };
+    // Only a claim that was written within the generation is ordered correctly against those of later owners.
+    link.member.heartbeat(rank).await.map_err(during("stay in the workers' group"))?;
+    let (routes, group_sync, flushing, mm2_state) = Default::default();
+    Ok(Session { link, rank, store, routes, group_sync, flushing, mm2_state })
+}
+
+/// Sends heartbeats until the generation is over, and returns why.
+async fn heartbeat<E: Env>(link: &Link<E>, rank: Rank) -> ClientError {
+    let mut confirmed_at = link.env().now();
+    loop {
+        link.env().sleep(HEARTBEAT_INTERVAL).await;
+        match link.member.heartbeat(rank).await {
+            Ok(()) => confirmed_at = link.env().now(),
+            Err(error) if is_rebalance(&error) => return error,
+            Err(error) if link.env().now().saturating_since(confirmed_at) > SESSION_TIMEOUT => return error,
+            Err(error) => tracing::debug!(%error, "failed to send a heartbeat; retrying"),
+        }
+    }
+}
+
+async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watch::Receiver<bool>) {
+    let (link, rank) = (session.link, session.rank);
+    tracing::info!(
+        generation = rank.generation,
+        rank = rank.index,
+        workers = rank.count,
+        "joined the link's group"
+    );
+    {
+        let mut state = link.monitor.lock();
+        (state.base.generation, state.base.rank, state.base.workers) =
+            (rank.generation, rank.index, rank.count);
+        state.partitions.retain(|partition, _| session.owns(partition));
+    }
+    let (draining, is_draining) = watch::channel(false);
+    let mut copying = pin!(copier::run(session, is_draining).boxed());
+    let mut activities: Vec<BoxFuture<'_, ()>> =
+        vec![topics::run(session).boxed(), lag::run(session).boxed(), groups::run(session).boxed()];
+    if session.leads() {
+        activities.extend([
+            configs::run(session).boxed(),
+            acls::run(session).boxed(),
+            mm2::heartbeats(session).boxed(),
+        ]);
+    }
+    // Each is polled only when it was woken, and not whenever the copier is.
+    let activities: futures::stream::FuturesUnordered<_> = activities.into_iter().collect();
+    let ended = tokio::select! {
+        biased;
+        () = raised(is_stopping) => None,
+        error = heartbeat(link, rank).boxed() => Some(error),
+        error = keep_stored(session).boxed() => Some(error),
+        _ = futures::StreamExt::count(activities) => None,
+        () = &mut copying => None,
+    };
+    if let Some(error) = ended {
+        tracing::info!(%error, "the generation has ended; joining the link's group again");
+    }
+    draining.send_replace(true);
+    env::timeout(link.env(), DRAIN_LIMIT, copying).await;
+    if !matches!(env::timeout(link.env(), DRAIN_LIMIT, flush(session).boxed()).await, Some(Ok(()))) {
+        tracing::warn!(
+            "failed to store the final progress on the target; the next worker starts from the stored one"
+        );
+    }
+}
+
+/// Stores the progress and the report at intervals. It ends if the state topic is gone.
+async fn keep_stored<E: Env>(session: &Session<'_, E>) -> ClientError {
+    let link = session.link;
+    let mut was_failing = false;
+    loop {
+        let report = link.monitor.report();
+        let record = session.store.record(format!("{REPORT_PREFIX}{}", session.rank.index), &report);
+        let is_worth_storing = report.is_current || !report.problems.is_empty();
+        let records = Vec::from_iter(is_worth_storing.then_some(record));
+        let stored = join_all([flush(session).boxed(), session.store.put(&records).boxed()]).await;
+        let outcome: Result<(), Problem> = match stored.into_iter().collect() {
+            Err::<(), ClientError>(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => {
+                return error;
+            }
+            stored => stored.map_err(|error| Side::Target.failed("write to the state topic", &error)),
+        };
+        let is_lasting = std::mem::replace(&mut was_failing, outcome.is_err());
+        link.monitor.set_outcome("store", if is_lasting { outcome } else { Ok(()) });
+        // A report grows with the topics.
+        let interval = STORE_INTERVAL + Duration::from_millis(4 * report.topics.len() as u64);
+        link.env().sleep(if is_worth_storing { interval } else { RETRY / 4 }).await;
+    }
+}
+
+/// Stores the progress of the partitions that have changed, and publishes it in MirrorMaker 2's topics.
+pub(crate) async fn flush<E: Env>(session: &Session<'_, E>) -> Result<(), ClientError> {
+    let _one_at_a_time = session.flushing.lock().await;
+    let (mut records, mut changed) = (Vec::new(), Vec::new());
+    for (at, partition) in
+        session.link.monitor.lock().partitions.iter().filter(|(_, partition)| partition.is_dirty)
+    {
+        if let Some(progress) = &partition.progress {
+            records.push(copier::progress_record(session, &partition.route, at, progress));
+            changed.push(mm2::Copied {
+                partition: at.clone(),
+                next: progress.next,
+                last: progress.map.last_record(),
+            });
+        }
+    }
+    session.store.put(&records).await?;
+    for copied in &changed {
+        let mut state = session.link.monitor.lock();
+        if let Some(partition) = state.partitions.get_mut(&copied.partition) {
+            let now = partition.progress.as_ref().map(|progress| (progress.next, progress.map.last_record()));
+            partition.is_dirty = !session.link.keeps_offsets() && now != Some((copied.next, copied.last));
+        }
+    }
+    mm2::publish(session, changed).await;
+    Ok(())
+}

@@ -1,0 +1,246 @@
+//! A simulated cluster, and what its applications and administrators do.
+
+use std::ops::Range;
+use std::path::Path;
+
+use client::{
+    AlterConfig, AlterConfigOp, Client, ClientConfig, ClientError, ConfigResource, CreateTopic, Fetcher,
+    FetcherConfig, IsolationLevel, OffsetCommit, OffsetSpec, Producer, ProducerConfig, ProducerRecord,
+};
+use model::{NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
+use node::{ListenerConfig, ListenerRole, Node, NodeConfig, SecurityProtocol};
+use security::acl::AuthorizerConfig;
+use sim::{Host, SimEnv, World};
+use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
+
+use crate::{LIMIT, SECOND};
+
+pub const LOG_DIR: &str = "/data";
+
+/// A record as a consumer sees it. Its value is a number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Row {
+    pub offset: i64,
+    pub timestamp: i64,
+    pub number: u64,
+}
+
+pub struct Cluster {
+    pub world: World,
+    pub name: &'static str,
+    pub hosts: Vec<Host>,
+    pub client: Client<SimEnv>,
+}
+
+pub fn at(topic: &str, partition: i32) -> TopicPartition {
+    TopicPartition::new(topic, PartitionIndex(partition))
+}
+
+/// A record whose value is `number`, padded to `size_bytes`.
+pub fn record(topic: &str, partition: i32, number: u64, size_bytes: usize) -> ProducerRecord {
+    let mut value = number.to_string().into_bytes();
+    value.resize(size_bytes.max(value.len()), b' ');
+    ProducerRecord {
+        topic: topic.to_owned(),
+        partition: Some(PartitionIndex(partition)),
+        key: Some(number.to_string().into()),
+        value: Some(value.into()),
+        ..ProducerRecord::default()
+    }
+}
+
+impl Cluster {
+    /// Starts `size` nodes that are brokers and controllers.
+    pub async fn start(world: &World, name: &'static str, size: i32) -> Self {
+        let hosts: Vec<Host> = (1..=size).map(|id| world.host(&format!("{name}-{id}"))).collect();
+        let controller = |id: i32| InitialController {
+            node_id: NodeId(id),
+            directory_id: Uuid([id as u8; 16]),
+            endpoint: ControllerEndpoint {
+                listener: "CONTROLLER".to_owned(),
+                host: format!("{name}-{id}"),
+                port: 9093,
+            },
+        };
+        let bootstrap = hosts.iter().map(|host| format!("{}:9092", host.name())).collect();
+        let config = ClientConfig { bootstrap, ..ClientConfig::default() };
+        let client = Client::new(world.host("applications").boot(), config).unwrap();
+        let cluster = Self { world: world.clone(), name, hosts, client };
+        for (index, host) in cluster.hosts.iter().enumerate() {
+            let format = Format {
+                cluster_id: Uuid([name.as_bytes()[0]; 16]).to_string(),
+                node_id: NodeId(index as i32 + 1),
+                log_dirs: vec![LOG_DIR.into()],
+                metadata_log_dir: Path::new(LOG_DIR).to_owned(),
+                feature_levels: [("eligible.leader.replicas.version", 1), ("metadata.version", 30)]
+                    .map(|(name, level)| (name.to_owned(), level))
+                    .into(),
+                controllers: InitialControllers::Listed((1..=size).map(controller).collect()),
+                ignore_formatted: false,
+            };
+            format.run(&host.boot()).await.unwrap();
+            cluster.start_node(index);
+        }
+        while cluster.client.refresh().await.map_or(0, |metadata| metadata.brokers.len()) < size as usize {
+            world.sleep(SECOND / 10).await;
+        }
+        cluster
+    }
+
+    pub fn start_node(&self, index: usize) {
+        let (host, size) = (&self.hosts[index], self.hosts.len() as i16);
+        let listener = |name: &str, role, port| ListenerConfig {
+            name: name.to_owned(),
+            role,
+            security_protocol: SecurityProtocol::Plaintext,
+            host: String::new(),
+            port,
+            advertised_host: host.name(),
+            advertised_port: port,
+        };
+        let mut config = NodeConfig {
+            listeners: vec![
+                listener("PLAINTEXT", ListenerRole::Broker, 9092),
+                listener("CONTROLLER", ListenerRole::Controller, 9093),
+            ],
+            auto_create_topics: false,
+            replication_factor_default: size,
+            offsets_topic_partition_count: 2,
+            offsets_topic_replication_factor: size,
+            ..NodeConfig::new(NodeId(index as i32 + 1), LOG_DIR.into())
+        };
+        for (key, value) in [("default.replication.factor", size), ("min.insync.replicas", size.min(2))] {
+            config.static_config.insert(key.to_owned(), value.to_string());
+        }
+        // ACLs can be stored, and restrict none of the tests' clients.
+        let super_users = [security::Principal::user("ANONYMOUS")].into();
+        config.security.authorizer = Some(AuthorizerConfig { super_users, ..AuthorizerConfig::default() });
+        host.start(|env| async move {
+            let node = Node::start(env, config).await.unwrap();
+            panic!("{}", node.failed().await);
+        });
+    }
+
+    pub fn kill(&self) {
+        self.hosts.iter().for_each(Host::kill);
+    }
+
+    pub fn start_again(&self) {
+        (0..self.hosts.len()).for_each(|index| self.start_node(index));
+    }
+
+    pub async fn create(&self, topic: &str, partition_count: i32, configs: &[(&str, &str)]) {
+        let topic = CreateTopic {
+            name: topic.to_owned(),
+            partition_count: Some(partition_count),
+            configs: configs.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect(),
+            ..CreateTopic::default()
+        };
+        self.client.create_topics(&[topic], false).await.remove(0).1.unwrap();
+    }
+
+    /// The partition count of each topic.
+    pub async fn topics(&self) -> std::collections::BTreeMap<String, usize> {
+        let metadata = self.client.all_topics().await.unwrap();
+        metadata.topics.iter().map(|(name, topic)| (name.to_string(), topic.partitions.len())).collect()
+    }
+
+    pub async fn config(&self, topic: &str, key: &str) -> Option<String> {
+        let mut described = self.client.describe_configs(&[ConfigResource::topic(topic)], None, false).await;
+        described.remove(0).1.ok()?.into_iter().find(|entry| entry.name == key)?.value
+    }
+
+    /// Sets a topic config, or with `None` removes it.
+    pub async fn set_config(&self, topic: &str, key: &str, value: Option<&str>) {
+        let op = if value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
+        let change = AlterConfig { name: key.to_owned(), op, value: value.map(str::to_owned) };
+        let changes = [(ConfigResource::topic(topic), vec![change])].into();
+        self.client.incremental_alter_configs(&changes, false).await.remove(0).1.unwrap();
+    }
+
+    /// Sends records with a new idempotent producer.
+    pub async fn send(&self, records: impl Iterator<Item = ProducerRecord>) -> Result<(), ClientError> {
+        let config = ProducerConfig { request_bytes_max: 8 << 20, ..ProducerConfig::default() };
+        let producer = Producer::new(self.client.clone(), config);
+        let mut deliveries = Vec::new();
+        for record in records {
+            deliveries.push(producer.send(record).await?);
+        }
+        for delivery in deliveries {
+            delivery.wait().await?;
+        }
+        Ok(())
+    }
+
+    pub async fn try_write(
+        &self,
+        topic: &str,
+        partition: i32,
+        numbers: Range<u64>,
+    ) -> Result<(), ClientError> {
+        self.send(numbers.map(|number| record(topic, partition, number, 0))).await
+    }
+
+    pub async fn write(&self, topic: &str, partition: i32, numbers: Range<u64>) {
+        self.try_write(topic, partition, numbers).await.unwrap();
+    }
+
+    pub async fn delete_records(&self, topic: &str, partition: i32, before: i64) {
+        let before = [(at(topic, partition), Some(Offset(before)))].into();
+        self.client.delete_records(&before).await.remove(0).1.unwrap();
+    }
+
+    /// The log start offset and the high watermark; `None` if the partition does not exist or is unavailable.
+    pub async fn offsets(&self, topic: &str, partition: i32) -> Option<Range<i64>> {
+        self.client.all_topics().await.ok()?.topics.get(topic)?.partition(PartitionIndex(partition))?;
+        let list = async |spec| {
+            let wanted = [(at(topic, partition), spec)].into();
+            let mut listed = self.client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+            Some(listed.remove(0).1.ok()?.offset?.0)
+        };
+        Some(list(OffsetSpec::Earliest).await?..list(OffsetSpec::Latest).await?)
+    }
+
+    /// All records of a partition; none if it does not exist.
+    pub async fn read(&self, topic: &str, partition: i32) -> Vec<Row> {
+        let Some(offsets) = self.offsets(topic, partition).await else { return Vec::new() };
+        let (at, mut rows) = (at(topic, partition), Vec::new());
+        let mut fetcher = Fetcher::new(self.client.clone(), FetcherConfig::default());
+        fetcher.assign(at.clone(), Offset(offsets.start));
+        let deadline = self.world.now() + LIMIT;
+        while fetcher.position(&at) < Some(Offset(offsets.end)) {
+            let fetched = fetcher.poll(SECOND).await;
+            assert!(self.world.now() < deadline, "{at} cannot be read: {:?}", fetched.errors);
+            if !fetched.errors.is_empty() {
+                break;
+            }
+            for record in fetched.partitions.iter().flat_map(|partition| partition.records()) {
+                let record = record.unwrap();
+                let number = str::from_utf8(&record.value.unwrap()).unwrap().trim_end().parse().unwrap();
+                rows.push(Row { offset: record.offset.0, timestamp: record.timestamp.0, number });
+            }
+        }
+        rows
+    }
+
+    pub async fn numbers(&self, topic: &str, partition: i32) -> Vec<u64> {
+        self.read(topic, partition).await.iter().map(|row| row.number).collect()
+    }
+
+    pub async fn try_commit(&self, group: &str, at: TopicPartition, offset: i64) -> Result<(), ClientError> {
+        self.client
+            .commit_offsets(group, &[(at, OffsetCommit::from(Offset(offset)))].into())
+            .await
+            .remove(0)
+            .1
+    }
+
+    pub async fn commit(&self, group: &str, topic: &str, partition: i32, offset: i64) {
+        self.try_commit(group, at(topic, partition), offset).await.unwrap();
+    }
+
+    pub async fn committed(&self, group: &str, topic: &str, partition: i32) -> Option<i64> {
+        let offsets = self.client.fetch_offsets(group, None).await.ok()?;
+        offsets.get(&at(topic, partition)).map(|commit| commit.offset.0)
+    }
+}

@@ -1,0 +1,286 @@
+//! Two clusters and three workers, under load and random faults.
+//!
+//! The source's final log is the truth. The copy must lose, duplicate and reorder none of it (mode MirrorMaker2 may
+//! duplicate), and no offset that a group ever had on the target may skip a record.
+//!
+//! `OTTLA_LINK_SEEDS` selects the seeds: a count, or a range such as `17..18`.
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use api::mirror_worker::TopicState;
+use client::{ElectionType, Producer, ProducerConfig};
+use model::ErrorCode;
+use serde_json::json;
+
+use crate::cluster::{Row, at, record};
+use crate::link::Link;
+use crate::*;
+
+const PARTITIONS: usize = 4;
+const WORKERS: usize = 3;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Ending {
+    CatchUp,
+    Promotion,
+    Failover,
+}
+
+/// A group's offset on the target, and its highest offset on the source at that time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Position {
+    partition: usize,
+    target: i64,
+    source: i64,
+}
+
+/// The applications on the source, and an observer of the target.
+struct Workload<'a> {
+    a: &'a Cluster,
+    b: &'a Cluster,
+    copy: String,
+    is_writing: Cell<bool>,
+    is_consuming: Cell<bool>,
+    /// The numbers that each partition has acknowledged, by offset.
+    acknowledged: RefCell<[BTreeMap<i64, u64>; PARTITIONS]>,
+    /// The last offset that the group has tried to commit in each partition.
+    commits: RefCell<[i64; PARTITIONS]>,
+    positions: RefCell<BTreeSet<Position>>,
+}
+
+impl Workload<'_> {
+    async fn pause(&self, range: Range<Duration>) {
+        self.a.world.sleep(self.a.world.random(|rng| rng.duration(range))).await;
+    }
+
+    async fn produce(&self, partition: usize) {
+        let producer = Producer::new(self.a.client.clone(), ProducerConfig::default());
+        let mut numbers = 0..;
+        while self.is_writing.get() {
+            let mut deliveries = Vec::new();
+            for number in numbers.by_ref().take(self.a.world.random(|rng| rng.range(1..6)) as usize) {
+                let Ok(delivery) = producer.send(record(TOPIC, partition as i32, number, 0)).await else {
+                    return;
+                };
+                deliveries.push((number, delivery));
+            }
+            for (number, delivery) in deliveries {
+                match delivery.wait().await {
+                    Ok(delivered) => self.acknowledged.borrow_mut()[partition]
+                        .extend(delivered.offset.map(|at| (at.0, number))),
+                    Err(error) if error.code() == Some(ErrorCode::PolicyViolation) => return,
+                    Err(_) => {}
+                }
+            }
+            self.pause(SECOND / 100..SECOND).await;
+        }
+    }
+
+    async fn consume(&self) {
+        while self.is_consuming.get() {
+            let partition = self.a.world.random(|rng| rng.below(PARTITIONS as u64)) as usize;
+            let end =
+                self.acknowledged.borrow()[partition].last_key_value().map_or(0, |(offset, _)| offset + 1);
+            let behind = self.a.world.random(|rng| rng.below(10)) as i64;
+            let offset = (end - behind).max(self.commits.borrow()[partition]);
+            self.commits.borrow_mut()[partition] = offset;
+            while self.a.try_commit(GROUP, at(TOPIC, partition as i32), offset).await.is_err() {
+                self.pause(SECOND / 10..SECOND).await;
+            }
+            self.pause(SECOND / 10..SECOND).await;
+        }
+    }
+
+    async fn observe(&self) {
+        while self.is_writing.get() {
+            for (at, commit) in self.b.client.fetch_offsets(GROUP, None).await.unwrap_or_default() {
+                let (partition, target) = (at.partition.0 as usize, commit.offset.0);
+                let position = Position { partition, target, source: self.commits.borrow()[partition] };
+                let is_new = self.positions.borrow_mut().insert(position);
+                if is_new && let Some(offsets) = self.b.offsets(&self.copy, at.partition.0).await {
+                    assert!(target <= offsets.end, "{position:?} is past the copy, {offsets:?}");
+                }
+            }
+            self.pause(SECOND..2 * SECOND).await;
+        }
+    }
+
+    /// Injects one fault, and ends it.
+    async fn inject(&self, link: &mut Link) {
+        let world = &self.a.world;
+        let below = |bound: usize| world.random(|rng| rng.below(bound as u64)) as usize;
+        let (cluster, node, worker) = ([self.a, self.b][below(2)], below(self.a.hosts.len()), below(WORKERS));
+        let host = link.workers[worker].host.clone();
+        let lasts = self.pause(SECOND / 10..[2, 12, 30][below(3)] * SECOND);
+        let fault = below(8);
+        tracing::info!(fault, cluster = cluster.name, node, worker, "injecting a fault");
+        match fault {
+            0 => {
+                if below(2) == 0 {
+                    host.kill()
+                } else {
+                    host.lose_power()
+                }
+                lasts.await;
+                link.replace(worker);
+            }
+            1 => {
+                host.pause();
+                lasts.await;
+                host.resume();
+            }
+            2 => {
+                cluster.hosts[node].kill();
+                lasts.await;
+                cluster.start_node(node);
+            }
+            3 => {
+                cluster.hosts.iter().for_each(|broker| world.partition(&host, broker));
+                lasts.await;
+            }
+            4 => {
+                // The worker's requests arrive, and the responses do not.
+                world.partition_one_way(&cluster.hosts[node], &host);
+                lasts.await;
+                host.reset_connections();
+            }
+            5 => {
+                let others = cluster.hosts.iter().enumerate().filter(|(index, _)| *index != node);
+                others.for_each(|(_, other)| world.partition(&cluster.hosts[node], other));
+                lasts.await;
+            }
+            6 => {
+                link.workers[worker].terminate();
+                lasts.await;
+                link.replace(worker);
+            }
+            // Fails for partitions whose preferred replica is not in sync.
+            _ => drop(cluster.client.elect_leaders(ElectionType::Preferred, None).await),
+        }
+        world.heal();
+        self.pause(SECOND / 10..5 * SECOND).await;
+    }
+
+    fn check_positions(&self, partition: usize, source: &[Row], copy: &[Row]) {
+        let last_offsets: BTreeMap<u64, i64> = copy.iter().map(|row| (row.number, row.offset)).collect();
+        for position in self.positions.borrow().iter().filter(|position| position.partition == partition) {
+            let mut unread = source.iter().filter(|row| row.offset >= position.source);
+            let skipped =
+                unread.find(|row| last_offsets.get(&row.number).is_some_and(|last| *last < position.target));
+            assert_eq!(skipped, None, "the group skips a record at {position:?}");
+        }
+    }
+}
+
+/// The numbers and timestamps of the records, without repetitions.
+fn first_copies(rows: &[Row]) -> Vec<(u64, i64)> {
+    let mut seen = BTreeSet::new();
+    rows.iter().filter(|row| seen.insert(row.number)).map(|row| (row.number, row.timestamp)).collect()
+}
+
+async fn run(a: &Cluster, b: &Cluster, mode: &str, ending: Ending) {
+    a.create(TOPIC, PARTITIONS as i32, &[]).await;
+    let mut link = Link::start(a, b, mode, json!({"groups": {"intervalSeconds": 1}}));
+    (1..WORKERS).for_each(|_| link.add_worker());
+    let workload = Workload {
+        a,
+        b,
+        copy: link.copy(TOPIC),
+        is_writing: Cell::new(true),
+        is_consuming: Cell::new(true),
+        acknowledged: RefCell::default(),
+        commits: RefCell::default(),
+        positions: RefCell::default(),
+    };
+    let is_consumer_stopped = Cell::new(false);
+    let consumer = async {
+        workload.consume().await;
+        is_consumer_stopped.set(true);
+    };
+    let operations = async {
+        for _ in 0..if a.hosts.len() == 1 { 12 } else { 5 } {
+            workload.inject(&mut link).await;
+        }
+        workload.is_consuming.set(false);
+        link.until("the consumer stops", async || is_consumer_stopped.get()).await;
+        match ending {
+            Ending::CatchUp => {}
+            Ending::Promotion => {
+                link.restart(json!({"state": "Promoted"})).await;
+                workload.pause(SECOND / 10..8 * SECOND).await;
+                workload.inject(&mut link).await;
+                link.reaches(TOPIC, TopicState::Promoted).await;
+            }
+            Ending::Failover => {
+                // The workers keep running with their old file.
+                link.until("the copy exists", async || b.offsets(TOPIC, 0).await.is_some()).await;
+                ottla_mirror::fail_over(&b.client, &link.config().name, |_| true).await.unwrap();
+                workload.inject(&mut link).await;
+            }
+        }
+        workload.is_writing.set(false);
+    };
+    let producers = futures::future::join_all((0..PARTITIONS).map(|partition| workload.produce(partition)));
+    futures::join!(producers, consumer, workload.observe(), operations);
+    a.world.sleep(15 * SECOND).await;
+
+    for (partition, index) in (0..PARTITIONS).zip(0..) {
+        let source = a.read(TOPIC, index).await;
+        let stored: BTreeMap<i64, u64> = source.iter().map(|row| (row.offset, row.number)).collect();
+        assert!(workload.acknowledged.borrow()[partition].iter().all(|(at, n)| stored.get(at) == Some(n)));
+        if ending == Ending::CatchUp {
+            link.expect(first_copies(&source), async || first_copies(&b.read(&workload.copy, index).await))
+                .await;
+        }
+        let (copy, commit) = (b.read(&workload.copy, index).await, workload.commits.borrow()[partition]);
+        workload.check_positions(partition, &source, &copy);
+        if mode == MM2 {
+            let is_synced = async || b.committed(GROUP, &workload.copy, index).await.is_some();
+            link.until("the group is synced", async || commit == 0 || is_synced().await).await;
+            continue;
+        }
+        let committed = async || b.committed(GROUP, TOPIC, index).await.unwrap_or(0);
+        match ending {
+            Ending::CatchUp => link.expect(commit, committed).await,
+            Ending::Promotion => assert_eq!(committed().await, commit),
+            Ending::Failover => assert!(committed().await <= commit.min(copy.len() as i64)),
+        }
+        let expected = if ending == Ending::Failover { &source[..copy.len()] } else { &source };
+        assert_eq!(copy, expected, "partition {partition}");
+        assert_eq!(b.try_write(TOPIC, index, 0..1).await.is_ok(), ending != Ending::CatchUp);
+    }
+}
+
+fn run_seeds(mode: &str, ending: Ending) {
+    let text = std::env::var("OTTLA_LINK_SEEDS").unwrap_or_else(|_| "1".to_owned());
+    let (first, end) = text.split_once("..").unwrap_or(("0", &text));
+    let number =
+        |text: &str| text.parse::<u64>().expect("OTTLA_LINK_SEEDS is a count, or a range such as 17..18");
+    for seed in number(first)..number(end) {
+        // Clusters of one node have no leader changes, but cost much less for each fault of a worker.
+        let size = if seed.is_multiple_of(4) { 3 } else { 1 };
+        with_clusters(seed, size, async |a, b| run(a, b, mode, ending).await);
+    }
+}
+
+#[test]
+fn offset_preserving_copies_each_record_exactly_once() {
+    run_seeds(PRESERVING, Ending::CatchUp);
+}
+
+#[test]
+fn mirror_maker2_copies_each_record_at_least_once_and_in_order() {
+    run_seeds(MM2, Ending::CatchUp);
+}
+
+#[test]
+fn a_promotion_under_load_loses_nothing() {
+    run_seeds(PRESERVING, Ending::Promotion);
+}
+
+#[test]
+fn a_failover_under_load_leaves_a_writable_prefix() {
+    run_seeds(PRESERVING, Ending::Failover);
+}

@@ -1,0 +1,127 @@
+//! The offsets of consumer groups on the target.
+
+use api::mirror_worker::Reason;
+use serde_json::json;
+
+use crate::link::Link;
+use crate::*;
+
+/// The source's log starts at 100, so that offsets differ in mode MirrorMaker2. Returns that difference.
+async fn shifted_topic(a: &Cluster, mode: &str) -> i64 {
+    a.create(TOPIC, 2, &[]).await;
+    for partition in 0..2 {
+        a.write(TOPIC, partition, 0..100).await;
+        a.delete_records(TOPIC, partition, 100).await;
+    }
+    if mode == MM2 { 100 } else { 0 }
+}
+
+#[test]
+fn complaint_2_no_offset_is_committed_past_the_copy() {
+    in_both_modes(async |a, b, mode| {
+        let shift = shifted_topic(a, mode).await;
+        a.write(TOPIC, 0, 100..110).await;
+        a.commit(GROUP, TOPIC, 0, 5000).await;
+        // This partition is empty.
+        a.commit(GROUP, TOPIC, 1, 100).await;
+        a.commit("other", TOPIC, 0, 105).await;
+        let link = Link::start(a, b, mode, json!({}));
+        let copy = link.copy(TOPIC);
+        link.expect(Some(105 - shift), async || b.committed("other", &copy, 0).await).await;
+        a.world.sleep(15 * SECOND).await;
+        for partition in 0..2 {
+            let (committed, offsets) =
+                (b.committed(GROUP, &copy, partition).await, b.offsets(&copy, partition).await);
+            assert!(
+                committed <= Some(offsets.unwrap().end),
+                "{committed:?} in partition {partition}, mode {mode}"
+            );
+        }
+    });
+}
+
+#[test]
+fn complaint_8_a_lagging_group_is_translated_exactly_after_a_restart() {
+    in_both_modes(async |a, b, mode| {
+        let shift = shifted_topic(a, mode).await;
+        let mut link = Link::start(a, b, mode, json!({}));
+        for end in [400, 700] {
+            a.write(TOPIC, 0, end - 300..end).await;
+            link.copied(b, TOPIC, 0, 100..end).await;
+            link.restart(json!({})).await;
+        }
+        for offset in [103, 555] {
+            a.commit(GROUP, TOPIC, 0, offset).await;
+            link.expect(Some(offset - shift), async || b.committed(GROUP, &link.copy(TOPIC), 0).await).await;
+        }
+    });
+}
+
+#[test]
+fn complaint_9_group_sync_starts_and_resumes_after_a_source_outage() {
+    in_both_modes(async |a, b, mode| {
+        a.create(TOPIC, 1, &[]).await;
+        a.write(TOPIC, 0, 0..10).await;
+        a.kill();
+        let link = Link::start(a, b, mode, json!({}));
+        for offset in [4, 8] {
+            link.reports(Reason::SourceUnavailable).await;
+            let synced_at = link.report().groups_synced_at_ms;
+            a.world.sleep(60 * SECOND).await;
+            assert_eq!(
+                link.report().groups_synced_at_ms,
+                synced_at,
+                "the report shows the age of the last sync"
+            );
+            a.start_again();
+            a.commit(GROUP, TOPIC, 0, offset).await;
+            link.expect(Some(offset), async || b.committed(GROUP, &link.copy(TOPIC), 0).await).await;
+            link.until("the sync is reported", async || link.report().groups_synced_at_ms > synced_at).await;
+            link.settled().await;
+            a.kill();
+        }
+    });
+}
+
+#[test]
+fn complaint_10_a_group_at_the_log_end_has_no_lag_on_the_target() {
+    in_both_modes(async |a, b, mode| {
+        let shift = shifted_topic(a, mode).await;
+        let link = Link::start(a, b, mode, json!({"groups": {"exclude": ["temporary-.*"]}}));
+        for end in [137, 174] {
+            a.write(TOPIC, 0, end - 37..end).await;
+            a.commit("temporary-1", TOPIC, 0, end as i64).await;
+            a.commit(GROUP, TOPIC, 0, end as i64).await;
+            link.expect(Some(end as i64 - shift), async || b.committed(GROUP, &link.copy(TOPIC), 0).await)
+                .await;
+        }
+        assert_eq!(b.committed("temporary-1", &link.copy(TOPIC), 0).await, None);
+    });
+}
+
+#[test]
+fn a_copy_that_is_deleted_after_a_takeover_starts_afresh() {
+    with_clusters(1, 1, async |a, b| {
+        a.create(TOPIC, 1, &[]).await;
+        a.write(TOPIC, 0, 0..10).await;
+        a.commit(GROUP, TOPIC, 0, 4).await;
+        // What MirrorMaker 2 left of a copy that no longer exists: its progress, and the checkpoint 4 -> 900.
+        let text = |text: &str| [&(text.len() as i16).to_be_bytes(), text.as_bytes()].concat();
+        let progress =
+            format!(r#"["MirrorSourceConnector",{{"cluster":"a","partition":0,"topic":"{TOPIC}"}}]"#);
+        let checkpoint = [text(GROUP), text(&format!("a.{TOPIC}")), vec![0; 4]].concat();
+        let offsets = [&[0; 2][..], &4i64.to_be_bytes(), &900i64.to_be_bytes(), &[0; 2]].concat();
+        for (topic, key, value) in [
+            ("mm2-offsets.a.internal", progress.into_bytes(), br#"{"offset":9}"#.to_vec()),
+            ("a.checkpoints.internal", checkpoint, offsets),
+        ] {
+            b.create(topic, 1, &[]).await;
+            let (key, value) = (Some(key.into()), Some(value.into()));
+            let record = client::ProducerRecord { key, value, ..crate::cluster::record(topic, 0, 0, 8) };
+            b.send([record].into_iter()).await.unwrap();
+        }
+        let link = Link::start(a, b, MM2, json!({"mirrorMaker2": {"takeOver": {}}}));
+        link.copied(b, TOPIC, 0, 0..10).await;
+        link.expect(Some(4), async || b.committed(GROUP, &link.copy(TOPIC), 0).await).await;
+    });
+}

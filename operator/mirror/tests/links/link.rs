@@ -1,0 +1,179 @@
+//! A link's workers, each on its own host, and waits for what they do.
+
+use std::fmt::Debug;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::mirror_worker::{Problem, Reason, Report, TopicState, WorkerConfig};
+use client::Client;
+use ottla_mirror::Monitor;
+use serde_json::{Value, json};
+use sim::{Host, Process, World};
+use tokio::sync::Notify;
+
+use crate::cluster::Cluster;
+use crate::{LIMIT, MM2, SECOND};
+
+pub struct Link {
+    world: World,
+    file: Value,
+    pub workers: Vec<Worker>,
+}
+
+pub struct Worker {
+    pub host: Host,
+    process: Process,
+    monitor: Monitor,
+    stop: Arc<Notify>,
+}
+
+impl Worker {
+    /// Tells the worker to stop, as SIGTERM does.
+    pub fn terminate(&self) {
+        self.stop.notify_one();
+    }
+}
+
+fn merge(file: &mut Value, patch: Value) {
+    match (file, patch) {
+        (Value::Object(file), Value::Object(patch)) => {
+            patch.into_iter().for_each(|(key, value)| merge(file.entry(key).or_insert(Value::Null), value));
+        }
+        (file, patch) => *file = patch,
+    }
+}
+
+impl Link {
+    /// Starts one worker, with `settings` merged into a minimal file.
+    pub fn start(source: &Cluster, target: &Cluster, mode: &str, settings: Value) -> Self {
+        let configs = [source, target].map(|cluster| cluster.client.config());
+        let mut file = json!({
+            "name": format!("{}-to-{}", source.name, target.name),
+            "source": {"bootstrapServers": configs[0].bootstrap.join(",")},
+            "target": {"bootstrapServers": configs[1].bootstrap.join(",")},
+            "mode": mode,
+        });
+        if mode == MM2 {
+            file["mirrorMaker2"] = json!({"sourceAlias": source.name, "targetAlias": target.name});
+        }
+        merge(&mut file, settings);
+        let mut link = Self { world: source.world.clone(), file, workers: Vec::new() };
+        link.add_worker();
+        link
+    }
+
+    pub fn config(&self) -> WorkerConfig {
+        serde_json::from_value(self.file.clone()).unwrap()
+    }
+
+    /// The name of a topic's copy.
+    pub fn copy(&self, topic: &str) -> String {
+        self.config().mirror_maker2_names().map_or_else(|| topic.to_owned(), |names| names.target_name(topic))
+    }
+
+    fn spawn(&self, index: usize) -> Worker {
+        let config = self.config();
+        assert!(config.violations().is_empty(), "{:?}", config.violations());
+        let host = self.world.host(&format!("{}-{index}", config.name));
+        let (monitor, stop) = (Monitor::default(), Arc::new(Notify::new()));
+        let (its_monitor, stopped) = (monitor.clone(), Arc::clone(&stop));
+        let process = host.start(|env| async move {
+            let [source, target] = [&config.source, &config.target].map(|side| {
+                Client::new(env.clone(), ottla_mirror::client_config(side, &config.name)).unwrap()
+            });
+            Box::pin(ottla_mirror::run(source, target, config, its_monitor, stopped.notified())).await;
+        });
+        Worker { host, process, monitor, stop }
+    }
+
+    pub fn add_worker(&mut self) {
+        self.workers.push(self.spawn(self.workers.len()));
+    }
+
+    /// Replaces a worker, which is killed if it still runs.
+    pub fn replace(&mut self, index: usize) {
+        self.workers[index].host.kill();
+        self.workers[index] = self.spawn(index);
+    }
+
+    /// Terminates the workers, and waits until they have stopped.
+    pub async fn stop(&self) {
+        self.workers.iter().for_each(Worker::terminate);
+        self.until("the workers stop", async || {
+            self.workers.iter().all(|worker| !worker.process.is_running())
+        })
+        .await;
+    }
+
+    /// Stops the workers, and starts them with `settings` merged into their file.
+    pub async fn restart(&mut self, settings: Value) {
+        self.stop().await;
+        merge(&mut self.file, settings);
+        (0..self.workers.len()).for_each(|index| self.replace(index));
+    }
+
+    pub fn report(&self) -> Report {
+        let running = self.workers.iter().filter(|worker| worker.process.is_running());
+        Report::merge(running.map(|worker| worker.monitor.report()))
+    }
+
+    /// Waits until `observe` returns `expected`, for at most `limit`.
+    pub async fn expect_within<T: PartialEq + Debug>(
+        &self,
+        limit: Duration,
+        expected: T,
+        observe: impl AsyncFn() -> T,
+    ) {
+        let deadline = self.world.now() + limit;
+        loop {
+            let observed = observe().await;
+            if observed == expected {
+                return;
+            }
+            let is_early = self.world.now() < deadline;
+            assert!(is_early, "after {limit:?}: {observed:?}\ninstead of {expected:?}\n{:?}", self.report());
+            self.world.sleep(SECOND / 4).await;
+        }
+    }
+
+    pub async fn expect<T: PartialEq + Debug>(&self, expected: T, observe: impl AsyncFn() -> T) {
+        self.expect_within(LIMIT, expected, observe).await;
+    }
+
+    pub async fn until(&self, what: &str, holds: impl AsyncFn() -> bool) {
+        self.expect((what, true), async || (what, holds().await)).await;
+    }
+
+    /// Waits until the copy of a partition has exactly these numbers.
+    pub async fn copied(
+        &self,
+        target: &Cluster,
+        topic: &str,
+        partition: i32,
+        numbers: impl IntoIterator<Item = u64>,
+    ) {
+        let copy = self.copy(topic);
+        self.expect(Vec::from_iter(numbers), async || target.numbers(&copy, partition).await).await;
+    }
+
+    pub async fn reaches(&self, topic: &str, state: TopicState) {
+        self.expect(Some(state), async || self.report().topics.get(topic).map(|topic| topic.state)).await;
+    }
+
+    /// Waits until all workers copy without lag or problem.
+    pub async fn settled(&self) {
+        let is_settled =
+            |report: Report| report.is_current && report.lag_records() == 0 && report.problems.is_empty();
+        self.until("the link has no lag and no problem", async || is_settled(self.report())).await;
+    }
+
+    /// Waits for a problem or warning.
+    pub async fn reports(&self, reason: Reason) -> Problem {
+        let find = || {
+            let report = self.report();
+            report.problems.into_iter().chain(report.warnings).find(|problem| problem.reason == reason)
+        };
+        self.expect(Some(reason), async || find().map(|problem| problem.reason)).await;
+        find().unwrap()
+    }
+}
