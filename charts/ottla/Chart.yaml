@@ -1,6 +1,6 @@
 apiVersion: v2
 name: ottla
-description: Kafka for Kubernetes without the JVM. Installs the Ottla operator and the CRDs for KafkaCluster and KafkaTopic resources.
+description: Kafka for Kubernetes without the JVM. Installs the Ottla operator and the CRDs for KafkaCluster, KafkaTopic and KafkaUser resources.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -7,16 +7,22 @@ watched:
   resources: [kafkaclusters]
   verbs: [get, list, watch]
 - apiGroups: [ottla.dev]
-  resources: [kafkatopics]                        # patch: finalizers
+  resources: [kafkatopics, kafkamirrorlinks]      # patch: finalizers
   verbs: [get, list, watch, patch]
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters/status, kafkatopics/status]
+  resources: [kafkausers]                         # create, delete: the users of links
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [ottla.dev]
+  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status]
   verbs: [patch]
 - apiGroups: [""]
   resources: [namespaces]                         # whether topics go with their whole namespace
   verbs: [get]
 - apiGroups: [""]
-  resources: [secrets]                            # clusters' identities and certificates; by name, never listed
+  resources: [secrets]                            # of clusters, users and links; by name, never listed
+  verbs: [get, create, patch]
+- apiGroups: [""]
+  resources: [configmaps]                         # the serial numbers of refused certificates
   verbs: [get, create, patch]
 - apiGroups: [""]
   resources: [services]                           # delete: those of a listener that is removed
@@ -25,7 +31,7 @@ watched:
   resources: [serviceaccounts]
   verbs: [get, list, watch, create, patch]
 - apiGroups: [""]
-  resources: [persistentvolumeclaims]             # patch: grown and marked; delete: of brokers that left for good
+  resources: [persistentvolumeclaims]             # patch: size, marks and owner; delete: of brokers that left for good
   verbs: [get, list, watch, patch, delete]
 - apiGroups: [""]
   resources: [pods]                               # patch: the rack of their brokers; delete: restarts of unready ones
@@ -36,12 +42,18 @@ watched:
 - apiGroups: [apps]
   resources: [statefulsets]                       # delete: of a pool that is removed, without pods and volumes
   verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [apps]
+  resources: [deployments]                        # the workers of links
+  verbs: [get, create, patch, delete]
 - apiGroups: [policy]
-  resources: [poddisruptionbudgets]
-  verbs: [get, list, watch, create, patch]
+  resources: [poddisruptionbudgets]               # delete: the controllers' PDB, when the main one covers all pods
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [get, list, watch, create, patch]
+- apiGroups: [cert-manager.io]
+  resources: [certificates]                       # listeners with an issuerRef; delete: once it is removed
+  verbs: [get, create, patch, delete]
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]

@@ -12,6 +12,7 @@
   - ottla.dev
   resources:
   - kafkatopics
+  - kafkamirrorlinks
   verbs:
   - get
   - list
@@ -20,8 +21,21 @@
 - apiGroups:
   - ottla.dev
   resources:
+  - kafkausers
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - ottla.dev
+  resources:
   - kafkaclusters/status
   - kafkatopics/status
+  - kafkausers/status
+  - kafkamirrorlinks/status
   verbs:
   - patch
 - apiGroups:
@@ -34,6 +48,14 @@
   - ''
   resources:
   - secrets
+  verbs:
+  - get
+  - create
+  - patch
+- apiGroups:
+  - ''
+  resources:
+  - configmaps
   verbs:
   - get
   - create
@@ -97,6 +119,15 @@
   - patch
   - delete
 - apiGroups:
+  - apps
+  resources:
+  - deployments
+  verbs:
+  - get
+  - create
+  - patch
+  - delete
+- apiGroups:
   - policy
   resources:
   - poddisruptionbudgets
@@ -106,6 +137,7 @@
   - watch
   - create
   - patch
+  - delete
 - apiGroups:
   - networking.k8s.io
   resources:
@@ -116,6 +148,15 @@
   - watch
   - create
   - patch
+- apiGroups:
+  - cert-manager.io
+  resources:
+  - certificates
+  verbs:
+  - get
+  - create
+  - patch
+  - delete
 - apiGroups:
   - events.k8s.io
   resources:

@@ -55,6 +55,60 @@ spec:
           spec:
             description: Desired state of a Kafka cluster.
             properties:
+              authorization:
+                description: Enables authorization with ACLs. If not set, every client that can connect has every right.
+                properties:
+                  enforce:
+                    default: true
+                    description: If false, ACLs are stored and each denial is logged, but every request is allowed.
+                    type: boolean
+                  superUsers:
+                    description: Users that have every right, for example `admin` or `CN=admin`. The prefix `User:` is optional.
+                    items:
+                      maxLength: 256
+                      minLength: 1
+                      type: string
+                    maxItems: 100
+                    type: array
+                    x-kubernetes-list-type: set
+                  type:
+                    description: |-
+                      The authorizer.
+                      simple: Kafka's ACLs. A request that no ACL allows is denied.
+                    enum:
+                    - simple
+                    type: string
+                required:
+                - type
+                type: object
+                x-kubernetes-validations:
+                - fieldPath: .superUsers
+                  message: 'ANONYMOUS and * cannot be super users, because every client would have every right: remove the entry, or set enforce: false'
+                  reason: FieldValueForbidden
+                  rule: '!has(self.superUsers) || self.superUsers.all(user, !(user in [''ANONYMOUS'', ''User:ANONYMOUS'', ''*'', ''User:*'']))'
+                - fieldPath: .superUsers
+                  message: write one user in each entry, without ';', control characters, or white space at either end
+                  reason: FieldValueForbidden
+                  rule: '!has(self.superUsers) || self.superUsers.all(user, user != ''User:'' && !user.matches(''[;\\p{Cc}]|^(User:)?\\pZ|\\pZ$''))'
+              certificateAuthorities:
+                description: Settings of the CAs that the operator creates for listeners and client certificates.
+                properties:
+                  overlap:
+                    description: |-
+                      The time that clients have to follow the replacement of a CA, for example `30m` or `168h`. A new
+                      listener CA is published for this long before it is used, and a replaced CA is trusted for this long
+                      afterwards. Without `certificateAuthorities` it is `720h`.
+                    maxLength: 5
+                    minLength: 2
+                    type: string
+                required:
+                - overlap
+                type: object
+                x-kubernetes-validations:
+                - fieldPath: .overlap
+                  message: use minutes or hours, as in 30m or 168h
+                  reason: FieldValueForbidden
+                  rule: self.overlap.matches('^[1-9][0-9]{0,3}[mh]$')
               changes:
                 default:
                   mode: Automatic
@@ -121,9 +175,21 @@ spec:
                 type: object
               config:
                 additionalProperties:
+                  anyOf:
+                  - enum:
+                    - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                  - maxItems: 0
+                    maxProperties: 0
+                    multipleOf: 1
+                    not:
+                      enum:
+                      - true
+                      - false
                   maxLength: 4096
                   x-kubernetes-int-or-string: true
-                description: Broker configuration, as keys of `server.properties`. Boolean values must be quoted.
+                description: |-
+                  Broker configuration, as keys of `server.properties`. A value is an integer or a string: put
+                  booleans, decimals and lists in quotes (`"true"`, `"0.5"`, `"a,b"`).
                 maxProperties: 200
                 type: object
               deletionPolicy:
@@ -166,14 +232,165 @@ spec:
               listeners:
                 description: |-
                   Listeners that clients connect to. At least one must be of type `internal`; under `ottla up`, the
-                  brokers also use it as the inter-broker listener.
+                  brokers of a cluster without security settings also use it as the inter-broker listener.
                 items:
                   description: A listener that clients connect to.
                   properties:
                     authentication:
-                      description: Client authentication. Not implemented yet.
+                      description: How clients authenticate. If not set, every client is the user `ANONYMOUS`.
+                      properties:
+                        audience:
+                          description: 'For `oauth`: a value that a token''s `aud` claim must contain.'
+                          maxLength: 1024
+                          minLength: 1
+                          type: string
+                        ca:
+                          description: |-
+                            For `oauth`: the CA certificates that verify the JWKS endpoint, instead of the public roots. For
+                            `tls`: CA certificates whose client certificates are accepted in addition to those of the cluster's
+                            clients CA.
+                          properties:
+                            key:
+                              description: Key in the Secret. Defaults to `ca.crt`.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                            secretName:
+                              description: Name of the Secret.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                          required:
+                          - secretName
+                          type: object
+                          x-kubernetes-validations:
+                          - fieldPath: .secretName
+                            message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                            reason: FieldValueForbidden
+                            rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                          - fieldPath: .key
+                            message: 'this is not a key of a Secret: use letters, digits, ''-'', ''_'' and ''.'', and do not start with ''.'''
+                            reason: FieldValueForbidden
+                            rule: '!has(self.key) || self.key.matches(''^[A-Za-z0-9_-][A-Za-z0-9._-]*$'')'
+                        issuer:
+                          description: 'For `oauth`: the value that a token''s `iss` claim must have.'
+                          maxLength: 1024
+                          minLength: 1
+                          type: string
+                        jwksUrl:
+                          description: 'For `oauth`: URL of the identity provider''s JSON Web Key Set (JWKS).'
+                          maxLength: 1024
+                          minLength: 1
+                          type: string
+                        type:
+                          description: |-
+                            The authentication mechanism.
+                            scram-sha-512: SASL SCRAM-SHA-512.
+                            scram-sha-256: SASL SCRAM-SHA-256.
+                            plain: SASL PLAIN, verified against the users' SCRAM credentials.
+                            tls: A client certificate (mutual TLS).
+                            oauth: SASL OAUTHBEARER, with signed JSON Web Tokens.
+                          enum:
+                          - scram-sha-512
+                          - scram-sha-256
+                          - plain
+                          - tls
+                          - oauth
+                          type: string
+                        userNameClaim:
+                          description: 'For `oauth`: the claim that holds the user name. Defaults to `sub`.'
+                          maxLength: 256
+                          minLength: 1
+                          type: string
+                      required:
+                      - type
                       type: object
-                      x-kubernetes-preserve-unknown-fields: true
+                      x-kubernetes-validations:
+                      - message: 'type oauth needs jwksUrl, issuer and audience: without them any token of the provider would be accepted'
+                        reason: FieldValueForbidden
+                        rule: self.type != 'oauth' || (has(self.jwksUrl) && has(self.issuer) && has(self.audience))
+                      - message: 'jwksUrl, issuer, audience and userNameClaim apply only to type oauth: remove them'
+                        reason: FieldValueForbidden
+                        rule: self.type == 'oauth' || !(has(self.jwksUrl) || has(self.issuer) || has(self.audience) || has(self.userNameClaim))
+                      - fieldPath: .jwksUrl
+                        message: use an https:// or http:// URL without spaces or credentials
+                        reason: FieldValueForbidden
+                        rule: '!has(self.jwksUrl) || (self.jwksUrl.matches(''^https?://[^/@]+(/.*)?$'') && self.jwksUrl.matches(''^[!-~]+$''))'
+                      - fieldPath: .issuer
+                        message: use printable ASCII characters without spaces
+                        reason: FieldValueForbidden
+                        rule: '!has(self.issuer) || self.issuer.matches(''^[!-~]+$'')'
+                      - fieldPath: .audience
+                        message: use one audience, of printable ASCII characters without spaces or commas
+                        reason: FieldValueForbidden
+                        rule: '!has(self.audience) || (self.audience.matches(''^[!-~]+$'') && !self.audience.contains('',''))'
+                      - fieldPath: .userNameClaim
+                        message: use printable ASCII characters without spaces
+                        reason: FieldValueForbidden
+                        rule: '!has(self.userNameClaim) || self.userNameClaim.matches(''^[!-~]+$'')'
+                      - fieldPath: .ca
+                        message: 'ca applies only to the types oauth and tls: remove it'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.ca) || self.type in [''oauth'', ''tls'']'
+                    certificate:
+                      description: The source of the TLS certificate. If not set, the cluster's listener CA issues it.
+                      properties:
+                        alternativeNames:
+                          description: |-
+                            DNS names and IP addresses to put into the certificate in addition to those that Ottla advertises, for
+                            example the name that clients use for `bootstrap.servers`.
+                          items:
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          maxItems: 32
+                          type: array
+                          x-kubernetes-list-type: set
+                        issuerRef:
+                          description: The cert-manager issuer from which the operator requests the certificate.
+                          properties:
+                            group:
+                              description: API group of the issuer. Defaults to `cert-manager.io`.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                            kind:
+                              description: Kind of the issuer, for example `ClusterIssuer`. Defaults to `Issuer`.
+                              maxLength: 63
+                              minLength: 1
+                              type: string
+                            name:
+                              description: Name of the issuer.
+                              maxLength: 253
+                              minLength: 1
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        secretName:
+                          description: |-
+                            Name of a Secret in the cluster's namespace with the keys `tls.crt`, `tls.key` and, unless clients
+                            already trust the issuer, `ca.crt`.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set either secretName or issuerRef, or neither to use the cluster's listener CA
+                        reason: FieldValueForbidden
+                        rule: '!has(self.secretName) || !has(self.issuerRef)'
+                      - fieldPath: .alternativeNames
+                        message: 'names cannot be added to the certificate in secretName: remove them'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.secretName) || !has(self.alternativeNames) || size(self.alternativeNames) == 0'
+                      - fieldPath: .alternativeNames
+                        message: use lower-case DNS names, which may start with '*.', or IP addresses, without a port
+                        reason: FieldValueForbidden
+                        rule: '!has(self.alternativeNames) || self.alternativeNames.all(name, isIP(name) || name.matches(''^([*][.])?[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$''))'
+                      - fieldPath: .secretName
+                        message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                        reason: FieldValueForbidden
+                        rule: '!has(self.secretName) || self.secretName.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
                     name:
                       description: 'Name of the listener, unique within the cluster: lowercase letters and digits, starting with a letter.'
                       maxLength: 11
@@ -186,7 +403,7 @@ spec:
                       type: integer
                     tls:
                       default: false
-                      description: Enables TLS encryption. Not implemented yet.
+                      description: Enables TLS encryption.
                       type: boolean
                     type:
                       description: |-
@@ -225,19 +442,78 @@ spec:
                     message: 'listeners of this type are not built yet in this version of Ottla: use internal or nodeport'
                     reason: FieldValueForbidden
                     rule: self.type in ['internal', 'nodeport']
-                  - fieldPath: .tls
-                    message: 'TLS is not built yet in this version of Ottla: remove the field'
+                  - fieldPath: .certificate
+                    message: 'a certificate is used only with TLS: set tls: true, or remove the field'
                     reason: FieldValueForbidden
-                    rule: '!self.tls'
+                    rule: self.tls || !has(self.certificate)
                   - fieldPath: .authentication
-                    message: 'authentication is not built yet in this version of Ottla: remove the field'
+                    message: 'client certificates need TLS: set tls: true'
                     reason: FieldValueForbidden
-                    rule: '!has(self.authentication)'
+                    rule: self.tls || !has(self.authentication) || self.authentication.type != 'tls'
                 maxItems: 16
                 minItems: 1
                 type: array
                 x-kubernetes-list-map-keys:
                 - name
+                x-kubernetes-list-type: map
+              mirrorNamespaces:
+                description: |-
+                  Other namespaces whose `KafkaMirrorLink` resources are allowed to use this cluster as their source or
+                  target, each limited to the topics and groups with its prefixes.
+                items:
+                  description: Allows the `KafkaMirrorLink` resources of another namespace to use this cluster.
+                  properties:
+                    access:
+                      description: What the links may do.
+                      items:
+                        description: |-
+                          What the links of another namespace may do with a cluster.
+                          Read: Use the cluster as a source.
+                          Write: Use the cluster as a target.
+                          Fence: Make the topics of a source read-only during a promotion.
+                        enum:
+                        - Read
+                        - Write
+                        - Fence
+                        type: string
+                      maxItems: 3
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                    namespace:
+                      description: Name of the namespace.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                    prefixes:
+                      description: |-
+                        The topics and groups that the links use, as they are named in this cluster, must start with one of
+                        these prefixes. The empty prefix `""` allows all names.
+                      items:
+                        maxLength: 200
+                        type: string
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                  required:
+                  - namespace
+                  - prefixes
+                  - access
+                  type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .namespace
+                    message: 'use the name of one namespace: lower-case letters, digits and ''-'''
+                    reason: FieldValueForbidden
+                    rule: self.__namespace__.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')
+                  - fieldPath: .prefixes
+                    message: 'a prefix is literal text, not a pattern: use letters, digits, ''.'', ''_'' and ''-'', or "" for all names'
+                    reason: FieldValueForbidden
+                    rule: self.prefixes.all(prefix, prefix.matches('^[A-Za-z0-9._-]*$'))
+                maxItems: 100
+                type: array
+                x-kubernetes-list-map-keys:
+                - namespace
                 x-kubernetes-list-type: map
               paused:
                 default: false
@@ -274,6 +550,16 @@ spec:
                       properties:
                         limits:
                           additionalProperties:
+                            anyOf:
+                            - enum:
+                              - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                            - maxItems: 0
+                              maxProperties: 0
+                              multipleOf: 1
+                              not:
+                                enum:
+                                - true
+                                - false
                             maxLength: 4096
                             x-kubernetes-int-or-string: true
                           description: Resource limits for `cpu` and `memory`.
@@ -291,6 +577,16 @@ spec:
                             rule: '!(''memory'' in self) || !isQuantity(string(self[''memory''])) || quantity(string(self[''memory''])).compareTo(quantity(''32Mi'')) >= 0'
                         requests:
                           additionalProperties:
+                            anyOf:
+                            - enum:
+                              - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                            - maxItems: 0
+                              maxProperties: 0
+                              multipleOf: 1
+                              not:
+                                enum:
+                                - true
+                                - false
                             maxLength: 4096
                             x-kubernetes-int-or-string: true
                           description: |-
@@ -480,6 +776,48 @@ spec:
                 maxItems: 100
                 type: array
                 x-kubernetes-list-type: set
+              userNamespaces:
+                description: |-
+                  Other namespaces whose `KafkaUser` and `KafkaTopic` resources are allowed to reference this cluster,
+                  each limited to names with its prefixes.
+                items:
+                  description: Allows another namespace to have `KafkaUser` and `KafkaTopic` resources of this cluster.
+                  properties:
+                    namespace:
+                      description: Name of the namespace.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                    prefixes:
+                      description: |-
+                        The names of the namespace's users and topics, and the resources of its ACLs, must start with one of
+                        these prefixes.
+                      items:
+                        maxLength: 200
+                        minLength: 1
+                        type: string
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: set
+                  required:
+                  - namespace
+                  - prefixes
+                  type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .namespace
+                    message: 'use the name of one namespace: lower-case letters, digits and ''-'''
+                    reason: FieldValueForbidden
+                    rule: self.__namespace__.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')
+                  - fieldPath: .prefixes
+                    message: 'a prefix is literal text, not a pattern: use letters, digits, ''.'', ''_'' and ''-'''
+                    reason: FieldValueForbidden
+                    rule: self.prefixes.all(prefix, prefix.matches('^[A-Za-z0-9._-]+$'))
+                maxItems: 100
+                type: array
+                x-kubernetes-list-map-keys:
+                - namespace
+                x-kubernetes-list-type: map
             required:
             - pools
             - listeners
@@ -525,6 +863,10 @@ spec:
               message: 'a pool has node ids of another one that was there before, whose volumes have data: give it another firstNodeId, or the old name'
               reason: FieldValueForbidden
               rule: self.pools.all(pool, oldSelf.pools.all(old, old.name == pool.name || pool.firstNodeId >= old.firstNodeId + old.replicas || old.firstNodeId >= pool.firstNodeId + pool.replicas))
+            - fieldPath: .config
+              message: 'ssl.* and sasl.* keys would override the secured listeners: remove them, and use tls, certificate and authentication in spec.listeners'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !self.listeners.exists(listener, listener.tls || has(listener.authentication)) || self.config.all(key, !(key.startsWith(''ssl.'') || key.startsWith(''sasl.'') || key.startsWith(''ottla.ssl.'') || key.startsWith(''ottla.sasl.'')) || key in [''sasl.server.max.receive.size'', ''sasl.oauthbearer.clock.skew.seconds'', ''sasl.oauthbearer.jwks.endpoint.refresh.ms'', ''sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'', ''sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms''])'
             - fieldPath: .config['process.roles']
               message: 'this key is set by Ottla: use spec.pools[].roles'
               reason: FieldValueForbidden
@@ -601,6 +943,26 @@ spec:
               message: 'this key is set by Ottla: remove it'
               reason: FieldValueForbidden
               rule: '!has(self.config) || !(''ottla.http.listener'' in self.config)'
+            - fieldPath: .config['authorizer.class.name']
+              message: 'this key is set by Ottla: use spec.authorization'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''authorizer.class.name'' in self.config)'
+            - fieldPath: .config['super.users']
+              message: 'this key is set by Ottla: use spec.authorization.superUsers'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''super.users'' in self.config)'
+            - fieldPath: .config['allow.everyone.if.no.acl.found']
+              message: 'this key is set by Ottla: use spec.authorization.enforce'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''allow.everyone.if.no.acl.found'' in self.config)'
+            - fieldPath: .config['ottla.authorizer.enforce']
+              message: 'this key is set by Ottla: use spec.authorization.enforce'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''ottla.authorizer.enforce'' in self.config)'
+            - fieldPath: .config['ottla.internal.listeners']
+              message: 'this key is set by Ottla: remove it'
+              reason: FieldValueForbidden
+              rule: '!has(self.config) || !(''ottla.internal.listeners'' in self.config)'
           status:
             default: {}
             description: Observed state of a `KafkaCluster`.
@@ -613,6 +975,34 @@ spec:
                   format: int32
                   type: integer
                 type: array
+              certificateAuthorities:
+                description: The CAs that the operator manages for listeners and client certificates.
+                items:
+                  description: The state of the listener CA or the clients CA.
+                  properties:
+                    name:
+                      description: '`listener` or `clients`.'
+                      type: string
+                    nextStep:
+                      description: Time at which the phase of a replacement ends, in RFC 3339 format.
+                      type: string
+                    notAfter:
+                      description: Time at which the CA that signs expires, in RFC 3339 format.
+                      type: string
+                    phase:
+                      description: |-
+                        `Steady`; `PublishingNew` while a new CA is trusted but does not sign yet; or `RetiringOld` while the
+                        new CA signs and the old one is still trusted.
+                      type: string
+                  required:
+                  - name
+                  - notAfter
+                  - phase
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               clusterId:
                 description: Kafka cluster ID.
                 type: string
@@ -681,13 +1071,38 @@ spec:
               listeners:
                 description: Bootstrap addresses of the listeners.
                 items:
-                  description: The bootstrap address of a listener.
+                  description: What clients need to connect to a listener.
                   properties:
                     bootstrap:
                       description: 'Value for the clients'' `bootstrap.servers`: a comma-separated list of `host:port`.'
                       type: string
+                    certificateNotAfter:
+                      description: Time at which the listener's certificate expires, in RFC 3339 format.
+                      type: string
+                    certificates:
+                      description: |-
+                        The CA certificates that clients must trust, in PEM format. Empty without TLS, and for a certificate
+                        whose Secret has no `ca.crt`.
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    missingNames:
+                      description: |-
+                        Advertised host names and addresses that the listener's certificate lacks. Clients that verify host
+                        names cannot connect to them.
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: atomic
                     name:
                       description: Name of the listener in `spec.listeners`.
+                      type: string
+                    saslMechanism:
+                      description: Value for the clients' `sasl.mechanism`, if the listener uses SASL.
+                      type: string
+                    securityProtocol:
+                      description: Value for the clients' `security.protocol`.
                       type: string
                   required:
                   - name

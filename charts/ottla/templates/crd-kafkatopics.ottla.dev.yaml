@@ -84,8 +84,9 @@ spec:
               config:
                 additionalProperties:
                   maxLength: 4096
-                  x-kubernetes-int-or-string: true
-                description: Topic configuration, for example `retention.ms`. Boolean values must be quoted.
+                  maxProperties: 0
+                  x-kubernetes-preserve-unknown-fields: true
+                description: Topic configuration, for example `retention.ms`. A value is a string, a number, a boolean or a list.
                 maxProperties: 100
                 type: object
               deletionPolicy:

@@ -25,7 +25,7 @@ const LAG_MAX: Duration = Duration::from_secs(600);
 pub struct Cluster {
     client: Client<Machine>,
     node: NodeId,
-    /// A listener of clients, where the node is a broker: it also tells when its process ends.
+    /// A port without authentication, where the node is a broker: it tells when its process ends.
     watched: Option<u16>,
     lag: Question,
     stop: Question,

@@ -10,6 +10,7 @@ mod cluster;
 mod configuration;
 mod endpoint;
 mod exit;
+mod listeners;
 mod metrics;
 mod pre_stop;
 mod rack;

@@ -8,9 +8,10 @@ use std::process::ExitCode as ProcessExitCode;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use credentials::{ReloadingTls, TlsSettings};
 use env::machine::{ClientAuth, Machine, TlsPolicy};
+use process::LogOptions;
 use process::http::probe;
-use process::{Certificates, LogOptions, TlsFiles};
 use render::{CertificateFiles, LocalFacts, NodeRole, Pod};
 use tokio::net::TcpListener;
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -21,6 +22,7 @@ use crate::cluster::Cluster;
 use crate::configuration::{self, Configuration, Written};
 use crate::endpoint::Endpoint;
 use crate::exit::{ExitCode, Failure};
+use crate::listeners;
 use crate::rack::{self, Racks};
 use crate::volume::{Decision, Owner, Tenant, Volume};
 
@@ -177,6 +179,13 @@ impl Run {
             Some(racks) => Some(self.hold_back(racks.reason(), racks.wait()).await?),
             None => None,
         };
+        if let Some((name, address)) = listeners::uncovered(&configuration.spec, facts) {
+            let reason =
+                format!("waiting for the operator to add {address} to the certificate of listener {name}");
+            // A restarted agent must not delay the probes of a running broker.
+            let patience = if self.properties.exists() { Duration::ZERO } else { listeners::PATIENCE };
+            self.hold_back(reason, listeners::wait(&configuration.spec, facts, patience)).await?;
+        }
         let listener = self.bind().await?;
         for volume in &empty {
             let first = format!("{}@", facts.node_id);
@@ -188,8 +197,15 @@ impl Run {
         let http_port = placement.http_port;
         let is_broker = configuration.spec.roles.contains(&NodeRole::Broker);
         let port = if is_broker { placement.replication_port } else { placement.controller_port };
-        let watched = placement.listeners.get(&configuration.spec.inter_broker_listener);
-        let watched = watched.filter(|_| is_broker).map(|listener| listener.port);
+        let name = &configuration.spec.inter_broker_listener;
+        // On a secured listener, a silent connection would count as a failed authentication.
+        let is_secured = configuration.spec.security.listeners.contains_key(name);
+        let watched = placement.listeners.get(name).filter(|_| is_broker);
+        let watched = watched.map(|listener| if is_secured { http_port } else { listener.port });
+        if let Some(files) = facts.certificates.as_ref().filter(|_| is_broker) {
+            let text = render::admin_client_properties(&format!("127.0.0.1:{port}"), files);
+            configuration::write(&self.properties.with_file_name("client.properties"), &text)?;
+        }
         let cluster = Cluster::new(self.known(machine, facts)?, facts.node_id, port, watched);
         if let (Some(racks), Some(rack)) = (racks, rack) {
             racks.remember(&rack);
@@ -215,13 +231,14 @@ impl Run {
     /// The machine as one that the cluster's nodes know.
     fn known(&self, machine: Machine, facts: &LocalFacts) -> Result<Machine, Failure> {
         let Some(files) = &facts.certificates else { return Ok(machine) };
-        let certificates = Certificates::read(TlsFiles {
-            keystore: files.keystore.clone().into(),
-            truststore: Some(files.truststore.clone().into()),
-            policy: TlsPolicy { client_auth: ClientAuth::Required, checks_names: false },
-        });
+        let policy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };
+        let settings = TlsSettings::from_files(
+            Some(files.keystore.clone().into()),
+            Some(files.truststore.clone().into()),
+            policy,
+        );
         let certificates =
-            certificates.map_err(|error| Failure::new(ExitCode::Configuration, format_args!("{error:#}")))?;
+            ReloadingTls::open(settings).map_err(|error| Failure::new(ExitCode::Configuration, error))?;
         let machine = machine.with_tls(certificates.tls());
         tokio::spawn(certificates.follow());
         Ok(machine)

@@ -3,16 +3,18 @@
 use schemars::JsonSchema;
 use serde_json::{Value, json};
 
+use crate::kafka_mirror_link::{self, KafkaMirrorLinkSpec, KafkaMirrorLinkStatus};
 use crate::resource::API_VERSION;
 use crate::rule::validations;
 use crate::schema::schema_of;
 use crate::{
-    KafkaClusterSpec, KafkaClusterStatus, KafkaTopicSpec, KafkaTopicStatus, kafka_cluster, kafka_topic,
+    KafkaClusterSpec, KafkaClusterStatus, KafkaTopicSpec, KafkaTopicStatus, KafkaUserSpec, KafkaUserStatus,
+    kafka_cluster, kafka_topic, kafka_user,
 };
 
 /// The CustomResourceDefinitions of all kinds.
-pub fn crds() -> [Value; 2] {
-    [kafka_cluster(), kafka_topic()]
+pub fn crds() -> [Value; 4] {
+    [kafka_cluster(), kafka_topic(), kafka_user(), kafka_mirror_link()]
 }
 
 fn kafka_cluster() -> Value {
@@ -44,6 +46,41 @@ fn kafka_topic() -> Value {
     // As in `kubectl get okt --field-selector spec.cluster=demo`.
     definition["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
     definition
+}
+
+fn kafka_user() -> Value {
+    let columns = json!([
+        column("Cluster", "string", ".spec.cluster", 0),
+        column("Authentication", "string", ".spec.authentication.type", 0),
+        condition("Ready", "status", 0),
+        condition("Reason", "reason", 0),
+        column("User", "string", ".status.username", 1),
+        column("Age", "date", ".metadata.creationTimestamp", 0),
+    ]);
+    let mut schema = resource::<KafkaUserSpec, KafkaUserStatus>("A user of a Kafka cluster.");
+    schema["x-kubernetes-validations"] = validations(kafka_user::USER, kafka_user::USER_CHANGES).into();
+    let mut definition = definition("KafkaUser", "oku", schema, columns);
+    definition["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
+    definition
+}
+
+fn kafka_mirror_link() -> Value {
+    let columns = json!([
+        column("Source", "string", ".spec.source.cluster", 1),
+        column("Target", "string", ".spec.target.cluster", 1),
+        column("Mode", "string", ".spec.mode", 1),
+        column("State", "string", ".status.state", 0),
+        condition("Ready", "status", 0),
+        condition("Reason", "reason", 0),
+        column("Lag-Records", "integer", ".status.lagRecords", 0),
+        column("Lag-Seconds", "integer", ".status.lagSeconds", 0),
+        column("Groups-Synced", "date", ".status.groupsSyncedAt", 0),
+        column("Age", "date", ".metadata.creationTimestamp", 0),
+    ]);
+    let description = "Replication of topics and group offsets from one Kafka cluster to another.";
+    let mut schema = resource::<KafkaMirrorLinkSpec, KafkaMirrorLinkStatus>(description);
+    schema["x-kubernetes-validations"] = validations(kafka_mirror_link::LINK, &[]).into();
+    definition("KafkaMirrorLink", "okml", schema, columns)
 }
 
 fn definition(kind: &str, short_name: &str, schema: Value, columns: Value) -> Value {

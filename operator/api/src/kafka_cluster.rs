@@ -6,11 +6,18 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::rule::validations;
-use crate::{ConfigValue, Quantity, Unbuilt};
+use crate::{ConfigValue, Quantity};
 
 mod rules;
+mod security;
+mod security_rules;
 
-pub(crate) use rules::{CLUSTER, SCHEMA, violations};
+pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, violations};
+pub use security::{
+    CaSource, CertificateAuthorities, ClusterAuthorization, ClusterAuthorizationType, IssuerRef,
+    ListenerAuthentication, ListenerAuthenticationType, ListenerCertificate, MirrorAccess, MirrorNamespace,
+    UserNamespace, security_protocol,
+};
 
 /// Desired state of a Kafka cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -23,15 +30,22 @@ pub struct KafkaClusterSpec {
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub pools: Vec<Pool>,
     /// Listeners that clients connect to. At least one must be of type `internal`; under `ottla up`, the
-    /// brokers also use it as the inter-broker listener.
+    /// brokers of a cluster without security settings also use it as the inter-broker listener.
     #[schemars(length(min = 1, max = 16))]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub listeners: Vec<Listener>,
+    /// Enables authorization with ACLs. If not set, every client that can connect has every right.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub authorization: Option<ClusterAuthorization>,
+    /// Settings of the CAs that the operator creates for listeners and client certificates.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub certificate_authorities: Option<CertificateAuthorities>,
     /// Enables rack awareness: sets each broker's `broker.rack` from a label of its Kubernetes node, and
     /// spreads the pods across those failure domains.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rack: Option<Rack>,
-    /// Broker configuration, as keys of `server.properties`. Boolean values must be quoted.
+    /// Broker configuration, as keys of `server.properties`. A value is an integer or a string: put
+    /// booleans, decimals and lists in quotes (`"true"`, `"0.5"`, `"a,b"`).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 200))]
     pub config: BTreeMap<String, ConfigValue>,
@@ -57,6 +71,18 @@ pub struct KafkaClusterSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub topic_namespaces: Vec<String>,
+    /// Other namespaces whose `KafkaUser` and `KafkaTopic` resources are allowed to reference this cluster,
+    /// each limited to names with its prefixes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100))]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["namespace"]))]
+    pub user_namespaces: Vec<UserNamespace>,
+    /// Other namespaces whose `KafkaMirrorLink` resources are allowed to use this cluster as their source or
+    /// target, each limited to the topics and groups with its prefixes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100))]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["namespace"]))]
+    pub mirror_namespaces: Vec<MirrorNamespace>,
     /// Controls when changes to the running cluster are applied: approval, maintenance windows, and whether a
     /// restart may make partitions unavailable.
     #[serde(default)]
@@ -190,12 +216,15 @@ pub struct Listener {
     /// How the listener is exposed.
     #[serde(rename = "type")]
     pub kind: ListenerType,
-    /// Enables TLS encryption. Not implemented yet.
+    /// Enables TLS encryption.
     #[serde(default)]
     pub tls: bool,
-    /// Client authentication. Not implemented yet.
+    /// The source of the TLS certificate. If not set, the cluster's listener CA issues it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub authentication: Option<Unbuilt>,
+    pub certificate: Option<ListenerCertificate>,
+    /// How clients authenticate. If not set, every client is the user `ANONYMOUS`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub authentication: Option<ListenerAuthentication>,
 }
 
 /// How a listener is exposed.
@@ -266,14 +295,19 @@ pub struct Window {
 impl Window {
     /// Its length; `None` when it is not written as it has to be.
     pub fn minutes(&self) -> Option<i64> {
-        let (number, minutes) = match (self.duration.strip_suffix('h'), self.duration.strip_suffix('m')) {
-            (Some(hours), _) => (hours, 60),
-            (None, minutes) => (minutes?, 1),
-        };
-        let is_plain = number.len() <= 4 && number.bytes().all(|byte| byte.is_ascii_digit());
-        let number: i64 = number.parse().ok().filter(|_| is_plain && !number.starts_with('0'))?;
-        Some(number * minutes).filter(|minutes| *minutes >= 10)
+        minutes(&self.duration).filter(|minutes| *minutes >= 10)
     }
+}
+
+/// The minutes of a duration such as `90m` or `4h`, with at most four digits.
+fn minutes(duration: &str) -> Option<i64> {
+    let (number, minutes) = match (duration.strip_suffix('h'), duration.strip_suffix('m')) {
+        (Some(hours), _) => (hours, 60),
+        (None, minutes) => (minutes?, 1),
+    };
+    let is_plain = number.len() <= 4 && number.bytes().all(|byte| byte.is_ascii_digit());
+    let number: i64 = number.parse().ok().filter(|_| is_plain && !number.starts_with('0'))?;
+    Some(number * minutes)
 }
 
 /// Whether planned changes need approval.

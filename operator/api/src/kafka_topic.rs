@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::config_value::{AnyConfigValue, without_nulls};
 use crate::rule::{Rule, Transition, check, validations};
 use crate::schema::{misfits, schema_of};
 use crate::{ConfigValue, DeletionPolicy, KafkaTopic, Violation};
@@ -39,9 +40,9 @@ pub struct KafkaTopicSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1000))]
     pub replicas: Option<i16>,
-    /// Topic configuration, for example `retention.ms`. Boolean values must be quoted.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(extend("maxProperties" = 100))]
+    /// Topic configuration, for example `retention.ms`. A value is a string, a number, a boolean or a list.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "without_nulls")]
+    #[schemars(with = "BTreeMap<String, AnyConfigValue>", extend("maxProperties" = 100))]
     pub config: BTreeMap<String, ConfigValue>,
     /// If true, the resource adopts an existing Kafka topic of the same name and updates it to match this
     /// spec. With `drift.mode: Observe`, the adopted topic is left unchanged until the spec changes.

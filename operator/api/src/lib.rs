@@ -3,11 +3,14 @@
 //! Invariant: what is not built yet is refused by a rule that says so, never ignored; the same rules hold on
 //! Kubernetes and on a laptop.
 
+mod config_value;
 mod crd;
 mod file;
 mod kafka_cluster;
+pub mod kafka_mirror_link;
 mod kafka_topic;
-mod positions;
+mod kafka_user;
+pub mod mirror_worker;
 mod quantity;
 mod resource;
 mod rule;
@@ -15,19 +18,31 @@ mod schema;
 mod status;
 mod unbuilt;
 mod violation;
+mod yaml;
 
+pub use config_value::ConfigValue;
 pub use crd::crds;
-pub use file::{Document, FileError, Place, read_documents};
+pub use file::{Document, FileError, Manifest, ManifestFile, Place, Skipped, read_documents};
 pub use kafka_cluster::{
-    Changes, ChangesMode, ClusterState, DeletionPolicy, KafkaClusterSpec, Listener, ListenerType, Pool, Rack,
-    Rebalance, RebalanceMode, Resources, Role, Storage, Window,
+    CaSource, CertificateAuthorities, Changes, ChangesMode, ClusterAuthorization, ClusterAuthorizationType,
+    ClusterState, DeletionPolicy, IssuerRef, KafkaClusterSpec, Listener, ListenerAuthentication,
+    ListenerAuthenticationType, ListenerCertificate, ListenerType, MirrorAccess, MirrorNamespace, Pool, Rack,
+    Rebalance, RebalanceMode, Resources, Role, Storage, UserNamespace, Window, security_protocol,
 };
 pub use kafka_topic::{Drift, DriftMode, KafkaTopicSpec};
+pub use kafka_user::{
+    AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, IssuedCertificate,
+    KafkaUserSpec, KafkaUserStatus, Password, PasswordSource, Rate, SecretKeyRef, SecretMetadata,
+    SecretTemplate, UserAuthentication, UserAuthenticationType, UserAuthorization, UserAuthorizationType,
+    UserPart, UserQuotas, UserTemplate,
+};
 pub use quantity::{InvalidQuantity, Quantity};
-pub use resource::{API_VERSION, AnyResource, ConfigValue, KafkaCluster, KafkaTopic, ObjectMeta, Resource};
+pub use resource::{
+    API_VERSION, AnyResource, KafkaCluster, KafkaMirrorLink, KafkaTopic, KafkaUser, ObjectMeta, Resource,
+};
 pub use status::{
-    Condition, FeatureStatus, KafkaClusterStatus, KafkaTopicStatus, ListenerStatus, MovesStatus, PlanStatus,
-    PoolStatus, PreviewStatus, RestartStatus,
+    CaStatus, Condition, FeatureStatus, KafkaClusterStatus, KafkaTopicStatus, ListenerStatus, MovesStatus,
+    PlanStatus, PoolStatus, PreviewStatus, RestartStatus,
 };
 pub use unbuilt::Unbuilt;
 pub use violation::Violation;

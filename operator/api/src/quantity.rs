@@ -13,6 +13,9 @@ use crate::rule::validation;
 /// What the API server takes for a quantity, and [`thousandths`] too.
 pub(crate) const QUANTITY_PATTERN: &str = "^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$";
 
+/// The message of the rule that marks a schema as a quantity's.
+pub(crate) const NOT_A_QUANTITY: &str = "not a quantity of bytes, such as 10Gi, 500M or 1073741824";
+
 /// In thousandths, since `m` is one.
 const SUFFIXES: &[(&str, u128)] = &[
     ("Ki", 1000 << 10),
@@ -38,7 +41,7 @@ pub struct Quantity {
 
 /// The text is not a quantity of bytes.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("'{0}' is not a quantity of bytes, such as 10Gi, 500M or 1073741824")]
+#[error("'{0}' is {NOT_A_QUANTITY}")]
 pub struct InvalidQuantity(String);
 
 impl Quantity {
@@ -100,12 +103,11 @@ impl JsonSchema for Quantity {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        let message = "not a quantity of bytes, such as 10Gi, 500M or 1073741824";
         let cel = format!("string(self).matches('{QUANTITY_PATTERN}')");
         json_schema!({
             "x-kubernetes-int-or-string": true,
             "maxLength": 32,
-            "x-kubernetes-validations": [validation("", message, &cel)],
+            "x-kubernetes-validations": [validation("", NOT_A_QUANTITY, &cel)],
         })
     }
 }

@@ -1,20 +1,21 @@
 //! What all resources have in common.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use schemars::JsonSchema;
-use serde::de::{Deserializer, Error, Visitor};
 use serde::{Deserialize, Serialize};
 
-use crate::{KafkaClusterSpec, KafkaTopicSpec, Role, Violation, kafka_cluster, kafka_topic};
+use crate::kafka_mirror_link::{self, KafkaMirrorLinkSpec};
+use crate::{
+    KafkaClusterSpec, KafkaTopicSpec, KafkaUserSpec, Role, Violation, kafka_cluster, kafka_topic, kafka_user,
+};
 
 /// The group and version of all resources.
 pub const API_VERSION: &str = "ottla.dev/v1alpha1";
 
 /// The part of Kubernetes' object metadata that has a meaning here.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[serde(rename_all = "camelCase")]
 pub struct ObjectMeta {
     /// The resource's name.
     pub name: String,
@@ -47,6 +48,10 @@ pub struct Resource<S> {
 pub type KafkaCluster = Resource<KafkaClusterSpec>;
 /// A topic of a cluster.
 pub type KafkaTopic = Resource<KafkaTopicSpec>;
+/// A user of a cluster.
+pub type KafkaUser = Resource<KafkaUserSpec>;
+/// A link between two clusters.
+pub type KafkaMirrorLink = Resource<KafkaMirrorLinkSpec>;
 
 /// A resource of any kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,6 +60,10 @@ pub enum AnyResource {
     KafkaCluster(KafkaCluster),
     /// A topic.
     KafkaTopic(KafkaTopic),
+    /// A user.
+    KafkaUser(KafkaUser),
+    /// A link.
+    KafkaMirrorLink(Box<KafkaMirrorLink>),
 }
 
 impl KafkaCluster {
@@ -93,77 +102,25 @@ impl AnyResource {
         let (metadata, violations) = match self {
             AnyResource::KafkaCluster(cluster) => (&cluster.metadata, cluster.violations()),
             AnyResource::KafkaTopic(topic) => (&topic.metadata, topic.violations()),
+            AnyResource::KafkaUser(user) => (&user.metadata, kafka_user::violations(user)),
+            AnyResource::KafkaMirrorLink(link) => (&link.metadata, kafka_mirror_link::violations(link)),
         };
         name_violation(&metadata.name).into_iter().chain(violations).collect()
     }
 }
 
-/// Names are what Kubernetes takes for one, which it checks for itself.
+/// Kubernetes checks `metadata.name` itself, so this has no CEL twin.
 fn name_violation(name: &str) -> Option<Violation> {
+    let message = "use lower-case letters, digits, '-' and '.', at most 253, the first and last no sign";
+    (!is_object_name(name)).then(|| Violation::new("metadata.name", message))
+}
+
+/// Whether a Kubernetes object can have this name.
+pub(crate) fn is_object_name(name: &str) -> bool {
     let inside =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-' || byte == b'.';
     let edge =
         |byte: Option<&u8>| byte.is_some_and(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit());
     let bytes = name.as_bytes();
-    let valid =
-        bytes.len() <= 253 && bytes.iter().copied().all(inside) && edge(bytes.first()) && edge(bytes.last());
-    let message = "use lower-case letters, digits, '-' and '.', at most 253, the first and last no sign";
-    (!valid).then(|| Violation::new("metadata.name", message))
-}
-
-/// The value of a configuration key: text, or a whole number. Booleans are quoted, as in Kubernetes' other maps.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[serde(untagged)]
-pub enum ConfigValue {
-    /// A number without quotes.
-    Number(i64),
-    /// Anything else.
-    Text(String),
-}
-
-impl fmt::Display for ConfigValue {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ConfigValue::Number(number) => number.fmt(f),
-            ConfigValue::Text(text) => text.fmt(f),
-        }
-    }
-}
-
-impl<'de> Deserialize<'de> for ConfigValue {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Read;
-        impl Visitor<'_> for Read {
-            type Value = ConfigValue;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("text or a whole number: put booleans and fractions in quotes, as \"true\"")
-            }
-
-            fn visit_i64<E: Error>(self, number: i64) -> Result<ConfigValue, E> {
-                Ok(ConfigValue::Number(number))
-            }
-
-            fn visit_u64<E: Error>(self, number: u64) -> Result<ConfigValue, E> {
-                // The largest numbers are text: nobody counts with them here.
-                Ok(i64::try_from(number)
-                    .map_or_else(|_| ConfigValue::Text(number.to_string()), ConfigValue::Number))
-            }
-
-            fn visit_str<E: Error>(self, text: &str) -> Result<ConfigValue, E> {
-                Ok(ConfigValue::Text(text.to_owned()))
-            }
-        }
-        deserializer.deserialize_any(Read)
-    }
-}
-
-impl JsonSchema for ConfigValue {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        "ConfigValue".into()
-    }
-
-    fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        schemars::json_schema!({"x-kubernetes-int-or-string": true, "maxLength": 4096})
-    }
+    bytes.len() <= 253 && bytes.iter().copied().all(inside) && edge(bytes.first()) && edge(bytes.last())
 }

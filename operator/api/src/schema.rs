@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 
 mod check;
 
-pub(crate) use check::misfits;
+pub(crate) use check::{field_path, misfits};
 
 /// The structural schema of a type: nothing referred to, one `type` each.
 pub(crate) fn schema_of<T: JsonSchema>() -> Value {

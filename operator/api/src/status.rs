@@ -45,6 +45,10 @@ pub struct KafkaClusterStatus {
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub listeners: Vec<ListenerStatus>,
+    /// The CAs that the operator manages for listeners and client certificates.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
+    pub certificate_authorities: Vec<CaStatus>,
     /// Node counts of each pool.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
@@ -74,14 +78,49 @@ pub struct KafkaClusterStatus {
     pub balanced_brokers: Vec<i32>,
 }
 
-/// The bootstrap address of a listener.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+/// What clients need to connect to a listener.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ListenerStatus {
     /// Name of the listener in `spec.listeners`.
     pub name: String,
     /// Value for the clients' `bootstrap.servers`: a comma-separated list of `host:port`.
     pub bootstrap: String,
+    /// Value for the clients' `security.protocol`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub security_protocol: Option<String>,
+    /// Value for the clients' `sasl.mechanism`, if the listener uses SASL.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sasl_mechanism: Option<String>,
+    /// The CA certificates that clients must trust, in PEM format. Empty without TLS, and for a certificate
+    /// whose Secret has no `ca.crt`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub certificates: Vec<String>,
+    /// Time at which the listener's certificate expires, in RFC 3339 format.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub certificate_not_after: Option<String>,
+    /// Advertised host names and addresses that the listener's certificate lacks. Clients that verify host
+    /// names cannot connect to them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub missing_names: Vec<String>,
+}
+
+/// The state of the listener CA or the clients CA.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct CaStatus {
+    /// `listener` or `clients`.
+    pub name: String,
+    /// Time at which the CA that signs expires, in RFC 3339 format.
+    pub not_after: String,
+    /// `Steady`; `PublishingNew` while a new CA is trusted but does not sign yet; or `RetiringOld` while the
+    /// new CA signs and the old one is still trusted.
+    pub phase: String,
+    /// Time at which the phase of a replacement ends, in RFC 3339 format.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_step: Option<String>,
 }
 
 /// The levels of a Kafka feature.
@@ -242,6 +281,6 @@ pub struct KafkaTopicStatus {
     pub replicas: Option<i16>,
 }
 
-const fn not_observed() -> i64 {
+pub(crate) const fn not_observed() -> i64 {
     -1
 }

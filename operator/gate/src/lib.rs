@@ -18,7 +18,7 @@ pub use leave::{Forgotten, MayLeave, Standing, forget, may_leave, standing};
 pub use log_dirs::{RELOCATION_RATE, direct_replicas, limit_relocations};
 pub use moves::{
     Layout, Partition, RATES, cordon, end_moves, layout, limit_copies, replication_factor, start_moves,
-    unlimit_copies,
+    unlimit_copies, validate_copy_limits,
 };
 pub use stop::{MayRest, MayStop, Obstacle, Refusal, Stop, may_begin_anew, may_rest, may_stop, unkept};
 pub use votes::{Vote, change_votes};

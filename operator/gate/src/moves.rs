@@ -188,6 +188,16 @@ pub async fn limit_copies<E: Env>(
     alter(client, &limits(copies, bytes_per_second)).await
 }
 
+/// The errors that [`limit_copies`] would meet. Changes nothing.
+pub async fn validate_copy_limits<E: Env>(
+    client: &Client<E>,
+    copies: &BTreeMap<&TopicPartition, (&[NodeId], &[NodeId])>,
+    bytes_per_second: u64,
+) -> Vec<ClientError> {
+    let outcomes = client.incremental_alter_configs(&limits(copies, bytes_per_second), true).await;
+    outcomes.into_iter().filter_map(|(_, outcome)| outcome.err()).collect()
+}
+
 fn limits(
     copies: &BTreeMap<&TopicPartition, (&[NodeId], &[NodeId])>,
     bytes_per_second: u64,

@@ -25,7 +25,7 @@ pub const GONE: u16 = 410;
 const INVALID: u16 = 422;
 const TOO_MANY: u16 = 429;
 
-static DEFINITIONS: LazyLock<[Value; 2]> = LazyLock::new(api::crds);
+static DEFINITIONS: LazyLock<[Value; 4]> = LazyLock::new(api::crds);
 
 /// What a watch tells.
 #[derive(Clone)]

@@ -22,6 +22,8 @@ const fn kind(api_version: &'static str, name: &'static str, plural: &'static st
 
 pub const CLUSTER: Kind = kind(api::API_VERSION, "KafkaCluster", "kafkaclusters");
 pub const TOPIC: Kind = kind(api::API_VERSION, "KafkaTopic", "kafkatopics");
+const USER: Kind = kind(api::API_VERSION, "KafkaUser", "kafkausers");
+const LINK: Kind = kind(api::API_VERSION, "KafkaMirrorLink", "kafkamirrorlinks");
 pub const POD: Kind = kind("v1", "Pod", "pods");
 pub const CLAIM: Kind = kind("v1", "PersistentVolumeClaim", "persistentvolumeclaims");
 pub const SECRET: Kind = kind("v1", "Secret", "secrets");
@@ -31,8 +33,8 @@ pub const BUDGET: Kind = kind("policy/v1", "PodDisruptionBudget", "poddisruption
 pub const LEASE: Kind = kind("coordination.k8s.io/v1", "Lease", "leases");
 pub const ACCOUNT: Kind = kind("v1", "ServiceAccount", "serviceaccounts");
 const POLICY: Kind = kind("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies");
-pub const KINDS: [Kind; 11] =
-    [CLUSTER, TOPIC, POD, CLAIM, SECRET, SERVICE, SET, BUDGET, LEASE, ACCOUNT, POLICY];
+pub const KINDS: [Kind; 13] =
+    [CLUSTER, TOPIC, USER, LINK, POD, CLAIM, SECRET, SERVICE, SET, BUDGET, LEASE, ACCOUNT, POLICY];
 
 const APPLY: &str = "application/apply-patch+yaml";
 const MERGE: &str = "application/merge-patch+json";

@@ -2,6 +2,7 @@
 
 mod moves;
 mod racks;
+mod retention;
 mod votes;
 mod wedges;
 

@@ -15,13 +15,22 @@ pub(crate) struct Binaries {
 
 impl Binaries {
     pub(crate) fn find() -> Result<Self, UpError> {
-        let here = std::env::current_exe().ok();
-        let here = here.as_deref().and_then(Path::parent);
-        let path = std::env::var_os("PATH").unwrap_or_default();
-        let dirs: Vec<PathBuf> =
-            here.into_iter().map(Path::to_owned).chain(std::env::split_paths(&path)).collect();
+        let dirs = dirs();
         Ok(Self { broker: find("ottla-broker", &dirs)?, cli: find("ottla", &dirs)? })
     }
+}
+
+/// The worker, which only a file with a link needs.
+pub(crate) fn find_mirror() -> Result<PathBuf, UpError> {
+    find("ottla-mirror", &dirs())
+}
+
+fn dirs() -> Vec<PathBuf> {
+    let here = std::env::current_exe().ok();
+    let here = here.as_deref().and_then(Path::parent);
+    let path = std::env::var_os("PATH").unwrap_or_default();
+
+    here.into_iter().map(Path::to_owned).chain(std::env::split_paths(&path)).collect()
 }
 
 fn find(name: &str, dirs: &[PathBuf]) -> Result<PathBuf, UpError> {

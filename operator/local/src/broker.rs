@@ -1,9 +1,10 @@
-//! A broker as a child process.
+//! A broker, or a link's worker, as a child process.
 //!
 //! It is told to stop when its standard input ends, whose other end only this process holds: however `up` ends, even
 //! by SIGKILL, its broker stops too. It has a process group of its own, so that a terminal's Ctrl-C reaches `up`
 //! alone, which then stops it in order.
 
+use std::ffi::OsStr;
 use std::fs::{File, Metadata};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::os::unix::fs::MetadataExt;
@@ -39,7 +40,15 @@ pub(crate) struct Broker {
 impl Broker {
     /// Starts a node's broker with its log in the node's directory.
     pub(crate) fn start(program: &Path, node: &NodeDir, properties: &Path) -> Result<Self, UpError> {
-        let (log, output) = node.new_log()?;
+        Self::spawn(program, &[properties.as_os_str()], node.new_log()?)
+    }
+
+    /// Starts one of Ottla's long-running programs with its output in a log file.
+    pub(crate) fn spawn(
+        program: &Path,
+        arguments: &[&OsStr],
+        (log, output): (PathBuf, File),
+    ) -> Result<Self, UpError> {
         let cannot = |error: &io::Error| {
             UpError::other(
                 format!("cannot start {}: {error}", program.display()),
@@ -48,7 +57,7 @@ impl Broker {
         };
         let mut child = Command::new(program)
             .args(["--stop-on-stdin-eof", "--log-format", "text"])
-            .arg(properties)
+            .args(arguments)
             .stdin(Stdio::piped())
             .stdout(output.try_clone().map_err(|error| cannot(&error))?)
             .stderr(output)

@@ -114,6 +114,19 @@ impl DataDir {
         path.join(STATE_FILE).exists()
     }
 
+    /// The name of the cluster whose data is there, if any is.
+    pub(crate) fn cluster_name(path: &Path) -> Result<Option<String>, UpError> {
+        let file = path.join(STATE_FILE);
+        if !file.exists() {
+            return Ok(None);
+        }
+        let text = fs::read_to_string(&file).map_err(|error| failed("read", &file, &error))?;
+        let state = read_state(&text).map_err(|reason| {
+            UpError::other(format!("{}: {reason}", file.display()), format!("ls -la {}", path.display()))
+        })?;
+        Ok(Some(state.cluster))
+    }
+
     pub(crate) fn path(&self) -> &Path {
         &self.path
     }
@@ -239,14 +252,18 @@ impl NodeDir {
 
     /// A new log file, with the one before kept beside it.
     pub(crate) fn new_log(&self) -> Result<(PathBuf, File), UpError> {
-        let path = self.log();
-        if path.exists() {
-            fs::rename(&path, self.path.join("broker.log.old"))
-                .map_err(|error| failed("rename", &path, &error))?;
-        }
-        let file = File::create(&path).map_err(|error| failed("write", &path, &error))?;
-        Ok((path, file))
+        new_log(self.log())
     }
+}
+
+/// A new log file at `path`, with the one before kept beside it.
+pub(crate) fn new_log(path: PathBuf) -> Result<(PathBuf, File), UpError> {
+    if path.exists() {
+        fs::rename(&path, path.with_added_extension("old"))
+            .map_err(|error| failed("rename", &path, &error))?;
+    }
+    let file = File::create(&path).map_err(|error| failed("write", &path, &error))?;
+    Ok((path, file))
 }
 
 /// Takes a lock file; `WouldBlock` when another process still holds it after `limit`.

@@ -2,8 +2,9 @@
 
 use std::path::PathBuf;
 
-use api::FileError;
+use api::{FileError, Place};
 use client::ClientError;
+use plan::managed::Verdict;
 
 /// Why a cluster is not up, or no longer.
 #[derive(Debug, thiserror::Error)]
@@ -38,6 +39,14 @@ impl UpError {
     pub(crate) fn other(message: impl Into<String>, next: impl Into<String>) -> Self {
         Self::Other { message: message.into(), next: next.into() }
     }
+}
+
+/// A verdict as an error of the manifest, at the field that its message starts with.
+pub(crate) fn at_field(place: &Place, verdict: &Verdict) -> FileError {
+    let at_field =
+        verdict.message.split_once(": ").filter(|(path, _)| path.starts_with("spec.") && !path.contains(' '));
+    let (path, message) = at_field.unwrap_or(("metadata.name", &verdict.message));
+    place.error_at(path, message)
 }
 
 impl From<FileError> for UpError {

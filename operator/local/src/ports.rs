@@ -2,15 +2,16 @@
 //!
 //! The node at place *i* of the cluster, from 0, takes the port of each listener plus 10·*i*. The metadata quorum and
 //! the HTTP endpoint, which the file does not name, take the next two numbers above the first listener's that no
-//! listener has.
+//! listener has. The replication listener of a secured cluster takes the third.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, TcpListener};
 
-use api::{Listener, Place};
-use render::{Address, CONTROLLER_LISTENER};
+use api::{KafkaClusterSpec, Listener, Place};
+use render::{Address, CONTROLLER_LISTENER, REPLICATION_LISTENER};
 
 use crate::UpError;
+use crate::resources::Resources;
 
 /// The distance between the ports of two nodes.
 const NODE_DISTANCE: u16 = 10;
@@ -21,33 +22,57 @@ pub(crate) const HOST: &str = "127.0.0.1";
 /// The ports of a node, none of which was in use a moment ago.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Ports {
-    /// By the listener's name, with the quorum's.
+    /// By the listener's name, with the nodes' own listeners.
     pub(crate) listeners: BTreeMap<String, u16>,
     /// Metrics and health.
     pub(crate) http: u16,
 }
 
 impl Ports {
+    /// The ports of each node of a cluster: any that are free, or those that follow from the file. They stay bound in `held`.
+    pub(crate) fn take(
+        resources: &Resources,
+        is_any: bool,
+        held: &mut Vec<TcpListener>,
+    ) -> Result<Vec<Self>, UpError> {
+        let (spec, node_count) = (&resources.cluster.spec, resources.cluster.node_count());
+        match is_any {
+            true => Self::free(&spec.listeners, spec.is_secured(), node_count, held)
+                .map_err(|error| UpError::other(format!("no free ports: {error}"), "ss -ltn")),
+            false => Self::of_nodes(spec, node_count, &resources.place, held),
+        }
+    }
+
     /// The ports of each of `node_count` nodes that follow from the file.
     ///
     /// # Errors
     /// One of them is in use, or there is no such port: an error at the listener's field.
-    pub(crate) fn of_nodes(
-        listeners: &[Listener],
+    fn of_nodes(
+        spec: &KafkaClusterSpec,
         node_count: u32,
         place: &Place,
+        held: &mut Vec<TcpListener>,
     ) -> Result<Vec<Self>, UpError> {
         let refused = |index: usize, message: String| {
             UpError::from(place.error_at(&format!("spec.listeners[{index}].port"), message))
         };
         // Held until all are known to be free, so that two of ours never meet.
-        let (mut held, mut all) = (Vec::new(), Vec::new());
+        let mut all = Vec::new();
         for index in 0..node_count {
-            let (wanted, ports) =
-                u16::try_from(index).ok().and_then(|index| wanted(listeners, index)).ok_or_else(|| {
+            let (wanted, ports) = u16::try_from(index)
+                .ok()
+                .and_then(|index| wanted(&spec.listeners, spec.is_secured(), index))
+                .ok_or_else(|| {
                     refused(0, "the ports that follow from it end above 65535: use a lower one".into())
                 })?;
             for Wanted { listener, what, port } in wanted {
+                if held.iter().any(|socket| socket.local_addr().is_ok_and(|address| address.port() == port)) {
+                    let message = format!(
+                        "{HOST}:{port}, for {what}, is also the port of another node of this file: name another port, \
+                         or add --free-ports"
+                    );
+                    return Err(refused(listener, message));
+                }
                 held.push(TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(|error| {
                     let message = format!(
                         "{HOST}:{port}, for {what}, cannot be used ({error}): end what uses it, name another port, \
@@ -62,18 +87,22 @@ impl Ports {
     }
 
     /// Any free ports for each of `node_count` nodes.
-    pub(crate) fn free(listeners: &[Listener], node_count: u32) -> std::io::Result<Vec<Self>> {
-        let mut held = Vec::new();
+    fn free(
+        listeners: &[Listener],
+        is_secured: bool,
+        node_count: u32,
+        held: &mut Vec<TcpListener>,
+    ) -> std::io::Result<Vec<Self>> {
         let mut port = || {
             let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
             let port = socket.local_addr()?.port();
             held.push(socket);
             std::io::Result::Ok(port)
         };
-        let names = || listeners.iter().map(|listener| listener.name.as_str()).chain([CONTROLLER_LISTENER]);
         let mut node = |_| {
-            let listeners =
-                names().map(|name| Ok((name.to_owned(), port()?))).collect::<std::io::Result<_>>()?;
+            let listeners = names(listeners, is_secured)
+                .map(|name| Ok((name.to_owned(), port()?)))
+                .collect::<std::io::Result<_>>()?;
             Ok(Self { listeners, http: port()? })
         };
         (0..node_count).map(&mut node).collect()
@@ -92,7 +121,13 @@ struct Wanted {
     port: u16,
 }
 
-fn wanted(listeners: &[Listener], index: u16) -> Option<(Vec<Wanted>, Ports)> {
+/// The names of a node's listeners.
+fn names(listeners: &[Listener], is_secured: bool) -> impl Iterator<Item = &str> {
+    let of_nodes = [CONTROLLER_LISTENER].into_iter().chain(is_secured.then_some(REPLICATION_LISTENER));
+    listeners.iter().map(|listener| listener.name.as_str()).chain(of_nodes)
+}
+
+fn wanted(listeners: &[Listener], is_secured: bool, index: u16) -> Option<(Vec<Wanted>, Ports)> {
     let shift = index.checked_mul(NODE_DISTANCE)?;
     let mut wanted = Vec::new();
     for (listener, Listener { name, port, .. }) in listeners.iter().enumerate() {
@@ -100,23 +135,24 @@ fn wanted(listeners: &[Listener], index: u16) -> Option<(Vec<Wanted>, Ports)> {
         wanted.push(Wanted { listener, what, port: port.checked_add(shift)? });
     }
     let mut next = listeners.first()?.port;
-    for what in ["the metadata quorum", "metrics and health"] {
+    for what in
+        ["the metadata quorum", "metrics and health"].into_iter().chain(is_secured.then_some("replication"))
+    {
         next = next.checked_add(1)?;
         while listeners.iter().any(|listener| listener.port == next) {
             next = next.checked_add(1)?;
         }
         wanted.push(Wanted { listener: 0, what: what.to_owned(), port: next.checked_add(shift)? });
     }
-    let names = listeners.iter().map(|listener| listener.name.as_str()).chain([CONTROLLER_LISTENER]);
-    let ports = names.map(str::to_owned).zip(wanted.iter().map(|wanted| wanted.port)).collect();
-    let http = wanted.last()?.port;
+    let mut numbers: Vec<u16> = wanted.iter().map(|wanted| wanted.port).collect();
+    let http = numbers.remove(listeners.len() + 1);
+    let ports = names(listeners, is_secured).map(str::to_owned).zip(numbers).collect();
     Some((wanted, Ports { listeners: ports, http }))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resources::Resources;
     use crate::resources::tests::file;
 
     fn listeners(ports: &[u16]) -> Vec<Listener> {
@@ -125,6 +161,7 @@ mod tests {
             port: *port,
             kind: api::ListenerType::Internal,
             tls: false,
+            certificate: None,
             authentication: None,
         };
         ports.iter().enumerate().map(listener).collect()
@@ -133,7 +170,7 @@ mod tests {
     #[test]
     fn what_the_file_does_not_name_follows_the_first_listener() {
         let of = |ports: &[u16], index| {
-            let ports = wanted(&listeners(ports), index)?.1;
+            let ports = wanted(&listeners(ports), false, index)?.1;
             let mut numbers: Vec<u16> = ports.listeners.into_values().collect();
             numbers.push(ports.http);
             Some(numbers)
@@ -144,6 +181,11 @@ mod tests {
         assert_eq!(of(&[9092], 2), Some(vec![9113, 9112, 9114]));
         assert_eq!(of(&[65534], 0), None);
         assert_eq!(of(&[65525], 1), None);
+        let (_, secured) = wanted(&listeners(&[9092]), true, 1).unwrap();
+        assert_eq!(
+            (secured.listeners[CONTROLLER_LISTENER], secured.http, secured.listeners[REPLICATION_LISTENER]),
+            (9103, 9104, 9105)
+        );
     }
 
     #[test]
@@ -151,8 +193,9 @@ mod tests {
         let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let port = socket.local_addr().unwrap().port();
         let resources = Resources::parse("f.yaml", &file().replace("9092", &port.to_string())).unwrap();
-        let listeners = &resources.cluster.spec.listeners;
-        let UpError::File(errors) = Ports::of_nodes(listeners, 1, &resources.place).unwrap_err() else {
+        let UpError::File(errors) =
+            Ports::of_nodes(&resources.cluster.spec, 1, &resources.place, &mut Vec::new()).unwrap_err()
+        else {
             panic!("an error of the file")
         };
         let text = errors[0].to_string();
@@ -162,7 +205,7 @@ mod tests {
 
     #[test]
     fn free_ports_differ() {
-        let nodes = Ports::free(&listeners(&[1, 2]), 3).unwrap();
+        let nodes = Ports::free(&listeners(&[1, 2]), false, 3, &mut Vec::new()).unwrap();
         let numbers = nodes.iter().flat_map(|ports| ports.listeners.values().copied().chain([ports.http]));
         let mut numbers: Vec<u16> = numbers.collect();
         numbers.sort_unstable();

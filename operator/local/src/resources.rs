@@ -1,19 +1,25 @@
-//! What a file asks for: one cluster and its topics, which fit together.
+//! What a file asks for: clusters with their topics and users, and links between them, which fit together.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use api::{
-    AnyResource, Changes, ClusterState, DeletionPolicy, Drift, FileError, KafkaCluster, KafkaTopic, Place,
-    Rebalance, read_documents,
+    AnyResource, Changes, ClusterState, DeletionPolicy, Document, Drift, FileError, KafkaCluster, KafkaTopic,
+    ManifestFile, Place, Rebalance, Skipped,
 };
 
 use crate::UpError;
+use crate::links::{self, Link};
+use crate::security::{self, Given};
+use crate::users::{self, User};
+
+/// If more topics than this have a field without a meaning, the note gives their number and not their names.
+const TOPICS_NAMED_MAX: usize = 3;
 
 /// Where the resources come from.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// A manifest file.
+    /// A manifest file, or standard input if the path is `-`.
     File(PathBuf),
     /// A manifest that is built into the program.
     Text {
@@ -26,6 +32,17 @@ pub enum Input {
 
 /// The resources of a file.
 #[derive(Debug)]
+pub(crate) struct Declared {
+    /// Its clusters in order; at least one.
+    pub(crate) clusters: Vec<Resources>,
+    /// Its mirror links.
+    pub(crate) links: Vec<Link>,
+    /// The objects of the file that are not Ottla's.
+    pub(crate) skipped: Vec<Skipped>,
+}
+
+/// The resources of one cluster.
+#[derive(Debug)]
 pub(crate) struct Resources {
     /// The cluster.
     pub(crate) cluster: KafkaCluster,
@@ -33,6 +50,10 @@ pub(crate) struct Resources {
     pub(crate) place: Place,
     /// Its topics by their names in Kafka.
     pub(crate) topics: BTreeMap<String, Topic>,
+    /// Its users by the names of their directories.
+    pub(crate) users: BTreeMap<String, User>,
+    /// What its listeners take from the Secrets of the file, by their names.
+    pub(crate) given: BTreeMap<String, Given>,
 }
 
 /// A topic as it shall be.
@@ -45,7 +66,7 @@ pub(crate) struct Topic {
     pub(crate) place: Place,
 }
 
-impl Resources {
+impl Declared {
     /// Reads and validates a manifest.
     ///
     /// # Errors
@@ -55,56 +76,129 @@ impl Resources {
             Input::File(file) => file,
             Input::Text { name, text } => return Self::parse(name, text).map_err(UpError::File),
         };
-        let name = file.display().to_string();
-        let text = std::fs::read_to_string(file).map_err(|error| {
-            UpError::other(format!("cannot read {name}: {error}"), format!("ls -l {name}"))
-        })?;
-        Self::parse(&name, &text).map_err(UpError::File)
+        let file = ManifestFile::read(file)
+            .map_err(|error| UpError::other(error.to_string(), format!("ls -l {}", file.display())))?;
+        Self::of_file(&file).map_err(UpError::File)
     }
 
     pub(crate) fn parse(name: &str, text: &str) -> Result<Self, Vec<FileError>> {
+        Self::of_file(&ManifestFile { name: name.to_owned(), bytes: text.into() })
+    }
+
+    fn of_file(file: &ManifestFile) -> Result<Self, Vec<FileError>> {
+        let manifest = file.parse()?;
         let mut clusters: Vec<(KafkaCluster, Place)> = Vec::new();
-        let mut topics: Vec<(KafkaTopic, Place)> = Vec::new();
-        for document in read_documents(name, text)? {
-            match document.resource {
-                AnyResource::KafkaCluster(cluster) => clusters.push((cluster, document.place)),
-                AnyResource::KafkaTopic(topic) => topics.push((topic, document.place)),
+        let (mut topics, mut users, mut links) = (Vec::new(), Vec::new(), Vec::new());
+        let first = manifest.documents.first().map(|document| document.place.clone());
+        for Document { resource, place, .. } in manifest.documents {
+            match resource {
+                AnyResource::KafkaCluster(cluster) => {
+                    let name = &cluster.metadata.name;
+                    if clusters.iter().any(|(other, _)| other.metadata.name == *name) {
+                        let message = format!("there is a second KafkaCluster '{name}': rename one");
+                        return Err(vec![place.error_at("kind", message)]);
+                    }
+                    clusters.push((cluster, place));
+                }
+                AnyResource::KafkaTopic(topic) => topics.push((topic, place)),
+                AnyResource::KafkaUser(user) => users.push((user, place)),
+                AnyResource::KafkaMirrorLink(link) => links.push((*link, place)),
             }
         }
-        if let Some((_, second)) = clusters.get(1) {
-            return Err(vec![second.error_at("kind", "there is a second KafkaCluster: give each a file")]);
-        }
-        let Some((cluster, place)) = clusters.pop() else {
-            let place = topics.first().map(|(_, place)| place);
+        if clusters.is_empty() {
             let error =
-                place.map(|place| place.error_at("kind", "there is no KafkaCluster in this file: add one"));
+                first.map(|place| place.error_at("kind", "there is no KafkaCluster in this file: add one"));
             return Err(error.into_iter().collect());
-        };
-        let mut resources = Resources { cluster, place, topics: BTreeMap::new() };
+        }
         let mut errors = Vec::new();
+        let specs: Vec<&KafkaCluster> = clusters.iter().map(|(cluster, _)| cluster).collect();
+        let links = links::declared(links, &specs, &manifest.secrets);
+        let links = links.map_err(|more| errors.extend(more)).unwrap_or_default();
+        for link in &links {
+            users.extend(link.users.iter().map(|user| (user.clone(), link.place.clone())));
+        }
+        let names: Vec<String> = specs.iter().map(|cluster| format!("'{}'", cluster.metadata.name)).collect();
+        let mut declared = Vec::new();
+        for (cluster, place) in clusters {
+            let name = &cluster.metadata.name;
+            let topics = topics.extract_if(.., |(topic, _)| topic.spec.cluster == *name).collect();
+            let users = users.extract_if(.., |(user, _)| user.spec.cluster == *name).collect();
+            match Resources::new(cluster, place, topics, users, &manifest.secrets) {
+                Ok(resources) => declared.push(resources),
+                Err(more) => errors.extend(more),
+            }
+        }
+        let users = users.iter().map(|(user, place)| (&user.spec.cluster, place));
+        for (cluster, place) in users.chain(topics.iter().map(|(topic, place)| (&topic.spec.cluster, place)))
+        {
+            let message =
+                format!("there is no KafkaCluster '{cluster}' in this file, only {}", names.join(", "));
+            errors.push(place.error_at("spec.cluster", message));
+        }
+        if !errors.is_empty() {
+            errors.sort_by_key(|error| error.line);
+            return Err(errors);
+        }
+        let reads_secrets = declared.iter().any(Resources::reads_secrets)
+            || links.iter().any(|link| !link.secrets.is_empty());
+        let mut skipped = manifest.skipped;
+        skipped.retain(|skipped| !(reads_secrets && skipped.are_secrets()));
+        Ok(Declared { clusters: declared, links, skipped })
+    }
+}
+
+impl Resources {
+    /// The first cluster of a manifest.
+    #[cfg(test)]
+    pub(crate) fn parse(name: &str, text: &str) -> Result<Self, Vec<FileError>> {
+        Ok(Declared::parse(name, text)?.clusters.swap_remove(0))
+    }
+
+    fn reads_secrets(&self) -> bool {
+        !self.given.is_empty() || self.users.values().any(|user| user.password_secret.is_some())
+    }
+
+    /// A cluster with the topics and users that name it.
+    fn new(
+        cluster: KafkaCluster,
+        place: Place,
+        topics: Vec<(KafkaTopic, Place)>,
+        users: Vec<(api::KafkaUser, Place)>,
+        secrets: &[Place],
+    ) -> Result<Self, Vec<FileError>> {
+        let (users, mut errors) = match users::declared(&cluster, users, secrets) {
+            Ok(users) => (users, Vec::new()),
+            Err(errors) => (BTreeMap::new(), errors),
+        };
+        let given = security::given(&cluster, &place, secrets, jiff::Timestamp::now());
+        let given = given.map_err(|error| errors.push(error)).unwrap_or_default();
+        let mut resources = Resources { cluster, place, topics: BTreeMap::new(), users, given };
+        let mut names = BTreeMap::new();
         for (topic, place) in topics {
-            match resources.checked(topic, place) {
-                Ok((name, topic)) => drop(resources.topics.insert(name, topic)),
+            match resources.checked(topic, place, &names) {
+                Ok((name, topic)) => {
+                    names.insert(collision_key(&name), name.clone());
+                    resources.topics.insert(name, topic);
+                }
                 Err(error) => errors.push(error),
             }
         }
         if errors.is_empty() { Ok(resources) } else { Err(errors) }
     }
 
-    /// A topic that fits the cluster and the topics before it.
-    fn checked(&self, topic: KafkaTopic, place: Place) -> Result<(String, Topic), FileError> {
-        let cluster = &self.cluster.metadata.name;
+    /// A topic that fits the cluster and the topics before it, whose `names` are keyed by [`collision_key`].
+    fn checked(
+        &self,
+        topic: KafkaTopic,
+        place: Place,
+        names: &BTreeMap<String, String>,
+    ) -> Result<(String, Topic), FileError> {
         let name = topic.topic_name().to_owned();
-        if topic.spec.cluster != *cluster {
-            let message =
-                format!("there is no KafkaCluster '{}' in this file, only '{cluster}'", topic.spec.cluster);
-            return Err(place.error_at("spec.cluster", message));
-        }
         let path = if topic.spec.topic_name.is_some() { "spec.topicName" } else { "metadata.name" };
         if self.topics.contains_key(&name) {
             return Err(place.error_at(path, format!("there is a second topic '{name}'")));
         }
-        if let Some(other) = self.topics.keys().find(|other| model::topic_names_collide(other, &name)) {
+        if let Some(other) = names.get(&collision_key(&name)) {
             let message =
                 format!("'{name}' and '{other}' differ in '.' and '_' only, which Kafka refuses: rename one");
             return Err(place.error_at(path, message));
@@ -151,6 +245,11 @@ impl Resources {
         }
         let listeners = 0..self.cluster.spec.listeners.len();
         fields.extend(listeners.map(|index| format!("spec.listeners[{index}].type")));
+        for (index, listener) in self.cluster.spec.listeners.iter().enumerate() {
+            if listener.certificate.as_ref().is_some_and(|certificate| certificate.issuer_ref.is_some()) {
+                fields.push(format!("spec.listeners[{index}].certificate.issuerRef"));
+            }
+        }
         if self.cluster.spec.rack.is_some() {
             fields.push("spec.rack".to_owned());
         }
@@ -171,11 +270,27 @@ impl Resources {
         fields.extend(
             of_cluster.iter().filter(|(_, is_set)| *is_set).map(|(field, _)| format!("spec.{field}")),
         );
+        let mut topics_by_field: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (name, topic) in &self.topics {
-            fields.extend(topic.without_meaning.iter().map(|field| format!("spec.{field} of topic {name}")));
+            for field in &topic.without_meaning {
+                topics_by_field.entry(field).or_default().push(name);
+            }
+        }
+        for (field, names) in topics_by_field {
+            match names.len() {
+                ..=TOPICS_NAMED_MAX => {
+                    fields.extend(names.iter().map(|name| format!("spec.{field} of topic {name}")))
+                }
+                count => fields.push(format!("spec.{field} of {count} topics")),
+            }
         }
         fields
     }
+}
+
+/// Equal for two topic names that Kafka does not allow together (see [`model::topic_names_collide`]).
+fn collision_key(name: &str) -> String {
+    name.replace('.', "_")
 }
 
 #[cfg(test)]

@@ -15,6 +15,9 @@ use plan::topics::{self, Change, refused_by_kafka};
 use crate::UpError;
 use crate::resources::Topic;
 
+/// The controller refuses a request that causes more metadata records than this, as Kafka's does.
+const RECORDS_PER_REQUEST_MAX: usize = 10_000;
+
 /// What is to be done.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct TopicsPlan {
@@ -46,9 +49,7 @@ pub(crate) async fn reconcile(
             "topic {name}: no longer in the file, and kept; 'ottla topics delete {name}' deletes it"
         ));
     }
-    for name in wanted.keys() {
-        wait_for_leaders(client, name).await?;
-    }
+    wait_for_leaders(client, wanted.keys().cloned().collect()).await?;
     Ok(wanted.keys().cloned().chain(left).collect())
 }
 
@@ -166,16 +167,20 @@ async fn apply(
     plan: &TopicsPlan,
 ) -> Result<(), UpError> {
     let mut failed: Vec<(String, ClientError)> = Vec::new();
-    if !plan.creations.is_empty() {
-        let outcomes = client.create_topics(&plan.creations, false).await;
+    let partitions = |count: i32| usize::try_from(count).unwrap_or_default();
+    let records =
+        |topic: &CreateTopic| 1 + partitions(topic.partition_count.unwrap_or(1)) + topic.configs.len();
+    for creations in batches(&plan.creations, records) {
+        let outcomes = client.create_topics(creations, false).await;
         failed.extend(outcomes.into_iter().filter_map(|(name, outcome)| Some((name, outcome.err()?))));
     }
-    if !plan.growths.is_empty() {
-        let outcomes = client.create_partitions(&plan.growths, false).await;
+    for growths in batches(&plan.growths, |growth| partitions(growth.count)) {
+        let outcomes = client.create_partitions(growths, false).await;
         failed.extend(outcomes.into_iter().filter_map(|(name, outcome)| Some((name, outcome.err()?))));
     }
-    if !plan.alterations.is_empty() {
-        let outcomes = client.incremental_alter_configs(&plan.alterations, false).await;
+    let alterations: Vec<_> = plan.alterations.clone().into_iter().collect();
+    for alterations in batches(&alterations, |(_, configs)| configs.len()) {
+        let outcomes = client.incremental_alter_configs(&alterations.iter().cloned().collect(), false).await;
         failed.extend(outcomes.into_iter().filter_map(|(topic, outcome)| Some((topic.name, outcome.err()?))));
     }
     if !plan.resizes.is_empty() {
@@ -196,6 +201,22 @@ async fn apply(
     if refused.is_empty() { Ok(()) } else { Err(UpError::File(refused)) }
 }
 
+/// Splits changes into requests that the controller accepts. A change that is too large alone gets its own request,
+/// so that only it is refused.
+fn batches<T>(changes: &[T], records: impl Fn(&T) -> usize) -> Vec<&[T]> {
+    let mut batches = Vec::new();
+    let (mut start, mut total) = (0, 0);
+    for (index, change) in changes.iter().enumerate() {
+        if index > start && total + records(change) > RECORDS_PER_REQUEST_MAX {
+            batches.push(&changes[start..index]);
+            (start, total) = (index, 0);
+        }
+        total += records(change);
+    }
+    batches.extend(Some(&changes[start..]).filter(|last| !last.is_empty()));
+    batches
+}
+
 /// Has topics get as many replicas as named; what is to be copied for them comes by and by.
 async fn resize(
     client: &Client<Machine>,
@@ -213,27 +234,28 @@ async fn resize(
     Ok(client.alter_partition_reassignments(&targets, true).await)
 }
 
-/// Waits until each partition has a leader. A client's deadline bounds it.
-async fn wait_for_leaders(client: &Client<Machine>, name: &str) -> Result<(), UpError> {
+/// Waits until each partition of these topics has a leader. A client's deadline bounds it.
+async fn wait_for_leaders(client: &Client<Machine>, mut names: Vec<String>) -> Result<(), UpError> {
     use env::Env;
     let deadline = client.env().now() + client.config().deadline;
-    loop {
-        let described = client.describe_topics(&[name.to_owned()]).await.pop();
-        let described = described.map(|(_, outcome)| outcome);
-        match described {
-            Some(Ok(topic)) if topic.partitions.iter().all(|partition| partition.leader != NodeId::NONE) => {
-                return Ok(());
+    while !names.is_empty() {
+        for (name, outcome) in client.describe_topics(&std::mem::take(&mut names)).await {
+            match outcome {
+                Ok(topic) if topic.partitions.iter().all(|partition| partition.leader != NodeId::NONE) => {}
+                Err(error) if error.code() != Some(ErrorCode::UnknownTopicOrPartition) => {
+                    return Err(error.into());
+                }
+                _ => names.push(name),
             }
-            Some(Err(error)) if error.code() != Some(ErrorCode::UnknownTopicOrPartition) => {
-                return Err(error.into());
+        }
+        if let Some(name) = names.first() {
+            if client.env().now() >= deadline {
+                return Err(UpError::Timeout(format!("the partitions of topic {name} have no leaders")));
             }
-            _ => {}
+            client.env().sleep(client.config().retry_backoff_min).await;
         }
-        if client.env().now() >= deadline {
-            return Err(UpError::Timeout(format!("the partitions of topic {name} have no leaders")));
-        }
-        client.env().sleep(client.config().retry_backoff_min).await;
     }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -6,21 +6,26 @@
 //! that were drawn for the Services) is simply not there before.
 
 mod approval;
+mod budgets;
 mod certificates;
 mod claims;
 mod configuration;
+mod conflicts;
 mod features;
 mod fence;
 mod identity;
 mod image;
+mod listeners;
 mod names;
 mod ownership;
 mod pods;
 mod preview;
 mod racks;
 mod restarts;
+mod retention;
 mod roll;
 mod scale;
+mod security;
 mod services;
 mod stateful_set;
 mod status;
@@ -32,15 +37,18 @@ use api::{AnyResource, FeatureStatus, KafkaCluster, KafkaClusterStatus, MovesSta
 use serde_json::{Value, json};
 
 use crate::{Kind, ObjectId, Objects};
+use conflicts::Conflicts;
 
 pub use approval::some_names;
 pub use certificates::{Certificates, Issued, Step};
 pub use configuration::{BrokerConfigs, ConfigChange};
 pub use features::FeatureChange;
 pub use identity::{Identity, renewed};
+pub use listeners::{CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling};
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
 pub use ownership::{Owner, owner};
 pub use pods::{Broker, are_all_ready, brokers, guarded_addresses, ready_brokers};
+pub(crate) use pods::{PodState, state as pod_state};
 pub use preview::{asked_about, preview, question};
 pub use racks::nodes_of_rackless_pods;
 pub use restarts::{Restart, RestartReason, may_restart};
@@ -50,6 +58,7 @@ pub use scale::{
     may_have_to_move, moves, rebalances, retired, running_brokers, shrinks,
 };
 pub use stateful_set::ends_pods;
+pub(crate) use stateful_set::{USER, resources as container_resources, with_pull_secrets};
 pub use status::{is_whole, status, unreadable};
 
 /// What is known of a cluster.
@@ -106,7 +115,7 @@ pub enum Concern {
     Spec,
     /// Which cluster it is, in Kafka's eyes.
     Identity,
-    /// By what its nodes know each other.
+    /// The certificates of its nodes and listeners.
     Certificates,
     /// Services, accounts and policies, and what its pods are made of.
     Objects,
@@ -155,8 +164,8 @@ impl Concern {
     pub fn of_object(facts: &Facts, id: &ObjectId) -> Concern {
         match id.kind {
             Kind::PersistentVolumeClaim => Concern::Storage,
-            Kind::Secret if id.name == names::Names(&facts.cluster).certificates() => Concern::Certificates,
-            Kind::Secret => Concern::Identity,
+            Kind::Secret if id.name == names::Names(&facts.cluster).identity() => Concern::Identity,
+            Kind::Secret | Kind::Certificate => Concern::Certificates,
             _ => Concern::Objects,
         }
     }
@@ -208,6 +217,8 @@ pub struct Held {
     pub configs: Vec<ConfigChange>,
     /// Of claims.
     pub volumes: Vec<ObjectChange>,
+    /// Of the sources of listener certificates, in words.
+    pub certificates: Vec<String>,
     /// Whether all pods would end.
     pub stops: bool,
     /// Nodes that would end.
@@ -245,12 +256,14 @@ pub struct Plan {
 pub fn plan(facts: &Facts) -> Plan {
     let mut plan = plan_all(facts);
     // Whether volumes are kept counts at once, whatever else is in the way.
+    plan.changes.splice(..0, retention::changes(facts));
     for (id, live) in facts.objects.iter().filter(|(_, live)| owner(facts, live) == Owner::Us) {
-        if let Some(object) = stateful_set::with_retention(&facts.cluster, id, live) {
+        if let Some(object) = stateful_set::with_retention(id, live) {
             plan.objects.retain(|(planned, _)| planned != id);
             plan.objects.push((id.clone(), owned(facts, object)));
         }
     }
+    plan.changes.extend(security::refreshes(facts));
     // Nor do certificates wait until somebody has mended the spec: nodes would stop to believe each other.
     if let Some(secret) = certificates::secret(facts).filter(|_| certificates::are_stored(facts)) {
         let id = id_of(&secret);
@@ -279,8 +292,13 @@ fn plan_all(facts: &Facts) -> Plan {
     }
     let identity = identity::identity(facts).map_err(|problem| problem.of(Concern::Identity));
     let identity = identity.map_err(|problem| plan.problems.push(problem)).ok();
+    // A new cluster takes its ID from the PVCs that it finds, so it gets none until their conflicts are resolved.
+    let conflicts = Conflicts::find(facts);
+    let identity =
+        identity.filter(|identity| conflicts.problems.is_empty() || identity::is_stored(facts, identity));
+    plan.problems.extend_from_slice(&conflicts.problems);
     plan.cluster_id = identity.as_ref().map(|identity| identity.cluster_id.clone());
-    plan.changes = claims::changes(facts, identity.as_ref(), &mut plan.problems);
+    plan.changes = claims::changes(facts, identity.as_ref());
     plan.changes.extend(racks::changes(facts, &mut plan.problems));
     plan.configs = configuration::changes(facts);
     let refused = configuration::refused(facts);
@@ -293,12 +311,16 @@ fn plan_all(facts: &Facts) -> Plan {
         let message = format!("no broker answers when asked how to change {}", waiting.join(", "));
         plan.problems.push(Problem::passing("BrokerUnreachable", message).of(Concern::Configuration));
     }
-    let is_stuck = !refused.is_empty() || !waiting.is_empty();
+    let (too_old, missing_files) = (security::running_image_too_old(facts), security::missing_files(facts));
+    let can_start_pods = too_old.is_none() && missing_files.is_none();
+    plan.problems.extend(too_old.or_else(|| security::requested_image_too_old(facts)));
+    plan.problems.extend(missing_files);
+    let is_stuck = !refused.is_empty() || !waiting.is_empty() || !can_start_pods;
     plan.may_scale = approval::hold(facts).is_none();
     // A controller without its vote is one failure less that the quorum can stand, so only a pause holds that back. But where
     // others leave, votes change as a whole or not at all: halfway there may be two.
     plan.may_change_votes = plan.may_scale || !(facts.cluster.spec.paused || scale::loses_controllers(facts));
-    let planned = objects(facts, identity.as_ref());
+    let planned = objects(facts, identity.as_ref(), &conflicts);
     let wanted: BTreeSet<ObjectId> = planned.iter().map(id_of).collect();
     // What pods run with, and what leads to them, changes as one: as long as some of it cannot, all that is there stays.
     let is_held =
@@ -314,32 +336,26 @@ fn plan_all(facts: &Facts) -> Plan {
         match live.map_or(Owner::Us, |live| owner(facts, live)) {
             // Neither certificates nor what is remembered of nodes can wait.
             Owner::Us if id.kind == Kind::Secret => plan.objects.push((id, owned(facts, object))),
+            Owner::Us if id.kind == Kind::StatefulSet && live.is_none() && !can_start_pods => {}
             Owner::Us
                 if facts.cluster.spec.paused || (is_held && live.is_some() && !counts_at_once(id.kind)) =>
             {
                 let live = live.filter(|_| !facts.cluster.spec.paused);
-                let may_grow = plan.held.is_none();
+                let may_grow = plan.held.is_none() && can_start_pods;
                 let kept = live.and_then(|live| stateful_set::kept(&id, live, &object, may_grow));
                 plan.objects.extend(kept.map(|kept| (id, owned(facts, kept))));
             }
             Owner::Us => plan.objects.push((id, owned(facts, object))),
-            Owner::Former => {
-                let message = format!("{id} of a former cluster of this name is still being deleted");
-                plan.problems
-                    .push(Problem::passing("WaitingForDeletion", message).of(Concern::of_object(facts, &id)));
-            }
-            Owner::Other => {
-                let message = format!(
-                    "{id} is there already and belongs to somebody else: delete it, or give the cluster another name"
-                );
-                plan.problems.push(Problem::stalled("NameTaken", message).of(Concern::of_object(facts, &id)));
-            }
+            Owner::Former => plan.problems.push(ownership::waiting_for_deletion(facts, &id)),
+            Owner::Other => plan.problems.extend(live.map(|live| ownership::name_taken(facts, &id, live))),
         }
     }
     if !is_held {
         plan.deletions = ownership::leftovers(facts, &wanted);
         plan.deletions.extend(scale::empty_sets(facts));
     }
+    // This does not wait for approval: the pods that both PDBs select cannot be evicted.
+    plan.deletions.extend(budgets::obsolete(facts));
     plan
 }
 
@@ -349,7 +365,7 @@ fn counts_at_once(kind: Kind) -> bool {
 }
 
 /// All objects that can be made by now, in the order in which they are needed.
-fn objects(facts: &Facts, identity: Option<&Identity>) -> Vec<Value> {
+fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) -> Vec<Value> {
     let cluster = &facts.cluster;
     let mut objects: Vec<Value> =
         identity.map(|identity| services::identity(cluster, identity)).into_iter().collect();
@@ -360,13 +376,13 @@ fn objects(facts: &Facts, identity: Option<&Identity>) -> Vec<Value> {
         services::bootstrap(cluster),
     ]);
     objects.extend(services::node_ports(cluster));
-    objects.extend(services::disruption_budgets(cluster));
+    objects.extend(budgets::budgets(facts));
     objects.push(services::network_policy(cluster));
     let is_known =
         |identity: &&Identity| identity::is_stored(facts, identity) && certificates::are_stored(facts);
     if let Some(identity) = identity.filter(is_known) {
         let pools = cluster.spec.pools.iter().filter(|pool| pool.replicas > 0);
-        objects.extend(pools.filter_map(|pool| stateful_set::stateful_set(facts, pool, identity)));
+        objects.extend(pools.filter_map(|pool| stateful_set::stateful_set(facts, pool, identity, conflicts)));
     }
     objects
 }
@@ -379,6 +395,7 @@ fn id_of(object: &Value) -> ObjectId {
         Kind::PodDisruptionBudget,
         Kind::NetworkPolicy,
         Kind::StatefulSet,
+        Kind::Certificate,
     ];
     let kind = kinds.into_iter().find(|kind| object["kind"] == kind.name());
     ObjectId::new(kind.expect("one of the planned kinds"), crate::object::text(object, "/metadata/name"))
@@ -387,13 +404,7 @@ fn id_of(object: &Value) -> ObjectId {
 /// The object with the cluster as its owner: it goes when the cluster goes.
 fn owned(facts: &Facts, mut object: Value) -> Value {
     object["metadata"]["namespace"] = json!(facts.cluster.metadata.namespace);
-    object["metadata"]["ownerReferences"] = json!([{
-        "apiVersion": api::API_VERSION,
-        "kind": "KafkaCluster",
-        "name": facts.cluster.metadata.name,
-        "uid": facts.uid,
-        "controller": true,
-    }]);
+    object["metadata"]["ownerReferences"] = json!([ownership::owner_reference(facts)]);
     object
 }
 

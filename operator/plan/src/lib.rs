@@ -1,13 +1,20 @@
 //! What the operator decides: facts in, Kubernetes objects, changes and statuses out.
 //!
-//! Invariant: calls neither Kubernetes nor Kafka, reads no clock; the same facts always give the same plan.
+//! Invariant: calls neither Kubernetes nor Kafka, reads no clock; the same facts always give the same plan. Only
+//! [`pki`] draws random numbers, for keys that then become facts.
 
 pub mod balance;
+pub mod ca;
 pub mod cluster;
 mod conditions;
+pub mod links;
+pub mod managed;
 mod object;
+pub mod pki;
+pub mod security_names;
 pub mod throttle;
 pub mod topics;
+pub mod users;
 
 pub use conditions::{Health, condition, conditions};
 pub use object::{Kind, ObjectId, Objects};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-/// The kinds that a cluster is made of.
+/// The kinds that clusters and the workers of links are made of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[allow(missing_docs)] // the names are Kubernetes'
 pub enum Kind {
@@ -15,7 +15,10 @@ pub enum Kind {
     NetworkPolicy,
     PersistentVolumeClaim,
     StatefulSet,
+    Deployment,
     Pod,
+    /// cert-manager's.
+    Certificate,
 }
 
 impl Kind {
@@ -27,7 +30,8 @@ impl Kind {
             }
             Kind::PodDisruptionBudget => "policy/v1",
             Kind::NetworkPolicy => "networking.k8s.io/v1",
-            Kind::StatefulSet => "apps/v1",
+            Kind::StatefulSet | Kind::Deployment => "apps/v1",
+            Kind::Certificate => "cert-manager.io/v1",
         }
     }
 
@@ -41,7 +45,9 @@ impl Kind {
             Kind::NetworkPolicy => "NetworkPolicy",
             Kind::PersistentVolumeClaim => "PersistentVolumeClaim",
             Kind::StatefulSet => "StatefulSet",
+            Kind::Deployment => "Deployment",
             Kind::Pod => "Pod",
+            Kind::Certificate => "Certificate",
         }
     }
 
@@ -55,7 +61,9 @@ impl Kind {
             Kind::NetworkPolicy => "networkpolicies",
             Kind::PersistentVolumeClaim => "persistentvolumeclaims",
             Kind::StatefulSet => "statefulsets",
+            Kind::Deployment => "deployments",
             Kind::Pod => "pods",
+            Kind::Certificate => "certificates",
         }
     }
 }

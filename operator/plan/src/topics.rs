@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use api::{KafkaTopicSpec, Violation};
 use model::ErrorCode;
 
-pub use resource::{Approach, Cluster, DRIFT, FINALIZER, KafkaTopic, Live, News, Next, Verdict};
+pub use resource::{FINALIZER, KafkaTopic, Live, Next, drifted, ready};
 
 /// A topic, as it shall be or as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -67,7 +67,7 @@ impl Applied {
             return Ok(None);
         }
         let api = objects(context, &cluster.namespace, &of_kind(id.kind));
-        let written = write(&api, &id.name, wanted, live).await?;
+        let written = write(&api, PatchParams::apply(FIELD_MANAGER), &id.name, wanted, live).await?;
         let became = fingerprint(&written);
         let mut clusters = self.clusters.lock();
         clusters.entry(cluster.clone()).or_default().insert(id.clone(), Written { wanted: hash, became });
@@ -77,6 +77,21 @@ impl Applied {
     /// Forgets a cluster that is gone.
     pub(crate) fn forget(&self, cluster: &Key) {
         self.clusters.lock().remove(cluster);
+    }
+}
+
+/// Writes an object unless it is `live` as wanted already, and takes back fields that another manager has changed.
+/// Returns what it is then.
+pub(crate) async fn enforce(
+    api: &Api<DynamicObject>,
+    wanted: &Value,
+    live: Option<&Value>,
+) -> kube::Result<Value> {
+    let wanted = marked(wanted);
+    let name = wanted["metadata"]["name"].as_str().unwrap_or_default().to_owned();
+    match live {
+        Some(live) if has_fields(live, &wanted) => Ok(live.clone()),
+        _ => write(api, PatchParams::apply(FIELD_MANAGER).force(), &name, wanted, live).await,
     }
 }
 
@@ -90,9 +105,14 @@ fn marked(wanted: &Value) -> Value {
 /// Whether an object has all that is `wanted`, and nobody else has set more of it than its status.
 fn is_untouched(live: &Value, wanted: &Value) -> bool {
     let mut managers = live["metadata"]["managedFields"].as_array().into_iter().flatten();
-    let mut fields = wanted.as_object().into_iter().flatten();
     managers.all(|one| one["manager"] == FIELD_MANAGER || one["subresource"] == "status")
-        && fields.all(|(field, value)| TYPE.contains(&field.as_str()) || contains(&live[field], value))
+        && has_fields(live, wanted)
+}
+
+/// Whether an object has all that is `wanted`.
+fn has_fields(live: &Value, wanted: &Value) -> bool {
+    let mut fields = wanted.as_object().into_iter().flatten();
+    fields.all(|(field, value)| TYPE.contains(&field.as_str()) || contains(&live[field], value))
 }
 
 /// Whether `live` has all that `wanted` says. The API server adds defaults, and leaves out what is empty.
@@ -110,11 +130,11 @@ fn contains(live: &Value, wanted: &Value) -> bool {
 /// Applies an object unless more than its status has changed since it was `live`, or since there was none.
 async fn write(
     api: &Api<DynamicObject>,
+    mut params: PatchParams,
     name: &str,
     mut patch: Value,
     live: Option<&Value>,
 ) -> kube::Result<Value> {
-    let mut params = PatchParams::apply(FIELD_MANAGER);
     params.field_validation = Some(ValidationDirective::Strict);
     patch["metadata"]["resourceVersion"] = NO_VERSION.into();
     if let Some(live) = live {

@@ -7,6 +7,7 @@
 mod brokers;
 mod certificates;
 mod features;
+mod listeners;
 mod observe;
 mod pass;
 mod preview;

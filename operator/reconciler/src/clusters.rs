@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use client::Client;
 use env::Env;
+use plan::managed::Grants;
+use plan::users::ClusterFacts;
 use tokio::sync::watch;
 
 /// A resource's namespace and name.
@@ -23,18 +25,12 @@ pub(crate) struct Cluster<E: Env> {
     pub(crate) cluster_id: Option<String>,
     /// Whether the resource is being deleted: then its topics go with it.
     pub(crate) is_deleting: bool,
-    /// The other namespaces whose topics it takes; `*` stands for all.
-    pub(crate) topic_namespaces: Vec<String>,
+    /// What it allows to its resources.
+    pub(crate) grants: Grants,
+    /// What its users need to know.
+    pub(crate) users: ClusterFacts,
     /// Its brokers; none while no broker can be asked. A new one comes when their addresses have changed.
     pub(crate) client: Option<Client<E>>,
-}
-
-impl<E: Env> Cluster<E> {
-    /// Whether topics of a namespace may belong to the cluster, which has this key.
-    pub(crate) fn takes_topics_of(&self, key: &Key, namespace: &str) -> bool {
-        key.namespace == namespace
-            || self.topic_namespaces.iter().any(|taken| taken == "*" || taken == namespace)
-    }
 }
 
 /// All clusters at one moment.
@@ -70,9 +66,26 @@ impl<E: Env> Clusters<E> {
         self.known.subscribe()
     }
 
+    /// One cluster if it is known.
+    pub(crate) fn get(&self, key: &Key) -> Option<Arc<Cluster<E>>> {
+        self.known.borrow().clusters.get(key).cloned()
+    }
+
+    /// Whether all clusters have been listed.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.known.borrow().is_complete
+    }
+
     /// How many replicas topics of a cluster shall have, of those that have others.
     pub(crate) fn replication_factors(&self, cluster: &Key) -> BTreeMap<String, usize> {
         self.known.borrow().replication_factors.get(cluster).cloned().unwrap_or_default()
+    }
+
+    /// The names of the Secrets of all clusters in a namespace.
+    pub(crate) fn secret_names(&self, namespace: &str) -> Vec<String> {
+        let known = self.known.borrow();
+        let clusters = known.clusters.iter().filter(|(key, _)| key.namespace == namespace);
+        clusters.flat_map(|(_, cluster)| cluster.users.secret_names.clone()).collect()
     }
 
     /// Has the clusters' worker give topics as many replicas as named here, and nothing more for those without a number.

@@ -125,7 +125,12 @@ impl<E: Env> Context<E> {
 
     /// The time for conditions, in RFC 3339 and whole seconds.
     pub(crate) fn now(&self) -> String {
+        self.timestamp().to_string()
+    }
+
+    /// The time in whole seconds.
+    pub(crate) fn timestamp(&self) -> jiff::Timestamp {
         let seconds = self.env.wall_clock().0.div_euclid(1000);
-        jiff::Timestamp::from_second(seconds).unwrap_or_default().to_string()
+        jiff::Timestamp::from_second(seconds).unwrap_or_default()
     }
 }

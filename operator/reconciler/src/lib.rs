@@ -1,6 +1,7 @@
-//! Makes `KafkaCluster` and `KafkaTopic` resources true.
+//! Makes `KafkaCluster`, `KafkaTopic`, `KafkaUser` and `KafkaMirrorLink` resources true.
 //!
-//! One process leads (see `lease`); it runs one worker for clusters and one for topics, each in a module of its own.
+//! One process leads (see `lease`); it runs one worker for clusters, and the controller of `managed` for each kind
+//! that belongs to a cluster.
 //! A worker is a future that may end at any moment: at SIGTERM, or when the lease is lost. Whatever it does is safe to
 //! be cut off and begun anew.
 //!
@@ -13,10 +14,13 @@ mod context;
 mod events;
 pub mod http;
 mod lease;
+mod links;
+mod managed;
 mod metrics;
 mod options;
 mod resources;
 mod topics;
+mod users;
 
 use std::sync::Arc;
 
@@ -52,6 +56,8 @@ async fn lead<E: Env>(context: &Arc<Context<E>>, lease: &Lease<E>) -> anyhow::Er
         biased;
         error = lease.keep() => error,
         () = cluster::run(Arc::clone(context)) => anyhow::anyhow!("the clusters' worker has ended"),
-        () = topics::run(Arc::clone(context)) => anyhow::anyhow!("the topics' worker has ended"),
+        () = managed::run::<E, topics::Topics>(Arc::clone(context)) => anyhow::anyhow!("the topics' worker has ended"),
+        () = managed::run::<E, users::Users>(Arc::clone(context)) => anyhow::anyhow!("the users' worker has ended"),
+        () = managed::run::<E, links::Links>(Arc::clone(context)) => anyhow::anyhow!("the links' controller has ended"),
     }
 }

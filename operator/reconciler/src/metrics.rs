@@ -25,6 +25,9 @@ pub(crate) struct Metrics {
     clusters: Family<State, Gauge>,
     blocked: Family<Condition, Gauge>,
     topics: Family<State, Gauge>,
+    users: Family<State, Gauge>,
+    links: Family<State, Gauge>,
+    user_drifts: Counter,
     blocked_since: Family<Labels, Gauge>,
     certificates_expire: Family<Labels, Gauge>,
 }
@@ -88,6 +91,16 @@ impl Default for Metrics {
         registry.register("blocked_clusters", help, blocked.clone());
         let topics = Family::<State, Gauge>::default();
         registry.register("topics", "KafkaTopic resources, by what their status says", topics.clone());
+        let (users, user_drifts) = (Family::<State, Gauge>::default(), Counter::default());
+        registry.register("users", "KafkaUser resources, by what their status says", users.clone());
+        let help = "Corrections of users that were changed directly in Kafka";
+        registry.register("user_drifts", help, user_drifts.clone());
+        let links = Family::<State, Gauge>::default();
+        registry.register(
+            "mirror_links",
+            "KafkaMirrorLink resources, by what their status says",
+            links.clone(),
+        );
         let (blocked_since, certificates_expire) = (Family::default(), Family::default());
         let help = "Since when a condition of a cluster tells of something in the way";
         registry.register("blocked_since_timestamp_seconds", help, blocked_since.clone());
@@ -103,6 +116,9 @@ impl Default for Metrics {
             clusters,
             blocked,
             topics,
+            users,
+            links,
+            user_drifts,
             blocked_since,
             certificates_expire,
         }
@@ -166,6 +182,21 @@ impl Metrics {
     /// Sets how many topics are in a state.
     pub(crate) fn topics(&self, state: &'static str, count: i64) {
         self.topics.get_or_create(&State { state }).set(count);
+    }
+
+    /// Sets how many users are in a state.
+    pub(crate) fn users(&self, state: &'static str, count: i64) {
+        self.users.get_or_create(&State { state }).set(count);
+    }
+
+    /// Sets how many links are in a state.
+    pub(crate) fn links(&self, state: &'static str, count: i64) {
+        self.links.get_or_create(&State { state }).set(count);
+    }
+
+    /// Counts a correction of a user's drift.
+    pub(crate) fn user_drifted(&self) {
+        self.user_drifts.inc();
     }
 
     /// All metrics in Prometheus' text form.

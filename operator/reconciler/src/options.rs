@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use clap::Parser;
 use process::LogOptions;
 
-/// Runs Kafka clusters and topics as their resources on Kubernetes say.
+/// Runs Kafka clusters, topics and users as their resources on Kubernetes say.
 ///
 /// Finds Kubernetes by its pod's service account, or else by KUBECONFIG. Stops on SIGTERM and SIGINT.
 #[derive(Clone, Debug, Parser)]

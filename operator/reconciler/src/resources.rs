@@ -1,6 +1,7 @@
 //! The kinds of resources that the operator reads and writes.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::api::{ApiResource, ObjectMeta};
@@ -8,10 +9,10 @@ use kube::core::{DynamicResourceScope, GroupVersionKind};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
-/// A `KafkaTopic` as it comes from the API server. Spec and status are understood later: one that is not must not spoil the list
-/// that it is in.
+/// A resource that belongs to a cluster, as the API server sends it. Spec and status are parsed later, so that one
+/// invalid resource does not fail the whole list.
 #[derive(Clone, Debug, Deserialize)]
-pub(crate) struct KafkaTopic {
+pub(crate) struct RawResource {
     #[serde(deserialize_with = "what_matters")]
     pub(crate) metadata: ObjectMeta,
     #[serde(default)]
@@ -20,7 +21,7 @@ pub(crate) struct KafkaTopic {
     pub(crate) status: Value,
 }
 
-/// Passes over managed fields and annotations, which are most of a topic's bytes.
+/// Passes over managed fields and other tools' annotations, which are most of a resource's bytes.
 fn what_matters<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta, D::Error> {
     #[derive(Deserialize)]
     #[serde(rename_all = "camelCase")]
@@ -33,8 +34,12 @@ fn what_matters<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta
         creation_timestamp: Option<Time>,
         deletion_timestamp: Option<Time>,
         finalizers: Option<Vec<String>>,
+        annotations: Option<BTreeMap<String, String>>,
     }
-    let read = Read::deserialize(deserializer)?;
+    let mut read = Read::deserialize(deserializer)?;
+    if let Some(annotations) = &mut read.annotations {
+        annotations.retain(|key, _| key.starts_with("ottla.dev/"));
+    }
     Ok(ObjectMeta {
         namespace: read.namespace,
         name: read.name,
@@ -44,11 +49,12 @@ fn what_matters<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta
         creation_timestamp: read.creation_timestamp,
         deletion_timestamp: read.deletion_timestamp,
         finalizers: read.finalizers,
+        annotations: read.annotations.filter(|annotations| !annotations.is_empty()),
         ..ObjectMeta::default()
     })
 }
 
-impl kube::Resource for KafkaTopic {
+impl kube::Resource for RawResource {
     type DynamicType = ApiResource;
     type Scope = DynamicResourceScope;
 
@@ -82,12 +88,8 @@ pub(crate) fn kafka_clusters() -> ApiResource {
     own("KafkaCluster", "kafkaclusters")
 }
 
-/// The kind [`KafkaTopic`].
-pub(crate) fn kafka_topics() -> ApiResource {
-    own("KafkaTopic", "kafkatopics")
-}
-
-fn own(kind: &str, plural: &str) -> ApiResource {
+/// A kind of Ottla's own.
+pub(crate) fn own(kind: &str, plural: &str) -> ApiResource {
     let (group, version) = api::API_VERSION.split_once('/').unwrap_or_default();
     ApiResource::from_gvk_with_plural(&GroupVersionKind::gvk(group, version, kind), plural)
 }

@@ -10,6 +10,7 @@ mod initial_controllers;
 mod local_facts;
 mod node_spec;
 mod placement;
+mod security;
 mod server_properties;
 
 pub use initial_controllers::initial_controllers;
@@ -18,4 +19,8 @@ pub use node_spec::{
     CONTROLLER_LISTENER, NODE_SPEC_VERSION, NodeRole, NodeSpec, NodeSpecError, REPLICATION_LISTENER,
 };
 pub use placement::{ListenerPlacement, PLACEMENT_VERSION, Placement, PlacementError, Pod, volume_name};
+pub use security::{
+    Authorization, ListenerFile, ListenerPaths, ListenerSecurity, NodeSecurity, OAuth,
+    admin_client_properties,
+};
 pub use server_properties::{RenderError, server_properties};

@@ -5,6 +5,8 @@ use std::fmt;
 
 use model::NodeId;
 
+use crate::ListenerPaths;
+
 /// A host and a port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {
@@ -86,9 +88,11 @@ pub struct LocalFacts {
     pub listeners: BTreeMap<String, ListenerFacts>,
     /// The controllers of the cluster, as this node reaches them.
     pub controllers: Vec<Address>,
-    /// By what nodes know each other. `None` where they are all on one machine: they talk in plain text, brokers by a listener
+    /// By what nodes know each other. `None` for an unsecured cluster on one machine: nodes talk in plain text, brokers by a listener
     /// of clients.
     pub certificates: Option<CertificateFiles>,
+    /// Where the files of secured listeners are.
+    pub listener_paths: ListenerPaths,
     /// The broker's rack, where it has one.
     pub rack: Option<String>,
     /// Where metrics and health are served; nowhere when `None`.

@@ -5,11 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::{KafkaCluster, ListenerType, Pool, Role};
 use serde::{Deserialize, Serialize};
 
-/// The version that this crate writes, and the newest that it reads.
+use crate::NodeSecurity;
+
+/// The newest version that this crate writes and reads.
 ///
 /// A field that an older reader may leave out of account is added without a new version; a change that it must not
 /// overlook comes with one.
-pub const NODE_SPEC_VERSION: u32 = 1;
+pub const NODE_SPEC_VERSION: u32 = 2;
+
+/// The version of a spec without [`NodeSpec::security`], which readers of this version would ignore.
+const UNSECURED_VERSION: u32 = 1;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
 pub const CONTROLLER_LISTENER: &str = "controller";
@@ -39,6 +44,9 @@ pub struct NodeSpec {
     /// Keys of `server.properties` that the user set.
     #[serde(default)]
     pub config: BTreeMap<String, String>,
+    /// TLS, authentication and authorization.
+    #[serde(default, skip_serializing_if = "NodeSecurity::is_empty")]
+    pub security: NodeSecurity,
 }
 
 /// What a node does.
@@ -74,8 +82,10 @@ impl NodeSpec {
         let internal = spec.listeners.iter().find(|listener| listener.kind == ListenerType::Internal);
         let inter_broker = internal.or(spec.listeners.first());
         let rack = spec.rack.as_ref().filter(|_| pool.roles.contains(&Role::Broker));
+        let security = NodeSecurity::of(spec, pool.roles.contains(&Role::Broker));
         NodeSpec {
-            version: NODE_SPEC_VERSION,
+            version: if security.is_empty() { UNSECURED_VERSION } else { NODE_SPEC_VERSION },
+            security,
             cluster_name: cluster.metadata.name.clone(),
             roles: pool.roles.iter().map(|role| NodeRole::from(*role)).collect(),
             listeners: spec.listeners.iter().map(|listener| listener.name.clone()).collect(),
@@ -147,8 +157,8 @@ mod tests {
     fn a_newer_writer_may_add_fields_but_not_change_the_rest() {
         let more = JSON.replacen('{', r#"{"later":{"a":[1]},"#, 1);
         assert_eq!(NodeSpec::from_json(&more).unwrap(), NodeSpec::from_json(JSON).unwrap());
-        let newer = r#"{"version":2,"everything":"else"}"#;
-        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 2 })));
+        let newer = r#"{"version":3,"everything":"else"}"#;
+        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 3 })));
         for bad in ["", "{}", r#"{"version":1}"#, &JSON.replace("[\"broker\"]", "[\"witness\"]")] {
             assert!(matches!(NodeSpec::from_json(bad), Err(NodeSpecError::Malformed(_))), "{bad}");
         }

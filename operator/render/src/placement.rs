@@ -154,6 +154,7 @@ impl Placement {
             listeners,
             controllers: controllers.collect::<Result<_, _>>()?,
             certificates: Some(pod.certificates.clone()),
+            listener_paths: crate::ListenerPaths::of_pod(),
             rack: None,
             http: Some(Address::new("", self.http_port)),
         })

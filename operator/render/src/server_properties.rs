@@ -23,6 +23,9 @@ pub enum RenderError {
     /// The directory cannot be written as an element of a list.
     #[error("the directory '{0}' cannot be used: its name has a comma or white space at an end")]
     LogDir(String),
+    /// The spec is secured, but the nodes would connect to each other as anonymous clients.
+    #[error("a secured cluster needs certificates for its nodes")]
+    NoCertificates,
     /// The spec has no role or no listener.
     #[error("the node spec names no {0}")]
     Empty(&'static str),
@@ -73,6 +76,9 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
     if facts.controllers.is_empty() {
         return Err(RenderError::NoController);
     }
+    if facts.certificates.is_none() && !spec.security.is_empty() {
+        return Err(RenderError::NoCertificates);
+    }
     if let Some(dir) = facts.log_dirs.iter().find(|dir| dir.contains(',') || dir.trim() != *dir) {
         return Err(RenderError::LogDir(dir.clone()));
     }
@@ -91,7 +97,7 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
         .collect::<Result<_, _>>()?;
     let of_nodes = replication.into_iter().chain([CONTROLLER_LISTENER]);
     let protocol = if facts.certificates.is_some() { "SSL" } else { "PLAINTEXT" };
-    let protocols = spec.listeners.iter().map(|name| (name.as_str(), "PLAINTEXT"));
+    let protocols = spec.listeners.iter().map(|name| (name.as_str(), spec.security.protocol(name)));
     let protocols = protocols.chain(of_nodes.clone().map(|name| (name, protocol)));
 
     let mut entries = vec![
@@ -126,8 +132,12 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
         if is_broker {
             entries.push(("ottla.replication.by.inter.broker.listener.only".to_owned(), "true".to_owned()));
         }
+        // Also without an authorizer: while authorization is rolled out, such a broker forwards the operator's requests to a
+        // controller that has one.
+        entries.push(("ottla.internal.listeners".to_owned(), list(of_nodes.clone().map(upper))));
         entries.extend(of_nodes.flat_map(|listener| by_certificates(listener, files)));
     }
+    entries.extend(spec.security.entries(&facts.listener_paths));
     Ok(entries)
 }
 
@@ -182,7 +192,7 @@ fn list(items: impl Iterator<Item = String>) -> String {
 
 /// A key or value as Java reads it back: the file is Latin-1, `\` starts an escape, white space before a value and
 /// separators in a key count.
-fn escaped(text: &str, is_key: bool) -> String {
+pub(crate) fn escaped(text: &str, is_key: bool) -> String {
     let mut out = String::with_capacity(text.len());
     for (index, c) in text.char_indices() {
         match c {

@@ -1,5 +1,7 @@
 use super::*;
 
+mod kubectl;
+
 const GOOD: &str = "\
 # a comment
 apiVersion: ottla.dev/v1alpha1
@@ -69,8 +71,8 @@ fn rules_are_named_with_what_to_do() {
     check("replicas: 1", "replicas: 2", "f.yaml:6: spec.pools: ", "1, 3 or 5");
     check(
         "type: internal}",
-        "type: internal, tls: true}",
-        "f.yaml:9: spec.listeners[0].tls: ",
+        "type: gateway}\n  - {name: b, port: 9093, type: internal}",
+        "f.yaml:9: spec.listeners[0].type: ",
         "not built yet",
     );
     check("num.partitions: 3", "node.id: 3", "f.yaml:10: spec.config.node.id: ", "set by Ottla");
@@ -99,7 +101,7 @@ fn rules_are_named_with_what_to_do() {
         "f.yaml:10: spec.config: ",
         "not built yet",
     );
-    check("kind: KafkaTopic", "kind: KafkaUser", "f.yaml:13: kind: ", "not built yet");
+    check("kind: KafkaTopic", "kind: KafkaMirror", "f.yaml:13: kind: ", "or KafkaMirrorLink");
     check("name: orders", "name: Orders", "f.yaml:14: metadata.name: ", "lower-case");
     check("v1alpha1", "v2", "f.yaml:2: apiVersion: ", "use ottla.dev/v1alpha1");
 }
@@ -116,13 +118,13 @@ fn errors_speak_of_the_file_and_not_of_its_parser() {
     check(
         "\"false\"",
         "false",
-        "f.yaml:10: spec.config.auto.create.topics.enable: text or a whole number is wanted: put anything else in \
-         quotes, as \"true\"",
+        "f.yaml:10: spec.config.auto.create.topics.enable: a string or an integer is wanted: put it in quotes, as \
+         \"false\"",
     );
     check(
         "  partitions: 3\n",
         "  partitions: 3\n  partitions: 4\n",
-        "f.yaml:18: spec.partitions: 'partitions' is there twice: remove one",
+        "f.yaml:18: spec.partitions: 'partitions' is also on line 17: remove one",
     );
     check(
         "type: internal}",
@@ -132,14 +134,8 @@ fn errors_speak_of_the_file_and_not_of_its_parser() {
     check(
         "type: internal}",
         "type: internal, authentication: {type: scram}}",
-        "f.yaml:9: spec.listeners[0].authentication: authentication is not built yet in this version of Ottla: remove \
-         the field",
-    );
-    let bomb = format!("a: [{}]\n", "x,".repeat(300_000));
-    assert!(
-        errors_of(&bomb)[0].ends_with("the file is too large, or refers to itself too often"),
-        "{:?}",
-        errors_of(&bomb)
+        "f.yaml:9: spec.listeners[0].authentication.type: 'scram' is unknown: use scram-sha-512, scram-sha-256, plain, \
+         tls, oauth",
     );
 }
 
@@ -169,7 +165,10 @@ fn a_laptop_refuses_what_kubernetes_refuses() {
             |error: &&FileError| error.field.as_deref() == around || error.to_string().contains(&field);
         let told = errors.iter().find(is_told);
         assert!(told.is_some(), "{name} is refused, but not at {field}: {errors:?}");
-        if rules.contains(words) {
+        // Where the API server gives general advice on quotes, the message here shows the value itself in quotes.
+        if words.ends_with("in quotes") {
+            assert!(told.is_some_and(|e| e.message.contains("in quotes, as \"")), "{name}: {errors:?}");
+        } else if rules.contains(words) {
             assert!(
                 told.is_some_and(|e| e.message.contains(words)),
                 "{name} is not told «{words}»: {errors:?}"

@@ -7,7 +7,8 @@ use std::sync::LazyLock;
 use serde_json::Value;
 
 use super::{
-    KafkaClusterSpec, Listener, ListenerType, Pool, Rack, Rebalance, Resources, Role, Storage, Window,
+    KafkaClusterSpec, Listener, ListenerAuthenticationType, ListenerType, Pool, Rack, Rebalance, Resources,
+    Role, Storage, Window, security_rules,
 };
 use crate::quantity::thousandths;
 use crate::rule::{Rule, Transition, check, not_built, validation, validations};
@@ -149,6 +150,11 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("cordoned.log.dirs", "use spec.pools[].replicas"),
     ("broker.rack", "use spec.rack"),
     ("ottla.http.listener", "remove it"),
+    ("authorizer.class.name", "use spec.authorization"),
+    ("super.users", "use spec.authorization.superUsers"),
+    ("allow.everyone.if.no.acl.found", "use spec.authorization.enforce"),
+    ("ottla.authorizer.enforce", "use spec.authorization.enforce"),
+    ("ottla.internal.listeners", "remove it"),
 ];
 
 pub(super) const POOL: &[Rule<Pool>] = &[Rule {
@@ -211,6 +217,13 @@ pub(super) const RESOURCES: &[Rule<Resources>] = &[Rule {
     },
 }];
 
+/// Adds the rules that the requests and limits at `path` break.
+pub(crate) fn check_resources(path: &str, resources: &Resources, violations: &mut Vec<Violation>) {
+    check(RESOURCES, path, resources, violations);
+    check(AMOUNTS, &format!("{path}.requests"), &resources.requests, violations);
+    check(AMOUNTS, &format!("{path}.limits"), &resources.limits, violations);
+}
+
 type Amounts = BTreeMap<String, ConfigValue>;
 
 pub(super) const AMOUNTS: &[Rule<Amounts>] = &[
@@ -268,16 +281,18 @@ pub(super) const LISTENER: &[Rule<Listener>] = &[
         holds: |listener| matches!(listener.kind, ListenerType::Internal | ListenerType::NodePort),
     },
     Rule {
-        field: "tls",
-        message: not_built!("TLS is", "remove the field"),
-        cel: "!self.tls",
-        holds: |listener| !listener.tls,
+        field: "certificate",
+        message: "a certificate is used only with TLS: set tls: true, or remove the field",
+        cel: "self.tls || !has(self.certificate)",
+        holds: |listener| listener.tls || listener.certificate.is_none(),
     },
     Rule {
         field: "authentication",
-        message: not_built!("authentication is", "remove the field"),
-        cel: "!has(self.authentication)",
-        holds: |listener| listener.authentication.is_none(),
+        message: "client certificates need TLS: set tls: true",
+        cel: "self.tls || !has(self.authentication) || self.authentication.type != 'tls'",
+        holds: |listener| {
+            listener.tls || listener.authentication_type() != Some(ListenerAuthenticationType::Tls)
+        },
     },
 ];
 
@@ -340,14 +355,13 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
         check(STORAGE, &format!("{path}.storage"), &pool.storage, violations);
         if let Some(resources) = &pool.resources {
             let path = format!("{path}.resources");
-            check(RESOURCES, &path, resources, violations);
-            check(AMOUNTS, &format!("{path}.requests"), &resources.requests, violations);
-            check(AMOUNTS, &format!("{path}.limits"), &resources.limits, violations);
+            check_resources(&path, resources, violations);
         }
     }
     for (index, listener) in spec.listeners.iter().enumerate() {
         check(LISTENER, &format!("spec.listeners[{index}]"), listener, violations);
     }
+    security_rules::check_spec(spec, violations);
     broken
 }
 
@@ -356,7 +370,7 @@ fn owned(advice: &str) -> String {
 }
 
 /// As Kubernetes names things.
-fn is_label(name: &str) -> bool {
+pub(super) fn is_label(name: &str) -> bool {
     let inside = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     !name.is_empty() && name.bytes().all(inside) && !name.starts_with('-') && !name.ends_with('-')
 }
@@ -381,6 +395,7 @@ pub(super) fn spec_validations() -> Vec<Value> {
         validation(&format!("config['{key}']"), &owned(advice), &cel)
     };
     let mut all = validations(SPEC, SPEC_CHANGES);
+    all.extend(validations(security_rules::SPEC, &[]));
     all.extend(OWNED_KEYS.iter().map(owned_key));
     all
 }

@@ -1,10 +1,14 @@
 //! Values against their schema, as the API server checks them: unknown and missing fields, types, bounds. What is said
 //! of them is said in our words.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::Violation;
+use crate::quantity::NOT_A_QUANTITY;
+use crate::{ConfigValue, Quantity, Violation};
+
+/// The check of a value stops after this many violations.
+const VIOLATIONS_MAX: usize = 50;
 
 /// What of `value`, which stands at `path`, does not fit its schema.
 pub(crate) fn misfits(schema: &Value, path: &str, value: &impl Serialize) -> Vec<Violation> {
@@ -12,6 +16,11 @@ pub(crate) fn misfits(schema: &Value, path: &str, value: &impl Serialize) -> Vec
     let mut check = Check { violations: Vec::new() };
     check.value(schema, path, &value);
     check.violations
+}
+
+/// The path of a field of the object at `path`, which is empty for a whole resource.
+pub(crate) fn field_path(path: &str, name: &str) -> String {
+    if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") }
 }
 
 struct Check {
@@ -30,6 +39,14 @@ impl Check {
         }
         if let Some(message) = wrong_type(schema, value) {
             return self.refuse(path, message);
+        }
+        if schema["x-kubernetes-validations"][0]["message"] == NOT_A_QUANTITY
+            && let Err(error) = Quantity::deserialize(value)
+        {
+            return self.refuse(path, error.to_string());
+        }
+        if schema["x-kubernetes-preserve-unknown-fields"] == true && !value.is_string() {
+            return;
         }
         match value {
             Value::Number(number) => {
@@ -51,8 +68,13 @@ impl Check {
 
     fn array(&mut self, schema: &Value, path: &str, items: &[Value]) {
         self.bounds(schema, path, "number of entries ", items.len() as i64, "minItems", "maxItems");
-        for (index, item) in items.iter().enumerate() {
+        let count_max = schema["maxItems"].as_u64().map_or(usize::MAX, |max| max as usize);
+        for (index, item) in items.iter().enumerate().take(count_max) {
             let path = format!("{path}[{index}]");
+            if item.is_null() {
+                self.refuse(&path, "this entry is empty: remove it");
+                continue;
+            }
             let key = key(schema, item);
             if key.is_some() && items[..index].iter().any(|earlier| self::key(schema, earlier) == key) {
                 self.refuse(&path, "the same is there already: remove or rename one");
@@ -62,9 +84,6 @@ impl Check {
     }
 
     fn object(&mut self, schema: &Value, path: &str, fields: &Map<String, Value>) {
-        if schema["x-kubernetes-preserve-unknown-fields"] == true {
-            return;
-        }
         self.bounds(
             schema,
             path,
@@ -75,11 +94,14 @@ impl Check {
         );
         let required = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
         for name in required.filter(|name| fields.get(*name).is_none_or(Value::is_null)) {
-            self.refuse(&format!("{path}.{name}"), "this field is missing");
+            self.refuse(&field_path(path, name), "this field is missing");
         }
         let of_all = &schema["additionalProperties"];
         for (name, value) in fields {
-            let path = format!("{path}.{name}");
+            if self.violations.len() >= VIOLATIONS_MAX {
+                return;
+            }
+            let path = field_path(path, name);
             match schema["properties"].get(name) {
                 Some(schema) => self.value(schema, &path, value),
                 None if of_all.is_object() => self.value(of_all, &path, value),
@@ -105,11 +127,22 @@ impl Check {
 fn wrong_type(schema: &Value, value: &Value) -> Option<String> {
     let is_whole = value.is_i64() || value.is_u64();
     if schema["x-kubernetes-int-or-string"] == true {
-        let message = "text or a whole number is wanted: put anything else in quotes, as \"true\"";
-        return (!is_whole && !value.is_string()).then(|| message.to_owned());
+        let advice = || match ConfigValue::from_json(value) {
+            Ok(text) => format!("a string or an integer is wanted: put it in quotes, as \"{text}\""),
+            Err(_) if schema["x-kubernetes-validations"][0]["message"] == NOT_A_QUANTITY => {
+                NOT_A_QUANTITY.to_owned()
+            }
+            Err(message) => message.to_owned(),
+        };
+        return (!value.is_i64() && !value.is_string()).then(advice);
+    }
+    // The config of a topic.
+    if schema["x-kubernetes-preserve-unknown-fields"] == true && schema["maxProperties"] == 0 {
+        return ConfigValue::from_json(value).err().map(str::to_owned);
     }
     let (fits, wanted) = match schema["type"].as_str()? {
         "integer" => (is_whole, "a whole number"),
+        "number" => (value.is_number(), "a number"),
         "boolean" => (value.is_boolean(), "true or false"),
         "string" => (value.is_string(), "text"),
         "array" => (value.is_array(), "a list"),
@@ -117,10 +150,23 @@ fn wrong_type(schema: &Value, value: &Value) -> Option<String> {
     };
     let is_quoted = |text: &str| match wanted {
         "a whole number" => text.parse::<i64>().is_ok(),
+        "a number" => text.parse::<f64>().is_ok(),
         "true or false" => text.parse::<bool>().is_ok(),
         _ => false,
     };
-    let advice = if value.as_str().is_some_and(is_quoted) { ": remove the quotes" } else { "" };
+    let advice = match value {
+        Value::String(text) if is_quoted(text) => ": remove the quotes",
+        Value::Bool(false)
+            if schema["enum"].as_array().is_some_and(|known| known.contains(&"Off".into())) =>
+        {
+            ": YAML reads Off as false, so write \"Off\""
+        }
+        Value::Bool(_) if wanted == "text" => {
+            ": put it in quotes, since YAML reads true, false, yes, no, y, n, on and off as booleans"
+        }
+        Value::Number(_) if wanted == "text" => ": put it in quotes, since YAML reads it as a number",
+        _ => "",
+    };
     (!fits).then(|| format!("{wanted} is wanted{advice}"))
 }
 
@@ -135,7 +181,8 @@ fn key<'a>(schema: &Value, item: &'a Value) -> Option<&'a Value> {
 
 fn unknown(schema: &Value, name: &str) -> String {
     let known = || schema["properties"].as_object().into_iter().flat_map(Map::keys).map(String::as_str);
-    let nearest = known().min_by_key(|known| strsim::damerau_levenshtein(known, name));
+    let similar = known().filter(|known| known.len().abs_diff(name.len()) <= 2);
+    let nearest = similar.min_by_key(|known| strsim::damerau_levenshtein(known, name));
     match nearest.filter(|nearest| strsim::damerau_levenshtein(nearest, name) <= 2) {
         Some(nearest) => format!("unknown field: is '{nearest}' meant?"),
         None => format!("unknown field: there are {}", list(known())),
@@ -192,7 +239,7 @@ mod tests {
         assert_eq!(told(json!({"kind": "c"})), ["spec.kind: 'c' is unknown: use a, b"]);
         assert_eq!(
             told(json!({"any": true})),
-            ["spec.any: text or a whole number is wanted: put anything else in quotes, as \"true\""]
+            ["spec.any: a string or an integer is wanted: put it in quotes, as \"true\""]
         );
         assert_eq!(told(json!({"list": []})), ["spec.list: number of entries 0: use 1 or more"]);
         assert_eq!(told(json!({"list": {}})), ["spec.list: a list is wanted"]);

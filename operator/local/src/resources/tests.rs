@@ -90,7 +90,7 @@ fn what_does_not_fit_names_file_line_and_field() {
 #[test]
 fn the_quickstart_is_valid() {
     let text = include_str!("../../../../examples/quickstart.yaml");
-    let resources = Resources::read(&Input::Text { name: "quickstart", text }).unwrap();
+    let resources = &Declared::read(&Input::Text { name: "quickstart", text }).unwrap().clusters[0];
     assert_eq!(resources.cluster.metadata.name, "quickstart");
     assert_eq!(resources.cluster.spec.listeners[0].port, 9092);
     assert_eq!(resources.topics.keys().collect::<Vec<_>>(), ["greetings"]);
@@ -98,6 +98,74 @@ fn the_quickstart_is_valid() {
 
 #[test]
 fn a_file_that_cannot_be_read_is_named() {
-    let error = Resources::read(&Input::File("/nowhere.yaml".into())).unwrap_err();
+    let error = Declared::read(&Input::File("/nowhere.yaml".into())).unwrap_err();
     assert!(error.to_string().contains("/nowhere.yaml"), "{error}");
+}
+
+#[test]
+fn a_utf16_file_with_other_kinds_is_read() {
+    let text = format!("\u{feff}apiVersion: v1\nkind: Namespace\n---\n{}", file()).replace('\n', "\r\n");
+    let path = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&path, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>()).unwrap();
+    let Declared { clusters, skipped, .. } = Declared::read(&Input::File(path.path().to_owned())).unwrap();
+    assert_eq!(clusters[0].topics["orders"].wanted.partition_count, 3);
+    assert!(skipped[0].to_string().contains(":1: skipped 1 Namespace"), "{skipped:?}");
+}
+
+#[test]
+fn a_field_of_many_topics_is_noted_once() {
+    let topic = |number| {
+        format!(
+            "---\napiVersion: ottla.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {{name: t{number}}}\n\
+             spec: {{cluster: demo, adopt: true}}\n"
+        )
+    };
+    let resources =
+        Resources::parse("f.yaml", &(file() + &(0..1100).map(topic).collect::<String>())).unwrap();
+    assert_eq!(resources.topics.len(), 1101);
+    assert_eq!(resources.fields_without_meaning()[3..], ["spec.adopt of 1100 topics"]);
+}
+
+/// [`file`] with a grant, a super user, and users that are given as their metadata and the rest of their spec.
+fn with_users(users: &[(&str, &str)]) -> String {
+    let security = "  authorization: {type: simple, superUsers: [admin]}\n  \
+                    userNamespaces: [{namespace: shop, prefixes: [shop.]}]\n  pools:";
+    let user = |(metadata, spec): &(&str, &str)| {
+        format!(
+            "---\napiVersion: ottla.dev/v1alpha1\nkind: KafkaUser\nmetadata: {{{metadata}}}\nspec: {{cluster: demo, {spec}}}\n"
+        )
+    };
+    file().replace("  pools:", security) + &users.iter().map(user).collect::<String>()
+}
+
+#[test]
+fn users_are_checked_against_their_cluster_and_each_other() {
+    let given =
+        "authentication: {type: scram-sha-512, password: {valueFrom: {secretKeyRef: {name: given, key: a}}}}";
+    for (users, expected) in [
+        (&[("name: admin", "")][..], "metadata.name: User:admin is a super user"),
+        (&[("name: a", ""), ("name: a", "userName: b")], "metadata.name: there is a second KafkaUser 'a'"),
+        (
+            &[("name: a", ""), ("name: b", "userName: a")],
+            "spec.userName: another KafkaUser has the principal User:a",
+        ),
+        (&[("name: a, namespace: shop", "clusterNamespace: here")], "use a name that starts with 'shop.'"),
+        (&[("name: a, namespace: other", "clusterNamespace: here")], "add it to spec.userNamespaces"),
+        (&[("name: a", given)], "secretKeyRef.name: there is no Secret 'given' in this file"),
+    ] {
+        let error = error_of(&with_users(users));
+        assert!(error.contains(expected), "{error}");
+    }
+
+    let users = [
+        ("name: shop.a", "authentication: {type: tls}"),
+        ("name: b", given),
+        ("name: shop.a, namespace: shop", "clusterNamespace: here"),
+    ];
+    let secret = "---\n{apiVersion: v1, kind: Secret, metadata: {name: given}, data: {a: c2VjcmV0}}\n";
+    let declared = Declared::parse("f.yaml", &(with_users(&users) + secret)).unwrap();
+    let resources = &declared.clusters[0];
+    assert_eq!(resources.users.keys().collect::<Vec<_>>(), ["b", "shop.a", "shop.a@shop"]);
+    assert_eq!(resources.users["b"].password_secret.as_ref().unwrap().data["a"], b"secret");
+    assert_eq!(declared.skipped, []);
 }

@@ -88,3 +88,12 @@ fn topics_that_left_the_file_are_told_of_while_they_are_there() {
     let remembered = ["orders", "left", "deleted"].map(str::to_owned).into();
     assert_eq!(left(&wanted(), &remembered, |name| name != "deleted"), ["left"]);
 }
+
+#[test]
+fn requests_stay_within_the_controllers_limit() {
+    let sizes =
+        |records: &[usize]| batches(records, |count| *count).into_iter().map(<[_]>::len).collect::<Vec<_>>();
+    assert_eq!(sizes(&[]), [0; 0]);
+    assert_eq!(sizes(&[10; 2500]), [1000, 1000, 500]);
+    assert_eq!(sizes(&[20_000, 1, 1, 20_000]), [1, 2, 1]);
+}

@@ -23,7 +23,9 @@ pub(super) fn withholds(facts: &Facts, planned: &[Value], plan: &mut Plan) -> bo
     plan.restarts = restarts::restarts(facts, planned);
     let (volumes, marks) = std::mem::take(&mut plan.changes).into_iter().partition(claims::is_growth);
     let stops = !super::ends(facts).is_empty();
-    let held = Held { configs: plan.configs.clone(), volumes, stops, leaving: facts.leaving.clone() };
+    let certificates = super::listeners::pending_sources(facts);
+    let held =
+        Held { configs: plan.configs.clone(), volumes, certificates, stops, leaving: facts.leaving.clone() };
     let replicas = |object: &Value| object["spec"]["replicas"].as_u64();
     let is_missing = |object: &Value| match facts.objects.get(&id_of(object)) {
         Some(live) => replicas(live) < replicas(object),
@@ -108,6 +110,15 @@ fn noticed(facts: &Facts, plan: &Plan) -> Vec<String> {
             "need another address where their listener changes or goes: see status.listeners",
         ),
         (
+            brokers().any(|restart| restart.reasons.contains(&RestartReason::ListenerSecurity)),
+            "need other security settings where their listener's change: see status.listeners",
+        ),
+        (
+            facts.cluster.spec.authorization.as_ref().is_some_and(|authorization| authorization.enforce)
+                && brokers().any(|restart| restart.reasons.contains(&RestartReason::Authorization)),
+            "are denied every request that no ACL allows, unless they are super users",
+        ),
+        (
             facts.moves.as_ref().is_some_and(|moves| moves.partitions > 0),
             "share disks and network with the copies, and follow partitions to other brokers",
         ),
@@ -124,6 +135,7 @@ fn without_restart(held: &Held) -> impl Iterator<Item = String> {
         .iter()
         .map(ToString::to_string)
         .chain(held.volumes.iter().map(volume))
+        .chain(held.certificates.iter().cloned())
         .chain(leaving)
         .chain(stops)
 }
@@ -168,6 +180,9 @@ fn hash(facts: &Facts) -> String {
         fields.remove("changes");
         fields.remove("paused");
         fields.remove("topicNamespaces");
+        fields.remove("userNamespaces");
+        fields.remove("mirrorNamespaces");
+        fields.remove("certificateAuthorities");
     }
     let restart = facts.cluster.metadata.annotations.get(RESTART).map_or("", String::as_str);
     let wanted = json!({"spec": spec, "image": facts.image()}).to_string() + restart;

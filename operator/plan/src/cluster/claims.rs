@@ -3,59 +3,85 @@
 use api::{Pool, Quantity};
 use serde_json::{Value, json};
 
-use super::names::{CLUSTER_ID, FORMED, Names, node_ids};
+use super::names::{CLUSTER, CLUSTER_ID, FORMED, Names, POOL, node_ids};
 use super::pods::{find, is_ready};
-use super::{Concern, Facts, Identity, ObjectChange, Problem};
+use super::{Facts, Identity, ObjectChange};
 use crate::object::{annotation, text};
+use crate::{Kind, ObjectId};
+
+/// A live PVC that has the name of a volume of this cluster and does not belong to another cluster.
+pub(super) struct Claim<'a> {
+    pub(super) id: &'a ObjectId,
+    pub(super) object: &'a Value,
+    /// The name of its pool, which the spec may not have.
+    pub(super) pool: &'a str,
+    pub(super) node_id: i32,
+    /// Its position among the node's volumes, from 0.
+    pub(super) volume: u8,
+}
+
+impl Claim<'_> {
+    /// The cluster's live StatefulSet of the PVC's pool.
+    pub(super) fn stateful_set<'a>(&self, facts: &'a Facts) -> Option<&'a Value> {
+        facts.own(&ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set_of(self.pool)))
+    }
+}
+
+/// The cluster's live PVCs.
+pub(super) fn all(facts: &Facts) -> impl Iterator<Item = Claim<'_>> {
+    facts.objects.iter().filter_map(|(id, object)| parse(facts, id, object))
+}
+
+/// The object as a PVC of this cluster, if it is one.
+pub(super) fn parse<'a>(facts: &Facts, id: &'a ObjectId, object: &'a Value) -> Option<Claim<'a>> {
+    let (pool, node_id, volume) = Names(&facts.cluster).parse_claim(id)?;
+    facts.own(id).map(|_| Claim { id, object, pool, node_id, volume })
+}
 
 /// The changes of claims. Without an identity they only grow.
-pub(super) fn changes(
-    facts: &Facts,
-    identity: Option<&Identity>,
-    problems: &mut Vec<Problem>,
-) -> Vec<ObjectChange> {
+pub(super) fn changes(facts: &Facts, identity: Option<&Identity>) -> Vec<ObjectChange> {
+    let names = Names(&facts.cluster);
     let mut changes = Vec::new();
-    for pool in &facts.cluster.spec.pools {
-        let claims = |node_id| Names(&facts.cluster).claims(pool, node_id).map(move |id| (node_id, id));
+    // Until a pool has its StatefulSet, a PVC with a matching name is not known to be the pool's.
+    for pool in facts.cluster.spec.pools.iter().filter(|pool| facts.running(pool).is_some()) {
+        let claims = |node_id| names.claims(pool, node_id).map(move |id| (node_id, id));
         for (node_id, id) in node_ids(pool).flat_map(claims) {
-            let Some(claim) = facts.objects.get(&id) else { continue };
+            let Some(claim) = facts.own(&id) else { continue };
+            let found = annotation(claim, CLUSTER_ID);
+            if found.zip(identity).is_some_and(|(found, identity)| found != identity.cluster_id) {
+                continue;
+            }
             // What is on the volume is known to be this cluster's once a broker serves it.
-            let is_served = find(facts, &Names(&facts.cluster).pod(pool, node_id)).is_some_and(is_ready);
-            match annotation(claim, CLUSTER_ID).zip(identity) {
-                Some((found, identity)) if found != identity.cluster_id => {
-                    let message = format!(
-                        "{id} has the data of cluster {found}, not of {}: delete it to lose that data, or give the \
-                         cluster another name",
-                        identity.cluster_id
-                    );
-                    problems.push(Problem::stalled("ForeignVolume", message).of(Concern::Storage));
+            let is_served = find(facts, &names.pod(pool, node_id)).is_some_and(is_ready);
+            let is_labelled = !claim["metadata"]["labels"][CLUSTER].is_null();
+            let mut patch = json!({});
+            if let Some(identity) = identity.filter(|_| is_served) {
+                if found.is_none() {
+                    patch["metadata"]["annotations"][CLUSTER_ID] = json!(identity.cluster_id);
                 }
-                _ => {
-                    let mut patch = json!({});
-                    if let Some(identity) = identity.filter(|_| is_served) {
-                        if annotation(claim, CLUSTER_ID).is_none() {
-                            patch["metadata"]["annotations"][CLUSTER_ID] = json!(identity.cluster_id);
-                        }
-                        if annotation(claim, FORMED) != Some("true") {
-                            patch["metadata"]["annotations"][FORMED] = json!("true");
-                        }
-                    }
-                    // What is left of a node that begins anew must not keep its new volume from being formatted.
-                    if !is_served
-                        && facts.beginning_anew.contains(&node_id)
-                        && annotation(claim, FORMED) == Some("true")
-                    {
-                        patch["metadata"]["annotations"][FORMED] = json!("false");
-                    }
-                    if patch != json!({}) {
-                        changes.push(ObjectChange { id: id.clone(), patch });
-                    }
-                    if let Some(size) = growth(pool, claim) {
-                        let patch =
-                            json!({"spec": {"resources": {"requests": {"storage": size.to_string()}}}});
-                        changes.push(ObjectChange { id, patch });
-                    }
+                if annotation(claim, FORMED) != Some("true") {
+                    patch["metadata"]["annotations"][FORMED] = json!("true");
                 }
+                // A PVC that a user has created needs the label too, or another cluster could take it over.
+                if !is_labelled {
+                    patch["metadata"]["labels"] =
+                        json!({CLUSTER: facts.cluster.metadata.name, POOL: pool.name});
+                }
+            }
+            // What is left of a node that begins anew must not keep its new volume from being formatted.
+            if !is_served
+                && facts.beginning_anew.contains(&node_id)
+                && annotation(claim, FORMED) == Some("true")
+            {
+                patch["metadata"]["annotations"][FORMED] = json!("false");
+            }
+            if patch != json!({}) {
+                changes.push(ObjectChange { id: id.clone(), patch });
+            }
+            // Growth cannot be undone, so an unmarked PVC waits until a broker has accepted it.
+            if let Some(size) = growth(pool, claim).filter(|_| is_labelled || found.is_some()) {
+                let patch = json!({"spec": {"resources": {"requests": {"storage": size.to_string()}}}});
+                changes.push(ObjectChange { id, patch });
             }
         }
     }

@@ -14,30 +14,39 @@ use super::{Facts, pods};
 use crate::object::annotation;
 
 /// Keys that brokers take while they run, but act on only when they start (docs/configuration.md).
-pub(super) const LATE_KEYS: [&str; 15] = [
+pub(super) const LATE_KEYS: [&str; 25] = [
     "listener.security.protocol.map",
     "listeners",
     "log.cleaner.backoff.ms",
     "log.cleaner.dedupe.buffer.size",
     "log.cleaner.io.max.bytes.per.second",
+    "max.connection.creation.rate",
     "max.connections",
     "max.connections.per.ip",
     "max.connections.per.ip.overrides",
     "num.recovery.threads.per.data.dir",
+    "sasl.enabled.mechanisms",
+    "sasl.jaas.config",
+    "sasl.mechanism.inter.broker.protocol",
     "ssl.client.auth",
     "ssl.endpoint.identification.algorithm",
+    "ssl.key.password",
+    "ssl.keystore.certificate.chain",
+    "ssl.keystore.key",
     "ssl.keystore.location",
+    "ssl.keystore.password",
     "ssl.keystore.type",
+    "ssl.truststore.certificates",
     "ssl.truststore.location",
+    "ssl.truststore.password",
     "ssl.truststore.type",
 ];
 
 /// What begins so can be changed of one broker only: it is no default of the whole cluster.
-const PER_BROKER: [&str; 3] = ["principal.builder.class", "sasl.", "ssl."];
+const PER_BROKER: [&str; 5] = ["principal.builder.class", "sasl.", "ssl.", "ottla.sasl.", "ottla.ssl."];
 
 /// What begins so is for plug-ins: a broker tells of such keys only when it has them.
-const OF_PLUGINS: [&str; 4] =
-    ["allow.everyone.if.no.acl.found", "rlmm.config.", "rsm.config.", "super.users"];
+const OF_PLUGINS: [&str; 2] = ["rlmm.config.", "rsm.config."];
 
 /// What ends so limits the copies of partitions that move, and belongs to who moves them.
 const THROTTLES: [&str; 2] = [".replication.throttled.rate", ".log.dirs.io.max.bytes.per.second"];

@@ -11,9 +11,9 @@ use base64::prelude::BASE64_STANDARD;
 use serde_json::Value;
 
 use super::names::{CLUSTER_ID, FORMED, Names, controller_pools, node_ids};
-use super::ownership::is_of_set;
-use super::{Facts, Owner, Problem, owner, pods};
-use crate::object::{annotation, list, text};
+use super::ownership::is_going;
+use super::{Facts, Owner, Problem, claims, owner, pods};
+use crate::object::{annotation, text};
 use crate::{Kind, ObjectId};
 
 /// Which cluster this is.
@@ -32,11 +32,14 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     let names = Names(&facts.cluster);
     let nodes: BTreeMap<i32, &Pool> = nodes(facts).map(|(pool, id)| (id, pool)).collect();
     let claims = nodes.iter().flat_map(|(id, pool)| names.claims(pool, *id));
-    let claims: Vec<_> = claims.filter_map(|claim| facts.objects.get_key_value(&claim)).collect();
+    let claims: Vec<_> = claims.filter_map(|id| facts.own(&id).map(|claim| (id, claim))).collect();
     // A cluster that is applied again would begin without what is on it.
-    let beyond = nodes.iter().map(|(id, pool)| (names.claim(pool, *id, pool.storage.volumes), pool));
-    if let Some((id, pool)) = beyond.into_iter().find(|(id, _)| facts.objects.get(id).is_some_and(is_formed))
-    {
+    let beyond = claims::all(facts).find_map(|claim| {
+        let pool = nodes.get(&claim.node_id).filter(|pool| pool.name == claim.pool)?;
+        let is_kept = is_formed(claim.object) && !is_going(facts, claim.object);
+        (claim.volume >= pool.storage.volumes && is_kept).then_some((claim.id, pool))
+    });
+    if let Some((id, pool)) = beyond {
         let message = format!(
             "{id} has partitions, but pool {} has only {} volume(s) a node: delete the KafkaCluster and apply it with the \
              storage.volumes that it had, or delete the claim to lose what is on it",
@@ -93,7 +96,7 @@ pub fn renewed(facts: &Facts) -> BTreeSet<i32> {
         secret(facts).and_then(|(_, secret)| decoded(secret, "/data/formedNodes")).unwrap_or_default();
     let listed: BTreeSet<i32> = listed.split(',').filter_map(|id| id.parse().ok()).collect();
     let is_new = |(pool, id): &(&Pool, i32)| {
-        let claims = names.claims(pool, *id).filter_map(|claim| facts.objects.get(&claim));
+        let claims = names.claims(pool, *id).filter_map(|claim| facts.own(&claim));
         let mut claims = claims.filter(|claim| text(claim, "/metadata/deletionTimestamp").is_empty());
         claims.any(|claim| annotation(claim, FORMED).is_none())
             && !pods::find(facts, &names.pod(pool, *id)).is_some_and(pods::is_ready)
@@ -121,28 +124,25 @@ fn formed_nodes(facts: &Facts) -> impl Iterator<Item = i32> {
     let has_served = move |(pool, id): &(&Pool, i32)| {
         pods::find(facts, &names.pod(pool, *id)).is_some_and(pods::is_ready)
             || !facts.beginning_anew.contains(id)
-                && names.claims(pool, *id).any(|claim| facts.objects.get(&claim).is_some_and(is_formed))
+                && names.claims(pool, *id).any(|claim| facts.own(&claim).is_some_and(is_formed))
     };
     nodes(facts).filter(has_served).map(|(_, id)| id)
 }
 
 /// Whether the API server has the id: a volume that is formatted with one that gets lost is nobody's.
 pub(super) fn is_stored(facts: &Facts, identity: &Identity) -> bool {
-    secret(facts).and_then(|(_, secret)| decoded(secret, "/data/clusterId")).as_ref()
-        == Some(&identity.cluster_id)
+    stored_id(facts).as_ref() == Some(&identity.cluster_id)
+}
+
+/// The cluster ID in the identity Secret.
+pub(super) fn stored_id(facts: &Facts) -> Option<String> {
+    secret(facts).and_then(|(_, secret)| decoded(secret, "/data/clusterId")).filter(|id| !id.is_empty())
 }
 
 /// The cluster's Secret. Whose it is when it is not ours, is said with the other objects.
 fn secret(facts: &Facts) -> Option<(&ObjectId, &Value)> {
     let id = ObjectId::new(Kind::Secret, Names(&facts.cluster).identity());
     facts.objects.get_key_value(&id).filter(|(_, secret)| owner(facts, secret) == Owner::Us)
-}
-
-/// Whether a claim is being deleted, or will be because the StatefulSet that owns it is gone.
-fn is_going(facts: &Facts, claim: &Value) -> bool {
-    let is_owned =
-        list(claim, "/metadata/ownerReferences").iter().any(|owner| owner["kind"] == "StatefulSet");
-    !text(claim, "/metadata/deletionTimestamp").is_empty() || (is_owned && !is_of_set(facts, claim))
 }
 
 fn decoded(secret: &Value, pointer: &str) -> Option<String> {

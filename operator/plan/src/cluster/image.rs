@@ -49,7 +49,7 @@ fn rested(facts: &Facts) -> Option<String> {
 }
 
 /// The image that a pod was asked to have: admission may have made another of it.
-fn asked(pod: &Value) -> Option<String> {
+pub(super) fn asked(pod: &Value) -> Option<String> {
     let asked: Value = serde_json::from_str(annotation(pod, BROKER)?).ok()?;
     asked["image"].as_str().map(str::to_owned)
 }

@@ -22,7 +22,7 @@ pub const RACK: &str = "ottla.dev/rack";
 pub const BROKER: &str = "ottla.dev/broker";
 /// On a `KafkaCluster`: another word asks for a restart of all pods. On a pod: any does, of this one.
 pub const RESTART: &str = "ottla.dev/restart";
-/// On a `KafkaCluster`: another word asks for new certificates among its nodes. On their Secret: the last word.
+/// On a `KafkaCluster`: another word asks for new certificates of its nodes and listeners. On their Secret: the last word.
 pub const RENEW_CERTIFICATES: &str = "ottla.dev/renew-certificates";
 /// On the Secret of certificates: until when they are valid, and those that come next.
 pub const VALID_UNTIL: &str = "ottla.dev/valid-until";
@@ -136,7 +136,12 @@ impl Names<'_> {
     }
 
     pub(crate) fn stateful_set(&self, pool: &Pool) -> String {
-        format!("{}-{}", self.cluster(), pool.name)
+        self.stateful_set_of(&pool.name)
+    }
+
+    /// The StatefulSet of the pool with this name.
+    pub(crate) fn stateful_set_of(&self, pool: &str) -> String {
+        format!("{}-{pool}", self.cluster())
     }
 
     pub(crate) fn pod(&self, pool: &Pool, node_id: i32) -> String {
@@ -153,6 +158,15 @@ impl Names<'_> {
         let claims: Vec<_> =
             (0..pool.storage.volumes).map(|volume| self.claim(pool, node_id, volume)).collect();
         claims.into_iter()
+    }
+
+    /// The inverse of [`Self::claim`]: the pool's name, the node ID and the volume.
+    pub(crate) fn parse_claim<'a>(&self, id: &'a ObjectId) -> Option<(&'a str, i32, u8)> {
+        let (volume_name, pod) =
+            id.name.split_once('-').filter(|_| id.kind == Kind::PersistentVolumeClaim)?;
+        let (pool, node_id) = pod.strip_prefix(self.cluster())?.strip_prefix('-')?.rsplit_once('-')?;
+        let volume = volume_name.trim_start_matches(char::is_alphabetic).parse().unwrap_or(0);
+        (render::volume_name(volume) == volume_name).then_some((pool, node_id.parse().ok()?, volume))
     }
 
     /// Where a node listens for other controllers.
@@ -192,6 +206,9 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
         ObjectId::new(Kind::PodDisruptionBudget, names.controllers()),
         ObjectId::new(Kind::NetworkPolicy, name),
     ];
+    if cluster.spec.is_secured() {
+        ids.push(ObjectId::new(Kind::Secret, crate::security_names::listener_files(name)));
+    }
     for listener in listeners(cluster, ListenerType::NodePort) {
         ids.push(ObjectId::new(Kind::Service, names.external_bootstrap(listener)));
     }

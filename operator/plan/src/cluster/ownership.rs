@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::Facts;
 use super::names::CLUSTER;
+use super::{Concern, Facts, Problem};
 use crate::object::{list, text};
 use crate::{Kind, ObjectId};
 
@@ -38,15 +38,83 @@ pub fn owner(facts: &Facts, live: &Value) -> Owner {
     if is_orphan { Owner::Us } else { Owner::Other }
 }
 
+impl Facts {
+    /// A live object that this cluster may use and change. [`Facts::objects`] are found by name, so they include those of
+    /// other clusters. A PVC needs no owner: it is usable unless it names another cluster. For pods, see `pods::find`.
+    pub(super) fn own(&self, id: &ObjectId) -> Option<&Value> {
+        self.objects.get(id).filter(|live| match id.kind {
+            Kind::PersistentVolumeClaim => other_cluster(self, live).is_none(),
+            _ => owner(self, live) == Owner::Us,
+        })
+    }
+
+    /// The cluster's live StatefulSets.
+    pub(super) fn own_stateful_sets(&self) -> impl Iterator<Item = &Value> {
+        let all = self.objects.range(ObjectId::new(Kind::StatefulSet, "")..);
+        let sets = all.take_while(|(id, _)| id.kind == Kind::StatefulSet).map(|(_, set)| set);
+        sets.filter(|set| owner(self, set) == Owner::Us)
+    }
+}
+
+/// The name of the other `KafkaCluster` that an object belongs to, according to its owner references or its label.
+pub(super) fn other_cluster<'a>(facts: &Facts, live: &'a Value) -> Option<&'a str> {
+    let owners = list(live, "/metadata/ownerReferences");
+    if owners.iter().any(|owner| owner["uid"] == facts.uid) {
+        return None;
+    }
+    let clusters = owners.iter().filter(|owner| owner["kind"] == "KafkaCluster").map(|owner| &owner["name"]);
+    let mut names = clusters.chain([&live["metadata"]["labels"][CLUSTER]]).filter_map(Value::as_str);
+    names.find(|name| *name != facts.cluster.metadata.name)
+}
+
+/// The problem of an object that the cluster needs and that has another owner.
+pub(super) fn name_taken(facts: &Facts, id: &ObjectId, live: &Value) -> Problem {
+    let message = match other_cluster(facts, live) {
+        Some(other) => format!(
+            "{id} is there already and belongs to KafkaCluster {other}, which generates the same name: use another \
+             cluster, pool or listener name"
+        ),
+        None => format!(
+            "{id} is there already and has another owner: delete it, or give the cluster another name"
+        ),
+    };
+    Problem::stalled("NameTaken", message).of(Concern::of_object(facts, id))
+}
+
+/// The problem of an object that the cluster needs and that belongs to a deleted cluster of the same name.
+pub(super) fn waiting_for_deletion(facts: &Facts, id: &ObjectId) -> Problem {
+    let message = format!("{id} of a former cluster of this name is still being deleted");
+    Problem::passing("WaitingForDeletion", message).of(Concern::of_object(facts, id))
+}
+
+/// The owner reference to the `KafkaCluster`.
+pub(super) fn owner_reference(facts: &Facts) -> Value {
+    json!({
+        "apiVersion": api::API_VERSION,
+        "kind": "KafkaCluster",
+        "name": facts.cluster.metadata.name,
+        "uid": facts.uid,
+        "controller": true,
+    })
+}
+
+/// Whether a PVC is being deleted, or will be because the `KafkaCluster` or the StatefulSet that owns it is gone.
+pub(super) fn is_going(facts: &Facts, claim: &Value) -> bool {
+    let is_of_any_set =
+        list(claim, "/metadata/ownerReferences").iter().any(|owner| owner["kind"] == "StatefulSet");
+    let is_garbage = match owner(facts, claim) {
+        Owner::Us => false,
+        Owner::Former => true,
+        Owner::Other => is_of_any_set && !is_of_set(facts, claim),
+    };
+    is_garbage || !text(claim, "/metadata/deletionTimestamp").is_empty()
+}
+
 /// Whether one of this cluster's live StatefulSets has made an object; a former cluster's pods and claims have the same
 /// names.
 pub(super) fn is_of_set(facts: &Facts, live: &Value) -> bool {
-    let mut sets = facts
-        .objects
-        .iter()
-        .filter(|(id, set)| id.kind == Kind::StatefulSet && owner(facts, set) == Owner::Us);
     let owners = list(live, "/metadata/ownerReferences");
-    sets.any(|(_, set)| owners.iter().any(|owner| owner["uid"] == set["metadata"]["uid"]))
+    facts.own_stateful_sets().any(|set| owners.iter().any(|owner| owner["uid"] == set["metadata"]["uid"]))
 }
 
 /// The cluster's Services that are not `wanted` any more.

@@ -28,6 +28,11 @@ pub(super) fn find<'a>(facts: &'a Facts, name: &str) -> Option<&'a Value> {
     facts.objects.get(&ObjectId::new(Kind::Pod, name)).filter(|pod| is_of_set(facts, pod))
 }
 
+/// All pods of this cluster.
+pub(super) fn all(facts: &Facts) -> impl Iterator<Item = (&ObjectId, &Value)> {
+    facts.objects.iter().filter(|(id, pod)| id.kind == Kind::Pod && is_of_set(facts, pod))
+}
+
 /// The brokers whose pods are ready.
 pub fn ready_brokers(facts: &Facts) -> Vec<Broker> {
     brokers(facts).into_iter().filter(|broker| broker.is_ready).collect()
@@ -74,7 +79,7 @@ fn address(pod: &Value, port: u16) -> Option<Address> {
 
 /// How a pod is.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum PodState {
+pub(crate) enum PodState {
     /// It serves.
     Ready,
     /// It will serve soon.
@@ -142,7 +147,7 @@ pub(super) fn staying(facts: &Facts) -> impl Iterator<Item = Option<&Value>> {
     })
 }
 
-pub(super) fn state(pod: &Value) -> PodState {
+pub(crate) fn state(pod: &Value) -> PodState {
     if !text(pod, "/metadata/deletionTimestamp").is_empty() {
         return PodState::Stopping;
     }

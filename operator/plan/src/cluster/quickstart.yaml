@@ -396,6 +396,9 @@ spec:
   volumeClaimTemplates:
   - metadata:
       annotations:
+        argocd.argoproj.io/compare-options: IgnoreExtraneous
+        argocd.argoproj.io/sync-options: Prune=false,Delete=false
+        kustomize.toolkit.fluxcd.io/prune: disabled
         ottla.dev/cluster-id: AAAAAAAAAAAAAAAAAAAAAA
       labels:
         app.kubernetes.io/instance: quickstart

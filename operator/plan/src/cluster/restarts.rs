@@ -39,6 +39,10 @@ pub enum RestartReason {
     ImagePullSecrets,
     /// Listeners, their ports or addresses.
     Listeners,
+    /// TLS or authentication of a listener.
+    ListenerSecurity,
+    /// The authorizer's settings.
+    Authorization,
     /// A key that the broker reads only when it starts, or that is removed.
     Configuration {
         /// The key.
@@ -63,6 +67,8 @@ impl fmt::Display for RestartReason {
             RestartReason::Image { to } => write!(f, "image {to}"),
             RestartReason::ImagePullSecrets => f.write_str("imagePullSecrets"),
             RestartReason::Listeners => f.write_str("listeners"),
+            RestartReason::ListenerSecurity => f.write_str("listener security"),
+            RestartReason::Authorization => f.write_str("authorization"),
             RestartReason::Configuration { key } => write!(f, "config {key}"),
             RestartReason::Pools => f.write_str("pools"),
             RestartReason::Rack => f.write_str("rack"),
@@ -119,9 +125,8 @@ pub fn may_restart(facts: &Facts, restart: &Restart) -> bool {
     let told = told.find(|told| told.pod == restart.pod);
     let reasons = restart.reasons.iter().map(ToString::to_string);
     let is_told = told.is_some_and(|told| reasons.eq(told.reasons.iter().cloned()));
-    let sets = facts.objects.iter().filter(|(id, _)| id.kind == Kind::StatefulSet);
-    let are_seen = sets.map(|(_, set)| set["status"]["observedGeneration"] == set["metadata"]["generation"]);
-    restart.has_template && is_told && are_seen.into_iter().all(|is_seen| is_seen)
+    let is_seen = |set: &Value| set["status"]["observedGeneration"] == set["metadata"]["generation"];
+    restart.has_template && is_told && facts.own_stateful_sets().all(is_seen)
 }
 
 /// The pods that are not as the planned StatefulSets say.
@@ -217,6 +222,13 @@ fn reasons(facts: &Facts, node_id: i32, name: &str, pod: &Value, template: &Valu
         }
         if running.listeners != wanted.listeners || own(&was) != own(&is) {
             reasons.push(RestartReason::Listeners);
+        }
+        let mut common = running.listeners.iter().filter(|name| wanted.listeners.contains(name));
+        if common.any(|name| running.security.listeners.get(name) != wanted.security.listeners.get(name)) {
+            reasons.push(RestartReason::ListenerSecurity);
+        }
+        if running.security.authorization != wanted.security.authorization {
+            reasons.push(RestartReason::Authorization);
         }
         // Controllers decide how many replicas a new topic has, and more than there are brokers they would refuse.
         let replicas = |spec: &NodeSpec| {

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use super::names::{
     BROKER, CLUSTER_ID, DRAINED, FORMED, NODE_SPEC, Names, POOL, broker_pools, controller_pools, node_ids,
 };
-use super::{Facts, ObjectChange, Owner, Problem, is_whole, owner, pods};
+use super::{Facts, ObjectChange, Problem, claims, is_whole, pods};
 use crate::balance::{LogDirs, Moves, Placed, TooFewBrokers, balance, resize};
 use crate::object::{annotation, list, text};
 use crate::{Kind, ObjectId};
@@ -54,12 +54,8 @@ impl Facts {
     /// [`super::object_ids`] has more names then.
     pub fn keep_running(&mut self) {
         let is_wanted = |pool: &Pool| self.cluster.spec.pools.iter().any(|wanted| wanted.name == pool.name);
-        let sets = self
-            .objects
-            .iter()
-            .filter(|(id, set)| id.kind == Kind::StatefulSet && owner(self, set) == Owner::Us);
         let removed: Vec<Pool> =
-            sets.filter_map(|(_, set)| removed_pool(set)).filter(|pool| !is_wanted(pool)).collect();
+            self.own_stateful_sets().filter_map(removed_pool).filter(|pool| !is_wanted(pool)).collect();
         self.cluster.spec.pools.extend(removed);
         let sizes: Vec<u32> = self.cluster.spec.pools.iter().map(|pool| self.size(pool)).collect();
         for (pool, size) in sizes.into_iter().enumerate() {
@@ -78,12 +74,12 @@ impl Facts {
     fn size(&self, pool: &Pool) -> u32 {
         let id = ObjectId::new(Kind::StatefulSet, Names(&self.cluster).stateful_set(pool));
         let running = self.running(pool).unwrap_or_default();
-        if running > 0 || self.objects.get(&id).is_some_and(|set| annotation(set, DRAINED).is_some()) {
+        if running > 0 || self.own(&id).is_some_and(|set| annotation(set, DRAINED).is_some()) {
             return running;
         }
         let claim = |id: i32| {
             let id = Names(&self.cluster).claim(pool, id, 0);
-            self.objects.get(&id).filter(|claim| annotation(claim, FORMED) == Some("true"))
+            self.own(&id).filter(|claim| annotation(claim, FORMED) == Some("true"))
         };
         let cluster_id = |claim| annotation(claim, CLUSTER_ID);
         let Some(first) = claim(pool.first_node_id) else { return 0 };
@@ -92,9 +88,10 @@ impl Facts {
         ids.take_while(of_cluster).count() as u32
     }
 
-    fn running(&self, pool: &Pool) -> Option<u32> {
+    /// The replicas of the pool's StatefulSet; `None` if the cluster has no such StatefulSet.
+    pub(super) fn running(&self, pool: &Pool) -> Option<u32> {
         let id = ObjectId::new(Kind::StatefulSet, Names(&self.cluster).stateful_set(pool));
-        let live = self.objects.get(&id).filter(|live| owner(self, live) == Owner::Us)?;
+        let live = self.own(&id)?;
         u32::try_from(live.pointer("/spec/replicas")?.as_u64()?).ok()
     }
 
@@ -153,12 +150,8 @@ pub(super) fn empty_sets(facts: &Facts) -> impl Iterator<Item = ObjectId> {
     let sets =
         pools.map(|pool| (ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool)), pool));
     let is_empty = |(id, pool): &(ObjectId, &Pool)| {
-        let has_no_pods =
-            facts.objects.get(id).is_some_and(|set| set["status"]["replicas"].as_u64() == Some(0));
-        let is_of_pool = |(id, object): (&ObjectId, &Value)| {
-            id.kind == Kind::PersistentVolumeClaim && object["metadata"]["labels"][POOL] == *pool.name
-        };
-        has_no_pods && !facts.objects.iter().any(is_of_pool)
+        let has_no_pods = facts.own(id).is_some_and(|set| set["status"]["replicas"].as_u64() == Some(0));
+        has_no_pods && claims::all(facts).all(|claim| claim.pool != pool.name)
     };
     sets.filter(is_empty).map(|(id, _)| id)
 }
@@ -167,12 +160,12 @@ pub(super) fn empty_sets(facts: &Facts) -> impl Iterator<Item = ObjectId> {
 /// one name or id the spec as a whole cannot be followed.
 pub(super) fn taken(facts: &Facts) -> Option<Problem> {
     let (pools, names) = (&facts.cluster.spec.pools, Names(&facts.cluster));
-    let set_of = |pool: &Pool| facts.objects.get(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
+    let set_of = |pool: &Pool| facts.own(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
     // One that is removed has a StatefulSet, and all its nodes leave.
     let is_new = |pool: &&Pool| facts.wanted(pool) > 0 || set_of(pool).is_none();
     let problem = |message| Some(Problem::stalled("PoolTaken", message));
     for pool in pools.iter().filter(is_new) {
-        let before = set_of(pool).filter(|set| owner(facts, set) == Owner::Us).and_then(removed_pool);
+        let before = set_of(pool).and_then(removed_pool);
         let is_other = |before: &Pool| {
             let roles = |pool: &Pool| pool.roles.iter().copied().collect::<BTreeSet<Role>>();
             (before.first_node_id, &before.storage.class, before.storage.volumes, roles(before))
@@ -188,7 +181,7 @@ pub(super) fn taken(facts: &Facts) -> Option<Problem> {
         // The nodes of a pool that was removed, and what is left of them.
         let is_there = |other: &&Pool, id| {
             node_ids(other).any(|taken| taken == id)
-                || names.claims(other, id).any(|claim| facts.objects.contains_key(&claim))
+                || names.claims(other, id).any(|claim| facts.own(&claim).is_some())
         };
         let others = pools.iter().filter(|other| !is_new(other));
         if let Some(other) = others.into_iter().find(|other| node_ids(pool).any(|id| is_there(other, id))) {
@@ -214,11 +207,11 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
         retired.extend(unused.map_while(|id| {
             // Kubernetes makes each by itself, and people delete them: the first one may be missing.
             let mut claims = Names(&facts.cluster).claims(pool, id);
-            let claim = claims.find(|claim| facts.objects.contains_key(claim))?;
+            let claim = claims.find(|claim| facts.own(claim).is_some())?;
             let live = &facts.objects[&claim];
             let has_served = annotation(live, FORMED) == Some("true");
             let is_broker = pool.roles.contains(&Role::Broker);
-            let other_claims = claims.filter(|claim| facts.objects.get(claim).is_some_and(is_ours)).collect();
+            let other_claims = claims.filter(|claim| facts.own(claim).is_some_and(is_ours)).collect();
             is_ours(live).then_some(Retired {
                 node: NodeId(id),
                 claim,
@@ -249,7 +242,7 @@ pub fn shrinks(facts: &Facts) -> Vec<Shrink> {
         let id = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
         let leaving = node_ids(pool).filter(|id| facts.leaving.contains(id));
         let nodes: BTreeSet<NodeId> = leaving.map(NodeId).collect();
-        if let Some(live) = facts.objects.get(&id).filter(|_| !nodes.is_empty()) {
+        if let Some(live) = facts.own(&id).filter(|_| !nodes.is_empty()) {
             let replicas = facts.wanted(pool);
             let mut object = super::stateful_set::with(&id, live, "replicas", json!(replicas));
             if replicas == 0 {
@@ -276,7 +269,7 @@ pub fn ends(facts: &Facts) -> Vec<(ObjectId, Value)> {
     let pools = spec.pools.iter().filter(|pool| !is_begin || is_early(pool));
     let sets = pools.map(|pool| ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
     let ends = sets.filter_map(|id| {
-        let live = facts.objects.get(&id).filter(|live| live["spec"]["replicas"] != 0)?;
+        let live = facts.own(&id).filter(|live| live["spec"]["replicas"] != 0)?;
         let object = super::owned(facts, super::stateful_set::with(&id, live, "replicas", json!(0)));
         Some((id, object))
     });

@@ -1,4 +1,4 @@
-//! A cluster's objects but for its StatefulSets: identity, account, Services, budget, policy.
+//! A cluster's objects but for its StatefulSets: identity, account, Services, policy.
 
 use std::collections::BTreeSet;
 
@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use super::identity::Identity;
 use super::names::{
-    AGENT_PORT, CLUSTER, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, SERVES_CLIENTS, broker_pools,
-    broker_selector, labels, listeners, node_ids, pool_labels,
+    AGENT_PORT, CLUSTER, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, broker_pools, broker_selector,
+    labels, listeners, node_ids, pool_labels,
 };
 
 /// The cluster's id, the nodes that have served, and the first controllers.
@@ -93,39 +93,14 @@ pub(super) fn node_ports(cluster: &KafkaCluster) -> Vec<Value> {
         services.push(service(names.external_bootstrap(listener), labels(cluster), all, false, listener));
         for pool in broker_pools(cluster) {
             for node_id in node_ids(pool) {
-                let one = json!({"statefulset.kubernetes.io/pod-name": names.pod(pool, node_id)});
+                // A pod of another cluster can have the same name.
+                let one = json!({CLUSTER: cluster.metadata.name, "statefulset.kubernetes.io/pod-name": names.pod(pool, node_id)});
                 let name = names.external(listener, node_id);
                 services.push(service(name, pool_labels(cluster, pool), one, true, listener));
             }
         }
     }
     services
-}
-
-/// Lets one broker at a time be drained, and one that does not serve only while all others do. A single one can always
-/// go: there are no others, and a budget would hold it for good once it does not serve. Controllers that are no brokers have
-/// a budget of their own: on a Kubernetes node with disks of its own, a broker that has gone comes back only once that node
-/// is empty.
-pub(super) fn disruption_budgets(cluster: &KafkaCluster) -> Vec<Value> {
-    let budget = |name: String, count: u32, selector: Value| {
-        let unhealthy = if count > 1 { "IfHealthyBudget" } else { "AlwaysAllow" };
-        json!({
-            "apiVersion": "policy/v1",
-            "kind": "PodDisruptionBudget",
-            "metadata": {"name": name, "labels": labels(cluster)},
-            "spec": {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": unhealthy, "selector": selector},
-        })
-    };
-    let (name, brokers) = (cluster.metadata.name.clone(), cluster.broker_count());
-    let mut budgets = vec![budget(name, brokers, json!({"matchLabels": broker_selector(cluster)}))];
-    if let controllers @ 1.. = cluster.node_count() - brokers {
-        let no_brokers = json!({
-            "matchLabels": {CLUSTER: cluster.metadata.name},
-            "matchExpressions": [{"key": SERVES_CLIENTS, "operator": "DoesNotExist"}],
-        });
-        budgets.push(budget(Names(cluster).controllers(), controllers, no_brokers));
-    }
-    budgets
 }
 
 /// Clients, probes and metrics from anywhere; what is between nodes from them and from operators alone.

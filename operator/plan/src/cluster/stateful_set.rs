@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::{ClusterState, DeletionPolicy, KafkaCluster, ListenerType, Pool, Resources, Role};
+use api::{ClusterState, KafkaCluster, ListenerType, Pool, Resources, Role};
 use model::NodeId;
 use render::{
     Address, ListenerPlacement, NodeSpec, PLACEMENT_VERSION, Placement, initial_controllers, volume_name,
@@ -11,16 +11,19 @@ use serde_json::{Value, json};
 
 use super::Facts;
 use super::certificates::{KEYSTORE, TRUSTSTORE};
+use super::conflicts::Conflicts;
 use super::identity::Identity;
 use super::names::{
-    AGENT_PORT, BROKER, CLUSTER, CLUSTER_ID, CONTROLLER_PORT, HTTP_PORT, NODE_SPEC, Names, PLACEMENT, POOL,
-    RACK, REPLICATION_PORT, RESTART, controller_pools, node_ids, pod_labels, pool_labels,
+    AGENT_PORT, BROKER, CLUSTER, CLUSTER_ID, CONTROLLER_PORT, DRAINED, HTTP_PORT, NODE_SPEC, Names,
+    PLACEMENT, POOL, RACK, REPLICATION_PORT, RESTART, controller_pools, node_ids, pod_labels, pool_labels,
 };
+use super::retention::NO_PRUNE;
+use super::security::secured_pod;
 use crate::object::annotation;
-use crate::{Kind, ObjectId, Objects};
+use crate::{Kind, ObjectId};
 
 /// The user and group of all processes; the image has no other.
-const USER: u32 = 10001;
+pub(crate) const USER: u32 = 10001;
 /// How long an agent may prepare a broker. One that may wait for its rack has an hour: a container that is killed again
 /// and again is started later and later.
 const START_SECONDS_MAX: u32 = 120;
@@ -29,15 +32,22 @@ const RACK_SECONDS_MAX: u32 = 3600;
 const FENCE_SECONDS_MAX: u32 = i32::MAX.cast_unsigned();
 /// How long a broker may take to close its logs.
 const STOP_SECONDS_MAX: u32 = 60;
+/// The field of a StatefulSet's spec that says when it deletes its PVCs.
+const RETENTION: &str = "persistentVolumeClaimRetentionPolicy";
 
-/// The StatefulSet of a pool; `None` until the API server has drawn all node ports.
-pub(super) fn stateful_set(facts: &Facts, pool: &Pool, identity: &Identity) -> Option<Value> {
-    let Facts { cluster, objects, .. } = facts;
+/// The StatefulSet of a pool; `None` until the API server has drawn all node ports, and while a conflict prevents its creation.
+pub(super) fn stateful_set(
+    facts: &Facts,
+    pool: &Pool,
+    identity: &Identity,
+    conflicts: &Conflicts,
+) -> Option<Value> {
+    let cluster = &facts.cluster;
     let image = &facts.image();
     let names = Names(cluster);
     let name = names.stateful_set(pool);
     let labels = pool_labels(cluster, pool);
-    let live = objects.get(&ObjectId::new(Kind::StatefulSet, &name));
+    let live = facts.own(&ObjectId::new(Kind::StatefulSet, &name));
     let mut broker = json!({"image": image, "resources": resources(pool.resources.as_ref())});
     if let Some(restart) = cluster.metadata.annotations.get(RESTART) {
         broker["restart"] = json!(restart);
@@ -46,6 +56,7 @@ pub(super) fn stateful_set(facts: &Facts, pool: &Pool, identity: &Identity) -> O
         (0..pool.storage.volumes).map(|volume| claim_template(cluster, (pool, volume), identity, live));
     // A cluster that is to stop keeps its pods until they may all end.
     let replicas = match cluster.spec.state {
+        _ if !conflicts.allow_growth(facts, pool) => live?["spec"]["replicas"].clone(),
         ClusterState::Running => json!(pool.replicas),
         ClusterState::Stopped => live.map_or(json!(0), |live| live["spec"]["replicas"].clone()),
     };
@@ -59,7 +70,7 @@ pub(super) fn stateful_set(facts: &Facts, pool: &Pool, identity: &Identity) -> O
             "podManagementPolicy": "Parallel",
             "updateStrategy": {"type": "OnDelete"},
             "ordinals": {"start": pool.first_node_id},
-            "persistentVolumeClaimRetentionPolicy": retention(cluster),
+            RETENTION: retention(),
             "selector": {"matchLabels": {CLUSTER: cluster.metadata.name, POOL: pool.name}},
             "template": {
                 "metadata": {
@@ -68,30 +79,36 @@ pub(super) fn stateful_set(facts: &Facts, pool: &Pool, identity: &Identity) -> O
                         "kubectl.kubernetes.io/default-container": "broker",
                         BROKER: broker.to_string(),
                         NODE_SPEC: NodeSpec::of_pool(cluster, pool).to_json(),
-                        PLACEMENT: placement(cluster, pool, identity, objects)?.to_json(),
+                        PLACEMENT: placement(facts, pool, identity)?.to_json(),
                     },
                 },
-                "spec": with_pull_secrets(pod(cluster, pool, image), &facts.image_pull_secrets),
+                "spec": with_pull_secrets(secured_pod(pod(cluster, pool, image), cluster, pool), &facts.image_pull_secrets),
             },
             "volumeClaimTemplates": claims.collect::<Vec<_>>(),
         },
     }))
 }
 
-/// What becomes of the claims.
-fn retention(cluster: &KafkaCluster) -> Value {
-    let when_deleted = match cluster.spec.deletion_policy {
-        DeletionPolicy::Retain => "Retain",
-        DeletionPolicy::Delete => "Delete",
-    };
-    json!({"whenDeleted": when_deleted, "whenScaled": "Retain"})
+/// A StatefulSet never deletes PVCs, whatever the cluster's `deletionPolicy` is: see [`super::retention`].
+fn retention() -> Value {
+    json!({"whenDeleted": "Retain", "whenScaled": "Retain"})
 }
 
-/// A live StatefulSet with nothing new but what becomes of the claims; `None` when that is right already.
-pub(super) fn with_retention(cluster: &KafkaCluster, id: &ObjectId, live: &Value) -> Option<Value> {
-    let (field, wanted) = ("persistentVolumeClaimRetentionPolicy", retention(cluster));
-    let is_right = id.kind != Kind::StatefulSet || live["spec"][field] == wanted;
-    (!is_right).then(|| with(id, live, field, wanted))
+/// Whether a live StatefulSet leaves its PVCs alone.
+pub(super) fn retains_claims(live: &Value) -> bool {
+    live["spec"][RETENTION] == retention()
+}
+
+/// A live StatefulSet that would delete its PVCs, changed only in that it retains them; `None` for any other object.
+pub(super) fn with_retention(id: &ObjectId, live: &Value) -> Option<Value> {
+    if id.kind != Kind::StatefulSet || retains_claims(live) {
+        return None;
+    }
+    let mut set = with(id, live, RETENTION, retention());
+    if let Some(drained) = annotation(live, DRAINED) {
+        set["metadata"]["annotations"] = json!({DRAINED: drained});
+    }
+    Some(set)
 }
 
 /// A live StatefulSet that cannot become what is planned yet, with what does not wait: which nodes have served, since their
@@ -144,19 +161,15 @@ pub(super) fn with(id: &ObjectId, live: &Value, field: &str, value: Value) -> Va
 }
 
 /// Where the pool's nodes are; `None` until the API server has drawn all node ports.
-fn placement(
-    cluster: &KafkaCluster,
-    pool: &Pool,
-    identity: &Identity,
-    objects: &Objects,
-) -> Option<Placement> {
+fn placement(facts: &Facts, pool: &Pool, identity: &Identity) -> Option<Placement> {
+    let cluster = &facts.cluster;
     let names = Names(cluster);
     let (is_broker, is_controller) = (has(pool, Role::Broker), has(pool, Role::Controller));
     let mut placed = BTreeMap::new();
     for listener in &cluster.spec.listeners {
         let node_ports = match listener.kind {
             ListenerType::NodePort if is_broker => node_ids(pool)
-                .map(|id| Some((id, node_port(objects, names.external(listener, id))?)))
+                .map(|id| Some((id, node_port(facts, names.external(listener, id))?)))
                 .collect::<Option<_>>()?,
             _ => BTreeMap::new(),
         };
@@ -195,14 +208,14 @@ fn has(pool: &Pool, role: Role) -> bool {
 }
 
 /// The port of the Kubernetes nodes that the API server drew for a Service.
-pub(super) fn node_port(objects: &Objects, service: String) -> Option<u16> {
-    let service = objects.get(&ObjectId::new(Kind::Service, service))?;
+pub(super) fn node_port(facts: &Facts, service: String) -> Option<u16> {
+    let service = facts.own(&ObjectId::new(Kind::Service, service))?;
     let port = service.pointer("/spec/ports/0/nodePort")?.as_u64()?;
     u16::try_from(port).ok().filter(|port| *port != 0)
 }
 
 /// The pod with Secrets for its image; without the field when there are none, as the API server keeps it.
-fn with_pull_secrets(mut pod: Value, names: &[String]) -> Value {
+pub(crate) fn with_pull_secrets(mut pod: Value, names: &[String]) -> Value {
     if !names.is_empty() {
         pod["imagePullSecrets"] = names.iter().map(|name| json!({"name": name})).collect();
     }
@@ -336,7 +349,7 @@ fn pod(cluster: &KafkaCluster, pool: &Pool, image: &str) -> Value {
 }
 
 /// What the broker may use: as the user says, or enough for a small one, without limits.
-pub(super) fn resources(wanted: Option<&Resources>) -> Value {
+pub(crate) fn resources(wanted: Option<&Resources>) -> Value {
     let mut requests = BTreeMap::from([("cpu", "100m".to_owned()), ("memory", "128Mi".to_owned())]);
     let Some(wanted) = wanted else { return json!({"requests": requests}) };
     let limits: BTreeMap<&str, String> =
@@ -374,7 +387,7 @@ fn claim_template(
             "metadata": {
                 "name": volume_name(volume),
                 "labels": pool_labels(cluster, pool),
-                "annotations": {CLUSTER_ID: identity.cluster_id},
+                "annotations": BTreeMap::from_iter(NO_PRUNE.into_iter().chain([(CLUSTER_ID, identity.cluster_id.as_str())])),
             },
             "spec": {
                 "accessModes": ["ReadWriteOnce"],

@@ -6,11 +6,13 @@ use api::{ClusterState, KafkaClusterStatus, Listener, ListenerStatus, ListenerTy
 use render::Address;
 
 use super::names::{Names, node_ids};
+use super::ownership::other_cluster;
 use super::pods::{PodState, find, overdue, state};
+use super::security::WAITING_FOR_CERTIFICATE;
 use super::stateful_set::node_port;
-use super::{Concern, Facts, Plan, Problem};
+use super::{Concern, Facts, Owner, Plan, Problem, owner};
 use crate::object::text;
-use crate::{Health, Kind, condition, conditions};
+use crate::{Health, Kind, ObjectId, condition, conditions};
 
 /// The status after a plan was carried out as far as possible; `problems` are those that came up meanwhile.
 pub fn status(facts: &Facts, plan: &Plan, problems: &[Problem]) -> KafkaClusterStatus {
@@ -45,8 +47,9 @@ pub fn status(facts: &Facts, plan: &Plan, problems: &[Problem]) -> KafkaClusterS
     conditions.push(condition(previous, "Available", is_available, reason, message, generation, &facts.now));
     for concern in Concern::ALL {
         let (kind, problems) = (concern.condition(), plan.problems.iter().chain(problems));
-        let mut problems = problems.filter(|problem| problem.concern == concern);
-        let first = problems.next();
+        let problems = problems.filter(|problem| problem.concern == concern);
+        // The cause of a wait for certificates says more than the wait.
+        let first = problems.min_by_key(|problem| problem.reason == WAITING_FOR_CERTIFICATE);
         let (reason, message) = first.map_or(("AsWanted", "nothing is in the way"), |problem| {
             (problem.reason.as_str(), problem.message.as_str())
         });
@@ -57,6 +60,7 @@ pub fn status(facts: &Facts, plan: &Plan, problems: &[Problem]) -> KafkaClusterS
         conditions,
         cluster_id: plan.cluster_id.clone().or_else(|| facts.status.cluster_id.clone()),
         listeners: spec.listeners.iter().filter_map(|listener| bootstrap(facts, listener)).collect(),
+        certificate_authorities: super::listeners::ca_statuses(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,
         image: super::image::last_served(facts),
@@ -166,17 +170,25 @@ fn bootstrap(facts: &Facts, listener: &Listener) -> Option<ListenerStatus> {
     let names = Names(&facts.cluster);
     let bootstrap = match listener.kind {
         ListenerType::NodePort => {
-            let port = node_port(&facts.objects, names.external_bootstrap(listener))?;
-            let pods = facts.objects.iter().filter(|(id, _)| id.kind == Kind::Pod);
+            let port = node_port(facts, names.external_bootstrap(listener))?;
+            let pods = facts
+                .objects
+                .iter()
+                .filter(|(id, pod)| id.kind == Kind::Pod && other_cluster(facts, pod).is_none());
             let hosts: BTreeSet<&str> =
                 pods.map(|(_, pod)| text(pod, "/status/hostIP")).filter(|host| !host.is_empty()).collect();
             let addresses = hosts.into_iter().map(|host| Address::new(host, port).to_string());
             addresses.take(ADDRESS_COUNT_MAX).collect::<Vec<_>>().join(",")
         }
         _ => {
+            // Another owner's Service would send clients to the wrong cluster.
+            let service = facts.objects.get(&ObjectId::new(Kind::Service, names.bootstrap()));
+            if service.is_some_and(|service| owner(facts, service) == Owner::Other) {
+                return None;
+            }
             let namespace = facts.cluster.metadata.namespace.as_deref().unwrap_or("default");
             format!("{}.{namespace}.svc:{}", names.bootstrap(), listener.port)
         }
     };
-    (!bootstrap.is_empty()).then(|| ListenerStatus { name: listener.name.clone(), bootstrap })
+    (!bootstrap.is_empty()).then(|| super::listeners::status(facts, listener, bootstrap))
 }

@@ -1,9 +1,14 @@
 //! Scenarios: a cluster's facts, what is planned, what the world makes of it, and again.
 
+mod authorities;
+mod budgets;
 mod configs;
+mod conflicts;
 mod interleavings;
+mod retention;
 mod rolls;
 mod scaling;
+mod security;
 mod texts;
 mod upgrades;
 
@@ -27,7 +32,7 @@ fn parse(text: &str) -> KafkaCluster {
     let documents = read_documents("cluster.yaml", text).unwrap();
     let mut cluster = documents.into_iter().find_map(|document| match document.resource {
         AnyResource::KafkaCluster(cluster) => Some(cluster),
-        AnyResource::KafkaTopic(_) => None,
+        AnyResource::KafkaTopic(_) | AnyResource::KafkaUser(_) | AnyResource::KafkaMirrorLink(_) => None,
     });
     cluster.as_mut().unwrap().metadata.namespace = Some("ns".to_owned());
     cluster.unwrap()

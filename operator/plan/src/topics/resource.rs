@@ -4,36 +4,38 @@
 //! when Kafka has none of that name or the spec says to adopt it; it is taken off once the topic is deleted. So the
 //! operator may be killed between any two steps: who carries it goes on, who does not has changed nothing yet.
 
-use api::{DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus, Violation};
+use api::{Condition, DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus};
 
 use super::{Change, Topic, changes};
-use crate::{Health, conditions};
+use crate::Health;
+use crate::managed::{
+    Approach, Cluster, DRIFT, Grants, Managed, ManagedSpec, ManagedStatus, News, Verdict, has_prefix, quoted,
+};
 
 /// What an owner carries.
 pub const FINALIZER: &str = "ottla.dev/topic";
 
-/// The reason of what tells that others have changed a topic.
-pub const DRIFT: &str = "Drift";
+/// A `KafkaTopic` resource.
+pub type KafkaTopic = Managed<KafkaTopicSpec, KafkaTopicStatus>;
 
-/// A `KafkaTopic` resource, with what matters of its metadata.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KafkaTopic {
-    /// The resource's namespace.
-    pub namespace: String,
-    /// The resource's name.
-    pub name: String,
-    /// When it was made, in seconds since 1970.
-    pub created_at: i64,
-    /// Counts the changes of its spec.
-    pub generation: i64,
-    /// Whether it goes once its finalizers are off.
-    pub is_deleting: bool,
-    /// Whether it carries the [`FINALIZER`].
-    pub is_owner: bool,
-    /// What is wanted.
-    pub spec: KafkaTopicSpec,
-    /// What was said of it last.
-    pub status: KafkaTopicStatus,
+impl ManagedSpec for KafkaTopicSpec {
+    fn cluster(&self) -> &str {
+        &self.cluster
+    }
+
+    fn cluster_namespace(&self) -> Option<&str> {
+        self.cluster_namespace.as_deref()
+    }
+}
+
+impl ManagedStatus for KafkaTopicStatus {
+    fn observed_generation(&self) -> i64 {
+        self.observed_generation
+    }
+
+    fn conditions(&self) -> &[Condition] {
+        &self.conditions
+    }
 }
 
 /// A topic in Kafka.
@@ -43,38 +45,6 @@ pub struct Live {
     pub id: String,
     /// What it is like.
     pub topic: Topic,
-}
-
-/// The cluster of a topic, as far as is known.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cluster {
-    /// Not looked for yet.
-    Unknown,
-    /// There is none of that name.
-    Missing,
-    /// It is being deleted, alone or with its namespace.
-    Deleting,
-    /// It takes no topics of this namespace.
-    Closed,
-    /// Its brokers cannot be asked.
-    Unreachable,
-    /// Its brokers answer.
-    Reachable,
-}
-
-/// What to do about a resource before Kafka is asked.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Approach {
-    /// Nothing until something changes.
-    Leave,
-    /// Say so; it goes on when something changes.
-    Say(Verdict),
-    /// Look at the topic, then do what [`KafkaTopic::next`] says.
-    Look,
-    /// Delete the topic, then take the finalizer off.
-    Delete,
-    /// Take the finalizer off; the topic stays. Why, for the log.
-    Release(String),
 }
 
 /// What to do about a resource once its topic was looked at.
@@ -90,55 +60,15 @@ pub enum Next {
     Refuse(Verdict),
 }
 
-/// What people are told by an event once it is done.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct News {
-    /// Whether somebody should look at it.
-    pub is_warning: bool,
-    /// In one CamelCase word.
-    pub reason: &'static str,
-    /// For people.
-    pub note: String,
+/// The topic is as its spec says.
+pub fn ready() -> Verdict {
+    Verdict::ready("the topic is as its spec says")
 }
 
-/// How a topic is, and why.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Verdict {
-    /// How it is.
-    pub health: Health,
-    /// Why, in one CamelCase word.
-    pub reason: &'static str,
-    /// Why, for people, and what to do next.
-    pub message: String,
-}
-
-impl Verdict {
-    /// The topic is as its spec says.
-    pub fn ready() -> Self {
-        let message = "the topic is as its spec says".to_owned();
-        Self { health: Health::Ready, reason: "Ready", message }
-    }
-
-    /// The topic is as its spec says, but for what others have changed.
-    pub fn drifted(changes: &str) -> Self {
-        let message = format!("others have changed the topic, which stays so: to be {changes}");
-        Self { health: Health::Ready, reason: DRIFT, message }
-    }
-
-    /// It is not, and will be without anybody's help.
-    pub fn waits(reason: &'static str, message: impl Into<String>) -> Self {
-        Self { health: Health::Reconciling, reason, message: message.into() }
-    }
-
-    /// It is not, and will not be until a person acts.
-    pub fn stalled(reason: &'static str, message: impl Into<String>) -> Self {
-        Self { health: Health::Stalled, reason, message: message.into() }
-    }
-
-    /// It cannot be, for this reason.
-    pub fn refused(reason: &'static str, violation: &Violation) -> Self {
-        Self::stalled(reason, violation.to_string())
-    }
+/// The topic is as its spec says, but for what others have changed.
+pub fn drifted(changes: &str) -> Verdict {
+    let message = format!("others have changed the topic, which stays so: to be {changes}");
+    Verdict { health: Health::Ready, reason: DRIFT, message }
 }
 
 impl KafkaTopic {
@@ -147,27 +77,33 @@ impl KafkaTopic {
         self.spec.topic_name.as_ref().unwrap_or(&self.name)
     }
 
-    fn not_granted(&self) -> Verdict {
+    /// Why the cluster does not allow this resource, if it does not.
+    pub fn denial(&self, grants: &Grants) -> Option<Verdict> {
+        let is_listed = |granted: &String| granted == "*" || *granted == self.namespace;
+        if !self.is_foreign() {
+            return None;
+        }
+        if let Some(prefixes) = grants.prefixes(&self.namespace) {
+            return (!has_prefix(self.topic_name(), prefixes)).then(|| {
+                let message = format!(
+                    "the topic '{}' is outside this namespace's grant in spec.userNamespaces of KafkaCluster '{}': \
+                     use a name that starts with {}",
+                    self.topic_name(),
+                    self.spec.cluster,
+                    quoted(prefixes)
+                );
+                Verdict::stalled("NotGranted", message)
+            });
+        }
+        if grants.topic_namespaces.iter().any(is_listed) {
+            return None;
+        }
         let message = format!(
             "KafkaCluster '{}' in {} takes no topics of this namespace: add it to spec.topicNamespaces there",
             self.spec.cluster,
             self.place()
         );
-        Verdict::stalled("NotGranted", message)
-    }
-
-    /// Where its cluster is, for people.
-    fn place(&self) -> String {
-        match &self.spec.cluster_namespace {
-            Some(namespace) => format!("namespace '{namespace}'"),
-            None => "this namespace".to_owned(),
-        }
-    }
-
-    /// Whether the status says that this very spec was carried out.
-    pub fn is_ready(&self) -> bool {
-        let ready = |condition: &api::Condition| condition.kind == "Ready" && condition.status == "True";
-        self.status.observed_generation == self.generation && self.status.conditions.iter().any(ready)
+        Some(Verdict::stalled("NotGranted", message))
     }
 
     /// The first step. `rivals` are the other resources of the cluster whose topics cannot exist beside this one's:
@@ -175,48 +111,29 @@ impl KafkaTopic {
     pub fn approach<'a>(
         &self,
         cluster: Cluster,
+        denial: Option<Verdict>,
         rivals: impl IntoIterator<Item = &'a KafkaTopic>,
     ) -> Approach {
         let mut rivals = rivals.into_iter();
         if self.is_deleting {
             let is_heir = |rival: &KafkaTopic| !rival.is_deleting && rival.topic_name() == self.topic_name();
-            return self.approach_deletion(cluster, rivals.any(is_heir));
+            return self.approach_deletion(cluster, denial.is_some(), rivals.any(is_heir));
+        }
+        if let Some(denial) = denial {
+            return Approach::Say(denial);
         }
         let first = rivals
-            .filter(|_| cluster != Cluster::Closed)
-            .filter(|rival| rival.is_owner || !rival.is_deleting)
+            .filter(|rival| rival.has_finalizer || !rival.is_deleting)
             .min_by_key(|rival| rival.precedence());
-        if let Some(rival) = first.filter(|rival| rival.precedence() < self.precedence()) {
-            return Approach::Say(self.taken_by(rival));
-        }
-        let name = &self.spec.cluster;
-        match cluster {
-            Cluster::Reachable => Approach::Look,
-            Cluster::Unknown => Approach::Leave,
-            // What a topic was like last stays true while nobody can ask: a restart of brokers is not news of each.
-            Cluster::Unreachable if self.is_ready() => Approach::Leave,
-            Cluster::Unreachable => Approach::Say(Verdict::waits(
-                "ClusterNotReady",
-                format!("waits until the brokers of KafkaCluster '{name}' answer"),
-            )),
-            Cluster::Missing => Approach::Say(Verdict::waits(
-                "ClusterNotFound",
-                format!(
-                    "there is no KafkaCluster '{name}' in {}: create it, or correct spec.cluster",
-                    self.place()
-                ),
-            )),
-            Cluster::Closed => Approach::Say(self.not_granted()),
-            Cluster::Deleting => Approach::Say(Verdict::waits(
-                "ClusterDeleted",
-                format!("KafkaCluster '{name}' is being deleted: create it again, or delete this resource"),
-            )),
+        match first.filter(|rival| rival.precedence() < self.precedence()) {
+            Some(rival) => Approach::Say(self.taken_by(rival)),
+            None => self.approach_cluster(cluster),
         }
     }
 
-    fn approach_deletion(&self, cluster: Cluster, has_heir: bool) -> Approach {
+    fn approach_deletion(&self, cluster: Cluster, is_denied: bool, has_heir: bool) -> Approach {
         let name = &self.spec.cluster;
-        if !self.is_owner {
+        if !self.has_finalizer {
             return Approach::Leave;
         }
         match cluster {
@@ -224,8 +141,8 @@ impl KafkaTopic {
             _ if self.spec.deletion_policy == DeletionPolicy::Retain => {
                 Approach::Release("spec.deletionPolicy is Retain".to_owned())
             }
+            _ if is_denied => Approach::Release(format!("KafkaCluster '{name}' takes no topics from here")),
             Cluster::Missing => Approach::Release(format!("there is no KafkaCluster '{name}'")),
-            Cluster::Closed => Approach::Release(format!("KafkaCluster '{name}' takes no topics from here")),
             Cluster::Deleting => Approach::Release(format!("KafkaCluster '{name}' is being deleted")),
             _ if has_heir => Approach::Release("another KafkaTopic wants the topic".to_owned()),
             Cluster::Reachable => Approach::Delete,
@@ -238,15 +155,12 @@ impl KafkaTopic {
 
     /// The smallest has the name.
     fn precedence(&self) -> (bool, i64, &str, &str) {
-        (!self.is_owner, self.created_at, &self.namespace, &self.name)
+        (!self.has_finalizer, self.created_at, &self.namespace, &self.name)
     }
 
     fn taken_by(&self, rival: &KafkaTopic) -> Verdict {
         let (topic, theirs) = (self.topic_name(), rival.topic_name());
-        let name = match rival.namespace == self.namespace {
-            true => rival.name.clone(),
-            false => format!("{}/{}", rival.namespace, rival.name),
-        };
+        let name = self.name_of(rival);
         if topic == theirs {
             let message = format!(
                 "KafkaTopic '{name}' has the topic '{topic}' already: delete one of the two, or give this one \
@@ -265,7 +179,7 @@ impl KafkaTopic {
     pub fn next(&self, live: Option<&Live>) -> Next {
         let name = self.topic_name();
         let Some(live) = live else {
-            let was_there = self.is_owner && self.status.topic_id.is_some();
+            let was_there = self.has_finalizer && self.status.topic_id.is_some();
             return Next::Create(was_there.then(|| News {
                 is_warning: true,
                 reason: "TopicLost",
@@ -274,7 +188,7 @@ impl KafkaTopic {
                 ),
             }));
         };
-        if !self.is_owner && !self.spec.adopt {
+        if !self.has_finalizer && !self.spec.adopt {
             let message = format!(
                 "Kafka has a topic '{name}' that this resource did not create: set spec.adopt to true to take it \
                  over as it is described here, or use another spec.topicName"
@@ -293,7 +207,7 @@ impl KafkaTopic {
             Ok(changes) => changes,
             Err(refused) => return Next::Refuse(Verdict::refused("NotPossible", &refused)),
         };
-        if !self.is_owner {
+        if !self.has_finalizer {
             let note = format!("topic '{name}' was there already and follows this resource from now on");
             Next::Change(changes, Some(News { is_warning: false, reason: "Adopted", note }))
         } else if known.is_some_and(|known| *known != live.id) {
@@ -324,13 +238,12 @@ impl KafkaTopic {
 
     /// The status that says `verdict`; `live` is the topic when it was seen. `now` is in RFC 3339.
     pub fn status(&self, verdict: &Verdict, live: Option<&Live>, now: &str) -> KafkaTopicStatus {
-        let Verdict { health, reason, message } = verdict;
         let before = &self.status;
-        let seen = live.filter(|_| self.is_owner);
+        let seen = live.filter(|_| self.has_finalizer);
         KafkaTopicStatus {
             observed_generation: self.generation,
-            conditions: conditions(&before.conditions, *health, reason, message, self.generation, now),
-            applied_generation: match health {
+            conditions: verdict.conditions(&before.conditions, self.generation, now),
+            applied_generation: match verdict.health {
                 Health::Ready => Some(self.generation),
                 Health::Reconciling | Health::Stalled => before.applied_generation,
             },

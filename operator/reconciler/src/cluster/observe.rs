@@ -64,7 +64,17 @@ pub(super) async fn live_objects<E: Env>(
         }
     }
     let missing: Vec<ObjectId> = ids.into_iter().filter(|id| !live.contains_key(id)).collect();
-    let found: Vec<Option<(ObjectId, Value)>> = stream::iter(missing)
+    live.extend(named_objects(context, key, missing).await?);
+    Ok(live)
+}
+
+/// Those of these objects that exist.
+pub(super) async fn named_objects<E: Env>(
+    context: &Context<E>,
+    key: &Key,
+    ids: Vec<ObjectId>,
+) -> kube::Result<Objects> {
+    let found: Vec<Option<(ObjectId, Value)>> = stream::iter(ids)
         .map(|id| async {
             let found = objects(context, &key.namespace, &of_kind(id.kind)).get_opt(&id.name).await?;
             found.map(|object| to_value(&object).map(|object| (id, object))).transpose()
@@ -72,8 +82,7 @@ pub(super) async fn live_objects<E: Env>(
         .buffer_unordered(REQUEST_COUNT_MAX)
         .try_collect()
         .await?;
-    live.extend(found.into_iter().flatten());
-    Ok(live)
+    Ok(found.into_iter().flatten().collect())
 }
 
 /// The labels of Kubernetes nodes, in the order of their names; `None` of one that is gone.

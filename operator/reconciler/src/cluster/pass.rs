@@ -9,13 +9,15 @@ use client::{Client, ClientError};
 use env::Env;
 use kube::api::{DeleteParams, Patch, PatchParams, Preconditions};
 use model::Uuid;
-use plan::Kind;
 use plan::cluster::{Certificates, Concern, Facts, ObjectChange, Plan, Problem, Restart, is_whole};
+use plan::managed::Grants;
+use plan::users::ClusterFacts;
+use plan::{Kind, ObjectId};
 use serde_json::json;
 
 use super::observe::{self, Resource};
 use super::scale::{self, Scaled};
-use super::{STATES, State, Worker, brokers, certificates, features, preview, roll, volumes};
+use super::{STATES, State, Worker, brokers, certificates, features, listeners, preview, roll, volumes};
 use crate::apply::{FIELD_MANAGER, objects, replacing, to_value};
 use crate::clusters::{Cluster, Key};
 use crate::resources::{kafka_clusters, of_kind};
@@ -30,6 +32,8 @@ pub(super) enum Next {
     AtOnce,
     /// Something is under way, or has failed.
     Soon,
+    /// Everything is as it shall be, but can change without a watch event.
+    Polled,
     /// Everything is as it shall be.
     Late,
     /// It is gone.
@@ -41,6 +45,7 @@ impl Next {
         match self {
             Next::AtOnce => Some(Duration::from_secs(1)),
             Next::Soon => Some(Duration::from_secs(10)),
+            Next::Polled => Some(Duration::from_secs(30)),
             Next::Late => Some(Duration::from_secs(300)),
             Next::Never => None,
         }
@@ -58,7 +63,9 @@ pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<N
     if resource.metadata().deletion_timestamp.is_some() {
         worker.end_turn(key);
         // Kubernetes deletes everything that the cluster owns.
-        publish(worker, key, resource.status.cluster_id.clone(), true, Vec::new(), None);
+        let (cluster_id, grants, users) =
+            (resource.status.cluster_id.clone(), Grants::default(), ClusterFacts::default());
+        publish(worker, key, Cluster { cluster_id, is_deleting: true, grants, users, client: None });
         return Ok(Next::Late);
     }
     if resource.status.upgrading_to.is_some() && !is_whole(&resource.status) {
@@ -130,6 +137,7 @@ pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<N
             return Ok(Next::Soon);
         }
     };
+    let of_listeners = listeners::reconcile(worker, key, &mut facts).await?;
     let ready = plan::cluster::ready_brokers(&facts);
     let first = ready.first().map(|broker| broker.node_id);
     let client = worker.brokers.client(&env, key, ready);
@@ -155,7 +163,7 @@ pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<N
 
     // Plan and apply, until there is nothing left to write.
     let (plan, mut problems) = apply(worker, key, &resource, &mut facts, client.as_ref()).await;
-    problems.extend(unread.into_iter().chain(lost).chain(renewing));
+    problems.extend(unread.into_iter().chain(lost).chain(of_listeners).chain(renewing));
     context
         .metrics
         .certificates_expire(key, Certificates::kept(&facts).as_ref().map(|kept| &*kept.valid_until));
@@ -183,6 +191,7 @@ pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<N
     problems.extend(scaled.problems.into_iter().map(|problem| problem.of(Concern::Scale)));
     facts.moves = scaled.moves;
 
+    let latest = if plan::cluster::needs_polling(&facts) { Next::Polled } else { Next::Late };
     let mut status = plan::cluster::status(&facts, &plan, &problems);
     let has_old_image = plan.held.is_none() && plan.restarts.iter().any(Restart::has_new_image);
     let runs = facts.cluster.spec.state == ClusterState::Running;
@@ -200,7 +209,10 @@ pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<N
         tracing::info!(cluster = key.name, %error, "give partitions back to their preferred leaders");
     }
     write_status(worker, key, &resource, &status).await?;
-    publish(worker, key, status.cluster_id.clone(), false, facts.cluster.spec.topic_namespaces, client);
+    let spec = &facts.cluster.spec;
+    let users = ClusterFacts::new(&key.name, spec, &status.listeners, plan::cluster::clients_ca(&facts));
+    let cluster_id = status.cluster_id.clone();
+    publish(worker, key, Cluster { cluster_id, is_deleting: false, grants: spec.into(), users, client });
     if !upgrades {
         worker.end_turn(key);
     }
@@ -209,7 +221,7 @@ pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<N
         return Ok(Next::AtOnce);
     }
     let is_over = is(&status, "Ready") && scaled.next != Next::AtOnce;
-    Ok(if is_over { Next::Late } else { rolled.next.min(scaled.next) })
+    Ok(if is_over { latest } else { rolled.next.min(scaled.next).min(latest) })
 }
 
 fn is(status: &KafkaClusterStatus, condition: &str) -> bool {
@@ -259,12 +271,24 @@ async fn carry_out<E: Env>(
 ) -> (bool, Vec<Problem>) {
     let context = &worker.context;
     let (mut has_written, mut problems) = (false, Vec::new());
+    let may_adopt = volumes::may_adopt(context, key, facts, plan).await.unwrap_or_else(|error| {
+        problems.push(problem(&format!("KafkaCluster {}", key.name), &error).of(Concern::Storage));
+        false
+    });
     for change @ ObjectChange { id, patch } in &plan.changes {
+        if change.adopts(facts) && !may_adopt {
+            continue;
+        }
         match merge(worker, key, facts, change).await {
             Ok(object) => {
                 tracing::info!(cluster = key.name, object = %id, %patch, "change");
                 facts.objects.insert(id.clone(), object);
                 has_written = true;
+            }
+            // A cluster that reports `Ready` under `deletionPolicy: Retain` must be safe to delete.
+            Err(kube::Error::Api(status)) if status.code == 409 && change.releases(facts) => {
+                let message = format!("{id} changed while its owner reference was being removed; retrying");
+                problems.push(Problem::passing("ApiServer", message).of(Concern::Storage));
             }
             // It has changed or gone meanwhile, and the cluster is looked at again for that.
             Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
@@ -306,41 +330,63 @@ async fn carry_out<E: Env>(
         return (true, problems);
     }
     for (id, wanted) in &plan.objects {
-        if plan::cluster::ends_pods(facts.objects.get(id), wanted) {
-            tracing::error!(cluster = key.name, object = %id, "a plan would end pods; this is an error of the operator");
-            continue;
-        }
-        match worker.applied.apply(context, key, id, wanted, facts.objects.get(id)).await {
-            Ok(None) => {}
-            Ok(Some(written)) => {
-                let version = |object: &serde_json::Value| object["metadata"]["resourceVersion"].clone();
-                let has_changed = facts.objects.get(id).map(version) != Some(version(&written));
-                if has_changed {
-                    tracing::info!(cluster = key.name, object = %id, "apply");
-                }
-                has_written |= has_changed;
-                facts.objects.insert(id.clone(), written);
-            }
+        match write(worker, key, facts, id, wanted).await {
+            Ok(has_changed) => has_written |= has_changed,
             Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(facts, id))),
         }
     }
     for id in &plan.deletions {
-        let live = facts.objects.get(id).map_or(&serde_json::Value::Null, |live| live);
-        let has_nodes = id.kind != Kind::Service && live["spec"]["replicas"] != 0;
-        assert!(!has_nodes, "what has data needs a proof");
-        let resource_version = live["metadata"]["resourceVersion"].as_str().map(str::to_owned);
-        let preconditions = Some(Preconditions { resource_version, uid: None });
-        let api = objects(context, &key.namespace, &of_kind(id.kind));
-        match api.delete_opt(&id.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await {
-            Ok(_) => {
-                tracing::info!(cluster = key.name, object = %id, "delete");
-                facts.objects.remove(id);
-                has_written = true;
-            }
+        match remove(worker, key, facts, id).await {
+            Ok(()) => has_written = true,
             Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::Objects)),
         }
     }
     (has_written, problems)
+}
+
+/// Applies an object, unless that would terminate pods, and puts the result into `facts`. Returns whether it changed.
+pub(super) async fn write<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    facts: &mut Facts,
+    id: &ObjectId,
+    wanted: &serde_json::Value,
+) -> kube::Result<bool> {
+    let live = facts.objects.get(id);
+    if plan::cluster::ends_pods(live, wanted) {
+        tracing::error!(cluster = key.name, object = %id, "a plan would end pods; this is an error of the operator");
+        return Ok(false);
+    }
+    let Some(written) = worker.applied.apply(&worker.context, key, id, wanted, live).await? else {
+        return Ok(false);
+    };
+    let version = |object: &serde_json::Value| object["metadata"]["resourceVersion"].clone();
+    let has_changed = live.map(version) != Some(version(&written));
+    if has_changed {
+        tracing::info!(cluster = key.name, object = %id, "apply");
+    }
+    facts.objects.insert(id.clone(), written);
+    Ok(has_changed)
+}
+
+/// Deletes an object without pods or data, if it is still as it was observed, and removes it from `facts`.
+pub(super) async fn remove<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    facts: &mut Facts,
+    id: &ObjectId,
+) -> kube::Result<()> {
+    let live = facts.objects.get(id).map_or(&serde_json::Value::Null, |live| live);
+    let has_nodes = !matches!(id.kind, Kind::Service | Kind::PodDisruptionBudget | Kind::Certificate)
+        && live["spec"]["replicas"] != 0;
+    assert!(!has_nodes, "what has data needs a proof");
+    let resource_version = live["metadata"]["resourceVersion"].as_str().map(str::to_owned);
+    let preconditions = Some(Preconditions { resource_version, uid: None });
+    let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
+    api.delete_opt(&id.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await?;
+    tracing::info!(cluster = key.name, object = %id, "delete");
+    facts.objects.remove(id);
+    Ok(())
 }
 
 /// Changes an object that is still as it was looked at; what it has become.
@@ -456,29 +502,20 @@ fn params() -> PatchParams {
     PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() }
 }
 
-/// Tells the topics' worker what it must know; only when it changes.
-fn publish<E: Env>(
-    worker: &Worker<E>,
-    key: &Key,
-    cluster_id: Option<String>,
-    is_deleting: bool,
-    topic_namespaces: Vec<String>,
-    client: Option<Client<E>>,
-) {
+/// Tells the workers of topics and users what they must know; only when it changes.
+fn publish<E: Env>(worker: &Worker<E>, key: &Key, cluster: Cluster<E>) {
     let clusters = &worker.context.clusters;
+    let bootstrap =
+        |cluster: &Cluster<E>| cluster.client.as_ref().map(|client| client.config().bootstrap.clone());
     let is_same = clusters.watch().borrow().clusters.get(key).is_some_and(|known| {
-        let same_client = match (&known.client, &client) {
-            (Some(known), Some(client)) => known.config().bootstrap == client.config().bootstrap,
-            (known, client) => known.is_none() && client.is_none(),
-        };
-        known.cluster_id == cluster_id
-            && known.is_deleting == is_deleting
-            && known.topic_namespaces == topic_namespaces
-            && same_client
+        known.cluster_id == cluster.cluster_id
+            && known.is_deleting == cluster.is_deleting
+            && known.grants == cluster.grants
+            && known.users == cluster.users
+            && bootstrap(known) == bootstrap(&cluster)
     });
     if !is_same {
-        let cluster = Arc::new(Cluster { cluster_id, is_deleting, topic_namespaces, client });
-        clusters.update(|known| drop(known.clusters.insert(key.clone(), cluster)));
+        clusters.update(|known| drop(known.clusters.insert(key.clone(), Arc::new(cluster))));
     }
 }
 

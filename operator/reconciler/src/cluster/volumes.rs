@@ -1,9 +1,34 @@
-//! Nodes whose volumes were lost.
+//! Nodes whose volumes were lost, and the check before PVCs get an owner reference.
 
 use client::Client;
 use env::Env;
 use model::NodeId;
-use plan::cluster::{Concern, Facts, Problem};
+use plan::cluster::{Concern, Facts, Plan, Problem};
+
+use super::observe;
+use crate::clusters::Key;
+use crate::context::Context;
+
+/// Whether the plan's owner references may be added to PVCs: the `KafkaCluster` is still as it was read before the PVCs.
+///
+/// `kubectl delete --cascade=orphan` removes these references. If it began between the two reads, restoring them would make
+/// the garbage collector delete the PVCs.
+pub(super) async fn may_adopt<E: Env>(
+    context: &Context<E>,
+    key: &Key,
+    facts: &Facts,
+    plan: &Plan,
+) -> kube::Result<bool> {
+    if !plan.changes.iter().any(|change| change.adopts(facts)) {
+        return Ok(false);
+    }
+    Ok(observe::resource(context, key).await?.is_some_and(|resource| {
+        let metadata = resource.metadata();
+        metadata.uid.as_ref() == Some(&facts.uid)
+            && metadata.deletion_timestamp.is_none()
+            && resource.generation() == facts.generation
+    }))
+}
 
 /// Lets nodes begin anew that have served and whose claims are new, as far as others have all that they had. What is in the
 /// way of the first that cannot.

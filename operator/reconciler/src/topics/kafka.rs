@@ -39,20 +39,6 @@ pub(super) enum Failure {
 /// A topic with what is wanted of it.
 pub(super) type Wanted<'a> = (&'a str, &'a Topic);
 
-/// Fails when the brokers are not those of the cluster: an address can have passed on to another's pod.
-pub(super) async fn check_cluster<E: Env>(
-    client: &Client<E>,
-    cluster_id: Option<&str>,
-) -> Result<(), ClientError> {
-    let metadata = client.refresh().await?;
-    match (&metadata.cluster_id, cluster_id) {
-        (Some(found), Some(expected)) if found != expected => {
-            Err(ClientError::Invalid(format!("a broker of the cluster {found} answers, not of {expected}")))
-        }
-        _ => Ok(()),
-    }
-}
-
 /// Those of the named topics that exist, with their own configs.
 pub(super) async fn look<E: Env>(
     client: &Client<E>,

@@ -51,6 +51,7 @@ controller.quorum.bootstrap.servers=demo-nodes-0.demo-pods.ns.svc:9090
 log.dirs=/var/lib/ottla/data
 ottla.http.listener=:9404
 ottla.replication.by.inter.broker.listener.only=true
+ottla.internal.listeners=REPLICATION,CONTROLLER
 listener.name.replication.ssl.keystore.type=PEM
 listener.name.replication.ssl.keystore.location=/tls/node
 listener.name.replication.ssl.truststore.type=PEM

@@ -40,6 +40,7 @@ fn facts() -> LocalFacts {
     let listeners = [("internal", at(9092)), ("external", at(9094)), ("controller", at(9093))];
     LocalFacts {
         certificates: None,
+        listener_paths: crate::ListenerPaths::of_pod(),
         node_id: NodeId(0),
         log_dirs: vec!["/var/lib/demo".to_owned()],
         listeners: listeners.map(|(name, at)| (name.to_owned(), at)).into(),
@@ -156,4 +157,67 @@ fn texts_are_escaped_as_java_unescapes_them() {
     assert_eq!(escaped(" a b", false), "\\ a b");
     assert_eq!(escaped("a b=c:d#e!", true), "a\\ b\\=c\\:d\\#e\\!");
     assert_eq!(escaped("é😀", false), "\\u00e9\\ud83d\\ude00");
+}
+
+/// The spec of the sample that has every security field, and facts for it.
+fn secured() -> (NodeSpec, LocalFacts) {
+    let documents = read_documents("f.yaml", include_str!("../../../../e2e/valid/secured.yaml")).unwrap();
+    let AnyResource::KafkaCluster(cluster) = &documents[0].resource else { panic!("a cluster") };
+    let spec = NodeSpec::of_pool(cluster, &cluster.spec.pools[0]);
+    let mut facts = LocalFacts { certificates: Some(CertificateFiles::of_dir("/nodes")), ..facts() };
+    let at = facts.listeners["internal"].clone();
+    let names = spec.listeners.iter().cloned().chain([REPLICATION_LISTENER.to_owned()]);
+    facts.listeners.extend(names.map(|name| (name, at.clone())));
+    (NodeSpec::from_json(&spec.to_json()).unwrap(), facts)
+}
+
+#[test]
+fn secured_listeners_and_the_authorizer() {
+    let (spec, facts) = secured();
+    let text = server_properties(&spec, &facts).unwrap();
+    let protocols = "=SCRAM:SASL_SSL,SCRAM256:SASL_PLAINTEXT,PLAIN:SASL_SSL,MUTUAL:SSL,OAUTH:SASL_SSL,REPLICATION:SSL,CONTROLLER:SSL\n";
+    assert!(text.contains(protocols), "{text}");
+    assert!(text.contains("\nottla.internal.listeners=REPLICATION,CONTROLLER\n"), "{text}");
+    let expected = "
+listener.name.mutual.ssl.keystore.type=PEM
+listener.name.mutual.ssl.keystore.location=/etc/ottla-listeners/mutual.pem
+listener.name.mutual.ssl.client.auth=required
+listener.name.mutual.ssl.truststore.type=PEM
+listener.name.mutual.ssl.truststore.location=/etc/ottla-listeners/mutual-clients.crt
+listener.name.mutual.ottla.ssl.refused.serials.location=/etc/ottla-refused-certificates/serials
+listener.name.oauth.ssl.keystore.type=PEM
+listener.name.oauth.ssl.keystore.location=/etc/ottla-listeners/oauth.pem
+listener.name.oauth.ssl.client.auth=none
+listener.name.oauth.sasl.enabled.mechanisms=OAUTHBEARER
+listener.name.oauth.sasl.oauthbearer.jwks.endpoint.url=https://id.example.com:8443/realms/main/certs?v=1
+listener.name.oauth.sasl.oauthbearer.expected.issuer=https://id.example.com/realms/main
+listener.name.oauth.sasl.oauthbearer.expected.audience=kafka
+listener.name.oauth.sasl.oauthbearer.sub.claim.name=preferred_username
+listener.name.oauth.ottla.sasl.oauthbearer.jwks.truststore.location=/etc/ottla-listeners/oauth-jwks.crt
+listener.name.plain.ssl.keystore.type=PEM
+listener.name.plain.ssl.keystore.location=/etc/ottla-listeners/plain.pem
+listener.name.plain.ssl.client.auth=none
+listener.name.plain.sasl.enabled.mechanisms=PLAIN
+listener.name.plain.ottla.sasl.plain.scram.credentials=true
+listener.name.scram.ssl.keystore.type=PEM
+listener.name.scram.ssl.keystore.location=/etc/ottla-listeners/scram.pem
+listener.name.scram.ssl.client.auth=none
+listener.name.scram.sasl.enabled.mechanisms=SCRAM-SHA-512
+listener.name.scram256.sasl.enabled.mechanisms=SCRAM-SHA-256
+authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users=User:CN=ops, O=Example;User:Zo\\u00eb;User:admin
+allow.everyone.if.no.acl.found=false
+ottla.authorizer.enforce=false
+
+";
+    assert!(text.contains(expected), "{text}");
+}
+
+#[test]
+fn a_secured_node_is_never_rendered_with_less() {
+    let (spec, facts) = secured();
+    let without = LocalFacts { certificates: None, ..facts };
+    assert_eq!(server_properties(&spec, &without), Err(RenderError::NoCertificates));
+    let newer = spec.to_json().replace(r#""enforce""#, r#""later":true,"enforce""#);
+    assert!(NodeSpec::from_json(&newer).is_err());
 }

@@ -139,28 +139,6 @@ fn a_value_that_no_broker_has_seen_does_not_reach_the_template_of_one_that_serve
 }
 
 #[test]
-fn volumes_are_kept_as_soon_as_the_cluster_says_so_whatever_else_is_wrong() {
-    let refused_config = |world: &mut World| world.set_config("num.partitons", Some("5"));
-    let broken_rule = |world: &mut World| world.facts.cluster.spec.pools[0].replicas = 2;
-    for break_spec in [refused_config, broken_rule] {
-        let mut world = World::new(demo());
-        world.facts.cluster.spec.deletion_policy = api::DeletionPolicy::Delete;
-        world.reconcile();
-        world.start_pod("demo");
-        world.reconcile();
-        let mut wanted = world.get(Kind::StatefulSet, "demo-nodes")["spec"].clone();
-        assert_eq!(wanted["persistentVolumeClaimRetentionPolicy"]["whenDeleted"], "Delete");
-
-        world.facts.cluster.spec.deletion_policy = api::DeletionPolicy::Retain;
-        break_spec(&mut world);
-        world.reconcile();
-        assert!(world.health().ends_with("Stalled"));
-        wanted["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] = json!("Retain");
-        assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"], wanted);
-    }
-}
-
-#[test]
 fn a_key_that_nobody_knows_restarts_nothing() {
     let mut world = World::new(demo());
     world.reconcile();
@@ -190,23 +168,26 @@ fn the_default_that_a_cluster_keeps_is_as_the_spec_says() {
 
 #[test]
 fn keys_that_no_default_can_be_set_for_restart_the_pod() {
-    for key in ["super.users", "sasl.enabled.mechanisms"] {
+    for key in ["rsm.config.bucket", "sasl.enabled.mechanisms", "ssl.protocol", "ottla.ssl.key.location"] {
         let mut world = World::new(demo());
         world.reconcile();
         world.start_pod("demo");
         let configs = world.facts.configs.as_mut().unwrap();
-        configs.dynamic_keys.insert("sasl.enabled.mechanisms".to_owned());
-        configs.known_keys.insert("sasl.enabled.mechanisms".to_owned(), None);
+        if !key.starts_with("rsm.") {
+            configs.dynamic_keys.insert(key.to_owned());
+            configs.known_keys.insert(key.to_owned(), None);
+        }
         world.reconcile();
         world.set_config(key, Some("PLAIN"));
         assert_eq!(restarts(&world.reconcile()), [format!("demo-nodes-0: config {key}")]);
+        assert_eq!(world.facts.configs.unwrap().defaults, BTreeMap::new());
     }
 }
 
 #[test]
 fn keys_that_are_taken_live_but_act_late_are_those_of_the_page() {
     let page = include_str!("../../../../../docs/configuration.md");
-    let (_, after) = page.split_once("in Ottla they need a restart:\n\n").unwrap();
+    let (_, after) = page.split_once("in the file and a restart:\n\n").unwrap();
     let keys: Vec<&str> =
         after.lines().next().unwrap().split(", ").map(|key| key.trim_matches('`')).collect();
     assert_eq!(configuration::LATE_KEYS[..], keys);

@@ -11,7 +11,8 @@ fn resource(name: &str, created_at: i64) -> KafkaTopic {
         created_at,
         generation: 1,
         is_deleting: false,
-        is_owner: false,
+        has_finalizer: false,
+        request: None,
         spec: KafkaTopicSpec {
             cluster: "demo".to_owned(),
             cluster_namespace: None,
@@ -34,13 +35,19 @@ fn live(id: &str, partition_count: i32, retention: &str) -> Live {
 
 /// [`resource`], created in Kafka with the id `a`.
 fn settled(name: &str) -> KafkaTopic {
-    let owner = KafkaTopic { is_owner: true, ..resource(name, 0) };
-    let status = owner.status(&Verdict::ready(), Some(&live("a", 3, "5")), NOW);
+    let owner = KafkaTopic { has_finalizer: true, ..resource(name, 0) };
+    let status = owner.status(&ready(), Some(&live("a", 3, "5")), NOW);
     KafkaTopic { status, ..owner }
 }
 
 fn called(topic_name: &str, mut topic: KafkaTopic) -> KafkaTopic {
     topic.spec.topic_name = Some(topic_name.to_owned());
+    topic
+}
+
+/// The same resource for a cluster in another namespace.
+fn foreign(mut topic: KafkaTopic) -> KafkaTopic {
+    topic.spec.cluster_namespace = Some("kafka".to_owned());
     topic
 }
 
@@ -50,10 +57,10 @@ fn deleting(topic: KafkaTopic) -> KafkaTopic {
 
 /// The reason of what is said, or the kind of what is done.
 fn approach(topic: &KafkaTopic, cluster: Cluster, rivals: &[&KafkaTopic]) -> &'static str {
-    match topic.approach(cluster, rivals.iter().copied()) {
+    match topic.approach(cluster, topic.denial(&Grants::default()), rivals.iter().copied()) {
         Approach::Leave => "leave",
         Approach::Say(verdict) => verdict.reason,
-        Approach::Look => "look",
+        Approach::Reconcile => "look",
         Approach::Delete => "delete",
         Approach::Release(_) => "release",
     }
@@ -80,7 +87,6 @@ fn deletion_in_every_state_of_the_cluster() {
         (Unknown, "leave"),
         (Missing, "release"),
         (Deleting, "release"),
-        (Cluster::Closed, "release"),
         (Unreachable, "ClusterNotReady"),
         (Reachable, "delete"),
     ];
@@ -107,7 +113,6 @@ fn a_resource_waits_for_its_cluster() {
         (Unknown, "leave"),
         (Missing, "ClusterNotFound"),
         (Deleting, "ClusterDeleted"),
-        (Cluster::Closed, "NotGranted"),
         (Unreachable, "ClusterNotReady"),
         (Reachable, "look"),
     ];
@@ -126,18 +131,22 @@ fn of_two_resources_the_owner_has_the_topic_else_the_oldest() {
         (approach(one, Cluster::Reachable, &[other]), approach(other, Cluster::Reachable, &[one]))
     };
     assert_eq!(two(&old, &young), ("look", "TopicTaken"));
-    let owner = KafkaTopic { is_owner: true, ..young.clone() };
+    let owner = KafkaTopic { has_finalizer: true, ..young.clone() };
     assert_eq!(two(&old, &owner), ("TopicTaken", "look"));
     assert_eq!(two(&deleting(old.clone()), &young), ("leave", "look"));
     assert_eq!(two(&old, &called("t", resource("c", 1))), ("look", "TopicTaken"), "of the same second");
     assert_eq!(two(&resource("a.b", 1), &resource("a-b", 2)), ("look", "NameCollides"));
-    assert_eq!(approach(&young, Cluster::Closed, &[&old]), "NotGranted", "it is not told what others have");
+    assert_eq!(
+        approach(&foreign(young), Cluster::Reachable, &[&old]),
+        "NotGranted",
+        "it is not told what others have"
+    );
 }
 
 #[test]
 fn what_is_missing_is_created_and_what_was_lost_is_told() {
     assert_eq!(next(&resource("a", 0), None), ("create", None));
-    let killed_before_its_status = KafkaTopic { is_owner: true, ..resource("a", 0) };
+    let killed_before_its_status = KafkaTopic { has_finalizer: true, ..resource("a", 0) };
     assert_eq!(next(&killed_before_its_status, None), ("create", None));
     assert_eq!(next(&killed_before_its_status, Some(&live("a", 3, "5"))), ("keep", None));
     assert_eq!(next(&settled("a"), None), ("create", Some("TopicLost")));
@@ -184,7 +193,7 @@ fn what_others_change_stays_where_the_spec_lets_it() {
     let mut adopting = with(resource("a", 0), DriftMode::Observe, &[]);
     adopting.spec.adopt = true;
     assert_eq!(next(&adopting, Some(&more)), ("own", Some("Adopted")));
-    assert_eq!(next(&KafkaTopic { is_owner: true, ..adopting }, Some(&more)), ("keep", Some(DRIFT)));
+    assert_eq!(next(&KafkaTopic { has_finalizer: true, ..adopting }, Some(&more)), ("keep", Some(DRIFT)));
 
     let mut kept = deleting(settled("a"));
     kept.spec.deletion_policy = DeletionPolicy::Retain;
@@ -197,8 +206,8 @@ fn the_same_facts_give_the_same_status() {
     assert_eq!((topic.status.partitions, topic.status.topic_id.as_deref()), (Some(3), Some("a")));
     assert!(topic.is_ready());
     let later = "2026-01-01T00:01:00Z";
-    assert_eq!(topic.status(&Verdict::ready(), Some(&live("a", 3, "5")), later), topic.status);
-    assert_eq!(topic.status(&Verdict::ready(), None, later), topic.status, "not looked at again");
+    assert_eq!(topic.status(&ready(), Some(&live("a", 3, "5")), later), topic.status);
+    assert_eq!(topic.status(&ready(), None, later), topic.status, "not looked at again");
     let refused = topic.status(&Verdict::stalled("NotPossible", "why"), Some(&live("a", 4, "5")), later);
     assert_eq!((refused.partitions, refused.conditions.len()), (Some(4), 2));
     let stranger =
@@ -208,4 +217,32 @@ fn the_same_facts_give_the_same_status() {
         (None, None),
         "another's topic is not shown as ours"
     );
+}
+
+#[test]
+fn a_topic_of_another_namespace_needs_a_grant() {
+    let topic = foreign(settled("orders"));
+    for cluster in [Cluster::Reachable, Cluster::Unreachable] {
+        assert_eq!(approach(&topic, cluster, &[]), "NotGranted");
+        assert_eq!(approach(&deleting(topic.clone()), cluster, &[]), "release");
+    }
+    for (namespace, is_granted) in [("ns", true), ("*", true), ("other", false)] {
+        let grants = Grants { topic_namespaces: vec![namespace.to_owned()], ..Grants::default() };
+        assert_eq!(topic.denial(&grants).is_none(), is_granted, "{namespace}");
+    }
+}
+
+#[test]
+fn the_prefixes_of_a_grant_limit_the_topics_of_its_namespace() {
+    let grant = api::UserNamespace { namespace: "ns".to_owned(), prefixes: vec!["shop.".to_owned()] };
+    for topic_namespaces in [vec![], vec!["ns".to_owned()], vec!["*".to_owned()]] {
+        let grants = Grants { topic_namespaces, user_namespaces: vec![grant.clone()], ..Grants::default() };
+        assert_eq!(foreign(settled("shop.orders")).denial(&grants), None);
+        assert_eq!(settled("billing").denial(&grants), None, "the cluster's own namespace has no limits");
+        let denial = foreign(called("billing", settled("shop.orders"))).denial(&grants).unwrap();
+        assert!(
+            denial.reason == "NotGranted" && denial.message.contains("starts with 'shop.'"),
+            "{denial:?}"
+        );
+    }
 }

@@ -1,6 +1,6 @@
-//! All `KafkaTopic` resources by cluster, and when each is to be looked at next. Knows neither Kubernetes nor Kafka.
+//! All resources of a kind by cluster, and when each is to be looked at next. Knows neither Kubernetes nor Kafka.
 //!
-//! A cluster's topics are worked on in batches, one at a time for each cluster. What comes meanwhile waits for the next
+//! A cluster's resources are worked on in batches, one at a time for each cluster. What comes meanwhile waits for the next
 //! one, so that batches grow with the load.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,15 +9,16 @@ use std::time::Duration;
 
 use model::Instant;
 
+use super::Kind;
 use super::resource::Resource;
 use crate::clusters::Key;
 
 /// How long a change waits for others to go with it.
 const LINGER: Duration = Duration::from_millis(20);
-/// Most topics of one batch.
+/// Most resources of one batch.
 pub(super) const BATCH_MAX: usize = 200;
-/// How long until a topic is looked at again when nothing happens.
-pub(super) const LOOK_INTERVAL: Duration = Duration::from_secs(60);
+/// How long until a resource is looked at again when nothing happens.
+pub(crate) const INTERVAL: Duration = Duration::from_secs(60);
 /// How much earlier that may be, for the sake of larger batches.
 const LOOK_SLACK: Duration = Duration::from_secs(10);
 /// The wait before the first retry; it doubles with each.
@@ -27,13 +28,15 @@ const RETRY_MAX: Duration = Duration::from_secs(30);
 /// The longest wait after Kafka's refusal, which ends when somebody changes something.
 const REFUSED_RETRY_MAX: Duration = Duration::from_secs(600);
 
-/// How a look at a topic has ended.
+/// How a look at a resource has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Pace {
+pub(crate) enum Pace {
     /// Nothing is to be done until something changes.
     Settled,
-    /// Replicas come or go.
+    /// A change that takes time is in progress.
     Moving,
+    /// A person must act, possibly on something that is not watched.
+    Blocked,
     /// Kafka refuses what is asked for.
     Refused,
     /// Something was in the way that should pass.
@@ -41,14 +44,14 @@ pub(super) enum Pace {
 }
 
 /// All resources.
-#[derive(Debug, Default)]
-pub(super) struct Table {
-    resources: BTreeMap<Arc<Key>, Entry>,
+#[derive(Debug)]
+pub(super) struct Table<K: Kind> {
+    resources: BTreeMap<Arc<Key>, Entry<K>>,
     clusters: BTreeMap<Key, Group>,
     states: BTreeMap<State, i64>,
 }
 
-/// What a topic's status says.
+/// What a resource's status says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum State {
     /// Nothing yet.
@@ -56,6 +59,8 @@ pub(super) enum State {
     Ready,
     Reconciling,
     Stalled,
+    /// Not ready, as its spec wants: a link that is paused, promoted or failed over.
+    Inactive,
 }
 
 impl State {
@@ -66,13 +71,14 @@ impl State {
             State::Ready => "ready",
             State::Reconciling => "reconciling",
             State::Stalled => "stalled",
+            State::Inactive => "inactive",
         }
     }
 }
 
 #[derive(Debug)]
-struct Entry {
-    resource: Arc<Resource>,
+struct Entry<K: Kind> {
+    resource: Arc<Resource<K>>,
     /// The last listing that it was part of.
     listing: u32,
     /// When it is looked at next; `None` while it is part of a batch.
@@ -87,7 +93,7 @@ struct Entry {
 /// The resources of one cluster, whether that exists or not.
 #[derive(Debug, Default)]
 struct Group {
-    /// By [`Resource::plain_name`].
+    /// By [`Kind::claim`].
     names: BTreeMap<String, Vec<Arc<Key>>>,
     queue: BTreeSet<(Instant, Arc<Key>)>,
     is_busy: bool,
@@ -95,15 +101,21 @@ struct Group {
 
 /// A resource to look at.
 #[derive(Clone, Debug)]
-pub(super) struct Item {
-    pub(super) resource: Arc<Resource>,
-    /// Others whose topics cannot exist beside it.
-    pub(super) rivals: Vec<Arc<Resource>>,
+pub(crate) struct Item<K: Kind> {
+    pub(crate) resource: Arc<Resource<K>>,
+    /// The other resources with the same claim.
+    pub(super) rivals: Vec<Arc<Resource<K>>>,
 }
 
-impl Table {
+impl<K: Kind> Default for Table<K> {
+    fn default() -> Self {
+        Self { resources: BTreeMap::new(), clusters: BTreeMap::new(), states: BTreeMap::new() }
+    }
+}
+
+impl<K: Kind> Table<K> {
     /// Takes a resource in as the API server sent it, unless a newer version is known.
-    pub(super) fn put(&mut self, resource: Resource, listing: u32, now: Instant) {
+    pub(super) fn put(&mut self, resource: Resource<K>, listing: u32, now: Instant) {
         let Some(entry) = self.resources.get_mut(&resource.key) else {
             return self.add(resource, listing, now);
         };
@@ -126,11 +138,11 @@ impl Table {
         }
     }
 
-    fn add(&mut self, resource: Resource, listing: u32, now: Instant) {
+    fn add(&mut self, resource: Resource<K>, listing: u32, now: Instant) {
         let key = Arc::new(resource.key.clone());
         *self.states.entry(state(&resource)).or_default() += 1;
         let group = self.clusters.entry(resource.cluster()).or_default();
-        group.names.entry(resource.plain_name()).or_default().push(Arc::clone(&key));
+        group.names.entry(resource.claim()).or_default().push(Arc::clone(&key));
         let due = now + LINGER;
         group.queue.insert((due, Arc::clone(&key)));
         let entry = Entry {
@@ -146,18 +158,18 @@ impl Table {
     }
 
     /// Takes a newer version of a resource that is there; its place may have changed with it.
-    fn replace(&mut self, resource: Resource, now: Instant) {
+    fn replace(&mut self, resource: Resource<K>, now: Instant) {
         let Some((key, entry)) = self.resources.get_key_value(&resource.key) else { return };
         let (key, old, due) = (Arc::clone(key), Arc::clone(&entry.resource), entry.due);
         *self.states.entry(state(&old)).or_default() -= 1;
         *self.states.entry(state(&resource)).or_default() += 1;
-        let has_moved = old.cluster() != resource.cluster() || old.plain_name() != resource.plain_name();
+        let has_moved = old.cluster() != resource.cluster() || old.claim() != resource.claim();
         let is_news = !old.asks_as(&resource);
         if has_moved {
             self.call_rivals(&key, now);
             self.leave_group(&key, &old, due);
             let group = self.clusters.entry(resource.cluster()).or_default();
-            group.names.entry(resource.plain_name()).or_default().push(Arc::clone(&key));
+            group.names.entry(resource.claim()).or_default().push(Arc::clone(&key));
             group.queue.extend(due.map(|due| (due, Arc::clone(&key))));
         }
         if let Some(entry) = self.resources.get_mut(&key) {
@@ -179,13 +191,13 @@ impl Table {
         }
     }
 
-    fn leave_group(&mut self, key: &Arc<Key>, resource: &Resource, due: Option<Instant>) {
+    fn leave_group(&mut self, key: &Arc<Key>, resource: &Resource<K>, due: Option<Instant>) {
         let cluster = resource.cluster();
         let Some(group) = self.clusters.get_mut(&cluster) else { return };
         if let Some(due) = due {
             group.queue.remove(&(due, Arc::clone(key)));
         }
-        let name = resource.plain_name();
+        let name = resource.claim();
         if let Some(keys) = group.names.get_mut(&name) {
             keys.retain(|other| other != key);
             if keys.is_empty() {
@@ -199,7 +211,7 @@ impl Table {
 
     /// Forgets the resources of a namespace (of all when `None`) that were not part of the last `listing`.
     pub(super) fn keep_listed(&mut self, namespace: Option<&str>, listing: u32, now: Instant) {
-        let is_gone = |(key, entry): &(&Arc<Key>, &Entry)| {
+        let is_gone = |(key, entry): &(&Arc<Key>, &Entry<K>)| {
             entry.listing != listing && namespace.is_none_or(|namespace| key.namespace == namespace)
         };
         let gone: Vec<Arc<Key>> =
@@ -230,12 +242,12 @@ impl Table {
         self.clusters.keys().cloned().collect()
     }
 
-    /// Has the topics of a cluster looked at that are not ready, or `all` of them.
+    /// Has the resources of a cluster looked at that are not ready, or `all` of them.
     pub(super) fn call_cluster(&mut self, cluster: &Key, all: bool, now: Instant) {
         let Some(group) = self.clusters.get(cluster) else { return };
         let keys: Vec<Arc<Key>> = group.names.values().flatten().cloned().collect();
         for key in keys {
-            if all || self.resources.get(&key).is_some_and(|entry| !entry.resource.topic.is_ready()) {
+            if all || self.resources.get(&key).is_some_and(|entry| !entry.resource.object.is_ready()) {
                 self.call(&key, now);
             }
         }
@@ -254,10 +266,10 @@ impl Table {
         }
     }
 
-    fn rivals(&self, key: &Key) -> Vec<Arc<Resource>> {
+    fn rivals(&self, key: &Key) -> Vec<Arc<Resource<K>>> {
         let Some(entry) = self.resources.get(key) else { return Vec::new() };
         let group = self.clusters.get(&entry.resource.cluster());
-        let keys = group.and_then(|group| group.names.get(&entry.resource.plain_name()));
+        let keys = group.and_then(|group| group.names.get(&entry.resource.claim()));
         let others = keys.into_iter().flatten().filter(|other| ***other != *key);
         others
             .filter_map(|other| self.resources.get(other))
@@ -272,7 +284,7 @@ impl Table {
     }
 
     /// A batch of a cluster that has something to do and nobody at it; give it back to [`Table::finish`].
-    pub(super) fn take_batch(&mut self, now: Instant) -> Option<(Key, Vec<Item>)> {
+    pub(super) fn take_batch(&mut self, now: Instant) -> Option<(Key, Vec<Item<K>>)> {
         let is_due = |group: &Group| group.queue.first().is_some_and(|(due, _)| *due <= now);
         let (cluster, group) = self.clusters.iter_mut().find(|(_, group)| !group.is_busy && is_due(group))?;
         let cluster = cluster.clone();
@@ -301,7 +313,8 @@ impl Table {
     }
 
     /// The end of a batch: each resource in the newest version that the batch has seen, and how it went.
-    pub(super) fn finish(&mut self, cluster: &Key, outcomes: Vec<(Arc<Resource>, Pace)>, now: Instant) {
+    pub(super) fn finish(&mut self, cluster: &Key, outcomes: Vec<(Arc<Resource<K>>, Pace)>, now: Instant) {
+        let interval = K::interval(self.clusters.get(cluster).map_or(0, |group| group.names.len()));
         for (resource, pace) in outcomes {
             let Some((key, entry)) = self.resources.get_key_value(&resource.key) else { continue };
             let key = Arc::clone(key);
@@ -317,9 +330,10 @@ impl Table {
             entry.pace = pace;
             entry.failures = match pace {
                 Pace::Settled => 0,
-                Pace::Moving | Pace::Refused | Pace::Failed => entry.failures + 1,
+                Pace::Moving | Pace::Blocked | Pace::Refused | Pace::Failed => entry.failures + 1,
             };
-            let wait = if entry.is_called || is_overtaken { LINGER } else { wait(pace, entry.failures) };
+            let wait =
+                if entry.is_called || is_overtaken { LINGER } else { wait(pace, entry.failures, interval) };
             self.schedule(&key, now + wait);
         }
         if let Some(group) = self.clusters.get_mut(cluster) {
@@ -330,28 +344,29 @@ impl Table {
         }
     }
 
-    /// How many topics are in each state.
+    /// How many resources are in each state.
     pub(super) fn states(&self) -> &BTreeMap<State, i64> {
         &self.states
     }
 }
 
-fn state(resource: &Resource) -> State {
-    let conditions = &resource.topic.status.conditions;
-    let is = |kind: &str| conditions.iter().any(|one| one.kind == kind && one.status == "True");
+fn state<K: Kind>(resource: &Resource<K>) -> State {
+    let is = |kind: &str| resource.object.has_condition(kind);
     match () {
         () if is("Stalled") => State::Stalled,
         () if is("Reconciling") => State::Reconciling,
         () if is("Ready") => State::Ready,
+        () if ["Paused", "Promoted", "FailedOver"].into_iter().any(is) => State::Inactive,
         () => State::New,
     }
 }
 
 /// How long until the next look.
-fn wait(pace: Pace, failures: u32) -> Duration {
+fn wait(pace: Pace, failures: u32, interval: Duration) -> Duration {
     let backoff = RETRY_MIN.saturating_mul(1 << failures.saturating_sub(1).min(16));
     match pace {
-        Pace::Settled => LOOK_INTERVAL,
+        Pace::Settled => interval,
+        Pace::Blocked => backoff.min(interval),
         Pace::Refused => backoff.min(REFUSED_RETRY_MAX),
         Pace::Moving | Pace::Failed => backoff.min(RETRY_MAX),
     }

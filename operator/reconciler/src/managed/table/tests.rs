@@ -1,7 +1,12 @@
 use api::{KafkaTopicSpec, KafkaTopicStatus};
-use plan::topics::{FINALIZER, KafkaTopic, Verdict};
+use plan::topics::{FINALIZER, KafkaTopic};
 
 use super::*;
+use crate::topics::Topics;
+
+type Resource = super::Resource<Topics>;
+type Table = super::Table<Topics>;
+type Item = super::Item<Topics>;
 
 const START: Instant = Instant::from_origin(Duration::from_secs(1000));
 
@@ -26,17 +31,18 @@ fn resource(name: &str, version: u64, generation: i64) -> Resource {
         drift: Default::default(),
         deletion_policy: api::DeletionPolicy::Delete,
     };
-    let topic = KafkaTopic {
+    let object = KafkaTopic {
         namespace: "ns".to_owned(),
         name: name.to_owned(),
         created_at: 0,
         generation,
         is_deleting: false,
-        is_owner: false,
+        has_finalizer: false,
+        request: None,
         spec,
         status: KafkaTopicStatus::default(),
     };
-    Resource { key: key(name), uid: format!("uid-{name}"), version, finalizers: Vec::new(), topic }
+    Resource { key: key(name), uid: format!("uid-{name}"), version, finalizers: Vec::new(), object }
 }
 
 /// What a batch makes of a resource: owned and ready.
@@ -44,8 +50,8 @@ fn made_ready(resource: &Resource) -> Resource {
     let mut ready = resource.clone();
     ready.version += 2;
     ready.finalizers.push(FINALIZER.to_owned());
-    ready.topic.is_owner = true;
-    ready.topic.status = ready.topic.status(&Verdict::ready(), None, "now");
+    ready.object.has_finalizer = true;
+    ready.object.status = ready.object.status(&plan::topics::ready(), None, "now");
     ready
 }
 
@@ -103,7 +109,7 @@ fn what_changes_during_a_batch_is_looked_at_again() {
     table.put(resource("a", 9, 2), 0, after(1));
     table.finish(&cluster, vec![(Arc::new(made_ready(&old)), Pace::Settled)], after(2));
     let batch = table.take_batch(after(3)).unwrap();
-    assert_eq!(batch.1[0].resource.topic.generation, 2);
+    assert_eq!(batch.1[0].resource.object.generation, 2);
 }
 
 #[test]
@@ -133,7 +139,7 @@ fn rivals_hear_of_each_other() {
     table.put(resource("a.b", 1, 1), 0, START);
     assert_eq!(settle(&mut table, after(1)), ["a.b"]);
     let mut other = resource("b", 2, 1);
-    other.topic.spec.topic_name = Some("a_b".to_owned());
+    other.object.spec.topic_name = Some("a_b".to_owned());
     table.put(other, 0, after(2));
     let (cluster, items) = table.take_batch(after(3)).unwrap();
     assert_eq!(items.len(), 2);

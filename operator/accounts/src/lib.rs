@@ -1,0 +1,149 @@
+//! Reads and changes what Kafka stores for a principal, for the operator and for `ottla up`.
+//!
+//! Invariant: carries out the changes of `plan::users` and decides none; knows no Kubernetes. A `name` is a principal
+//! without `User:`.
+
+use std::collections::BTreeMap;
+
+use api::UserPart;
+use client::{Client, ClientError, QuotaEntity, ScramChange, ScramCredentials};
+use env::Env;
+use model::ErrorCode;
+use plan::users::{Account, Changes, ITERATIONS};
+use security::acl::AclFilter;
+use security::quota::QuotaKind;
+use security::scram::ScramMechanism;
+
+/// The SCRAM credentials and quotas of all users at one moment. ACLs can be many, and are read for each user.
+pub struct Catalog {
+    credentials: BTreeMap<String, ScramCredentials>,
+    quotas: BTreeMap<QuotaEntity, BTreeMap<String, f64>>,
+}
+
+impl Catalog {
+    /// Reads them from one broker.
+    ///
+    /// # Errors
+    /// A request failed.
+    pub async fn read<E: Env>(client: &Client<E>) -> Result<Self, ClientError> {
+        let credentials = client.describe_scram_credentials().await?;
+        Ok(Self { credentials, quotas: client.describe_client_quotas().await? })
+    }
+
+    /// All that Kafka stores for one principal.
+    ///
+    /// # Errors
+    /// Its ACLs cannot be read.
+    pub async fn account<E: Env>(&self, client: &Client<E>, name: &str) -> Result<Account, ClientError> {
+        let acls = match client.describe_acls(&acls_of(name)).await {
+            Err(error) if lacks_authorizer(&error) => None,
+            acls => Some(acls?),
+        };
+        let quotas = self.quotas.get(&QuotaEntity::user(name)).into_iter().flatten();
+        Ok(Account {
+            credentials: self.credentials.get(name).cloned().unwrap_or_default(),
+            acls,
+            quotas: quotas.filter_map(|(key, rate)| Some((QuotaKind::from_key(key)?, *rate))).collect(),
+        })
+    }
+}
+
+/// Whether an ACL request failed because a node has no authorizer.
+pub fn lacks_authorizer(error: &ClientError) -> bool {
+    error.code() == Some(ErrorCode::SecurityDisabled)
+}
+
+/// Applies changes. A failure does not stop the later ones, so that rights are withdrawn in any case; only the old
+/// credential stays until the new one is set.
+///
+/// # Errors
+/// The first failure.
+pub async fn apply<E: Env>(
+    client: &Client<E>,
+    name: &str,
+    changes: &Changes,
+    password: Option<&str>,
+) -> Result<(), ClientError> {
+    let created = first_error(client.create_acls(&changes.create_acls).await);
+    let filters: Vec<AclFilter> = changes.delete_acls.iter().cloned().map(AclFilter::from).collect();
+    let deleted = client.delete_acls(&filters).await.map(drop);
+    let quotas = alter_quotas(client, name, &changes.quotas).await;
+    let credentials = async {
+        if let Some((mechanism, password)) = changes.set_credential.zip(password) {
+            let change = ScramChange::Set { mechanism, password: password.into(), iterations: ITERATIONS };
+            alter_credential(client, name, change).await?;
+        }
+        delete_credentials(client, name, &changes.delete_credentials).await
+    };
+    created.and(deleted).and(quotas).and(credentials.await)
+}
+
+/// Deletes parts of a principal without reading them first, because a broker may not know their latest state yet.
+/// Returns the parts that remain: the ACLs, if a node has no authorizer.
+///
+/// # Errors
+/// A request failed.
+pub async fn delete<E: Env>(
+    client: &Client<E>,
+    name: &str,
+    parts: &[UserPart],
+) -> Result<Vec<UserPart>, ClientError> {
+    let mut remaining = Vec::new();
+    for part in parts {
+        match part {
+            UserPart::Credentials => delete_credentials(client, name, &ScramMechanism::ALL).await?,
+            UserPart::Acls => match client.delete_acls(&[acls_of(name)]).await {
+                Err(error) if lacks_authorizer(&error) => remaining.push(*part),
+                deleted => drop(deleted?),
+            },
+            UserPart::Quotas => {
+                let kinds = QuotaKind::ALL.into_iter().filter(|kind| *kind != QuotaKind::Connections);
+                let removals: Vec<_> = kinds.map(|kind| (kind, None)).collect();
+                alter_quotas(client, name, &removals).await?;
+            }
+        }
+    }
+    Ok(remaining)
+}
+
+fn acls_of(name: &str) -> AclFilter {
+    AclFilter { principal: Some(format!("User:{name}")), ..AclFilter::default() }
+}
+
+async fn alter_quotas<E: Env>(
+    client: &Client<E>,
+    name: &str,
+    changes: &[(QuotaKind, Option<f64>)],
+) -> Result<(), ClientError> {
+    if changes.is_empty() {
+        return Ok(());
+    }
+    let changes = changes.iter().map(|(kind, rate)| (kind.key().to_owned(), *rate)).collect();
+    first_error(client.alter_client_quotas(&[(QuotaEntity::user(name), changes)].into()).await)
+}
+
+async fn delete_credentials<E: Env>(
+    client: &Client<E>,
+    name: &str,
+    mechanisms: &[ScramMechanism],
+) -> Result<(), ClientError> {
+    for mechanism in mechanisms {
+        match alter_credential(client, name, ScramChange::Delete(*mechanism)).await {
+            Err(error) if error.code() == Some(ErrorCode::ResourceNotFound) => {}
+            deleted => deleted?,
+        }
+    }
+    Ok(())
+}
+
+async fn alter_credential<E: Env>(
+    client: &Client<E>,
+    name: &str,
+    change: ScramChange,
+) -> Result<(), ClientError> {
+    first_error(client.alter_scram_credentials(&[(name.to_owned(), change)].into()).await)
+}
+
+fn first_error<T>(outcomes: Vec<(T, Result<(), ClientError>)>) -> Result<(), ClientError> {
+    outcomes.into_iter().try_for_each(|(_, outcome)| outcome)
+}

@@ -1,0 +1,274 @@
+//! The security settings of a `KafkaCluster`: certificates, authentication, authorization and namespace grants.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::security_rules as rules;
+use super::{KafkaClusterSpec, Listener};
+use crate::rule::validations;
+
+/// The source of a TLS listener's certificate. Without `secretName` and `issuerRef`, it is the cluster's
+/// listener CA.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = validations(rules::CERTIFICATE, &[])))]
+pub struct ListenerCertificate {
+    /// Name of a Secret in the cluster's namespace with the keys `tls.crt`, `tls.key` and, unless clients
+    /// already trust the issuer, `ca.crt`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub secret_name: Option<String>,
+    /// The cert-manager issuer from which the operator requests the certificate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub issuer_ref: Option<IssuerRef>,
+    /// DNS names and IP addresses to put into the certificate in addition to those that Ottla advertises, for
+    /// example the name that clients use for `bootstrap.servers`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 32), inner(length(min = 1, max = 253)), extend("x-kubernetes-list-type" = "set"))]
+    pub alternative_names: Vec<String>,
+}
+
+/// A reference to a cert-manager issuer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct IssuerRef {
+    /// Name of the issuer.
+    #[schemars(length(min = 1, max = 253))]
+    pub name: String,
+    /// Kind of the issuer, for example `ClusterIssuer`. Defaults to `Issuer`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63))]
+    pub kind: Option<String>,
+    /// API group of the issuer. Defaults to `cert-manager.io`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub group: Option<String>,
+}
+
+/// How the clients of a listener authenticate.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = validations(rules::AUTHENTICATION, &[])))]
+pub struct ListenerAuthentication {
+    /// The authentication mechanism.
+    #[serde(rename = "type")]
+    pub kind: ListenerAuthenticationType,
+    /// For `oauth`: URL of the identity provider's JSON Web Key Set (JWKS).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 1024))]
+    pub jwks_url: Option<String>,
+    /// For `oauth`: the value that a token's `iss` claim must have.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 1024))]
+    pub issuer: Option<String>,
+    /// For `oauth`: a value that a token's `aud` claim must contain.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 1024))]
+    pub audience: Option<String>,
+    /// For `oauth`: the claim that holds the user name. Defaults to `sub`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 256))]
+    pub user_name_claim: Option<String>,
+    /// For `oauth`: the CA certificates that verify the JWKS endpoint, instead of the public roots. For
+    /// `tls`: CA certificates whose client certificates are accepted in addition to those of the cluster's
+    /// clients CA.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ca: Option<CaSource>,
+}
+
+/// The authentication mechanism of a listener.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum ListenerAuthenticationType {
+    /// SASL SCRAM-SHA-512.
+    #[serde(rename = "scram-sha-512")]
+    ScramSha512,
+    /// SASL SCRAM-SHA-256.
+    #[serde(rename = "scram-sha-256")]
+    ScramSha256,
+    /// SASL PLAIN, verified against the users' SCRAM credentials.
+    #[serde(rename = "plain")]
+    Plain,
+    /// A client certificate (mutual TLS).
+    #[serde(rename = "tls")]
+    Tls,
+    /// SASL OAUTHBEARER, with signed JSON Web Tokens.
+    #[serde(rename = "oauth")]
+    OAuth,
+}
+
+impl ListenerAuthenticationType {
+    /// The value of Kafka's `sasl.mechanism`; `None` for client certificates.
+    pub fn sasl_mechanism(self) -> Option<&'static str> {
+        match self {
+            Self::ScramSha512 => Some("SCRAM-SHA-512"),
+            Self::ScramSha256 => Some("SCRAM-SHA-256"),
+            Self::Plain => Some("PLAIN"),
+            Self::OAuth => Some("OAUTHBEARER"),
+            Self::Tls => None,
+        }
+    }
+}
+
+/// CA certificates in PEM format, in a Secret in the cluster's namespace.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = validations(rules::CA_SOURCE, &[])))]
+pub struct CaSource {
+    /// Name of the Secret.
+    #[schemars(length(min = 1, max = 253))]
+    pub secret_name: String,
+    /// Key in the Secret. Defaults to `ca.crt`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub key: Option<String>,
+}
+
+/// Authorization of client requests.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = validations(rules::AUTHORIZATION, &[])))]
+pub struct ClusterAuthorization {
+    /// The authorizer.
+    #[serde(rename = "type")]
+    pub kind: ClusterAuthorizationType,
+    /// Users that have every right, for example `admin` or `CN=admin`. The prefix `User:` is optional.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100), inner(length(min = 1, max = 256)), extend("x-kubernetes-list-type" = "set"))]
+    pub super_users: Vec<String>,
+    /// If false, ACLs are stored and each denial is logged, but every request is allowed.
+    #[serde(default = "yes")]
+    pub enforce: bool,
+}
+
+const fn yes() -> bool {
+    true
+}
+
+impl ClusterAuthorization {
+    /// The names of the super users, without the prefix `User:`.
+    pub fn super_user_names(&self) -> impl Iterator<Item = &str> {
+        self.super_users.iter().map(|user| user.strip_prefix("User:").unwrap_or(user))
+    }
+}
+
+/// The authorizer of a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ClusterAuthorizationType {
+    /// Kafka's ACLs. A request that no ACL allows is denied.
+    Simple,
+}
+
+/// Allows another namespace to have `KafkaUser` and `KafkaTopic` resources of this cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = validations(rules::USER_NAMESPACE, &[])))]
+pub struct UserNamespace {
+    /// Name of the namespace.
+    #[schemars(length(min = 1, max = 63))]
+    pub namespace: String,
+    /// The names of the namespace's users and topics, and the resources of its ACLs, must start with one of
+    /// these prefixes.
+    #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 200)))]
+    #[schemars(extend("x-kubernetes-list-type" = "set"))]
+    pub prefixes: Vec<String>,
+}
+
+/// Allows the `KafkaMirrorLink` resources of another namespace to use this cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = validations(rules::MIRROR_NAMESPACE, &[])))]
+pub struct MirrorNamespace {
+    /// Name of the namespace.
+    #[schemars(length(min = 1, max = 63))]
+    pub namespace: String,
+    /// The topics and groups that the links use, as they are named in this cluster, must start with one of
+    /// these prefixes. The empty prefix `""` allows all names.
+    #[schemars(length(min = 1, max = 16), inner(length(max = 200)))]
+    #[schemars(extend("x-kubernetes-list-type" = "set"))]
+    pub prefixes: Vec<String>,
+    /// What the links may do.
+    #[schemars(length(min = 1, max = 3), extend("x-kubernetes-list-type" = "set"))]
+    pub access: Vec<MirrorAccess>,
+}
+
+/// What the links of another namespace may do with a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum MirrorAccess {
+    /// Use the cluster as a source.
+    Read,
+    /// Use the cluster as a target.
+    Write,
+    /// Make the topics of a source read-only during a promotion.
+    Fence,
+}
+
+/// Settings of the listener CA and the clients CA.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = validations(rules::CERTIFICATE_AUTHORITIES, &[])))]
+pub struct CertificateAuthorities {
+    /// The time that clients have to follow the replacement of a CA, for example `30m` or `168h`. A new
+    /// listener CA is published for this long before it is used, and a replaced CA is trusted for this long
+    /// afterwards. Without `certificateAuthorities` it is `720h`.
+    #[schemars(length(min = 2, max = 5))]
+    pub overlap: String,
+}
+
+impl CertificateAuthorities {
+    /// The overlap in minutes; `None` if it is malformed.
+    pub(super) fn overlap_minutes(&self) -> Option<i64> {
+        super::minutes(&self.overlap)
+    }
+}
+
+impl KafkaClusterSpec {
+    /// Whether a listener has TLS or authentication, or authorization is on.
+    pub fn is_secured(&self) -> bool {
+        self.authorization.is_some() || self.listeners.iter().any(Listener::is_secured)
+    }
+
+    /// The overlap of an old and a new CA, in minutes.
+    pub fn ca_overlap_minutes(&self) -> i64 {
+        let given = self.certificate_authorities.as_ref().and_then(CertificateAuthorities::overlap_minutes);
+        given.unwrap_or(720 * 60)
+    }
+}
+
+impl Listener {
+    /// Whether the listener has TLS or authentication.
+    pub fn is_secured(&self) -> bool {
+        self.tls || self.authentication.is_some()
+    }
+
+    /// Whether the cluster's listener CA issues the listener's certificate.
+    pub fn uses_listener_ca(&self) -> bool {
+        self.tls
+            && self.certificate.as_ref().is_none_or(|it| it.secret_name.is_none() && it.issuer_ref.is_none())
+    }
+
+    /// How clients authenticate; `None` if they are anonymous.
+    pub fn authentication_type(&self) -> Option<ListenerAuthenticationType> {
+        self.authentication.as_ref().map(|authentication| authentication.kind)
+    }
+
+    /// The value of the clients' `sasl.mechanism`, if they use SASL.
+    pub fn sasl_mechanism(&self) -> Option<&'static str> {
+        self.authentication_type()?.sasl_mechanism()
+    }
+
+    /// The value of the clients' `security.protocol`.
+    pub fn security_protocol(&self) -> &'static str {
+        security_protocol(self.tls, self.authentication_type())
+    }
+}
+
+/// Kafka's name of the security protocol of a listener.
+pub fn security_protocol(tls: bool, authentication: Option<ListenerAuthenticationType>) -> &'static str {
+    match (authentication.and_then(ListenerAuthenticationType::sasl_mechanism).is_some(), tls) {
+        (false, false) => "PLAINTEXT",
+        (false, true) => "SSL",
+        (true, false) => "SASL_PLAINTEXT",
+        (true, true) => "SASL_SSL",
+    }
+}

@@ -1,0 +1,258 @@
+//! The rules of a `KafkaCluster`'s security settings.
+
+use super::rules::is_label;
+use super::{
+    CaSource, CertificateAuthorities, ClusterAuthorization, KafkaClusterSpec, ListenerAuthentication,
+    ListenerAuthenticationType as Type, ListenerCertificate, MirrorNamespace, UserNamespace,
+};
+use crate::Violation;
+use crate::rule::{Rule, check};
+
+/// Keys with these prefixes could change how a secured listener authenticates.
+const SECURITY_PREFIXES: [&str; 4] = ["ssl.", "sasl.", "ottla.ssl.", "ottla.sasl."];
+/// Keys with those prefixes that only tune a listener.
+const TUNING_KEYS: [&str; 5] = [
+    "sasl.server.max.receive.size",
+    "sasl.oauthbearer.clock.skew.seconds",
+    "sasl.oauthbearer.jwks.endpoint.refresh.ms",
+    "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms",
+    "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms",
+];
+
+pub(super) const SPEC: &[Rule<KafkaClusterSpec>] = &[Rule {
+    field: "config",
+    message: "ssl.* and sasl.* keys would override the secured listeners: remove them, and use tls, certificate and \
+              authentication in spec.listeners",
+    cel: "!has(self.config) || !self.listeners.exists(listener, listener.tls || has(listener.authentication)) || \
+          self.config.all(key, !(key.startsWith('ssl.') || key.startsWith('sasl.') || key.startsWith('ottla.ssl.') || \
+          key.startsWith('ottla.sasl.')) || key in [\
+          'sasl.server.max.receive.size', 'sasl.oauthbearer.clock.skew.seconds', \
+          'sasl.oauthbearer.jwks.endpoint.refresh.ms', 'sasl.oauthbearer.jwks.endpoint.retry.backoff.ms', \
+          'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'])",
+    holds: |spec| {
+        let overrides = |key: &String| {
+            SECURITY_PREFIXES.iter().any(|prefix| key.starts_with(prefix))
+                && !TUNING_KEYS.contains(&key.as_str())
+        };
+        !spec.listeners.iter().any(|listener| listener.is_secured()) || !spec.config.keys().any(overrides)
+    },
+}];
+
+const NOT_A_SECRET_NAME: &str =
+    "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'";
+
+pub(super) const CERTIFICATE: &[Rule<ListenerCertificate>] = &[
+    Rule {
+        field: "",
+        message: "set either secretName or issuerRef, or neither to use the cluster's listener CA",
+        cel: "!has(self.secretName) || !has(self.issuerRef)",
+        holds: |certificate| certificate.secret_name.is_none() || certificate.issuer_ref.is_none(),
+    },
+    Rule {
+        field: "alternativeNames",
+        message: "names cannot be added to the certificate in secretName: remove them",
+        cel: "!has(self.secretName) || !has(self.alternativeNames) || size(self.alternativeNames) == 0",
+        holds: |certificate| certificate.secret_name.is_none() || certificate.alternative_names.is_empty(),
+    },
+    Rule {
+        field: "alternativeNames",
+        message: "use lower-case DNS names, which may start with '*.', or IP addresses, without a port",
+        cel: "!has(self.alternativeNames) || self.alternativeNames.all(name, isIP(name) || \
+              name.matches('^([*][.])?[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'))",
+        holds: |certificate| {
+            certificate.alternative_names.iter().all(|name| {
+                name.parse::<std::net::IpAddr>().is_ok()
+                    || is_object_name(name.strip_prefix("*.").unwrap_or(name))
+            })
+        },
+    },
+    Rule {
+        field: "secretName",
+        message: NOT_A_SECRET_NAME,
+        cel: "!has(self.secretName) || \
+              self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')",
+        holds: |certificate| certificate.secret_name.as_deref().is_none_or(is_object_name),
+    },
+];
+
+pub(super) const CA_SOURCE: &[Rule<CaSource>] = &[
+    Rule {
+        field: "secretName",
+        message: NOT_A_SECRET_NAME,
+        cel: "self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')",
+        holds: |source| is_object_name(&source.secret_name),
+    },
+    Rule {
+        field: "key",
+        message: "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'",
+        cel: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')",
+        holds: |source| {
+            source.key.as_ref().is_none_or(|key| {
+                !key.starts_with('.') && key.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
+            })
+        },
+    },
+];
+
+pub(super) const AUTHENTICATION: &[Rule<ListenerAuthentication>] = &[
+    Rule {
+        field: "",
+        message: "type oauth needs jwksUrl, issuer and audience: without them any token of the provider would be accepted",
+        cel: "self.type != 'oauth' || (has(self.jwksUrl) && has(self.issuer) && has(self.audience))",
+        holds: |it| {
+            it.kind != Type::OAuth || (it.jwks_url.is_some() && it.issuer.is_some() && it.audience.is_some())
+        },
+    },
+    Rule {
+        field: "",
+        message: "jwksUrl, issuer, audience and userNameClaim apply only to type oauth: remove them",
+        cel: "self.type == 'oauth' || \
+              !(has(self.jwksUrl) || has(self.issuer) || has(self.audience) || has(self.userNameClaim))",
+        holds: |it| {
+            let fields = [&it.jwks_url, &it.issuer, &it.audience, &it.user_name_claim];
+            it.kind == Type::OAuth || fields.into_iter().all(Option::is_none)
+        },
+    },
+    Rule {
+        field: "jwksUrl",
+        message: "use an https:// or http:// URL without spaces or credentials",
+        cel: "!has(self.jwksUrl) || (self.jwksUrl.matches('^https?://[^/@]+(/.*)?$') && self.jwksUrl.matches('^[!-~]+$'))",
+        holds: |it| {
+            it.jwks_url.as_ref().is_none_or(|url| {
+                let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
+                let host = rest.and_then(|rest| rest.split('/').next());
+                host.is_some_and(|host| !host.is_empty() && !host.contains('@')) && is_graphic(url)
+            })
+        },
+    },
+    Rule {
+        field: "issuer",
+        message: "use printable ASCII characters without spaces",
+        cel: "!has(self.issuer) || self.issuer.matches('^[!-~]+$')",
+        holds: |it| it.issuer.as_deref().is_none_or(is_graphic),
+    },
+    Rule {
+        field: "audience",
+        message: "use one audience, of printable ASCII characters without spaces or commas",
+        cel: "!has(self.audience) || (self.audience.matches('^[!-~]+$') && !self.audience.contains(','))",
+        holds: |it| {
+            it.audience.as_ref().is_none_or(|audience| is_graphic(audience) && !audience.contains(','))
+        },
+    },
+    Rule {
+        field: "userNameClaim",
+        message: "use printable ASCII characters without spaces",
+        cel: "!has(self.userNameClaim) || self.userNameClaim.matches('^[!-~]+$')",
+        holds: |it| it.user_name_claim.as_deref().is_none_or(is_graphic),
+    },
+    Rule {
+        field: "ca",
+        message: "ca applies only to the types oauth and tls: remove it",
+        cel: "!has(self.ca) || self.type in ['oauth', 'tls']",
+        holds: |it| it.ca.is_none() || matches!(it.kind, Type::OAuth | Type::Tls),
+    },
+];
+
+pub(super) const AUTHORIZATION: &[Rule<ClusterAuthorization>] = &[
+    Rule {
+        field: "superUsers",
+        message: "ANONYMOUS and * cannot be super users, because every client would have every right: remove the \
+                  entry, or set enforce: false",
+        cel: "!has(self.superUsers) || \
+              self.superUsers.all(user, !(user in ['ANONYMOUS', 'User:ANONYMOUS', '*', 'User:*']))",
+        holds: |it| it.super_user_names().all(|name| !["ANONYMOUS", "*"].contains(&name)),
+    },
+    Rule {
+        field: "superUsers",
+        message: "write one user in each entry, without ';', control characters, or white space at either end",
+        cel: r"!has(self.superUsers) || self.superUsers.all(user, user != 'User:' && !user.matches('[;\\p{Cc}]|^(User:)?\\pZ|\\pZ$'))",
+        holds: |it| {
+            it.super_user_names().all(|name| {
+                !name.is_empty()
+                    && name.trim() == name
+                    && !name.contains(|c: char| c == ';' || c.is_control())
+            })
+        },
+    },
+];
+
+pub(super) const USER_NAMESPACE: &[Rule<UserNamespace>] = &[
+    Rule {
+        field: "namespace",
+        message: "use the name of one namespace: lower-case letters, digits and '-'",
+        // `namespace` is a reserved word of CEL.
+        cel: "self.__namespace__.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')",
+        holds: |grant| is_label(&grant.namespace),
+    },
+    Rule {
+        field: "prefixes",
+        message: "a prefix is literal text, not a pattern: use letters, digits, '.', '_' and '-'",
+        cel: "self.prefixes.all(prefix, prefix.matches('^[A-Za-z0-9._-]+$'))",
+        holds: |grant| {
+            let mut characters = grant.prefixes.iter().flat_map(|prefix| prefix.chars());
+            characters.all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
+        },
+    },
+];
+
+pub(super) const MIRROR_NAMESPACE: &[Rule<MirrorNamespace>] = &[
+    Rule {
+        field: "namespace",
+        message: "use the name of one namespace: lower-case letters, digits and '-'",
+        cel: "self.__namespace__.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')",
+        holds: |grant| is_label(&grant.namespace),
+    },
+    Rule {
+        field: "prefixes",
+        message: "a prefix is literal text, not a pattern: use letters, digits, '.', '_' and '-', or \"\" for all names",
+        cel: "self.prefixes.all(prefix, prefix.matches('^[A-Za-z0-9._-]*$'))",
+        holds: |grant| {
+            let mut characters = grant.prefixes.iter().flat_map(|prefix| prefix.chars());
+            characters.all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
+        },
+    },
+];
+
+pub(super) const CERTIFICATE_AUTHORITIES: &[Rule<CertificateAuthorities>] = &[Rule {
+    field: "overlap",
+    message: "use minutes or hours, as in 30m or 168h",
+    cel: "self.overlap.matches('^[1-9][0-9]{0,3}[mh]$')",
+    holds: |it| it.overlap_minutes().is_some(),
+}];
+
+/// Adds the rules that the security settings of `spec` break.
+pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation>) {
+    check(SPEC, "spec", spec, violations);
+    for (index, listener) in spec.listeners.iter().enumerate() {
+        if let Some(certificate) = &listener.certificate {
+            check(CERTIFICATE, &format!("spec.listeners[{index}].certificate"), certificate, violations);
+        }
+        if let Some(authentication) = &listener.authentication {
+            let path = format!("spec.listeners[{index}].authentication");
+            check(AUTHENTICATION, &path, authentication, violations);
+            if let Some(ca) = &authentication.ca {
+                check(CA_SOURCE, &format!("{path}.ca"), ca, violations);
+            }
+        }
+    }
+    if let Some(authorization) = &spec.authorization {
+        check(AUTHORIZATION, "spec.authorization", authorization, violations);
+    }
+    for (index, grant) in spec.user_namespaces.iter().enumerate() {
+        check(USER_NAMESPACE, &format!("spec.userNamespaces[{index}]"), grant, violations);
+    }
+    for (index, grant) in spec.mirror_namespaces.iter().enumerate() {
+        check(MIRROR_NAMESPACE, &format!("spec.mirrorNamespaces[{index}]"), grant, violations);
+    }
+    if let Some(authorities) = &spec.certificate_authorities {
+        check(CERTIFICATE_AUTHORITIES, "spec.certificateAuthorities", authorities, violations);
+    }
+}
+
+fn is_object_name(name: &str) -> bool {
+    name.split('.').all(is_label)
+}
+
+fn is_graphic(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_graphic())
+}

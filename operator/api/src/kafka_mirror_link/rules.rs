@@ -1,0 +1,243 @@
+//! The validation rules of a `KafkaMirrorLink`, in CEL and in Rust.
+
+use std::sync::LazyLock;
+
+use serde_json::Value;
+
+use super::{
+    KafkaMirrorLinkSpec, LinkAuthentication, LinkAuthenticationType, LinkSide, LinkState, MirrorMaker2,
+    MirrorMode, Side, Workers,
+};
+use crate::rule::{Rule, Transition, check};
+use crate::schema::{misfits, schema_of};
+use crate::{KafkaMirrorLink, Violation, kafka_cluster, kafka_user};
+
+/// The schema of a link's spec.
+pub(crate) static SCHEMA: LazyLock<Value> = LazyLock::new(schema_of::<KafkaMirrorLinkSpec>);
+
+pub(crate) const LINK: &[Rule<KafkaMirrorLink>] = &[Rule {
+    field: "metadata.name",
+    message: "the name is a label of the workers and part of topic names: use at most 63 characters",
+    cel: "size(self.metadata.name) <= 63",
+    holds: |link| link.metadata.name.len() <= 63,
+}];
+
+pub(super) const SPEC: &[Rule<KafkaMirrorLinkSpec>] = &[
+    Rule {
+        field: "target.bootstrapServers",
+        message: "mode OffsetPreserving writes only to a KafkaCluster: set target.cluster, or use mode MirrorMaker2",
+        cel: "self.mode == 'MirrorMaker2' || !has(self.target.bootstrapServers)",
+        holds: |spec| {
+            spec.settings.mode == MirrorMode::MirrorMaker2 || spec.target.bootstrap_servers.is_none()
+        },
+    },
+    Rule {
+        field: "source",
+        message: "source and target are the same cluster: name two different ones",
+        cel: "!has(self.source.cluster) || !has(self.target.cluster) || self.source.cluster != self.target.cluster || \
+              (has(self.source.clusterNamespace) ? self.source.clusterNamespace : '') != \
+              (has(self.target.clusterNamespace) ? self.target.clusterNamespace : '')",
+        holds: |KafkaMirrorLinkSpec { source, target, .. }| {
+            source.cluster.is_none()
+                || source.cluster != target.cluster
+                || source.cluster_namespace != target.cluster_namespace
+        },
+    },
+    Rule {
+        field: "state",
+        message: "Promoted and FailedOver need mode OffsetPreserving; the topics of mode MirrorMaker2 are always \
+                  writable, so use Paused",
+        cel: "self.mode == 'OffsetPreserving' || self.state in ['Mirroring', 'Paused']",
+        holds: |spec| spec.settings.mode == MirrorMode::OffsetPreserving || !is_final(spec.settings.state),
+    },
+    Rule {
+        field: "topics.overrides",
+        message: "Promoted and FailedOver need mode OffsetPreserving; the topics of mode MirrorMaker2 are always \
+                  writable, so use Paused",
+        cel: "self.mode == 'OffsetPreserving' || !has(self.topics.overrides) || \
+              self.topics.overrides.all(topic, topic.state in ['Mirroring', 'Paused'])",
+        holds: |spec| {
+            spec.settings.mode == MirrorMode::OffsetPreserving
+                || spec.settings.topics.overrides.iter().all(|topic| !is_final(topic.state))
+        },
+    },
+    Rule {
+        field: "topics.overrides",
+        message: "an override names one topic, not a pattern: use letters, digits, '.', '_' and '-'",
+        cel: "!has(self.topics.overrides) || self.topics.overrides.all(topic, topic.name.matches('^[A-Za-z0-9._-]*$'))",
+        holds: |spec| spec.settings.topics.overrides.iter().all(|topic| is_topic_text(&topic.name)),
+    },
+    Rule {
+        field: "mirrorMaker2",
+        message: "these settings have no effect in mode OffsetPreserving: remove them, or use mode MirrorMaker2",
+        cel: "self.mode == 'MirrorMaker2' || !has(self.mirrorMaker2)",
+        holds: |spec| spec.settings.mode == MirrorMode::MirrorMaker2 || spec.settings.mirror_maker2.is_none(),
+    },
+];
+
+/// The link's progress and the state of its topics are stored on the target, in a form that depends on the mode.
+pub(super) const SPEC_CHANGES: &[Transition] = &[
+    Transition {
+        field: "mode",
+        message: "a link cannot change its mode: use the old one, or create another KafkaMirrorLink",
+        cel: "self.mode == oldSelf.mode",
+    },
+    Transition {
+        field: "target",
+        message: "a link cannot move to another target: use the old one, or create another KafkaMirrorLink",
+        cel: "(has(self.target.cluster) ? self.target.cluster : '') == \
+              (has(oldSelf.target.cluster) ? oldSelf.target.cluster : '') && \
+              (has(self.target.clusterNamespace) ? self.target.clusterNamespace : '') == \
+              (has(oldSelf.target.clusterNamespace) ? oldSelf.target.clusterNamespace : '')",
+    },
+];
+
+pub(super) const SIDE: &[Rule<LinkSide>] = &[
+    Rule {
+        field: "",
+        message: "set exactly one of cluster and bootstrapServers",
+        cel: "has(self.cluster) != has(self.bootstrapServers)",
+        holds: |side| side.cluster.is_some() != side.bootstrap_servers.is_some(),
+    },
+    Rule {
+        field: "",
+        message: "the operator provides the credentials for a KafkaCluster: remove tls and authentication",
+        cel: "!has(self.cluster) || !has(self.tls) && !has(self.authentication)",
+        holds: |side| side.cluster.is_none() || side.tls.is_none() && side.authentication.is_none(),
+    },
+    Rule {
+        field: "clusterNamespace",
+        message: "it is the namespace of a KafkaCluster: set cluster, or remove it",
+        cel: "has(self.cluster) || !has(self.clusterNamespace)",
+        holds: |side| side.cluster.is_some() || side.cluster_namespace.is_none(),
+    },
+    Rule {
+        field: "clusterNamespace",
+        message: "use the name of one namespace: lower-case letters, digits and '-'",
+        cel: "!has(self.clusterNamespace) || self.clusterNamespace.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')",
+        holds: |side| {
+            let is_label = |name: &String| crate::resource::is_object_name(name) && !name.contains('.');
+            side.cluster_namespace.as_ref().is_none_or(is_label)
+        },
+    },
+    Rule {
+        field: "bootstrapServers",
+        message: "use host:port, separated by commas, as in kafka-0.example.com:9092,kafka-1.example.com:9092",
+        cel: r"!has(self.bootstrapServers) || (self.bootstrapServers + ',').matches('^( *([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\]):[0-9]{1,5} *,)+$')",
+        holds: |side| side.bootstrap_servers.iter().flat_map(|list| list.split(',')).all(is_address),
+    },
+    Rule {
+        field: "tls",
+        message: "a client certificate needs TLS: set tls, if only to {}",
+        cel: "!has(self.authentication) || self.authentication.type != 'tls' || has(self.tls)",
+        holds: |side| {
+            side.tls.is_some()
+                || side.authentication.as_ref().is_none_or(|it| it.kind != LinkAuthenticationType::Tls)
+        },
+    },
+];
+
+pub(super) const AUTHENTICATION: &[Rule<LinkAuthentication>] = &[
+    Rule {
+        field: "",
+        message: "the type tls takes certificate and key, and neither username nor password",
+        cel: "self.type != 'tls' || has(self.certificate) && has(self.key) && !has(self.username) && !has(self.password)",
+        holds: |it| it.kind != LinkAuthenticationType::Tls || fields(it) == [false, false, true, true],
+    },
+    Rule {
+        field: "",
+        message: "SCRAM and PLAIN take username and password, and neither certificate nor key",
+        cel: "self.type == 'tls' || has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)",
+        holds: |it| it.kind == LinkAuthenticationType::Tls || fields(it) == [true, true, false, false],
+    },
+];
+
+pub(super) const MIRROR_MAKER2: &[Rule<MirrorMaker2>] = &[
+    Rule {
+        field: "",
+        message: "the aliases and the separator become parts of topic names: use letters, digits, '.', '_' and '-'",
+        cel: "(!has(self.sourceAlias) || self.sourceAlias.matches('^[A-Za-z0-9._-]*$')) && \
+              (!has(self.targetAlias) || self.targetAlias.matches('^[A-Za-z0-9._-]*$')) && \
+              self.separator.matches('^[A-Za-z0-9._-]*$')",
+        holds: |it| {
+            it.source_alias
+                .iter()
+                .chain(&it.target_alias)
+                .chain([&it.separator])
+                .all(|text| is_topic_text(text))
+        },
+    },
+    Rule {
+        field: "targetAlias",
+        message: "the two clusters need different aliases: change one",
+        cel: "!has(self.sourceAlias) || !has(self.targetAlias) || self.sourceAlias != self.targetAlias",
+        holds: |it| it.source_alias.is_none() || it.source_alias != it.target_alias,
+    },
+    Rule {
+        field: "takeOver.offsetsTopic",
+        message: "use a topic's name: letters, digits, '.', '_' and '-'",
+        cel: "!has(self.takeOver) || !has(self.takeOver.offsetsTopic) || \
+              self.takeOver.offsetsTopic.matches('^[A-Za-z0-9._-]*$')",
+        holds: |it| {
+            it.take_over.iter().flat_map(|from| &from.offsets_topic).all(|topic| is_topic_text(topic))
+        },
+    },
+];
+
+pub(super) const WORKERS: &[Rule<Workers>] = &[Rule {
+    field: "maxBytesPerSecond",
+    message: "use at least 1Ki, or remove the field for no limit",
+    cel: "!has(self.maxBytesPerSecond) || !isQuantity(string(self.maxBytesPerSecond)) || \
+          quantity(string(self.maxBytesPerSecond)).compareTo(quantity('1Ki')) >= 0",
+    holds: |workers| workers.max_bytes_per_second.as_ref().is_none_or(|limit| limit.bytes() >= 1024),
+}];
+
+fn is_final(state: LinkState) -> bool {
+    matches!(state, LinkState::Promoted | LinkState::FailedOver)
+}
+
+fn is_topic_text(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+}
+
+fn is_address(address: &str) -> bool {
+    let Some((host, port)) = address.trim_matches(' ').rsplit_once(':') else { return false };
+    let is_host = match host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
+        Some(ip) => {
+            !ip.is_empty() && ip.bytes().all(|byte| byte.is_ascii_hexdigit() || b":.".contains(&byte))
+        }
+        None => !host.is_empty() && is_topic_text(host),
+    };
+    is_host && (1..=5).contains(&port.len()) && port.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Whether user name, password, certificate and key are set.
+fn fields(it: &LinkAuthentication) -> [bool; 4] {
+    [it.username.is_some(), it.password.is_some(), it.certificate.is_some(), it.key.is_some()]
+}
+
+/// The rules that a link breaks. Its regular expressions are checked by `mirror::check_filters`.
+pub(crate) fn violations(link: &KafkaMirrorLink) -> Vec<Violation> {
+    let spec = &link.spec;
+    let mut violations = misfits(&SCHEMA, "spec", spec);
+    check(LINK, "", link, &mut violations);
+    check(SPEC, "spec", spec, &mut violations);
+    for side in Side::BOTH {
+        let (path, side) = (format!("spec.{side}"), spec.side(side));
+        check(SIDE, &path, side, &mut violations);
+        if let Some(authentication) = &side.authentication {
+            check(AUTHENTICATION, &format!("{path}.authentication"), authentication, &mut violations);
+        }
+        for (field, source) in side.secret_refs() {
+            check(kafka_user::SECRET_KEY_REF, &format!("{path}.{field}"), source, &mut violations);
+        }
+    }
+    if let Some(settings) = &spec.settings.mirror_maker2 {
+        check(MIRROR_MAKER2, "spec.mirrorMaker2", settings, &mut violations);
+    }
+    check(WORKERS, "spec.workers", &spec.workers, &mut violations);
+    if let Some(resources) = &spec.workers.resources {
+        kafka_cluster::check_resources("spec.workers.resources", resources, &mut violations);
+    }
+    violations
+}

@@ -1,0 +1,225 @@
+//! The validation rules of a `KafkaUser`, in CEL and in Rust.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use super::{
+    AclPatternType, AclResource, AclResourceType, AclRule, KafkaUserSpec, SCHEMA, SecretKeyRef,
+    SecretMetadata, UserAuthentication, UserAuthenticationType, UserQuotas,
+};
+use crate::rule::{Rule, Transition, check};
+use crate::schema::misfits;
+use crate::{KafkaUser, Violation};
+
+pub(crate) const USER: &[Rule<KafkaUser>] = &[
+    Rule {
+        field: "metadata.name",
+        message: "the common name of a certificate has at most 64 characters: set a shorter one in spec.userName",
+        cel: "!has(self.spec.authentication) || self.spec.authentication.type != 'tls' || \
+              size(has(self.spec.userName) ? self.spec.userName : self.metadata.name) <= 64",
+        holds: |user| {
+            user.spec.authentication_type() != Some(UserAuthenticationType::Tls)
+                || user.spec.user_name.as_ref().unwrap_or(&user.metadata.name).chars().count() <= 64
+        },
+    },
+    Rule {
+        field: "spec.authentication.password.valueFrom.secretKeyRef.name",
+        message: "the operator writes the Secret that has the user's name: keep the password in another Secret",
+        cel: "!has(self.spec.authentication) || !has(self.spec.authentication.password) || \
+              self.spec.authentication.password.valueFrom.secretKeyRef.name != self.metadata.name",
+        holds: |user| user.spec.password_ref().is_none_or(|source| source.name != user.metadata.name),
+    },
+];
+
+/// These fields can be corrected as long as the resource owns no principal.
+pub(crate) const USER_CHANGES: &[Transition] = &[
+    Transition {
+        field: "spec.cluster",
+        message: "a user cannot move to another cluster: use the old one, or create another KafkaUser",
+        cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || self.spec.cluster == oldSelf.spec.cluster",
+    },
+    Transition {
+        field: "spec.clusterNamespace",
+        message: "a user cannot move to another cluster: use the old one, or create another KafkaUser",
+        cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
+              (has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
+              (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '')",
+    },
+    Transition {
+        field: "spec.userName",
+        message: "a user cannot be renamed: use the old name, or create another KafkaUser",
+        cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
+              (has(self.spec.userName) ? self.spec.userName : self.metadata.name) == \
+              (has(oldSelf.spec.userName) ? oldSelf.spec.userName : self.metadata.name)",
+    },
+    Transition {
+        field: "spec.authentication",
+        message: "a change to or from tls and tls-external changes the user's principal: create another KafkaUser",
+        cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
+              (has(self.spec.authentication) && self.spec.authentication.type in ['tls', 'tls-external']) == \
+              (has(oldSelf.spec.authentication) && oldSelf.spec.authentication.type in ['tls', 'tls-external'])",
+    },
+];
+
+pub(super) const SPEC: &[Rule<KafkaUserSpec>] = &[
+    Rule {
+        field: "userName",
+        message: "use printable ASCII characters, without 'User:' at the start and without a space at either end",
+        cel: "!has(self.userName) || self.userName.matches('^[ -~]*$') && !self.userName.startsWith('User:') && \
+              !self.userName.startsWith(' ') && !self.userName.endsWith(' ')",
+        holds: |spec| {
+            spec.user_name.as_ref().is_none_or(|name| {
+                name.bytes().all(|byte| (b' '..=b'~').contains(&byte))
+                    && !name.starts_with("User:")
+                    && name.trim_matches(' ') == name
+            })
+        },
+    },
+    Rule {
+        field: "userName",
+        message: "'*' stands for all users and ANONYMOUS for all unauthenticated clients: use another name",
+        cel: "!has(self.userName) || !(self.userName in ['*', 'ANONYMOUS'])",
+        holds: |spec| !matches!(spec.user_name.as_deref(), Some("*" | "ANONYMOUS")),
+    },
+    Rule {
+        field: "userName",
+        message: "use letters, digits, '.', '_', '@' and '-' in a common name; for any other subject, remove \
+                  spec.authentication and write the whole subject here",
+        cel: "!has(self.userName) || !has(self.authentication) || \
+              !(self.authentication.type in ['tls', 'tls-external']) || self.userName.matches('^[a-zA-Z0-9._@-]*$')",
+        holds: |spec| {
+            let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._@-".contains(&byte);
+            !spec.authentication_type().is_some_and(UserAuthenticationType::is_certificate)
+                || spec.user_name.as_ref().is_none_or(|name| name.bytes().all(is_plain))
+        },
+    },
+    Rule {
+        field: "listener",
+        message: "the listener is for the Secret, which only SCRAM and tls users have: remove the field",
+        cel: "!has(self.listener) || has(self.authentication) && self.authentication.type != 'tls-external'",
+        holds: |spec| {
+            spec.listener.is_none()
+                || spec.authentication_type().is_some_and(|kind| kind != UserAuthenticationType::TlsExternal)
+        },
+    },
+];
+
+pub(super) const AUTHENTICATION: &[Rule<UserAuthentication>] = &[
+    Rule {
+        field: "password",
+        message: "only scram-sha-512 and scram-sha-256 have a password: remove the field",
+        cel: "!has(self.password) || self.type in ['scram-sha-512', 'scram-sha-256']",
+        holds: |authentication| authentication.password.is_none() || !authentication.kind.is_certificate(),
+    },
+    Rule {
+        field: "validityDays",
+        message: "only the type tls has validityDays and renewalDays: remove them",
+        cel: "self.type == 'tls' || !has(self.validityDays) && !has(self.renewalDays)",
+        holds: |authentication| {
+            authentication.kind == UserAuthenticationType::Tls
+                || authentication.validity_days.or(authentication.renewal_days).is_none()
+        },
+    },
+    Rule {
+        field: "renewalDays",
+        message: "set both validityDays and renewalDays or neither, and make renewalDays the smaller",
+        cel: "has(self.validityDays) == has(self.renewalDays) && \
+              (!has(self.renewalDays) || self.renewalDays < self.validityDays)",
+        holds: |authentication| match (authentication.validity_days, authentication.renewal_days) {
+            (Some(validity), Some(renewal)) => renewal < validity,
+            (validity, renewal) => validity == renewal,
+        },
+    },
+];
+
+pub(crate) const SECRET_KEY_REF: &[Rule<SecretKeyRef>] = &[Rule {
+    field: "name",
+    message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'",
+    cel: "self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')",
+    holds: |source| crate::resource::is_object_name(&source.name),
+}];
+
+pub(super) const QUOTAS: &[Rule<UserQuotas>] = &[Rule {
+    field: "controllerMutationRate",
+    message: "use a rate above 0, or remove the field for no limit",
+    cel: "!has(self.controllerMutationRate) || self.controllerMutationRate > 0.0",
+    holds: |quotas| quotas.controller_mutation_rate.is_none_or(|rate| rate.0 > 0.0),
+}];
+
+pub(super) const SECRET_METADATA: &[Rule<SecretMetadata>] = &[
+    Rule {
+        field: "labels",
+        message: "the operator sets app.kubernetes.io/managed-by and the labels under ottla.dev/: remove them",
+        cel: "!has(self.labels) || !('app.kubernetes.io/managed-by' in self.labels) && \
+              self.labels.all(key, !key.startsWith('ottla.dev/'))",
+        holds: |metadata| avoids(&metadata.labels, "app.kubernetes.io/managed-by"),
+    },
+    Rule {
+        field: "annotations",
+        message: "the operator uses strimzi.io/force-renew and the annotations under ottla.dev/: remove them",
+        cel: "!has(self.annotations) || !('strimzi.io/force-renew' in self.annotations) && \
+              self.annotations.all(key, !key.startsWith('ottla.dev/'))",
+        holds: |metadata| avoids(&metadata.annotations, "strimzi.io/force-renew"),
+    },
+];
+
+fn avoids(entries: &BTreeMap<String, String>, reserved: &str) -> bool {
+    entries.keys().all(|key| key != reserved && !key.starts_with("ottla.dev/"))
+}
+
+pub(super) const ACL: &[Rule<AclRule>] = &[Rule {
+    field: "host",
+    message: "use one IP address or '*': Kafka matches neither host names nor ranges",
+    cel: "!has(self.host) || self.host == '*' || isIP(self.host)",
+    holds: |rule| {
+        // Like CEL's `isIP`, which refuses IPv4-mapped addresses.
+        let is_address = |host: &str| host.parse::<IpAddr>().is_ok_and(|ip| ip.to_canonical() == ip);
+        rule.host.as_deref().is_none_or(|host| host == "*" || is_address(host))
+    },
+}];
+
+pub(super) const ACL_RESOURCE: &[Rule<AclResource>] = &[
+    Rule {
+        field: "name",
+        message: "set a name, a prefix, or '*' for all resources of the type",
+        cel: "self.type == 'cluster' || has(self.name)",
+        holds: |resource| resource.kind == AclResourceType::Cluster || resource.name.is_some(),
+    },
+    Rule {
+        field: "name",
+        message: "there is only one cluster: remove name and patternType",
+        cel: "self.type != 'cluster' || \
+              self.patternType == 'literal' && (!has(self.name) || self.name == 'kafka-cluster')",
+        holds: |resource| {
+            resource.kind != AclResourceType::Cluster
+                || resource.pattern_type == AclPatternType::Literal
+                    && matches!(resource.name.as_deref(), None | Some("kafka-cluster"))
+        },
+    },
+];
+
+/// The rules that a user breaks.
+pub(crate) fn violations(user: &KafkaUser) -> Vec<Violation> {
+    let spec = &user.spec;
+    let mut violations = misfits(&SCHEMA, "spec", spec);
+    check(USER, "", user, &mut violations);
+    check(SPEC, "spec", spec, &mut violations);
+    if let Some(authentication) = &spec.authentication {
+        check(AUTHENTICATION, "spec.authentication", authentication, &mut violations);
+    }
+    if let Some(source) = spec.password_ref() {
+        check(SECRET_KEY_REF, "spec.authentication.password.valueFrom.secretKeyRef", source, &mut violations);
+    }
+    if let Some(quotas) = &spec.quotas {
+        check(QUOTAS, "spec.quotas", quotas, &mut violations);
+    }
+    if let Some(metadata) = spec.secret_metadata() {
+        check(SECRET_METADATA, "spec.template.secret.metadata", metadata, &mut violations);
+    }
+    for (index, rule) in spec.authorization.iter().flat_map(|authorization| &authorization.acls).enumerate() {
+        let path = format!("spec.authorization.acls[{index}]");
+        check(ACL, &path, rule, &mut violations);
+        check(ACL_RESOURCE, &format!("{path}.resource"), &rule.resource, &mut violations);
+    }
+    violations
+}

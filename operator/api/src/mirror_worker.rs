@@ -1,0 +1,179 @@
+//! The file that configures `ottla-mirror`, the names of a link's own topics, and the worker's report.
+
+mod names;
+mod report;
+
+use std::sync::LazyLock;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::kafka_mirror_link::{LinkAuthenticationType, LinkSettings, LinkState, MirrorMode};
+use crate::schema::schema_of;
+use crate::{Quantity, Violation};
+pub use names::{
+    HEARTBEATS_TOPIC, MirrorMaker2Names, ORIGINS_PREFIX, STATE_PREFIX, origins_topic, state_topic,
+};
+pub use report::{PROBLEMS_MAX, Problem, Reason, Recopy, Report, TopicReport, TopicState};
+
+pub(crate) static SCHEMA: LazyLock<Value> = LazyLock::new(schema_of::<WorkerConfig>);
+
+/// The file of a worker.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct WorkerConfig {
+    /// The link's id, the same for all its workers. On Kubernetes it is `<namespace>.<name>`.
+    #[schemars(length(min = 1, max = 200))]
+    pub name: String,
+    /// Any text that identifies this version of the file; reports repeat it.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schemars(length(max = 200))]
+    pub revision: String,
+    /// The cluster to copy from.
+    pub source: Endpoint,
+    /// The cluster to copy to.
+    pub target: Endpoint,
+    /// What is copied, and how.
+    #[serde(flatten)]
+    pub settings: LinkSettings,
+    /// The most that all workers together read from the source each second.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_bytes_per_second: Option<Quantity>,
+    /// Approves the deletion of the diverged topics that [`Recopy::approval`] stands for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 200))]
+    pub approval: Option<String>,
+}
+
+/// How a worker reaches one cluster. Relative paths start at the directory of the worker's file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Endpoint {
+    /// Addresses as `host:port`, separated by commas.
+    #[schemars(length(min = 1, max = 4096))]
+    pub bootstrap_servers: String,
+    /// Connect with TLS.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tls: Option<EndpointTls>,
+    /// The credentials.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub authentication: Option<EndpointAuthentication>,
+    /// A Kafka client's properties file, in place of `tls` and `authentication`; for PKCS#12 and OAUTHBEARER.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub properties_file: Option<String>,
+    /// If set, the link uses only topics and groups whose names on this cluster start with one of these.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub prefixes: Option<Vec<String>>,
+    /// For the source: `false` keeps a promotion from making it read-only.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fence: Option<bool>,
+}
+
+impl Endpoint {
+    /// Whether the link may use the topic or group of this name.
+    pub fn allows(&self, name: &str) -> bool {
+        self.prefixes.as_ref().is_none_or(|prefixes| prefixes.iter().any(|prefix| name.starts_with(prefix)))
+    }
+}
+
+/// TLS to one cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct EndpointTls {
+    /// The CA certificates to trust, in PEM. Defaults to the public certificate authorities.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ca_file: Option<String>,
+}
+
+/// The credentials for one cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct EndpointAuthentication {
+    /// The type of credentials.
+    #[serde(rename = "type")]
+    pub kind: LinkAuthenticationType,
+    /// For SCRAM and PLAIN: the user name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub username: Option<String>,
+    /// For SCRAM and PLAIN: a file with the password. A final line break is ignored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password_file: Option<String>,
+    /// For `tls`: the client certificate with its chain, in PEM.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub certificate_file: Option<String>,
+    /// For `tls`: the private key, in PEM.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_file: Option<String>,
+}
+
+fn is_topic_name(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+}
+
+impl WorkerConfig {
+    /// MirrorMaker 2's names, in that mode.
+    pub fn mirror_maker2_names(&self) -> Option<MirrorMaker2Names> {
+        let settings = || MirrorMaker2Names::new(self.settings.mirror_maker2.clone().unwrap_or_default());
+        (self.settings.mode == MirrorMode::MirrorMaker2).then(settings)
+    }
+
+    /// The topics of MirrorMaker 2 that the link uses on the target.
+    pub fn mirror_maker2_topics(&self) -> Vec<String> {
+        self.mirror_maker2_names().map(|names| names.target_topics()).unwrap_or_default()
+    }
+
+    /// What is wrong beyond the schema. Regular expressions are checked by `mirror::check_filters`.
+    pub fn violations(&self) -> Vec<Violation> {
+        const CHARACTERS: &str = "may contain only letters, digits, '.', '_' and '-'";
+        let mut violations = Vec::new();
+        let mut require = |holds: bool, path: &str, message: &str| {
+            violations.extend((!holds).then(|| Violation::new(path, message)));
+        };
+        require(is_topic_name(&self.name), "name", CHARACTERS);
+        let limit = self.max_bytes_per_second.as_ref();
+        require(limit.is_none_or(|limit| limit.bytes() >= 1024), "maxBytesPerSecond", "must be at least 1Ki");
+        if let Some(names) = self.mirror_maker2_names() {
+            require(
+                !self.settings.wants(LinkState::Promoted) && !self.settings.wants(LinkState::FailedOver),
+                "state",
+                "Promoted and FailedOver need mode OffsetPreserving; the topics of mode MirrorMaker2 are always \
+                 writable, so use Paused",
+            );
+            require(is_topic_name(&names.source_alias), "mirrorMaker2.sourceAlias", CHARACTERS);
+            require(is_topic_name(&names.target_alias), "mirrorMaker2.targetAlias", CHARACTERS);
+            require(is_topic_name(&names.settings.separator), "mirrorMaker2.separator", CHARACTERS);
+            let differ = names.source_alias != names.target_alias;
+            require(differ, "mirrorMaker2.targetAlias", "must differ from sourceAlias");
+        } else {
+            let message = "has no effect in mode OffsetPreserving: remove it, or use mode MirrorMaker2";
+            require(self.settings.mirror_maker2.is_none(), "mirrorMaker2", message);
+        }
+        for (side, endpoint) in [("source", &self.source), ("target", &self.target)] {
+            require(
+                endpoint.properties_file.is_none()
+                    || (endpoint.tls.is_none() && endpoint.authentication.is_none()),
+                &format!("{side}.propertiesFile"),
+                "cannot be combined with tls or authentication: remove one of them",
+            );
+            let Some(login) = &endpoint.authentication else { continue };
+            let certificate = [&login.certificate_file, &login.key_file];
+            let password = [&login.username, &login.password_file];
+            let (needed, unused, message) = match login.kind {
+                LinkAuthenticationType::Tls => {
+                    require(
+                        endpoint.tls.is_some(),
+                        &format!("{side}.tls"),
+                        "is needed for a client certificate",
+                    );
+                    (certificate, password, "type tls takes certificateFile and keyFile, and nothing else")
+                }
+                _ => (password, certificate, "this type takes username and passwordFile, and nothing else"),
+            };
+            let holds =
+                needed.iter().all(|field| field.is_some()) && unused.iter().all(|field| field.is_none());
+            require(holds, &format!("{side}.authentication"), message);
+        }
+        violations
+    }
+}

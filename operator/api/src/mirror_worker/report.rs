@@ -1,0 +1,264 @@
+//! What a worker says about its share of a link: at `/status`, and in the link's state topic.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+/// The most problems, and the most warnings, in a report.
+pub const PROBLEMS_MAX: usize = 20;
+
+/// The report of one worker, or of all workers of a link after [`Report::merge`].
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Report {
+    /// The link's id.
+    pub link: String,
+    /// The `revision` of the worker's file.
+    pub revision: String,
+    /// When the report was made, in milliseconds since 1970.
+    pub time_ms: i64,
+    /// The generation of the workers' group.
+    pub generation: i32,
+    /// The worker's place in the group, from 0.
+    pub rank: u32,
+    /// The size of the group; 0 while the worker is not a member.
+    pub workers: u32,
+    /// Whether the worker has found the topics and measured their lag; after a merge, whether all workers have.
+    pub is_current: bool,
+    /// The source's cluster id.
+    pub source_cluster_id: Option<String>,
+    /// The target's cluster id.
+    pub target_cluster_id: Option<String>,
+    /// The topics, by their names on the source.
+    pub topics: BTreeMap<String, TopicReport>,
+    /// When the offsets of all groups were last copied, in milliseconds since 1970.
+    pub groups_synced_at_ms: Option<i64>,
+    /// What keeps something from being copied or promoted, the most important first.
+    pub problems: Vec<Problem>,
+    /// The number of problems, including those left out.
+    pub problem_count: u64,
+    /// What should be known before a switch, although the copy goes on.
+    pub warnings: Vec<Problem>,
+    /// Diverged topics that wait for an approval.
+    pub recopy: Option<Recopy>,
+    /// Bytes that were fetched and are not written yet.
+    pub buffered_bytes: u64,
+}
+
+/// One topic of a link. The figures cover the partitions of the reporting workers.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct TopicReport {
+    /// Its name on the target.
+    pub target: String,
+    /// Its state.
+    pub state: TopicState,
+    /// The number of partitions.
+    pub partitions: u32,
+    /// Offsets between the source's log start and its high watermark.
+    pub source_records: u64,
+    /// Offsets between the end of the copy and the source's high watermark.
+    pub lag_records: u64,
+    /// How long ago the copy was last known to be complete, in the slowest partition.
+    pub lag_seconds: f64,
+}
+
+/// The state of a topic. When reports differ, the later variant wins.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum TopicState {
+    /// It is being copied.
+    #[default]
+    Mirroring,
+    /// The link or the topic is paused.
+    Paused,
+    /// Its copy is not ready yet.
+    Pending,
+    /// A promotion is under way.
+    Promoting,
+    /// At least one partition is not being copied; a problem says why.
+    Failed,
+    /// The copy is complete and writable.
+    Promoted,
+    /// The copy is writable, and may lack the source's last records.
+    FailedOver,
+}
+
+/// A problem or a warning.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Problem {
+    /// The kind.
+    pub reason: Reason,
+    /// The topic, by its name on the source, unless it concerns the link.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub topic: Option<String>,
+    /// The partition, unless it concerns the topic.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partition: Option<i32>,
+    /// What failed, on what, and what to do.
+    pub message: String,
+}
+
+/// The kind of a problem or warning, the most important first. Its name is a condition's reason.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Reason {
+    /// The worker's file, or a file that it names, is not valid.
+    InvalidConfig,
+    /// The target refused the credentials, or TLS failed.
+    TargetAuthenticationFailed,
+    /// The source refused the credentials, or TLS failed.
+    SourceAuthenticationFailed,
+    /// The target does not respond.
+    TargetUnavailable,
+    /// The source does not respond.
+    SourceUnavailable,
+    /// An ACL is missing on the target.
+    TargetAuthorizationFailed,
+    /// An ACL is missing on the source.
+    SourceAuthorizationFailed,
+    /// The target cannot keep offsets: it is not Ottla, or its image is too old.
+    TargetUnsupported,
+    /// The source's Kafka version is too old.
+    SourceUnsupported,
+    /// Source and target are the same cluster.
+    SameCluster,
+    /// The source topic was deleted or recreated, or the source is another cluster.
+    SourceChanged,
+    /// The source lost records that were already copied.
+    SourceTruncated,
+    /// The source deleted records that were not copied.
+    RecordsLost,
+    /// The target's topic has records that the source lacks.
+    Diverged,
+    /// The target already has a topic of that name with other records.
+    TopicExists,
+    /// The topic would be copied back to its origin, or its copy has another origin.
+    TopicHasAnotherOrigin,
+    /// The source has records in message format v0 or v1.
+    UnsupportedMessageFormat,
+    /// The source sent corrupt records.
+    CorruptRecords,
+    /// A record exceeds the target's limit.
+    RecordTooLarge,
+    /// The target refused a topic, a config or records.
+    TargetRefused,
+    /// A promotion waits for `writersStopped`.
+    WritersNotStopped,
+    /// A promotion waits for a transaction on the source.
+    OpenTransaction,
+    /// The offsets of a group could not be copied.
+    GroupSyncFailed,
+    /// ACLs could not be copied.
+    AclSyncFailed,
+    /// Warning: `onGap: Skip` left out records.
+    RecordsSkipped,
+    /// Warning: the lag of a compacted topic exceeds `delete.retention.ms`.
+    TombstonesAtRisk,
+    /// Warning: the filters match no topic.
+    NoTopics,
+    /// Warning: a group has members on the source, and would read some records again after a switch.
+    GroupActiveOnSource,
+    /// Warning: a group has members on the target, so its offsets are not copied.
+    GroupActiveOnTarget,
+    /// Warning: a config of the source was not copied.
+    ConfigNotCopied,
+    /// Warning: a copy has fewer replicas than its source.
+    FewerReplicas,
+    /// Warning: the target lacks SCRAM users of the source.
+    UsersMissing,
+    /// Warning: the target lacks ACLs of the source.
+    AclsMissing,
+    /// Warning: the worker may not compare users and ACLs.
+    AccessNotCompared,
+    /// A reason of a later release.
+    #[serde(other)]
+    Unknown,
+}
+
+/// Diverged topics of the target, which the link can only delete and copy again.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Recopy {
+    /// The value that approves exactly this; it changes with the topics' contents.
+    pub approval: String,
+    /// For each topic, how many records exist only on the target.
+    pub topics: BTreeMap<String, u64>,
+    /// The sum of those.
+    pub records_lost: u64,
+}
+
+impl Report {
+    /// Combines the reports of a link's workers. Members of an earlier generation are left out.
+    pub fn merge(reports: impl IntoIterator<Item = Report>) -> Report {
+        let mut reports: Vec<Report> = reports.into_iter().collect();
+        let newest = reports.iter().filter(|report| report.workers > 0).max_by_key(|report| report.time_ms);
+        let (generation, workers) = newest.map_or((0, 0), |report| (report.generation, report.workers));
+        reports.retain(|report| report.workers == 0 || report.generation == generation);
+        reports.sort_by_key(|report| (report.workers == 0, report.rank));
+        let members = || reports.iter().filter(|report| report.workers > 0);
+        let current: BTreeSet<u32> =
+            members().filter(|report| report.is_current).map(|report| report.rank).collect();
+        let mut merged = Report {
+            generation,
+            workers,
+            is_current: workers > 0 && current.len() == workers as usize,
+            time_ms: members().chain(reports.first()).map(|report| report.time_ms).min().unwrap_or_default(),
+            groups_synced_at_ms: members().map(|report| report.groups_synced_at_ms).min().flatten(),
+            ..Report::default()
+        };
+        let mut left_out = 0;
+        for report in reports.into_iter().rev() {
+            (merged.link, merged.revision) = (report.link, report.revision);
+            merged.source_cluster_id = report.source_cluster_id.or(merged.source_cluster_id);
+            merged.target_cluster_id = report.target_cluster_id.or(merged.target_cluster_id);
+            merged.recopy = report.recopy.or(merged.recopy);
+            merged.buffered_bytes = merged.buffered_bytes.saturating_add(report.buffered_bytes);
+            left_out =
+                report.problem_count.saturating_sub(report.problems.len() as u64).saturating_add(left_out);
+            merged.problems.extend(report.problems);
+            merged.warnings.extend(report.warnings);
+            for (name, part) in report.topics {
+                let topic = merged.topics.entry(name).or_default();
+                topic.target = part.target;
+                topic.state = topic.state.max(part.state);
+                topic.partitions = topic.partitions.saturating_add(part.partitions);
+                topic.source_records = topic.source_records.saturating_add(part.source_records);
+                topic.lag_records = topic.lag_records.saturating_add(part.lag_records);
+                topic.lag_seconds = topic.lag_seconds.max(part.lag_seconds);
+            }
+        }
+        merged.keep_most_important();
+        merged.problem_count = merged.problem_count.saturating_add(left_out);
+        merged
+    }
+
+    /// Sorts and counts the problems and warnings, and keeps at most [`PROBLEMS_MAX`] of each.
+    pub fn keep_most_important(&mut self) {
+        for list in [&mut self.problems, &mut self.warnings] {
+            list.sort();
+            list.dedup();
+        }
+        self.problem_count = self.problems.len() as u64;
+        self.problems.truncate(PROBLEMS_MAX);
+        self.warnings.truncate(PROBLEMS_MAX);
+    }
+
+    /// The lag of all topics, in offsets.
+    pub fn lag_records(&self) -> u64 {
+        self.topics.values().fold(0, |sum, topic| sum.saturating_add(topic.lag_records))
+    }
+
+    /// The lag of the slowest partition.
+    pub fn lag_seconds(&self) -> f64 {
+        self.topics.values().map(|topic| topic.lag_seconds).fold(0.0, f64::max)
+    }
+
+    /// The number of topics in each state.
+    pub fn topics_by_state(&self) -> BTreeMap<TopicState, u32> {
+        let mut counts = BTreeMap::new();
+        for topic in self.topics.values() {
+            *counts.entry(topic.state).or_default() += 1;
+        }
+        counts
+    }
+}

@@ -1,0 +1,102 @@
+//! A document as a tree of values that know their lines.
+
+use std::sync::Arc;
+
+use serde_json::{Map, Value};
+
+/// A value of a document. Clones share their content, so an alias takes no memory of its own.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Node {
+    /// The line that it starts on, from 1.
+    pub(crate) line: u64,
+    pub(crate) content: Content,
+}
+
+/// What a [`Node`] holds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Content {
+    Null,
+    Boolean(bool),
+    Number(serde_json::Number),
+    String(Arc<str>),
+    Sequence(Arc<[Node]>),
+    /// In the order of the file, with merge keys expanded. Of equal keys the last one applies.
+    Mapping(Arc<[Entry]>),
+}
+
+/// A key of a mapping and its value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub(crate) key: Arc<str>,
+    /// The line of the key.
+    pub(crate) line: u64,
+    pub(crate) value: Node,
+    /// Whether a merge key (`<<`) brought it in.
+    pub(crate) is_merged: bool,
+}
+
+impl Node {
+    pub(crate) fn is_null(&self) -> bool {
+        self.content == Content::Null
+    }
+
+    pub(crate) fn as_str(&self) -> Option<&str> {
+        if let Content::String(text) = &self.content { Some(text) } else { None }
+    }
+
+    /// The entries of a mapping; none for any other value.
+    pub(crate) fn entries(&self) -> &[Entry] {
+        if let Content::Mapping(entries) = &self.content { entries } else { &[] }
+    }
+
+    /// The items of a sequence; none for any other value.
+    pub(crate) fn items(&self) -> &[Node] {
+        if let Content::Sequence(items) = &self.content { items } else { &[] }
+    }
+
+    /// The value of a key, unless it is missing or null.
+    pub(crate) fn get(&self, key: &str) -> Option<&Node> {
+        let entry = self.entries().iter().rfind(|entry| &*entry.key == key);
+        entry.map(|entry| &entry.value).filter(|value| !value.is_null())
+    }
+
+    /// The line of the field at `path`, as in `spec.pools[0].replicas`, or of the nearest field around it.
+    pub(crate) fn line_of(&self, mut path: &str) -> u64 {
+        let (mut node, mut line) = (self, self.line);
+        while let Some((inner, inner_line, rest)) = node.step(path) {
+            (node, line, path) = (inner, inner_line, rest.strip_prefix('.').unwrap_or(rest));
+        }
+        line
+    }
+
+    /// The child that `path` starts with, its line, and the rest of the path.
+    fn step<'a>(&self, path: &'a str) -> Option<(&Node, u64, &'a str)> {
+        if let Content::Sequence(items) = &self.content {
+            let (index, rest) = path.strip_prefix('[')?.split_once(']')?;
+            return items.get(index.parse::<usize>().ok()?).map(|item| (item, item.line, rest));
+        }
+        // Config keys contain dots, so the longest key that fits is the one meant.
+        let candidates = self.entries().iter().filter_map(|entry| {
+            let rest = path.strip_prefix(&*entry.key)?;
+            (rest.is_empty() || rest.starts_with(['.', '['])).then_some((&entry.value, entry.line, rest))
+        });
+        candidates.max_by_key(|(.., rest)| path.len() - rest.len())
+    }
+
+    /// The same as JSON. A key whose value is null is left out, as the API server drops it.
+    pub(crate) fn to_json(&self) -> Value {
+        match &self.content {
+            Content::Null => Value::Null,
+            Content::Boolean(value) => Value::Bool(*value),
+            Content::Number(number) => Value::Number(number.clone()),
+            Content::String(text) => Value::String(text.to_string()),
+            Content::Sequence(items) => items.iter().map(Node::to_json).collect(),
+            Content::Mapping(entries) => {
+                let fields = entries.iter().map(|entry| (entry.key.to_string(), entry.value.to_json()));
+                let mut fields: Map<String, Value> = fields.collect();
+                fields.retain(|_, value| !value.is_null());
+                Value::Object(fields)
+            }
+        }
+    }
+}

@@ -1,0 +1,373 @@
+//! One cluster of a file: its nodes' files, and the way from started brokers to ready topics and users.
+
+use std::collections::BTreeSet;
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::{Client, ClientConfig};
+use env::{Env, machine::Machine};
+use model::{Instant, NodeId};
+use plan::users::ClusterFacts;
+use render::{
+    Address, CONTROLLER_LISTENER, ListenerFacts, LocalFacts, NodeRole, NodeSpec, REPLICATION_LISTENER,
+};
+use tokio::process::Command;
+
+use crate::binaries::Binaries;
+use crate::broker::{self, Broker};
+use crate::data_dir::{DataDir, NodeDir};
+use crate::ports::{HOST, Ports};
+use crate::resources::{Resources, Topic};
+use crate::security::{self, Security};
+use crate::up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, millis};
+use crate::{UpError, topics, users};
+
+/// The waits between looks at a broker that starts.
+const LOOK_INTERVAL_MIN: Duration = Duration::from_millis(2);
+const LOOK_INTERVAL_MAX: Duration = Duration::from_millis(50);
+
+/// When things happened, and how long the rest may take.
+#[derive(Clone, Copy)]
+pub(crate) struct Times {
+    pub(crate) called: Instant,
+    pub(crate) started: Instant,
+    pub(crate) limit: Duration,
+}
+
+/// A file's cluster, with all that its brokers need.
+pub(crate) struct Cluster {
+    pub(crate) resources: Resources,
+    /// Of the first node; in all but its roles, the same as of the others.
+    spec: NodeSpec,
+    binaries: Binaries,
+    security: Security,
+    /// Its data directory.
+    pub(crate) path: PathBuf,
+    pub(crate) nodes: Vec<Node>,
+}
+
+/// One of its nodes.
+pub(crate) struct Node {
+    pub(crate) id: NodeId,
+    /// Whether it keeps records, and clients can connect to it.
+    is_broker: bool,
+    pub(crate) dir: NodeDir,
+    ports: Ports,
+    /// The path of `server.properties`.
+    properties: PathBuf,
+}
+
+impl Node {
+    pub(crate) fn ready(&self, broker: &Broker) -> ReadyNode {
+        let metrics = format!("http://{HOST}:{}/metrics", self.ports.http);
+        ReadyNode { id: self.id.0, pid: broker.pid(), log: self.dir.log(), metrics }
+    }
+}
+
+impl Cluster {
+    /// Takes the data directory and the ports, renders the configurations, formats the volumes. The ports stay bound in
+    /// `held`, so that another cluster cannot take them.
+    pub(crate) async fn prepare(
+        env: &Machine,
+        options: &UpOptions,
+        resources: Resources,
+        path: &Path,
+        held: &mut Vec<TcpListener>,
+        tell: &(dyn Fn(Event) + Send + Sync),
+    ) -> Result<(Self, DataDir), UpError> {
+        let cluster = &resources.cluster;
+        let binaries = Binaries::find()?;
+        let mut data_dir = DataDir::open(env, path, &cluster.metadata.name).await?;
+        let pools = cluster.spec.pools.iter().map(|pool| (pool, NodeSpec::of_pool(cluster, pool)));
+        let specs: Vec<NodeSpec> =
+            pools.clone().flat_map(|(pool, spec)| vec![spec; pool.replicas as usize]).collect();
+        let ids = pools.flat_map(|(pool, _)| {
+            (0..pool.replicas).map(|index| NodeId(pool.first_node_id + index.cast_signed()))
+        });
+        let ids: Vec<NodeId> = ids.collect();
+        let directory_ids = data_dir.directory_ids(env, &ids)?;
+        let dirs = ids.iter().map(|id| data_dir.node(*id)).collect::<Result<Vec<NodeDir>, _>>()?;
+        for dir in &dirs {
+            // Its ports are free, too, once an earlier broker has gone.
+            dir.wait_until_unused(env).await?;
+        }
+        let ports = Ports::take(&resources, options.free_ports, held)?;
+        let cannot = |error: String| UpError::other(error, format!("ls -la {}", path.display()));
+        let is = |spec: &NodeSpec, role| spec.roles.contains(&role);
+        let controllers = ids.iter().zip(&specs).zip(&ports).zip(&directory_ids);
+        let controllers = controllers.filter(|(((_, spec), _), _)| is(spec, NodeRole::Controller));
+        let (controllers, voters): (Vec<Address>, Vec<String>) = controllers
+            .map(|(((id, _), ports), directory_id)| {
+                let address = ports.address(CONTROLLER_LISTENER);
+                let voter = format!("{id}@{address}:{directory_id}");
+                (address, voter)
+            })
+            .unzip();
+        let security = Security::prepare(data_dir.path(), cluster, &resources.given, jiff::Timestamp::now())?;
+        let mut nodes = Vec::new();
+        for (((id, dir), ports), spec) in ids.iter().zip(dirs).zip(ports).zip(&specs) {
+            let facts = facts(*id, &dir, &ports, &controllers, &security).map_err(cannot)?;
+            let text = render::server_properties(spec, &facts).map_err(|error| cannot(error.to_string()))?;
+            let properties = dir.write_properties(&text)?;
+            nodes.push(Node { id: *id, is_broker: is(spec, NodeRole::Broker), dir, ports, properties });
+        }
+        let fields = resources.fields_without_meaning().join(", ");
+        tell(Event::Note(format!("without a meaning on one machine: {fields}")));
+        for (node, spec) in nodes.iter().zip(&specs) {
+            let voters = is(spec, NodeRole::Controller).then(|| voters.join(","));
+            format(&binaries, node, voters, &mut data_dir).await?;
+        }
+        let [spec, ..] = &specs[..] else { unreachable!("a cluster has a pool, and that a node") };
+        let spec = spec.clone();
+        Ok((Self { resources, spec, binaries, security, path: data_dir.path().to_owned(), nodes }, data_dir))
+    }
+
+    /// The cluster's name.
+    pub(crate) fn name(&self) -> &str {
+        &self.resources.cluster.metadata.name
+    }
+
+    /// Starts the broker of one of its nodes.
+    pub(crate) fn start(&self, node: &Node) -> Result<Broker, UpError> {
+        Broker::start(&self.binaries.broker, &node.dir, &node.properties)
+    }
+
+    /// A client with every right, whose calls may take `limit`. In a secured cluster, it connects as a node.
+    pub(crate) fn admin(&self, env: &Machine, limit: Duration) -> Result<Client<Machine>, UpError> {
+        match &self.security.nodes {
+            Some((_, tls)) => {
+                client(&env.with_tls(Arc::clone(tls)), &self.bootstrap(REPLICATION_LISTENER), limit)
+            }
+            None => client(env, &self.bootstrap(&self.spec.inter_broker_listener), limit),
+        }
+    }
+
+    /// What the broker refuses in its configuration is an error of the file when it comes from there.
+    pub(crate) fn blame(&self, node: &Node, ended: UpError) -> UpError {
+        let UpError::BrokerEnded { last_lines, .. } = &ended else { return ended };
+        let properties = std::fs::read_to_string(&node.properties).unwrap_or_default();
+        let refused = last_lines.last().and_then(|line| refused_key(line, &properties));
+        match refused {
+            Some((key, message)) if self.spec.config.contains_key(key) => {
+                self.resources.place.error_at(&format!("spec.config.{key}"), message).into()
+            }
+            _ => ended,
+        }
+    }
+
+    /// A warning of the brokers' start, at each key of the file that it names.
+    fn place_warning(&self, warning: &str) -> Vec<String> {
+        let words: Vec<&str> = warning.split([' ', ',', '=']).collect();
+        let keys = self.spec.config.keys().filter(|key| words.contains(&key.as_str()));
+        let placed: Vec<String> = keys
+            .map(|key| self.resources.place.error_at(&format!("spec.config.{key}"), warning).to_string())
+            .collect();
+        if placed.is_empty() { vec![format!("the broker warns: {warning}")] } else { placed }
+    }
+
+    /// Where clients find all brokers by a listener.
+    pub(crate) fn bootstrap(&self, listener: &str) -> String {
+        let brokers = self.nodes.iter().filter(|node| node.is_broker);
+        let addresses = brokers.map(|node| node.ports.address(listener).to_string());
+        addresses.collect::<Vec<_>>().join(",")
+    }
+
+    /// What the users' files are made of.
+    pub(crate) fn facts_for_users(&self) -> ClusterFacts {
+        let cluster = &self.resources.cluster;
+        let status = |listener: &api::Listener| api::ListenerStatus {
+            name: listener.name.clone(),
+            bootstrap: self.bootstrap(&listener.name),
+            certificates: self.security.server_cas.get(&listener.name).cloned().into_iter().collect(),
+            ..Default::default()
+        };
+        let statuses: Vec<_> = cluster.spec.listeners.iter().map(status).collect();
+        ClusterFacts::new(&cluster.metadata.name, &cluster.spec, &statuses, self.security.clients_ca.clone())
+    }
+
+    /// Waits until the brokers serve, and brings the topics and users in line.
+    pub(crate) async fn serve(
+        &self,
+        env: &Machine,
+        data_dir: &mut DataDir,
+        times: Times,
+        nodes: Vec<ReadyNode>,
+        tell: &(dyn Fn(Event) + Send + Sync),
+    ) -> Result<Ready, UpError> {
+        let bootstrap = self.bootstrap(&self.spec.inter_broker_listener);
+        let deadline = times.started + times.limit;
+        let limit = deadline.saturating_since(env.now());
+        let client = self.admin(env, limit)?;
+        let write_properties = |(files, _): &(_, _)| {
+            security::write_admin_properties(data_dir.path(), &self.bootstrap(REPLICATION_LISTENER), files)
+        };
+        let admin_properties = self.security.nodes.as_ref().map(write_properties).transpose()?;
+        self.wait_until_serving(&client, &data_dir.state.cluster_id, deadline).await?;
+        let brokers_ready = env.now();
+        let note = |text| tell(Event::Note(text));
+        let mut warnings = BTreeSet::new();
+        for node in &self.nodes {
+            warnings.extend(broker::start_warnings(env, &node.dir.log(), deadline).await);
+        }
+        warnings.iter().flat_map(|warning| self.place_warning(warning)).for_each(note);
+        let topics = topics::reconcile(&client, &self.resources.topics, &data_dir.state.topics, note).await?;
+        data_dir.remember_topics(topics)?;
+        let surroundings = users::Surroundings {
+            client: &client,
+            facts: self.facts_for_users(),
+            grants: (&self.resources.cluster.spec).into(),
+            data_dir: data_dir.path(),
+            refused_serials: self.security.paths.refused_serials.clone().into(),
+        };
+        let users = users::reconcile(&surroundings, &self.resources.users, note).await?;
+        let listener = |listener: &api::Listener| ReadyListener {
+            name: listener.name.clone(),
+            bootstrap: self.bootstrap(&listener.name),
+            security_protocol: listener.is_secured().then(|| listener.security_protocol()),
+            sasl_mechanism: listener.sasl_mechanism(),
+            ca_file: self.security.ca_file(&listener.name),
+        };
+        let topic = |(name, topic): (&String, &Topic)| ReadyTopic {
+            name: name.clone(),
+            partitions: topic.wanted.partition_count,
+        };
+        Ok(Ready {
+            cluster: self.spec.cluster_name.clone(),
+            cluster_id: data_dir.state.cluster_id.clone(),
+            bootstrap,
+            listeners: self.resources.cluster.spec.listeners.iter().map(listener).collect(),
+            nodes,
+            topics: self.resources.topics.iter().map(topic).collect(),
+            users,
+            admin_properties,
+            data_dir: data_dir.path().to_owned(),
+            broker_ready_ms: millis(times.started, brokers_ready),
+            ready_ms: millis(times.called, env.now()),
+            clusters: Vec::new(),
+            links: Vec::new(),
+        })
+    }
+
+    /// The brokers answer Metadata with all of them in it, which they do once they are registered.
+    async fn wait_until_serving(
+        &self,
+        client: &Client<Machine>,
+        cluster_id: &str,
+        deadline: Instant,
+    ) -> Result<(), UpError> {
+        let env = client.env();
+        loop {
+            let metadata = client.refresh().await?;
+            let mut brokers = self.nodes.iter().filter(|node| node.is_broker);
+            let missing = brokers.find(|node| !metadata.brokers.contains_key(&node.id));
+            match (&metadata.cluster_id, missing) {
+                (Some(found), _) if found != cluster_id => {
+                    let message = format!("a broker of cluster {found} answers instead of {cluster_id}");
+                    return Err(UpError::other(message, "ss -ltnp"));
+                }
+                (_, None) => return Ok(()),
+                (_, Some(node)) if env.now() >= deadline => {
+                    return Err(UpError::Timeout(format!("broker {} did not join its cluster", node.id)));
+                }
+                _ => env.sleep(LOOK_INTERVAL_MIN).await,
+            }
+        }
+    }
+}
+
+/// Formats a node's volume, with the first voters if it is one of them; one that is formatted already is checked to be this
+/// cluster's and this node's.
+async fn format(
+    binaries: &Binaries,
+    node: &Node,
+    voters: Option<String>,
+    data_dir: &mut DataDir,
+) -> Result<(), UpError> {
+    let mut command = Command::new(&binaries.cli);
+    command.args(["storage", "format", "--ignore-formatted"]);
+    match voters {
+        Some(voters) => command.args(["--initial-controllers", &voters]),
+        None => command.arg("--no-initial-controllers"),
+    };
+    command.arg("--config").arg(&node.properties).args(["--cluster-id", &data_dir.state.cluster_id]);
+    let output = command.stdin(Stdio::null()).kill_on_drop(true).output().await;
+    let failed = |reason: &str| {
+        let next = format!("ottla storage info --config {}", node.properties.display());
+        UpError::other(format!("cannot format the volume of node {}: {reason}", node.id), next)
+    };
+    let output = output.map_err(|error| failed(&error.to_string()))?;
+    if !output.status.success() {
+        let text = String::from_utf8_lossy(&output.stderr);
+        let line = text.lines().last().unwrap_or_default().trim_start_matches("ottla: ");
+        return Err(failed(line.split("; try: ").next().unwrap_or_default()));
+    }
+    data_dir.remember_formatted(node.id)
+}
+
+/// What this machine says about the node; an error is one line.
+fn facts(
+    id: NodeId,
+    dir: &NodeDir,
+    ports: &Ports,
+    controllers: &[Address],
+    security: &Security,
+) -> Result<LocalFacts, String> {
+    let volume = dir.volume();
+    let log_dir = volume.to_str().ok_or_else(|| format!("{} is not UTF-8", volume.display()))?;
+    let at = |name: &String| {
+        let address = ports.address(name);
+        (name.clone(), ListenerFacts { bind: address.clone(), advertised: address })
+    };
+    Ok(LocalFacts {
+        certificates: security.nodes.as_ref().map(|(files, _)| files.clone()),
+        listener_paths: security.paths.clone(),
+        node_id: id,
+        log_dirs: vec![log_dir.to_owned()],
+        listeners: ports.listeners.keys().map(at).collect(),
+        controllers: controllers.to_vec(),
+        // All nodes are on one machine, and fail together.
+        rack: None,
+        http: Some(Address::new(HOST, ports.http)),
+    })
+}
+
+/// The key of `server.properties` that a broker's last words, `... line N: message`, are about, and the message.
+fn refused_key<'a>(words: &'a str, properties: &'a str) -> Option<(&'a str, &'a str)> {
+    let (_, rest) = words.split_once("line ")?;
+    let (number, message) = rest.split_once(": ")?;
+    let index = number.parse::<usize>().ok()?.checked_sub(1)?;
+    let (key, _) = properties.lines().nth(index)?.split_once('=')?;
+    Some((key, message))
+}
+
+/// A client that looks often, since a broker starts within milliseconds.
+fn client(env: &Machine, bootstrap: &str, limit: Duration) -> Result<Client<Machine>, UpError> {
+    let mut config = ClientConfig {
+        bootstrap: bootstrap.split(',').map(str::to_owned).collect(),
+        deadline: limit,
+        retry_backoff_min: LOOK_INTERVAL_MIN,
+        retry_backoff_max: LOOK_INTERVAL_MAX,
+        ..Default::default()
+    };
+    config.connection.client_id = "ottla-up".to_owned();
+    Ok(Client::new(env.clone(), config)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_brokers_last_words_lead_to_the_key() {
+        let properties = "# comment\nnode.id=1\nnum.partitons=3\n";
+        let words = "ottla-broker: /x/server.properties: line 3: no such key; did you mean num.partitions?";
+        let expected = ("num.partitons", "no such key; did you mean num.partitions?");
+        assert_eq!(refused_key(words, properties), Some(expected));
+        for other in ["ottla-broker: no room", "line 1: a", "line 9: a", "line x: a", "line 0: a", ""] {
+            assert_eq!(refused_key(other, properties), None, "{other}");
+        }
+    }
+}

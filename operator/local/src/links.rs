@@ -1,0 +1,173 @@
+//! Mirror links as the manifest declares them, by the same plan as on Kubernetes ([`plan::links`]).
+//!
+//! A link's file, credentials and logs are in `links/<id>` of its target's data directory, or of the first cluster's if
+//! the target is not in the manifest. Its progress and state are in the target, as on Kubernetes.
+
+mod declared;
+mod worker;
+
+use std::fs::{self, DirBuilder};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::PathBuf;
+
+use api::kafka_mirror_link::{LinkState, Side};
+use env::{Env, machine::Machine};
+use model::Instant;
+use plan::links::Connection;
+use serde::Serialize;
+
+use crate::cluster::Cluster;
+use crate::security::{failed, write_private};
+use crate::{UpError, users};
+pub(crate) use declared::{Link, declared};
+pub(crate) use worker::Worker;
+
+const LINKS: &str = "links";
+
+/// A mirror link of the manifest.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ReadyLink {
+    /// The resource's name.
+    pub name: String,
+    /// The link's id in Kafka, `<namespace>.<name>`.
+    pub id: String,
+    /// The name of the source's `KafkaCluster`, or its bootstrap servers.
+    pub source: String,
+    /// The same for the target.
+    pub target: String,
+    /// Its workers; none after a failover.
+    pub workers: Vec<ReadyWorker>,
+}
+
+/// A worker of a link.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ReadyWorker {
+    /// Its process.
+    pub pid: u32,
+    /// Its log file.
+    pub log: PathBuf,
+    /// The URL of its report.
+    pub status: String,
+    /// The URL of its metrics.
+    pub metrics: String,
+}
+
+/// Fails over what is to be failed over, and starts the workers. The clusters serve, and have the links' users.
+pub(crate) async fn start(
+    env: &Machine,
+    links: &[Link],
+    clusters: &[Cluster],
+    deadline: Instant,
+    mut note: impl FnMut(String),
+) -> Result<(Vec<ReadyLink>, Vec<Worker>), UpError> {
+    remove_obsolete(links, clusters)?;
+    let (mut ready, mut all) = (Vec::new(), Vec::new());
+    for link in links {
+        let (name, spec) = (&link.resource.name, &link.resource.spec);
+        if spec.workers.resources.is_some() {
+            note(format!("link {name}: without a meaning on one machine: spec.workers.resources"));
+        }
+        if let Some(target) = link.cluster(Side::Target, clusters)
+            && spec.settings.wants(LinkState::FailedOver)
+        {
+            let client = target.admin(env, deadline.saturating_since(env.now()))?;
+            let selects = |topic: &str| spec.settings.state_of(topic) == LinkState::FailedOver;
+            mirror::fail_over(&client, &link.resource.id(), selects).await?;
+            note(format!(
+                "link {name}: the failed-over topics are writable on {}; the old source may still accept writes, and \
+                 `ottla mirror status` shows the last known lag",
+                target.name()
+            ));
+        }
+        let mut workers = Vec::new();
+        if link.has_workers() {
+            let config = link.write_files(clusters)?;
+            for log in link.logs(clusters) {
+                workers.push(Worker::start(env, log, config.clone(), deadline).await?);
+            }
+        }
+        let [source, target] = [&spec.source, &spec.target]
+            .map(|side| side.cluster.clone().or_else(|| side.bootstrap_servers.clone()).unwrap_or_default());
+        let ready_workers = workers.iter().map(Worker::ready).collect();
+        ready.push(ReadyLink {
+            name: name.clone(),
+            id: link.resource.id(),
+            source,
+            target,
+            workers: ready_workers,
+        });
+        all.extend(workers);
+    }
+    Ok((ready, all))
+}
+
+/// Deletes the directories of links that have left the manifest, because they hold credentials.
+fn remove_obsolete(links: &[Link], clusters: &[Cluster]) -> Result<(), UpError> {
+    let wanted: Vec<PathBuf> = links.iter().map(|link| link.directory(clusters)).collect();
+    let entries = clusters.iter().filter_map(|cluster| fs::read_dir(cluster.path.join(LINKS)).ok()).flatten();
+    for path in entries.flatten().map(|entry| entry.path()) {
+        if path.join(CONFIG_FILE).exists() && !wanted.contains(&path) {
+            fs::remove_dir_all(&path).map_err(|error| failed("delete", &path, &error))?;
+        }
+    }
+    Ok(())
+}
+
+const CONFIG_FILE: &str = "worker.yaml";
+
+impl Link {
+    fn cluster<'a>(&self, side: Side, clusters: &'a [Cluster]) -> Option<&'a Cluster> {
+        let name = self.resource.spec.side(side).cluster.as_deref()?;
+        clusters.iter().find(|cluster| cluster.name() == name)
+    }
+
+    fn directory(&self, clusters: &[Cluster]) -> PathBuf {
+        let host = self.cluster(Side::Target, clusters).unwrap_or(&clusters[0]);
+        host.path.join(LINKS).join(self.resource.id())
+    }
+
+    /// What messages call each worker, and its log file.
+    pub(crate) fn logs(&self, clusters: &[Cluster]) -> Vec<(String, PathBuf)> {
+        let count = if self.has_workers() { self.resource.spec.workers.replicas } else { 0 };
+        let (name, directory) = (&self.resource.name, self.directory(clusters));
+        let log =
+            |index| (format!("link {name}: worker {index}"), directory.join(format!("worker-{index}.log")));
+        (0..count).map(log).collect()
+    }
+
+    fn connection(&self, side: Side, clusters: &[Cluster]) -> Result<Connection, UpError> {
+        let Some(cluster) = self.cluster(side, clusters) else { return Ok(self.external_connection(side)?) };
+        let access = self.access(side, &cluster.resources.cluster, &cluster.facts_for_users())?;
+        let secret = users::secret(&cluster.path, &self.user_name(side))?;
+        access.connection(secret.as_ref()).ok_or_else(|| {
+            let message = format!(
+                "link {}: the files of its user on {} are incomplete",
+                self.resource.name,
+                cluster.name()
+            );
+            UpError::other(message, format!("ls -laR {}", cluster.path.join("users").display()))
+        })
+    }
+
+    /// Writes the workers' file and the credentials that it names, and returns the path of the file.
+    fn write_files(&self, clusters: &[Cluster]) -> Result<PathBuf, UpError> {
+        let (source, target) =
+            (self.connection(Side::Source, clusters)?, self.connection(Side::Target, clusters)?);
+        let config = self.resource.worker_config(source.endpoint, target.endpoint);
+        let config = config.map_err(|verdict| self.error(&verdict))?;
+        let directory = self.directory(clusters);
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(&directory);
+        created.map_err(|error| failed("create", &directory, &error))?;
+        for (name, content) in source.files.iter().chain(&target.files) {
+            write_private(&directory.join(name), content)?;
+        }
+        // JSON is YAML.
+        write_private(&directory.join(CONFIG_FILE), format!("{:#}\n", serde_json::json!(config)))?;
+        Ok(directory.join(CONFIG_FILE))
+    }
+}
+
+#[cfg(test)]
+mod tests;

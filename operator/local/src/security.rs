@@ -1,0 +1,272 @@
+//! The certificates of a secured cluster, in the directory `tls` of its data directory.
+//!
+//! The CAs are kept across starts, and their replacement takes its steps at a start. Everything else is issued anew at each
+//! start. As on Kubernetes, the nodes and `up` itself connect with mutual TLS on listeners that clients do not use.
+
+use std::collections::BTreeMap;
+use std::fs::{self, DirBuilder, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use api::{FileError, KafkaCluster, Listener, ListenerAuthenticationType, Place};
+use env::machine::{ClientAuth, Tls, TlsIdentity, TlsPolicy};
+use jiff::Timestamp;
+use plan::ca::{Ca, CaRole};
+use plan::pki::{self, CertifiedKey, PkiError, Usage};
+use plan::security_names::CA_CERTIFICATE;
+use plan::users::Secret;
+use render::{CertificateFiles, ListenerFile, ListenerPaths};
+
+use crate::UpError;
+use crate::ports::HOST;
+
+/// Nothing is renewed while `up` runs.
+const VALID_DAYS: u32 = 825;
+
+/// What a listener takes from the Secrets of the manifest.
+#[derive(Debug, Default)]
+pub(crate) struct Given {
+    /// Its certificate, and the CAs that verify it.
+    certificate: Option<(CertifiedKey, Option<String>)>,
+    /// The CAs in `authentication.ca`.
+    cas: Option<String>,
+}
+
+/// What each listener that names a Secret takes from it, by the listener's name.
+///
+/// # Errors
+/// A Secret is not in the manifest, or cannot be used.
+pub(crate) fn given(
+    cluster: &KafkaCluster,
+    place: &Place,
+    secrets: &[Place],
+    now: Timestamp,
+) -> Result<BTreeMap<String, Given>, FileError> {
+    let mut all: BTreeMap<String, Given> = BTreeMap::new();
+    for (index, listener) in cluster.spec.listeners.iter().enumerate() {
+        let error = |field: &str, name: &str, reason: &str| {
+            place.error_at(
+                &format!("spec.listeners[{index}].{field}"),
+                format!("cannot use Secret '{name}': {reason}"),
+            )
+        };
+        let find = |field: &str, name: &str| {
+            entries(cluster, secrets, name)
+                .ok_or_else(|| error(field, name, "it is not in this file: add it"))
+        };
+        if let Some(name) = listener.certificate.as_ref().and_then(|it| it.secret_name.as_ref()) {
+            let field = "certificate.secretName";
+            let certificate = pki::server_certificate(&find(field, name)?, now);
+            let certificate = certificate.map_err(|reason| error(field, name, &reason.to_string()))?;
+            all.entry(listener.name.clone()).or_default().certificate = Some(certificate);
+        }
+        if let Some(source) = listener.authentication.as_ref().and_then(|it| it.ca.as_ref()) {
+            let (field, name) = ("authentication.ca.secretName", &source.secret_name);
+            let cas = pki::ca_bundle(&find(field, name)?, source.key.as_deref().unwrap_or(CA_CERTIFICATE));
+            let cas = cas.map_err(|reason| error(field, name, &reason.to_string()))?;
+            all.entry(listener.name.clone()).or_default().cas = Some(cas);
+        }
+    }
+    Ok(all)
+}
+
+/// The text entries of the manifest's last Secret with this name that is not in another namespace.
+fn entries(cluster: &KafkaCluster, secrets: &[Place], name: &str) -> Option<BTreeMap<String, String>> {
+    let secret = secrets.iter().rev().map(Place::to_json).find(|secret| {
+        let namespaces = secret["metadata"]["namespace"].as_str().zip(cluster.metadata.namespace.as_deref());
+        secret["metadata"]["name"] == name && namespaces.is_none_or(|(one, other)| one == other)
+    })?;
+    let data = Secret::from_json(&secret).data.into_iter();
+    Some(data.filter_map(|(key, value)| Some((key, String::from_utf8(value).ok()?))).collect())
+}
+
+/// The files of a cluster.
+pub(crate) struct Security {
+    /// Where the brokers find the files of their listeners.
+    pub(crate) paths: ListenerPaths,
+    /// The nodes' certificate, and TLS that presents it; `None` for a cluster without security settings.
+    pub(crate) nodes: Option<(CertificateFiles, Arc<Tls>)>,
+    /// The CA that signs client certificates.
+    pub(crate) clients_ca: Option<CertifiedKey>,
+    /// The CAs that verify each listener, by its name.
+    pub(crate) server_cas: BTreeMap<String, String>,
+}
+
+impl Security {
+    /// Writes the files that the cluster needs into its data directory; none if it has no security settings.
+    pub(crate) fn prepare(
+        data_dir: &Path,
+        cluster: &KafkaCluster,
+        given: &BTreeMap<String, Given>,
+        now: Timestamp,
+    ) -> Result<Self, UpError> {
+        let dir = data_dir.join("tls");
+        let text = |path: PathBuf| path.display().to_string();
+        let paths = ListenerPaths {
+            dir: text(dir.join("listeners")),
+            refused_serials: text(data_dir.join("refused-serials")),
+        };
+        let mut security = Self { paths, nodes: None, clients_ca: None, server_cas: BTreeMap::new() };
+        if !cluster.spec.is_secured() {
+            return Ok(security);
+        }
+        let listeners = Path::new(&security.paths.dir);
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(listeners);
+        created.map_err(|error| failed("create", listeners, &error))?;
+        security.nodes = Some(node_certificate(&dir, cluster, now)?);
+
+        let listeners = &cluster.spec.listeners;
+        let brings_certificate =
+            |listener: &Listener| given.get(&listener.name).is_some_and(|it| it.certificate.is_some());
+        // The listener CA also stands in for cert-manager.
+        let issues = listeners.iter().any(|listener| listener.tls && !brings_certificate(listener));
+        let listener_ca = issues.then(|| ca(&dir, CaRole::Listener, cluster, now)).transpose()?;
+        let clients_ca = CaRole::Clients
+            .is_needed(cluster)
+            .then(|| ca(&dir, CaRole::Clients, cluster, now))
+            .transpose()?;
+        for listener in listeners {
+            let given = given.get(&listener.name);
+            let write =
+                |file, text: &str| write_private(security.paths.file(&listener.name, file).as_ref(), text);
+            let certificate = match (given.and_then(|it| it.certificate.clone()), &listener_ca) {
+                (None, Some(ca)) if listener.tls => {
+                    Some((issue(ca, cluster, listener, now)?, Some(ca.bundle())))
+                }
+                (certificate, _) => certificate,
+            };
+            if let Some((CertifiedKey { certificate, key }, cas)) = certificate {
+                write(ListenerFile::Keystore, &(key + &certificate))?;
+                write(ListenerFile::ServerCas, cas.as_deref().unwrap_or_default())?;
+                security.server_cas.extend(cas.map(|cas| (listener.name.clone(), cas)));
+            }
+            let given_cas = given.and_then(|it| it.cas.as_deref());
+            match (listener.authentication_type(), &clients_ca, given_cas) {
+                (Some(ListenerAuthenticationType::Tls), Some(ca), _) => {
+                    write(ListenerFile::ClientCas, &(ca.bundle() + given_cas.unwrap_or_default()))?;
+                }
+                (_, _, Some(cas)) => write(ListenerFile::JwksCas, cas)?,
+                _ => {}
+            }
+        }
+        security.clients_ca = clients_ca.map(|ca| ca.signer().clone());
+        Ok(security)
+    }
+
+    /// The file with the CAs that verify a listener, if clients need one.
+    pub(crate) fn ca_file(&self, listener: &str) -> Option<PathBuf> {
+        self.server_cas
+            .contains_key(listener)
+            .then(|| self.paths.file(listener, ListenerFile::ServerCas).into())
+    }
+}
+
+/// Writes client properties with every right for these replication listeners, and returns their path.
+pub(crate) fn write_admin_properties(
+    data_dir: &Path,
+    bootstrap: &str,
+    files: &CertificateFiles,
+) -> Result<PathBuf, UpError> {
+    let path = data_dir.join("admin.properties");
+    write_private(&path, render::admin_client_properties(bootstrap, files))?;
+    Ok(path)
+}
+
+/// Issues the nodes' certificate from a CA that signs nothing else, and discards the CA's key.
+fn node_certificate(
+    dir: &Path,
+    cluster: &KafkaCluster,
+    now: Timestamp,
+) -> Result<(CertificateFiles, Arc<Tls>), UpError> {
+    let name = &cluster.metadata.name;
+    let ca = CertifiedKey::new_ca(&format!("{name} nodes CA"), now, VALID_DAYS).map_err(not_issued)?;
+    let node = ca.issue(&format!("{name} nodes"), Usage::Node, now, VALID_DAYS).map_err(not_issued)?;
+    let (files, keystore) =
+        (CertificateFiles::of_dir(&dir.display().to_string()), node.key + &node.certificate);
+    write_private(files.keystore.as_ref(), &keystore)?;
+    write_private(files.truststore.as_ref(), &ca.certificate)?;
+    let policy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };
+    let identity = TlsIdentity { keystore: keystore.as_bytes(), truststore: ca.certificate.as_bytes() };
+    let tls = Tls::new(policy, identity).map_err(|error| failed("use", files.keystore.as_ref(), &error))?;
+    Ok((files, Arc::new(tls)))
+}
+
+/// Reads or creates a CA, and takes the step of its replacement that is due.
+fn ca(dir: &Path, role: CaRole, cluster: &KafkaCluster, now: Timestamp) -> Result<Ca, UpError> {
+    let path = dir.join(format!("{}-ca.json", role.name()));
+    let damaged = |reason: &dyn std::fmt::Display| {
+        let message = format!(
+            "{} holds no usable CA: {reason}: restore the file, or remove it to create a new CA",
+            path.display()
+        );
+        UpError::other(message, format!("ls -la {}", dir.display()))
+    };
+    let stored = match fs::read(&path) {
+        Ok(bytes) => {
+            // The parser's message could quote the key.
+            let entries =
+                serde_json::from_slice(&bytes).map_err(|_| damaged(&"it is not a JSON object of strings"))?;
+            Some(Ca::from_entries(role, &entries).map_err(|error| damaged(&error))?)
+        }
+        Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+        Err(error) => return Err(failed("read", &path, &error)),
+    };
+    let ca = match &stored {
+        // The second step records when the new phase began.
+        Some(ca) => ca.advanced(cluster, now, true).and_then(|ca| ca.advanced(cluster, now, true)),
+        None => Ca::new(role, cluster, now),
+    };
+    let ca = ca.map_err(not_issued)?;
+    if stored.as_ref() != Some(&ca) {
+        write_private(&path, serde_json::json!(ca.to_entries()).to_string())?;
+        fs::File::open(&path)
+            .and_then(|file| file.sync_all())
+            .map_err(|error| failed("write", &path, &error))?;
+    }
+    Ok(ca)
+}
+
+fn issue(
+    ca: &Ca,
+    cluster: &KafkaCluster,
+    listener: &Listener,
+    now: Timestamp,
+) -> Result<CertifiedKey, UpError> {
+    let alternative = listener.certificate.iter().flat_map(|it| it.alternative_names.iter().cloned());
+    let names: Vec<String> = [HOST, "localhost"].map(str::to_owned).into_iter().chain(alternative).collect();
+    let common_name = format!("{}-{}", cluster.metadata.name, listener.name);
+    ca.signer().issue(&common_name, Usage::Server(&names), now, VALID_DAYS).map_err(not_issued)
+}
+
+/// Replaces a file as a whole with one that only its owner can read.
+pub(crate) fn write_private(path: &Path, content: impl AsRef<[u8]>) -> Result<(), UpError> {
+    let temporary = path.with_added_extension("new");
+    let write = || {
+        OpenOptions::new()
+            .write(true)
+            .create(true)
+            .truncate(true)
+            .mode(0o600)
+            .open(&temporary)?
+            .write_all(content.as_ref())?;
+        fs::rename(&temporary, path)
+    };
+    write().map_err(|error| failed("write", path, &error))
+}
+
+pub(crate) fn failed(action: &str, path: &Path, error: &dyn std::fmt::Display) -> UpError {
+    let dir = path.parent().unwrap_or(path);
+    UpError::other(
+        format!("cannot {action} {}: {error}", path.display()),
+        format!("ls -la {}", dir.display()),
+    )
+}
+
+fn not_issued(error: PkiError) -> UpError {
+    UpError::other(format!("cannot issue a certificate: {error}"), "ottla up --verbose")
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,162 @@
+//! Users as the manifest declares them, by the same plan as on Kubernetes ([`plan::users`]).
+//!
+//! A user's Secret is a directory of files. A user that has left the manifest is deleted.
+
+mod declared;
+mod store;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use accounts::Catalog;
+use api::UserPart;
+use client::Client;
+use env::Env;
+use env::machine::Machine;
+use jiff::Timestamp;
+use plan::Health;
+use plan::managed::{Grants, Verdict};
+use plan::users::{ClusterFacts, Facts, KafkaUser, Plan, Secret, refused};
+use serde::Serialize;
+
+use crate::UpError;
+pub(crate) use declared::{User, declared};
+use store::{Record, Store, UID};
+
+/// A user of the manifest.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ReadyUser {
+    /// The resource's name.
+    pub name: String,
+    /// Its principal in Kafka, for example `User:shop`.
+    pub principal: String,
+    /// Its `client.properties`, beside the other files of its credentials; `None` if it has no credentials.
+    pub client_properties: Option<PathBuf>,
+}
+
+/// The cluster that the users belong to.
+pub(crate) struct Surroundings<'a> {
+    pub(crate) client: &'a Client<Machine>,
+    pub(crate) facts: ClusterFacts,
+    pub(crate) grants: Grants,
+    pub(crate) data_dir: &'a Path,
+    /// The file from which the brokers read the serial numbers that they refuse.
+    pub(crate) refused_serials: PathBuf,
+}
+
+/// Makes the cluster's users match `wanted`, whose keys are the names of their directories.
+pub(crate) async fn reconcile(
+    around: &Surroundings<'_>,
+    wanted: &BTreeMap<String, User>,
+    mut note: impl FnMut(String),
+) -> Result<Vec<ReadyUser>, UpError> {
+    let mut store = Store::open(around.data_dir, &around.refused_serials)?;
+    if wanted.is_empty() && store.records.is_empty() {
+        return Ok(Vec::new());
+    }
+    let client = around.client;
+    let now = Timestamp::from_millisecond(client.env().wall_clock().0).unwrap_or_default();
+    let is_kept = |id: &String, record: &Record| {
+        wanted.get(id).is_some_and(|user| record.status.username == Some(user.resource.principal_name()))
+    };
+    let mut obsolete = store.records.clone();
+    obsolete.retain(|id, record| !is_kept(id, record));
+
+    // Nothing changes unless every user has a plan.
+    let catalog = Catalog::read(client).await?;
+    let refused = refused::serials(&store.refused()?);
+    let (mut plans, mut errors) = (Vec::new(), Vec::new());
+    for (id, user) in wanted {
+        let name = user.resource.principal_name();
+        let mut account = catalog.account(client, &name).await?;
+        let former = obsolete.values().filter(|record| record.status.username.as_ref() == Some(&name));
+        for part in former.flat_map(|record| &record.status.managed) {
+            match part {
+                UserPart::Credentials => account.credentials.clear(),
+                UserPart::Acls => account.acls.iter_mut().for_each(|acls| acls.clear()),
+                UserPart::Quotas => account.quotas.clear(),
+            }
+        }
+        let record = store.records.get(id).filter(|record| is_kept(id, record));
+        let secret =
+            record.map(|record| store::read_secret(&store.directory(id), record)).transpose()?.flatten();
+        let status = record.map(|record| record.status.clone()).unwrap_or_default();
+        let plan = KafkaUser { status, ..user.resource.clone() }.plan(&Facts {
+            uid: UID,
+            cluster: &around.facts,
+            grants: &around.grants,
+            account: &account,
+            secret: secret.as_ref(),
+            password_secret: user.password_secret.as_ref(),
+            cluster_secrets: if user.resource.is_foreign() { &[] } else { &around.facts.secret_names },
+            refused: &refused,
+            now,
+        });
+        match plan {
+            Ok(plan) if plan.verdict.health == Health::Ready => plans.push((id, user, plan)),
+            Ok(Plan { verdict, .. }) | Err(verdict) => errors.push(user.error(&verdict)),
+        }
+    }
+    if !errors.is_empty() {
+        return Err(UpError::File(errors));
+    }
+
+    for (id, Record { mut status, .. }) in obsolete {
+        let name = status.username.clone().unwrap_or_default();
+        let remaining = accounts::delete(client, &name, &status.managed).await?;
+        status.certificates.iter_mut().for_each(|certificate| certificate.revoking = true);
+        store.revoke(&mut status, now)?;
+        store.remove(&id)?;
+        let kept =
+            if remaining.is_empty() { "" } else { "; its ACLs are kept, because authorization is off" };
+        note(format!("user {id}: deleted User:{name}, which is not in the file{kept}"));
+    }
+    let mut ready = Vec::new();
+    for (id, user, plan) in plans {
+        let name = user.resource.principal_name();
+        let is_new = !store.records.contains_key(id);
+        store.record(id, &plan.claim, None)?;
+        if let Some(secret) = &plan.secret {
+            store.write_secret(id, secret)?;
+        }
+        accounts::apply(client, &name, &plan.changes, plan.secret.as_ref().and_then(Secret::password))
+            .await?;
+        // Files have no version, so the password is set on every start.
+        let mut status = plan.record(None);
+        store.revoke(&mut status, now)?;
+        store.record(id, &status, plan.secret.as_ref())?;
+        notes(is_new, &plan).into_iter().for_each(|text| note(format!("user {id}: {text}")));
+        let properties =
+            plan.secret.filter(|secret| secret.data.contains_key(plan::users::CLIENT_PROPERTIES));
+        ready.push(ReadyUser {
+            name: user.resource.name.clone(),
+            principal: format!("User:{name}"),
+            client_properties: properties.map(|_| store.directory(id).join(plan::users::CLIENT_PROPERTIES)),
+        });
+    }
+    Ok(ready)
+}
+
+/// The files of the user with this directory name, as its Secret; `None` if it has none.
+pub(crate) fn secret(data_dir: &Path, id: &str) -> Result<Option<Secret>, UpError> {
+    store::read_secret(&store::directory(data_dir, id), &Record::default())
+}
+
+/// What a plan has done, one line each.
+fn notes(is_new: bool, plan: &Plan) -> Vec<String> {
+    let mut notes = match (&plan.news, is_new) {
+        (Some(news), _) => vec![news.note.clone()],
+        (None, true) => return vec!["created".to_owned()],
+        (None, false) => Vec::new(),
+    };
+    notes.extend(plan::users::Changes { set_credential: None, ..plan.changes.clone() }.describe());
+    notes
+}
+
+impl User {
+    /// A verdict as an error of the manifest, at the field that its message starts with.
+    fn error(&self, verdict: &Verdict) -> api::FileError {
+        crate::error::at_field(&self.place, verdict)
+    }
+}

@@ -1,0 +1,84 @@
+//! The users of a manifest, checked against its cluster and against each other.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::{FileError, KafkaCluster, KafkaUserStatus, Place};
+use plan::managed::Grants;
+use plan::users::{KafkaUser, RENEW_CREDENTIALS, Secret};
+
+/// A user of the manifest.
+#[derive(Debug)]
+pub(crate) struct User {
+    /// The resource, without a status.
+    pub(super) resource: KafkaUser,
+    /// The Secret of the manifest that has its password.
+    pub(crate) password_secret: Option<Secret>,
+    /// Where it is written.
+    pub(super) place: Place,
+}
+
+/// The users by the names of their directories: `NAME`, or `NAME@NAMESPACE` for a user outside its cluster's namespace.
+///
+/// # Errors
+/// One for each user that cannot be.
+pub(crate) fn declared(
+    cluster: &KafkaCluster,
+    users: Vec<(api::KafkaUser, Place)>,
+    secrets: &[Place],
+) -> Result<BTreeMap<String, User>, Vec<FileError>> {
+    let grants = Grants::from(&cluster.spec);
+    let secrets: Vec<_> = secrets.iter().filter(|_| !users.is_empty()).map(Place::to_json).collect();
+    let (mut declared, mut principals, mut errors) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+    for (api::KafkaUser { mut metadata, spec, .. }, place) in users {
+        let password_secret = spec.password_ref().and_then(|source| {
+            secrets.iter().rfind(|secret| {
+                let namespaces = secret["metadata"]["namespace"].as_str().zip(metadata.namespace.as_deref());
+                secret["metadata"]["name"] == source.name
+                    && namespaces.is_none_or(|(one, other)| one == other)
+            })
+        });
+        let resource = KafkaUser {
+            // Without a namespace, a user is taken to be in its cluster's.
+            namespace: metadata.namespace.or_else(|| spec.cluster_namespace.clone()).unwrap_or_default(),
+            name: metadata.name,
+            created_at: 0,
+            generation: 1,
+            is_deleting: false,
+            has_finalizer: true,
+            request: metadata.annotations.remove(RENEW_CREDENTIALS),
+            spec,
+            status: KafkaUserStatus::default(),
+        };
+        let user = User { resource, password_secret: password_secret.map(Secret::from_json), place };
+        let User { resource, place, .. } = &user;
+        let id = match resource.is_foreign() {
+            true => format!("{}@{}", resource.name, resource.namespace),
+            false => resource.name.clone(),
+        };
+        let is_repeated = declared.contains_key(&id);
+        let error = if let Some(denial) = resource.denial(&grants) {
+            user.error(&denial)
+        } else if is_repeated {
+            place.error_at(
+                "metadata.name",
+                format!("there is a second KafkaUser '{}': rename one", resource.name),
+            )
+        } else if !principals.insert(resource.principal_name()) {
+            let message =
+                format!("another KafkaUser has the principal User:{}: rename one", resource.principal_name());
+            place.error_at("spec.userName", message)
+        } else if let Some(source) = resource.spec.password_ref().filter(|_| user.password_secret.is_none()) {
+            let message = format!(
+                "there is no Secret '{}' in this file: add it, or remove spec.authentication.password to have a \
+                 password generated",
+                source.name
+            );
+            place.error_at("spec.authentication.password.valueFrom.secretKeyRef.name", message)
+        } else {
+            declared.insert(id, user);
+            continue;
+        };
+        errors.push(error);
+    }
+    if errors.is_empty() { Ok(declared) } else { Err(errors) }
+}

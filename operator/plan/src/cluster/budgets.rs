@@ -1,0 +1,74 @@
+//! A cluster's PodDisruptionBudgets (PDBs): at most one broker and at most one voter can be evicted at a time.
+//!
+//! The Eviction API refuses a pod that two PDBs select, so each pod is in exactly one. Brokers and dedicated controllers
+//! have a PDB each: a broker on a local volume returns only when its Kubernetes node has been drained, which a shared PDB
+//! would prevent if a controller runs there too. A combined node counts against both limits, so a cluster that has one
+//! has a single PDB.
+
+use api::{KafkaCluster, Role};
+use serde_json::{Value, json};
+
+use super::Facts;
+use super::names::{CLUSTER, Names, SERVES_CLIENTS, broker_selector, labels};
+use crate::object::text;
+use crate::{Kind, ObjectId};
+
+/// The PDBs that the cluster should have.
+pub(super) fn budgets(facts: &Facts) -> Vec<Value> {
+    let cluster = &facts.cluster;
+    let (main, controllers) = ids(cluster);
+    let shared = budget(cluster, &main, cluster.node_count(), all_pods(cluster));
+    if !has_separate_roles(cluster) {
+        return vec![shared];
+    }
+    let no_brokers = json!({
+        "matchLabels": {CLUSTER: cluster.metadata.name},
+        "matchExpressions": [{"key": SERVES_CLIENTS, "operator": "DoesNotExist"}],
+    });
+    // The controllers stay in the main PDB until they have their own, whose name may be taken.
+    let is_new = !facts.objects.contains_key(&main) && !facts.objects.contains_key(&controllers);
+    let first = match is_new || facts.own(&controllers).is_some() {
+        true => {
+            budget(cluster, &main, cluster.broker_count(), json!({"matchLabels": broker_selector(cluster)}))
+        }
+        false => shared,
+    };
+    vec![first, budget(cluster, &controllers, cluster.node_count() - cluster.broker_count(), no_brokers)]
+}
+
+/// The controllers' PDB, if the cluster should have only one and the main PDB already selects all pods.
+pub(super) fn obsolete(facts: &Facts) -> Option<ObjectId> {
+    let cluster = &facts.cluster;
+    let (main, controllers) = ids(cluster);
+    let is_covered = facts.own(&main)?["spec"]["selector"] == all_pods(cluster);
+    let is_terminating = !text(facts.own(&controllers)?, "/metadata/deletionTimestamp").is_empty();
+    (is_covered && !is_terminating && !has_separate_roles(cluster)).then_some(controllers)
+}
+
+/// The main PDB, and that of dedicated controllers.
+fn ids(cluster: &KafkaCluster) -> (ObjectId, ObjectId) {
+    let id = |name| ObjectId::new(Kind::PodDisruptionBudget, name);
+    (id(cluster.metadata.name.clone()), id(Names(cluster).controllers()))
+}
+
+/// Whether no node is both a broker and a controller. Nodes that are being removed count.
+fn has_separate_roles(cluster: &KafkaCluster) -> bool {
+    let mut pools = cluster.spec.pools.iter().filter(|pool| pool.replicas > 0);
+    !pools.any(|pool| pool.roles.contains(&Role::Broker) && pool.roles.contains(&Role::Controller))
+}
+
+fn all_pods(cluster: &KafkaCluster) -> Value {
+    json!({"matchLabels": {CLUSTER: cluster.metadata.name}})
+}
+
+/// A PDB for `pod_count` pods. An unready pod can be evicted only while the others are ready. A single pod can always be
+/// evicted; otherwise it would block drains for as long as it is unready.
+fn budget(cluster: &KafkaCluster, id: &ObjectId, pod_count: u32, selector: Value) -> Value {
+    let unhealthy = if pod_count > 1 { "IfHealthyBudget" } else { "AlwaysAllow" };
+    json!({
+        "apiVersion": "policy/v1",
+        "kind": "PodDisruptionBudget",
+        "metadata": {"name": id.name, "labels": labels(cluster)},
+        "spec": {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": unhealthy, "selector": selector},
+    })
+}

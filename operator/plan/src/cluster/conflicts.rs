@@ -1,0 +1,155 @@
+//! PVCs and StatefulSets that keep a pool from starting.
+//!
+//! Generated names are ambiguous: cluster `shop` with pool `eu-nodes` and cluster `shop-eu` with pool `nodes` both need the
+//! StatefulSet `shop-eu-nodes` and its PVCs. A StatefulSet mounts whichever PVC has the right name, and creates an empty one
+//! if there is none. The operator therefore adds no pod that would mount another cluster's PVC, or that would start empty
+//! while this cluster's data is on a PVC with another name.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::Pool;
+use serde_json::Value;
+
+use super::claims::{self, Claim};
+use super::names::{CLUSTER, CLUSTER_ID, FORMED, Names, POOL, node_ids};
+use super::ownership::{is_going, name_taken, other_cluster};
+use super::{Concern, Facts, Owner, Problem, identity, owner};
+use crate::object::{annotation, text};
+use crate::{Kind, ObjectId};
+
+/// How many PVCs a status message names.
+const NAME_COUNT_MAX: usize = 20;
+
+/// The conflicts of a cluster, and what they block.
+#[derive(Debug, Default)]
+pub(super) struct Conflicts {
+    pub(super) problems: Vec<Problem>,
+    /// Nodes whose pods must not be added to a StatefulSet.
+    blocked_nodes: BTreeSet<i32>,
+}
+
+impl Conflicts {
+    pub(super) fn find(facts: &Facts) -> Self {
+        let mut conflicts = Conflicts::default();
+        let cluster_id = identity::stored_id(facts);
+        for pool in facts.cluster.spec.pools.iter().filter(|pool| pool.replicas > 0) {
+            let id = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
+            match facts.objects.get(&id).filter(|set| owner(facts, set) == Owner::Other) {
+                Some(set) => {
+                    conflicts.problems.push(name_taken(facts, &id, set));
+                    conflicts.blocked_nodes.extend(node_ids(pool));
+                }
+                None => conflicts.add_foreign_claims(facts, pool, cluster_id.as_deref()),
+            }
+        }
+        conflicts.add_orphaned_claims(facts, cluster_id.as_deref());
+        conflicts
+    }
+
+    /// Whether the pool's StatefulSet may be created or scaled up to the pool's size.
+    pub(super) fn allow_growth(&self, facts: &Facts, pool: &Pool) -> bool {
+        let running = facts.running(pool).unwrap_or_default() as usize;
+        !node_ids(pool).skip(running).any(|id| self.blocked_nodes.contains(&id))
+    }
+
+    /// Reports the PVCs that have the names of a pool's volumes, but the label or the cluster ID of another cluster.
+    fn add_foreign_claims(&mut self, facts: &Facts, pool: &Pool, cluster_id: Option<&str>) {
+        let (mut by_name, mut by_id) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+        for node_id in node_ids(pool) {
+            for id in Names(&facts.cluster).claims(pool, node_id) {
+                let Some((id, claim)) = facts.objects.get_key_value(&id) else { continue };
+                let group = match (other_cluster(facts, claim), annotation(claim, CLUSTER_ID).zip(cluster_id))
+                {
+                    (Some(other), _) => by_name.entry(other),
+                    (None, Some((found, own))) if found != own => by_id.entry(found),
+                    _ => continue,
+                };
+                group.or_default().push(id);
+                self.blocked_nodes.insert(node_id);
+            }
+        }
+        let (name, pool) = (&facts.cluster.metadata.name, &pool.name);
+        let of_other_name = by_name.into_iter().map(|(other, ids)| {
+            format!(
+                "pool {pool} needs the same PVC names as KafkaCluster {other}, which has data on {}: recreate this \
+                 cluster with another cluster or pool name; or, to take over the data of a deleted cluster, label the \
+                 PVCs {CLUSTER}={name} and {POOL}={pool}",
+                listed(&ids)
+            )
+        });
+        let of_other_id = by_id.into_iter().map(|(found, ids)| {
+            format!(
+                "pool {pool} has cluster ID {}, but the data on {} has cluster ID {found}: delete the PVCs to discard \
+                 that data, or give the cluster another name",
+                cluster_id.unwrap_or_default(),
+                listed(&ids)
+            )
+        });
+        let problem = |message| Problem::stalled("ForeignVolume", message).of(Concern::Storage);
+        self.problems.extend(of_other_name.chain(of_other_id).map(problem));
+    }
+
+    /// Reports the PVCs with this cluster's label and with data that no pool uses.
+    fn add_orphaned_claims(&mut self, facts: &Facts, cluster_id: Option<&str>) {
+        let orphans: Vec<Claim<'_>> = claims::all(facts).filter(|claim| is_orphaned(facts, claim)).collect();
+        if orphans.is_empty() {
+            return;
+        }
+        // The PVCs of an earlier cluster with this name say nothing about the nodes of this one.
+        let is_current = |claim: &&Claim<'_>| annotation(claim.object, CLUSTER_ID) == cluster_id;
+        self.blocked_nodes.extend(orphans.iter().filter(is_current).map(|claim| claim.node_id));
+        let mut first_ids = BTreeMap::new();
+        for claim in &orphans {
+            let first = first_ids.entry(claim.pool).or_insert(claim.node_id);
+            *first = claim.node_id.min(*first);
+        }
+        let pools = first_ids.iter().map(|(pool, first)| format!("pool {pool} (firstNodeId: {first})"));
+        let pools = pools.collect::<Vec<_>>().join(" and ");
+        let remedy = match cluster_id {
+            None => format!(
+                "to use the data, delete the KafkaCluster, which keeps these PVCs, and create it with {pools}"
+            ),
+            Some(_) if orphans.iter().any(|claim| is_current(&claim)) => {
+                format!("to use the data, restore {pools} in spec.pools")
+            }
+            Some(_) => "the data is from an earlier cluster with this name".to_owned(),
+        };
+        let ids: Vec<&ObjectId> = orphans.iter().map(|claim| claim.id).collect();
+        let message = format!(
+            "no pool in spec.pools uses the data on {}: {remedy}; to discard it, delete the PVCs; to keep it unused, \
+             remove their label {CLUSTER}",
+            listed(&ids)
+        );
+        self.problems.push(Problem::stalled("OrphanedVolume", message).of(Concern::Storage));
+    }
+}
+
+/// Whether a PVC may hold data of a node that the cluster neither runs nor is removing.
+pub(super) fn is_orphaned(facts: &Facts, claim: &Claim<'_>) -> bool {
+    let has_node = |pool: &Pool| pool.name == claim.pool && node_ids(pool).any(|id| id == claim.node_id);
+    // A copy of a PVC, such as `data-demo-nodes-backup-0`, has the label of the original's pool.
+    let is_copy = claim.object["metadata"]["labels"][POOL].as_str().is_some_and(|pool| pool != claim.pool);
+    claim.stateful_set(facts).is_none()
+        && !facts.cluster.spec.pools.iter().any(has_node)
+        && !is_copy
+        && may_have_data(claim.object)
+        && !is_going(facts, claim.object)
+}
+
+/// A broker can write to a bound PVC before the operator has annotated it.
+fn may_have_data(claim: &Value) -> bool {
+    match annotation(claim, FORMED) {
+        Some(formed) => formed == "true",
+        None => !text(claim, "/spec/volumeName").is_empty(),
+    }
+}
+
+/// The names of PVCs for a message.
+fn listed(ids: &[&ObjectId]) -> String {
+    let names: Vec<&str> = ids.iter().take(NAME_COUNT_MAX).map(|id| id.name.as_str()).collect();
+    let kind = if ids.len() == 1 { "PersistentVolumeClaim" } else { "PersistentVolumeClaims" };
+    match ids.len() - names.len() {
+        0 => format!("{kind} {}", names.join(", ")),
+        more => format!("{kind} {} and {more} more", names.join(", ")),
+    }
+}

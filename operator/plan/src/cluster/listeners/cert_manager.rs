@@ -1,0 +1,97 @@
+//! The `Certificate` objects from which cert-manager issues listener certificates.
+
+use api::{IssuerRef, Listener};
+use render::ListenerFile;
+use serde_json::{Value, json};
+
+use super::files::Files;
+use super::secrets::{secret_id, writable};
+use super::{CertificateStep, hosts};
+use crate::cluster::names::labels;
+use crate::cluster::{Facts, Problem, ownership};
+use crate::object::{annotation, list, text};
+use crate::security_names::cert_manager_certificate;
+use crate::{Kind, ObjectId};
+
+/// cert-manager sets this on the Secrets that it writes.
+const CERTIFICATE_NAME: &str = "cert-manager.io/certificate-name";
+
+fn id(facts: &Facts, listener: &str) -> ObjectId {
+    ObjectId::new(Kind::Certificate, cert_manager_certificate(&facts.cluster.metadata.name, listener))
+}
+
+/// The Certificates of the listeners whose current certificate is from cert-manager.
+pub(super) fn requested_before(facts: &Facts) -> Vec<ObjectId> {
+    Files::stored(facts).listeners_of_cert_manager().map(|listener| id(facts, listener)).collect()
+}
+
+/// The Certificates that the spec needs. Adds to `step` the deletion of others, and the problems.
+pub(super) fn certificates(facts: &Facts, step: &mut CertificateStep) -> Vec<Value> {
+    let files = Files::stored(facts);
+    let (mut objects, mut wanted) = (Vec::new(), Vec::new());
+    for listener in &facts.cluster.spec.listeners {
+        let Some(issuer) = listener.certificate.as_ref().and_then(|it| it.issuer_ref.as_ref()) else {
+            continue;
+        };
+        wanted.push(id(facts, &listener.name));
+        if !files.is_held(facts, listener, ListenerFile::Keystore) {
+            match certificate(facts, &files, listener, issuer) {
+                Ok(object) => objects.push(object),
+                Err(problem) => step.problems.push(problem),
+            }
+        }
+    }
+    if crate::cluster::approval::hold(facts).is_none() {
+        step.deletions = requested_before(facts);
+        step.deletions.retain(|id| !wanted.contains(id) && facts.own(id).is_some());
+    }
+    objects
+}
+
+fn certificate(
+    facts: &Facts,
+    files: &Files,
+    listener: &Listener,
+    issuer: &IssuerRef,
+) -> Result<Value, Problem> {
+    let id = id(facts, &listener.name);
+    let live = writable(facts, &id)?;
+    // cert-manager would overwrite a Secret that it did not create.
+    let target = secret_id(&id.name);
+    if let Some(secret) = facts.objects.get(&target).filter(|_| live.is_none())
+        && annotation(secret, CERTIFICATE_NAME) != Some(&id.name)
+    {
+        return Err(ownership::name_taken(facts, &target, secret));
+    }
+    let live = live.filter(|_| !files.has_other_source(listener, ListenerFile::Keystore));
+    let former = live.map(|live| list(live, "/spec/ipAddresses")).unwrap_or_default();
+    let former: Vec<String> = former.iter().map(|address| text(address, "").to_owned()).collect();
+    let (addresses, dns_names): (Vec<String>, Vec<String>) =
+        hosts::wanted(facts, listener, &former).into_iter().partition(|host| hosts::is_address(host));
+    let mut object = json!({
+        "apiVersion": Kind::Certificate.api_version(),
+        "kind": Kind::Certificate.name(),
+        "metadata": {"name": id.name, "labels": labels(&facts.cluster)},
+        "spec": {
+            "secretName": id.name,
+            "issuerRef": issuer,
+            "dnsNames": dns_names,
+            "usages": ["server auth", "digital signature", "key encipherment"],
+            "privateKey": {"encoding": "PKCS8", "rotationPolicy": "Always"},
+        },
+    });
+    if !addresses.is_empty() {
+        object["spec"]["ipAddresses"] = json!(addresses);
+    }
+    Ok(object)
+}
+
+/// Why the Secret of a listener's Certificate does not exist yet.
+pub(super) fn not_issued(facts: &Facts, listener: &Listener) -> Problem {
+    let id = id(facts, &listener.name);
+    let conditions = facts.own(&id).map(|live| list(live, "/status/conditions")).unwrap_or_default();
+    let ready = conditions.iter().find(|condition| condition["type"] == "Ready");
+    let reason = ready.map_or("check that cert-manager is running", |ready| text(ready, "/message"));
+    let message = format!("listener {} is waiting for cert-manager to issue {id}: {reason}", listener.name);
+    Problem::passing(crate::cluster::security::WAITING_FOR_CERTIFICATE, message)
+}

@@ -1,0 +1,133 @@
+//! What may delete a cluster's PVCs: the deletion of the `KafkaCluster` under `deletionPolicy: Delete`, and nothing else.
+//!
+//! StatefulSets always retain their PVCs. Under `Delete` the `KafkaCluster` owns the PVCs, and Kubernetes' garbage collector
+//! deletes them with it. The owner reference is patched onto each PVC. It cannot be part of `volumeClaimTemplates`, which are
+//! immutable and would outlast a change of the policy.
+
+use api::DeletionPolicy;
+use serde_json::{Map, Value, json};
+
+use super::claims::{self, Claim};
+use super::names::{CLUSTER, CLUSTER_ID};
+use super::ownership::{is_going, owner_reference};
+use super::{Facts, ObjectChange, conflicts, identity, stateful_set};
+use crate::Kind;
+use crate::object::{annotation, list, text};
+
+const OWNERS: &str = "/metadata/ownerReferences";
+
+/// Annotations that keep GitOps tools from deleting a PVC. Argo CD's label tracking takes an object without an owner for
+/// part of the application that its label `app.kubernetes.io/instance` names. Each value is a comma-separated list.
+pub(super) const NO_PRUNE: [(&str, &str); 3] = [
+    ("argocd.argoproj.io/compare-options", "IgnoreExtraneous"),
+    ("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
+    ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
+];
+
+/// The patches of owner references and of [`NO_PRUNE`] annotations. They do not depend on a valid spec.
+pub(super) fn changes(facts: &Facts) -> Vec<ObjectChange> {
+    let cluster_id = identity::stored_id(facts);
+    let mut changes = Vec::new();
+    let live = facts.objects.iter().filter(|(id, _)| id.kind == Kind::PersistentVolumeClaim);
+    for (id, object) in live.filter(|(_, object)| text(object, "/metadata/deletionTimestamp").is_empty()) {
+        let claim = claims::parse(facts, id, object);
+        let is_owned = facts.cluster.spec.deletion_policy == DeletionPolicy::Delete
+            && claim
+                .as_ref()
+                .is_some_and(|claim| is_deleted_with_cluster(facts, claim, cluster_id.as_deref()));
+        let owners = owners(facts, object, is_owned);
+        if owners != list(object, OWNERS) {
+            let owners = Some(owners).filter(|owners| !owners.is_empty());
+            changes.push(ObjectChange {
+                id: id.clone(),
+                patch: json!({"metadata": {"ownerReferences": owners}}),
+            });
+        }
+        if claim.is_some() && is_labelled(facts, object) && !is_going(facts, object) {
+            let annotations = missing_annotations(object);
+            if !annotations.is_empty() {
+                changes.push(ObjectChange {
+                    id: id.clone(),
+                    patch: json!({"metadata": {"annotations": annotations}}),
+                });
+            }
+        }
+    }
+    changes
+}
+
+impl ObjectChange {
+    /// Whether the `KafkaCluster` owns the object after this change of its owner references.
+    pub fn adopts(&self, facts: &Facts) -> bool {
+        is_owned(facts, &self.patch)
+    }
+
+    /// Whether the change removes the owner reference to the `KafkaCluster`.
+    pub fn releases(&self, facts: &Facts) -> bool {
+        let was_owned = facts.objects.get(&self.id).is_some_and(|live| is_owned(facts, live));
+        was_owned && self.patch.pointer(OWNERS).is_some() && !self.adopts(facts)
+    }
+}
+
+fn is_owned(facts: &Facts, object: &Value) -> bool {
+    list(object, OWNERS).iter().any(|owner| owner["uid"] == facts.uid)
+}
+
+fn is_labelled(facts: &Facts, object: &Value) -> bool {
+    object["metadata"]["labels"][CLUSTER] == facts.cluster.metadata.name
+}
+
+/// Whether the policy `Delete` applies to a PVC. A cluster adopts only the PVCs of its StatefulSets, so one that stalled
+/// before it had any can be deleted and recreated without losing the data that it found.
+fn is_deleted_with_cluster(facts: &Facts, claim: &Claim<'_>, cluster_id: Option<&str>) -> bool {
+    if is_owned(facts, claim.object) {
+        return !conflicts::is_orphaned(facts, claim);
+    }
+    let Some(set) = claim.stateful_set(facts) else { return false };
+    let cluster_id = cluster_id.or_else(|| annotation(&set["spec"]["volumeClaimTemplates"][0], CLUSTER_ID));
+    let has_own_data = match annotation(claim.object, CLUSTER_ID) {
+        Some(found) => Some(found) == cluster_id,
+        None => is_labelled(facts, claim.object),
+    };
+    has_own_data && !is_going(facts, claim.object)
+}
+
+/// The owner references that a PVC should have. Those of other owners are kept.
+fn owners(facts: &Facts, claim: &Value, is_owned: bool) -> Vec<Value> {
+    // The StatefulSet controller restores its reference for as long as the StatefulSet has `whenDeleted: Delete`.
+    let is_obsolete = |owner: &Value| {
+        let mut sets = facts.own_stateful_sets();
+        sets.any(|set| owner["uid"] == set["metadata"]["uid"] && stateful_set::retains_claims(set))
+    };
+    let mut owners = list(claim, OWNERS).to_vec();
+    owners.retain(|owner| owner["uid"] != facts.uid && !is_obsolete(owner));
+    if is_owned {
+        let mut reference = owner_reference(facts);
+        // An object has at most one controller.
+        reference["controller"] = json!(owners.iter().all(|owner| owner["controller"] != true));
+        owners.push(reference);
+    }
+    owners
+}
+
+/// The [`NO_PRUNE`] annotations that lack an option, with their new values. An option that the user has set is kept.
+fn missing_annotations(claim: &Value) -> Map<String, Value> {
+    fn key(option: &str) -> &str {
+        option.split_once('=').map_or(option, |(key, _)| key).trim()
+    }
+    let mut annotations = Map::new();
+    for (name, wanted) in NO_PRUNE {
+        let found = annotation(claim, name).filter(|found| !found.trim().is_empty());
+        let is_missing = |option: &&str| match found {
+            None => true,
+            // Flux's annotation is a single word, not a list.
+            Some(found) => name.starts_with("argocd.") && found.split(',').all(|set| key(set) != key(option)),
+        };
+        let missing: Vec<&str> = wanted.split(',').filter(is_missing).collect();
+        if !missing.is_empty() {
+            let options: Vec<&str> = found.into_iter().chain(missing).collect();
+            annotations.insert(name.to_owned(), json!(options.join(",")));
+        }
+    }
+    annotations
+}

@@ -1,0 +1,139 @@
+//! What a `KafkaMirrorLink` becomes: its rights on each cluster, its workers' files and objects, and its status.
+//!
+//! The credentials for a `KafkaCluster` are those of a `KafkaUser` that the operator keeps in that cluster's namespace.
+//! So the record of what to revoke is out of the link's reach, and outlives the link while the brokers are down.
+
+mod access;
+mod connection;
+mod rights;
+mod scope;
+mod status;
+mod user;
+mod workers;
+
+use api::Condition;
+use api::kafka_mirror_link::{KafkaMirrorLinkSpec, KafkaMirrorLinkStatus, MirrorMode, Side};
+use api::mirror_worker::{Endpoint, WorkerConfig};
+
+use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
+pub use access::Access;
+pub use connection::{CREDENTIALS_LABEL, Connection, Files};
+pub use status::{Observed, Outcome, Stored};
+pub(crate) use user::user_denial;
+pub use user::{LINK_UID, UserStep};
+pub use workers::{HTTP_PORT, LINK, Runtime, WorkerObjects, revision};
+
+/// The finalizer of a link that may have users.
+pub const FINALIZER: &str = "ottla.dev/mirror-link";
+
+/// On a `KafkaMirrorLink`: the value of `status.recopy.approval` approves the deletion of those topics.
+pub const APPROVE_RECOPY: &str = "ottla.dev/approve-recopy";
+
+/// A `KafkaMirrorLink` resource. It belongs to its target; its `request` is the value of [`APPROVE_RECOPY`].
+pub type KafkaMirrorLink = Managed<KafkaMirrorLinkSpec, KafkaMirrorLinkStatus>;
+
+impl ManagedSpec for KafkaMirrorLinkSpec {
+    /// Empty for a target that is given by its bootstrap servers.
+    fn cluster(&self) -> &str {
+        self.target.cluster.as_deref().unwrap_or_default()
+    }
+
+    fn cluster_namespace(&self) -> Option<&str> {
+        self.target.cluster_namespace.as_deref()
+    }
+}
+
+impl ManagedStatus for KafkaMirrorLinkStatus {
+    fn observed_generation(&self) -> i64 {
+        self.observed_generation
+    }
+
+    fn conditions(&self) -> &[Condition] {
+        &self.conditions
+    }
+}
+
+impl KafkaMirrorLink {
+    /// The link's id in Kafka. A link that is created again has the same.
+    pub fn id(&self) -> String {
+        format!("{}.{}", self.namespace, self.name)
+    }
+
+    /// The namespace and name of a side's `KafkaCluster`; `None` for bootstrap servers.
+    pub fn cluster_of(&self, side: Side) -> Option<(&str, &str)> {
+        let side = self.spec.side(side);
+        Some((side.cluster_namespace.as_deref().unwrap_or(&self.namespace), side.cluster.as_deref()?))
+    }
+
+    /// The workers' file, without a revision.
+    ///
+    /// # Errors
+    /// What is wrong once the defaults are filled in.
+    pub fn worker_config(&self, source: Endpoint, target: Endpoint) -> Result<WorkerConfig, Verdict> {
+        let config = WorkerConfig { source, target, ..self.unconnected_config() };
+        match config.violations().first() {
+            Some(violation) => Err(Verdict::stalled("InvalidSpec", format!("spec.{violation}"))),
+            None => Ok(config),
+        }
+    }
+
+    fn unconnected_config(&self) -> WorkerConfig {
+        let mut settings = self.spec.settings.clone();
+        if settings.mode == MirrorMode::MirrorMaker2 {
+            let names = settings.mirror_maker2.get_or_insert_default();
+            names.source_alias = names.source_alias.take().or_else(|| self.spec.source.cluster.clone());
+            names.target_alias = names.target_alias.take().or_else(|| self.spec.target.cluster.clone());
+        }
+        // The worker's file has no room for a value that no report can have.
+        let approval = self.request.clone().filter(|value| (1..=200).contains(&value.len()));
+        let max_bytes_per_second = self.spec.workers.max_bytes_per_second.clone();
+        WorkerConfig { name: self.id(), settings, max_bytes_per_second, approval, ..WorkerConfig::default() }
+    }
+
+    /// What messages call a side's `KafkaCluster`.
+    fn cluster_name(&self, side: Side) -> String {
+        match self.cluster_of(side).unwrap_or_default() {
+            (namespace, name) if namespace == self.namespace => format!("KafkaCluster '{name}'"),
+            (namespace, name) => format!("KafkaCluster '{name}' in namespace '{namespace}'"),
+        }
+    }
+
+    /// The verdict on a link whose `KafkaCluster` does not exist or is being deleted.
+    pub fn without_cluster(&self, side: Side) -> Verdict {
+        let can_fail_over = side == Side::Source && self.spec.settings.mode == MirrorMode::OffsetPreserving;
+        let advice = if can_fail_over { ", or set spec.state to FailedOver if it is lost" } else { "" };
+        let message = format!(
+            "spec.{side}: the operator finds no {}, or it is being deleted: create it{advice}",
+            self.cluster_name(side)
+        );
+        Verdict::waits("ClusterNotFound", message)
+    }
+
+    /// The verdict on a request of the operator that the target failed, or does not support.
+    pub fn target_failed(&self, error: &str, is_unsupported: bool) -> Verdict {
+        let cluster = self.cluster_name(Side::Target);
+        match is_unsupported {
+            true => Verdict::stalled(
+                "TargetUnsupported",
+                format!(
+                    "the image of {cluster} is too old for mode OffsetPreserving: set a newer spec.image there"
+                ),
+            ),
+            false => Verdict::waits(
+                "TargetUnavailable",
+                format!("a request to {cluster} failed; retrying: {error}"),
+            ),
+        }
+    }
+
+    /// The verdict on a link that waits for something of a `KafkaCluster`.
+    pub fn waiting_for(&self, what: &str, side: Side) -> Verdict {
+        Verdict::waits(
+            "ClusterNotReady",
+            format!("spec.{side}: waiting for {what} of {}", self.cluster_name(side)),
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests;

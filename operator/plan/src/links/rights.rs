@@ -1,0 +1,148 @@
+//! The ACLs of a link's users: what the workers use for this spec, within the namespace's grant.
+
+use std::collections::BTreeSet;
+
+use api::AclOperation::{Alter, AlterConfigs, Create, Delete, Describe, DescribeConfigs, Read, Write};
+use api::AclResourceType::{Cluster, Group, Topic};
+use api::kafka_mirror_link::{LinkState, MirrorMode, Naming, Side};
+use api::mirror_worker::{HEARTBEATS_TOPIC, ORIGINS_PREFIX, origins_topic, state_topic};
+use api::{
+    AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, MirrorAccess,
+    MirrorNamespace,
+};
+use security::acl::WILDCARD;
+
+use super::scope::{Names, within};
+use super::status::is_switched;
+use super::{KafkaMirrorLink, Stored};
+
+/// The most topics that get an ACL each; more get one for the link's filters. A user has at most 1,000 rules.
+const SINGLE_TOPICS_MAX: usize = 400;
+
+#[derive(Default)]
+struct Rules(Vec<AclRule>);
+
+impl Rules {
+    fn push(
+        &mut self,
+        kind: AclResourceType,
+        name: Option<String>,
+        pattern_type: AclPatternType,
+        operations: &[AclOperation],
+    ) {
+        let resource = AclResource { kind, name, pattern_type };
+        self.0.push(AclRule {
+            kind: AclRuleType::Allow,
+            resource,
+            host: None,
+            operations: operations.to_vec(),
+        });
+    }
+
+    fn allow(
+        &mut self,
+        kind: AclResourceType,
+        names: impl IntoIterator<Item = Names>,
+        operations: &[AclOperation],
+    ) {
+        for names in names {
+            let (name, pattern_type) = match names {
+                Names::Prefix(prefix) if prefix.is_empty() => (WILDCARD.to_owned(), AclPatternType::Literal),
+                Names::Prefix(prefix) => (prefix, AclPatternType::Prefix),
+                Names::Literal(name) => (name, AclPatternType::Literal),
+            };
+            self.push(kind, Some(name), pattern_type, operations);
+        }
+    }
+}
+
+impl KafkaMirrorLink {
+    /// The ACLs of the workers on one side. Read and Write imply Describe.
+    pub(super) fn rights(
+        &self,
+        side: Side,
+        grant: Option<&MirrorNamespace>,
+        stored: Option<&Stored>,
+    ) -> Vec<AclRule> {
+        let settings = &self.spec.settings;
+        let prefixes = grant.map(|grant| grant.prefixes.as_slice());
+        let topics = within(self.copied_topics(side), prefixes);
+        let groups = within(settings.groups.include.iter().map(|regex| Names::of_regex(regex)), prefixes);
+        let single = |names: Vec<&String>| -> BTreeSet<Names> {
+            match names.len() {
+                ..=SINGLE_TOPICS_MAX => within(names.into_iter().cloned().map(Names::Literal), prefixes),
+                _ => topics.clone(),
+            }
+        };
+        let mut rules = Rules::default();
+        match side {
+            Side::Source => {
+                rules.allow(Topic, topics.clone(), &[Read, DescribeConfigs]);
+                rules.allow(Group, groups, &[Describe]);
+                if grant.is_none_or(|grant| grant.access.contains(&MirrorAccess::Fence)) {
+                    let is_due = |topic: &&String| {
+                        settings.state_of(topic) == LinkState::Promoted
+                            && !stored.and_then(|stored| stored.get(*topic)).is_some_and(is_switched)
+                    };
+                    let overrides = settings.topics.overrides.iter().map(|topic| &topic.name);
+                    let fenced = match settings.state {
+                        LinkState::Promoted => topics.clone(),
+                        _ => single(overrides.filter(is_due).collect()),
+                    };
+                    rules.allow(Topic, fenced, &[Alter]);
+                }
+            }
+            Side::Target => {
+                rules.allow(
+                    Topic,
+                    topics.clone(),
+                    &[Create, Read, Write, DescribeConfigs, AlterConfigs, Alter],
+                );
+                rules.allow(Group, groups, &[Read]);
+                let origins = (settings.mode == MirrorMode::MirrorMaker2).then(|| origins_topic(&self.id()));
+                let own = [state_topic(&self.id())].into_iter().chain(origins);
+                rules.allow(Topic, own.map(Names::Literal), &[Create, Read, Write]);
+                rules.allow(Group, [Names::Literal(state_topic(&self.id()))], &[Read]);
+                let recopy = self
+                    .status
+                    .recopy
+                    .as_ref()
+                    .filter(|recopy| self.request.as_ref() == Some(&recopy.approval));
+                rules.allow(
+                    Topic,
+                    single(recopy.iter().flat_map(|recopy| recopy.topics.keys()).collect()),
+                    &[Delete],
+                );
+            }
+        }
+        rules.allow(Topic, [Names::Prefix(ORIGINS_PREFIX.to_owned())], &[Read]);
+        rules.allow(
+            Topic,
+            self.mirror_maker2_topics(side).into_iter().map(Names::Literal),
+            &[Create, Read, Write],
+        );
+        if grant.is_none() {
+            let syncs_acls = side == Side::Target && settings.acls.sync;
+            let operations: &[_] = if syncs_acls { &[Describe, Alter] } else { &[Describe] };
+            rules.push(Cluster, None, AclPatternType::Literal, operations);
+        }
+        rules.0
+    }
+
+    /// Covers the topics that the filters select, by their names on one side.
+    fn copied_topics(&self, side: Side) -> Vec<Names> {
+        let selected = self.spec.settings.topics.include.iter().map(|regex| Names::of_regex(regex));
+        let Some(names) = self.unconnected_config().mirror_maker2_names() else { return selected.collect() };
+        let alias = format!("{}{}", names.source_alias, names.settings.separator);
+        let mut topics: Vec<Names> = match (side, names.settings.naming) {
+            (Side::Target, Naming::Prefixed) => selected.map(|selected| selected.behind(&alias)).collect(),
+            _ => selected.collect(),
+        };
+        // Heartbeats are copied whatever the filters say, also those that the source has from other clusters.
+        topics.extend(names.settings.heartbeats.then(|| match side {
+            Side::Source => Names::Literal(HEARTBEATS_TOPIC.to_owned()),
+            Side::Target => Names::Prefix(alias),
+        }));
+        topics
+    }
+}

@@ -1,0 +1,419 @@
+//! A link's status and events, from its workers' report and from the state of its topics on the target.
+
+use std::collections::BTreeMap;
+
+use api::kafka_mirror_link::{
+    KafkaMirrorLinkStatus, LinkProblem, LinkState, MirrorMode, ObservedLinkState as State, RecopyStatus,
+};
+use api::mirror_worker::{PROBLEMS_MAX, Problem, Reason, Report, TopicState};
+use jiff::{SignedDuration, Timestamp};
+
+use super::KafkaMirrorLink;
+use crate::managed::{News, Verdict};
+use crate::{Health, condition};
+
+/// How long the status keeps a lag that has changed only a little.
+const LAG_REFRESH: SignedDuration = SignedDuration::from_secs(15);
+/// How long it keeps times and messages when nothing else has changed.
+const REFRESH: SignedDuration = SignedDuration::from_secs(30);
+const MESSAGE_BYTES_MAX: usize = 1024;
+/// The most diverged topics that the status names.
+const RECOPY_TOPICS_MAX: usize = 1000;
+const SOURCE_WARNING: &str =
+    "the old source may still accept writes, which are not copied: stop its producers";
+
+/// The link's topics on the target, with the states that are stored there.
+pub type Stored = BTreeMap<String, TopicState>;
+
+/// Whether a topic has become writable for good.
+pub(super) fn is_switched(state: &TopicState) -> bool {
+    matches!(state, TopicState::Promoted | TopicState::FailedOver)
+}
+
+/// What is observed of a link.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Observed<'a> {
+    /// The merged reports of the workers that have the present file.
+    pub report: Option<&'a Report>,
+    /// In mode `OffsetPreserving`, if the target responds: the link's topics there.
+    pub stored: Option<&'a Stored>,
+    /// Whether the link has workers, running or not.
+    pub has_workers: bool,
+    /// What keeps the workers from running, or a failover from completing.
+    pub trouble: Option<&'a Verdict>,
+}
+
+/// What to publish about a link.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Outcome {
+    /// What the condition `Ready` says. A link that rests as its spec wants has `Health::Ready` and another reason.
+    pub verdict: Verdict,
+    /// The whole status.
+    pub status: KafkaMirrorLinkStatus,
+    /// Whether it differs enough from the last one to be written.
+    pub is_due: bool,
+    /// The events to publish with it.
+    pub news: Vec<News>,
+}
+
+impl KafkaMirrorLink {
+    /// Whether the link needs no workers any more: it is to fail over, or its promotion is complete.
+    pub fn is_finished(&self, observed: &Observed<'_>) -> bool {
+        match self.spec.settings.state {
+            LinkState::Mirroring | LinkState::Paused => false,
+            LinkState::FailedOver => true,
+            LinkState::Promoted => {
+                let was_finished = matches!(self.status.state, Some(State::Promoted | State::FailedOver));
+                let Some(stored) = observed.stored else { return was_finished && !observed.has_workers };
+                // Only a worker knows whether the source has a topic that the target does not have yet.
+                let is_complete = match observed.report {
+                    Some(report) => {
+                        report.is_current
+                            && report.topics.values().all(|topic| is_switched(&topic.state))
+                            && (!report.topics.is_empty() || report.problems.is_empty())
+                    }
+                    None => !observed.has_workers && (was_finished || !stored.is_empty()),
+                };
+                is_complete && stored.values().all(is_switched)
+            }
+        }
+    }
+
+    /// The status and events that report what is observed.
+    pub fn outcome(&self, observed: &Observed<'_>, now: Timestamp) -> Outcome {
+        let mut status = self.figures(observed, now);
+        let state = self.state(observed, &status);
+        status.state = Some(state);
+        let is_switched = matches!(state, State::Promoted | State::FailedOver);
+        if state == State::Promoted && count(&status, TopicState::FailedOver) == 0 {
+            (status.lag_records, status.lag_seconds) = (Some(0), Some(0));
+        }
+        if is_switched && self.is_finished(observed) {
+            (status.problems, status.problem_count, status.recopy) = (Vec::new(), None, None);
+            status.warnings.clear();
+        }
+        if state == State::FailedOver || count(&status, TopicState::FailedOver) > 0 {
+            let (reason, message) = ("SourceMayAcceptWrites".to_owned(), SOURCE_WARNING.to_owned());
+            status.warnings.insert(0, LinkProblem { reason, topic: None, partition: None, message });
+        }
+        let verdict = self.verdict(observed, state, &status);
+        status.observed_generation = self.generation;
+        let (previous, now_text) = (&self.status.conditions, now.to_string());
+        let condition = |kind, value| {
+            condition(previous, kind, value, verdict.reason, &verdict.message, self.generation, &now_text)
+        };
+        status.conditions = match (verdict.health, verdict.reason) {
+            (Health::Ready, reason) if reason != "Ready" => {
+                vec![condition("Ready", false), condition(reason, true)]
+            }
+            _ => verdict.conditions(previous, self.generation, &now_text),
+        };
+        // Whoever fails a promoted link over and waits for that has nothing to wait for.
+        if state == State::Promoted && self.spec.settings.state == LinkState::FailedOver {
+            status.conditions.push(condition("FailedOver", true));
+        }
+        Outcome { is_due: is_due(&self.status, &status, now), news: self.news(&status), verdict, status }
+    }
+
+    /// Everything but the state and the conditions. What is not observed stays as it was last known.
+    fn figures(&self, observed: &Observed<'_>, now: Timestamp) -> KafkaMirrorLinkStatus {
+        let mut status = KafkaMirrorLinkStatus {
+            problems: Vec::new(),
+            problem_count: None,
+            warnings: Vec::new(),
+            ..self.status.clone()
+        };
+        let current = observed.report.filter(|report| report.is_current);
+        let knows_switches = observed.stored.is_some() || self.spec.settings.mode == MirrorMode::MirrorMaker2;
+        if observed.stored.is_some() || current.is_some() && knows_switches {
+            status.topics_by_state.clear();
+            for state in topic_states(current, observed.stored).into_values() {
+                *status.topics_by_state.entry(format!("{state:?}")).or_default() += 1;
+            }
+        }
+        let Some(report) = observed.report else {
+            // The workers that report the same gaps again must not cause the same events.
+            status.warnings.extend(self.status.warnings.iter().filter(|one| is_gap(one)).cloned());
+            return status;
+        };
+        status.problems = report.problems.iter().take(PROBLEMS_MAX).map(listed).collect();
+        status.problem_count = (report.problem_count > 0).then(|| signed(report.problem_count));
+        status.warnings = report.warnings.iter().take(PROBLEMS_MAX).map(listed).collect();
+        status.source_cluster_id =
+            report.source_cluster_id.as_deref().map(shortened).or(status.source_cluster_id);
+        let synced_at = report.groups_synced_at_ms.and_then(|ms| Timestamp::from_second(ms / 1000).ok());
+        status.groups_synced_at = synced_at.map(|time| time.to_string()).or(status.groups_synced_at);
+        let Some(report) = current else { return status };
+        status.recopy = report.recopy.as_ref().map(|recopy| RecopyStatus {
+            approval: shortened(&recopy.approval),
+            records_lost: signed(recopy.records_lost),
+            topics: (recopy.topics.iter().take(RECOPY_TOPICS_MAX))
+                .map(|(topic, records)| (shortened(topic), signed(*records)))
+                .collect(),
+        });
+        // Workers do not measure topics that have failed over; their last lag is what was lost.
+        let has_failed_over = |state| state == TopicState::FailedOver;
+        if report.topics.is_empty() || !report.topics.values().all(|topic| has_failed_over(topic.state)) {
+            status.lag_records = Some(signed(report.lag_records()));
+            status.lag_seconds = Some(report.lag_seconds().round() as i64);
+            status.lag_measured_at = Some(now.to_string());
+        }
+        status
+    }
+
+    fn state(&self, observed: &Observed<'_>, status: &KafkaMirrorLinkStatus) -> State {
+        let wanted = self.spec.settings.state;
+        let [promoted, failed_over] =
+            [TopicState::Promoted, TopicState::FailedOver].map(|state| count(status, state));
+        let topics: u32 = status.topics_by_state.values().sum();
+        let was_finished = matches!(self.status.state, Some(State::Promoted | State::FailedOver));
+        let is_switched = promoted + failed_over == topics
+            && match wanted {
+                LinkState::FailedOver => observed.stored.is_some() || was_finished,
+                LinkState::Promoted => self.is_finished(observed),
+                LinkState::Mirroring | LinkState::Paused => topics > 0,
+            };
+        if is_switched {
+            let is_promoted = match wanted {
+                LinkState::Promoted => promoted > 0 || failed_over == 0,
+                _ => promoted > 0 && failed_over == 0,
+            };
+            return if is_promoted { State::Promoted } else { State::FailedOver };
+        }
+        let paused = count(status, TopicState::Paused);
+        match wanted {
+            LinkState::Promoted => State::Promoting,
+            LinkState::FailedOver => State::Pending,
+            _ if !observed.report.is_some_and(|report| report.is_current) => State::Pending,
+            LinkState::Paused if topics == 0 => State::Paused,
+            _ if self.spec.settings.wants(LinkState::Paused)
+                && paused > 0
+                && paused + promoted + failed_over == topics =>
+            {
+                State::Paused
+            }
+            LinkState::Paused if self.spec.settings.topics.overrides.is_empty() => State::Paused,
+            _ => State::Mirroring,
+        }
+    }
+
+    fn verdict(&self, observed: &Observed<'_>, state: State, status: &KafkaMirrorLinkStatus) -> Verdict {
+        let resting = |reason, message: String| Verdict { health: Health::Ready, reason, message };
+        let revert = match self.spec.settings.state {
+            LinkState::Mirroring | LinkState::Paused => "; this is final, whatever spec.state says",
+            LinkState::Promoted | LinkState::FailedOver => "",
+        };
+        match state {
+            State::Promoted => {
+                return resting(
+                    "Promoted",
+                    format!("the topics are promoted and writable on the target{revert}"),
+                );
+            }
+            State::FailedOver => {
+                let lag = last_lag(status);
+                return resting(
+                    "FailedOver",
+                    format!("the topics are writable on the target{revert}; {lag}; {SOURCE_WARNING}"),
+                );
+            }
+            _ => {}
+        }
+        if let Some(trouble) = observed.trouble {
+            return trouble.clone();
+        }
+        if self.spec.settings.state == LinkState::FailedOver {
+            return Verdict::waits("FailingOver", "waiting for the target to make the topics writable");
+        }
+        if let Some(problem) = observed.report.and_then(|report| report.problems.first()) {
+            let (reason, health) = condition_of(problem.reason);
+            let others = status.problem_count.filter(|count| *count > 1);
+            let others = others.map(|count| format!("; status.problems lists more of {count} problems"));
+            return Verdict {
+                health,
+                reason,
+                message: located(&listed(problem)) + &others.unwrap_or_default(),
+            };
+        }
+        let Some(report) = observed.report.filter(|report| report.is_current) else {
+            let message = match observed.report {
+                Some(_) => "waiting for the workers to share the partitions and measure their lag".to_owned(),
+                None => format!(
+                    "waiting for a worker of Deployment {} to start and respond on port {}",
+                    self.workers_name(),
+                    super::HTTP_PORT
+                ),
+            };
+            return Verdict::waits("WorkersStarting", message);
+        };
+        let is_selected = |name: &&String| report.topics.values().any(|topic| topic.target == **name);
+        let mut read_only = observed.stored.into_iter().flatten().filter(|(_, state)| !is_switched(state));
+        if state == State::Promoting
+            && let Some((topic, _)) = read_only.find(|(name, _)| !is_selected(name))
+        {
+            let message = format!(
+                "the topic {topic} is a copy of this link, but is not on the source or not selected, so it cannot be \
+                 promoted: select it in spec.topics, or give it the state FailedOver in spec.topics.overrides"
+            );
+            return Verdict::stalled("TopicNotSelected", message);
+        }
+        let starting = count(status, TopicState::Pending);
+        let copied = count(status, TopicState::Mirroring);
+        let warning =
+            |reason| report.warnings.iter().find(|one| one.reason == reason).map(|one| located(&listed(one)));
+        match state {
+            State::Paused => resting("Paused", "the link is paused; its workers report the lag".to_owned()),
+            _ if state == State::Promoting || count(status, TopicState::Promoting) > 0 => {
+                Verdict::waits("Promoting", "the workers copy the last records and group offsets")
+            }
+            _ if starting > 0 => Verdict::waits(
+                "TopicsPending",
+                format!("the copy of {starting} topic(s) has not started yet"),
+            ),
+            _ if copied > 0 => Verdict::ready(format!("copying {copied} topic(s)")),
+            _ => match warning(Reason::SourceChanged) {
+                Some(message) => Verdict::stalled("SourceChanged", message),
+                None => Verdict::waits(
+                    "NoTopics",
+                    "no topic of the source matches spec.topics: create one, or correct the filters",
+                ),
+            },
+        }
+    }
+
+    fn news(&self, status: &KafkaMirrorLinkStatus) -> Vec<News> {
+        let added = |state| {
+            Some(count(status, state).saturating_sub(count(&self.status, state))).filter(|count| *count > 0)
+        };
+        let promoted = added(TopicState::Promoted).map(|count| News {
+            is_warning: false,
+            reason: "Promoted",
+            note: format!("{count} topic(s) are promoted and writable on the target"),
+        });
+        let failed_over = added(TopicState::FailedOver).map(|count| News {
+            is_warning: true,
+            reason: "FailedOver",
+            note: format!(
+                "{count} topic(s) have failed over and are writable on the target; {}; {SOURCE_WARNING}",
+                last_lag(status)
+            ),
+        });
+        let gaps = status.warnings.iter().filter(|one| is_gap(one) && !self.status.warnings.contains(one));
+        let gaps = gaps.map(|gap| News { is_warning: true, reason: "RecordsSkipped", note: located(gap) });
+        promoted.into_iter().chain(failed_over).chain(gaps).collect()
+    }
+}
+
+/// The topics by their names on the target. A switch that is stored there counts, whatever the workers have seen.
+fn topic_states<'a>(report: Option<&'a Report>, stored: Option<&'a Stored>) -> BTreeMap<&'a str, TopicState> {
+    let reported = report.into_iter().flat_map(|report| &report.topics);
+    let mut states: BTreeMap<&str, TopicState> = reported
+        .map(|(name, topic)| {
+            (if topic.target.is_empty() { name } else { &topic.target }.as_str(), topic.state)
+        })
+        .collect();
+    for (name, state) in stored.into_iter().flatten() {
+        if is_switched(state) {
+            states.insert(name, *state);
+        } else {
+            // A read-only topic that no worker copies.
+            states.entry(name).or_insert(if report.is_some() {
+                TopicState::Paused
+            } else {
+                TopicState::Pending
+            });
+        }
+    }
+    states
+}
+
+fn count(status: &KafkaMirrorLinkStatus, state: TopicState) -> u32 {
+    status.topics_by_state.get(&format!("{state:?}")).copied().unwrap_or_default()
+}
+
+fn last_lag(status: &KafkaMirrorLinkStatus) -> String {
+    match (status.lag_records, status.lag_seconds, &status.lag_measured_at) {
+        (Some(records), Some(seconds), Some(time)) => {
+            format!("the link's last known lag is {records} record(s) and {seconds} s, measured at {time}")
+        }
+        _ => "the link's lag is not known".to_owned(),
+    }
+}
+
+fn is_gap(warning: &LinkProblem) -> bool {
+    warning.reason == "RecordsSkipped"
+}
+
+fn signed(count: u64) -> i64 {
+    i64::try_from(count).unwrap_or(i64::MAX)
+}
+
+fn shortened(text: &str) -> String {
+    text[..text.floor_char_boundary(MESSAGE_BYTES_MAX)].to_owned()
+}
+
+fn listed(problem: &Problem) -> LinkProblem {
+    LinkProblem {
+        reason: format!("{:?}", problem.reason),
+        topic: problem.topic.as_deref().map(shortened),
+        partition: problem.partition,
+        message: shortened(&problem.message),
+    }
+}
+
+fn located(LinkProblem { topic, partition, message, .. }: &LinkProblem) -> String {
+    match (topic, partition) {
+        (Some(topic), Some(partition)) => format!("{topic}-{partition}: {message}"),
+        (Some(topic), None) => format!("{topic}: {message}"),
+        (None, _) => message.clone(),
+    }
+}
+
+/// The reason and health of the condition that reports a worker's problem.
+fn condition_of(reason: Reason) -> (&'static str, Health) {
+    macro_rules! by_name {
+        (waits: $($waits:ident)*, stalled: $($stalled:ident)*) => {
+            match reason {
+                $(Reason::$waits => (stringify!($waits), Health::Reconciling),)*
+                $(Reason::$stalled => (stringify!($stalled), Health::Stalled),)*
+                _ => ("WorkerProblem", Health::Stalled),
+            }
+        };
+    }
+    by_name! {
+        waits: TargetUnavailable SourceUnavailable OpenTransaction GroupSyncFailed AclSyncFailed,
+        stalled: InvalidConfig TargetAuthenticationFailed SourceAuthenticationFailed TargetAuthorizationFailed
+            SourceAuthorizationFailed TargetUnsupported SourceUnsupported SameCluster SourceChanged SourceTruncated
+            RecordsLost Diverged TopicExists TopicHasAnotherOrigin UnsupportedMessageFormat CorruptRecords
+            RecordTooLarge TargetRefused WritersNotStopped
+    }
+}
+
+/// Lag, times and the workers' messages change with every report, so they alone are written only now and then.
+fn is_due(before: &KafkaMirrorLinkStatus, after: &KafkaMirrorLinkStatus, now: Timestamp) -> bool {
+    let essence = |status: &KafkaMirrorLinkStatus| {
+        let mut status = status.clone();
+        (status.lag_records, status.lag_seconds, status.lag_measured_at) = (None, None, None);
+        status.groups_synced_at = status.groups_synced_at.map(|_| String::new());
+        if !status.problems.is_empty() {
+            status.conditions.iter_mut().for_each(|condition| condition.message.clear());
+        }
+        let messages = status.problems.iter_mut().chain(&mut status.warnings).filter(|one| !is_gap(one));
+        messages.for_each(|one| one.message.clear());
+        status
+    };
+    let has_jumped = |before: Option<i64>, after: Option<i64>, noise: u64| match (before, after) {
+        (Some(before), Some(after)) => {
+            before.abs_diff(after) > noise.max(before.min(after).unsigned_abs()) || before > 0 && after == 0
+        }
+        _ => before != after,
+    };
+    let measured_at = before.lag_measured_at.as_ref().and_then(|time| time.parse::<Timestamp>().ok());
+    let is_same_lag = (before.lag_records, before.lag_seconds) == (after.lag_records, after.lag_seconds);
+    let is_old = measured_at
+        .is_none_or(|time| now.duration_since(time).abs() >= if is_same_lag { REFRESH } else { LAG_REFRESH });
+    essence(before) != essence(after)
+        || has_jumped(before.lag_records, after.lag_records, 1000)
+        || has_jumped(before.lag_seconds, after.lag_seconds, 10)
+        || is_old && before != after
+}

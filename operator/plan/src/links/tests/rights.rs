@@ -1,0 +1,223 @@
+//! Grants, listeners, ACLs and users.
+
+use api::KafkaUserStatus;
+use api::kafka_mirror_link::RecopyStatus;
+use api::mirror_worker::TopicState;
+
+use super::*;
+use crate::links::scope::Names;
+use crate::users::KafkaUser;
+
+fn grant(prefixes: &str, access: &str) -> String {
+    format!("mirrorNamespaces: [{{namespace: dr, prefixes: [{prefixes}], access: [{access}]}}]")
+}
+
+/// Each rule as `Type name[*] [operations]`.
+fn lines(access: Result<Access, Verdict>) -> Vec<String> {
+    let rules = access.unwrap().user.unwrap().authorization.unwrap().acls;
+    let line = |rule: &api::AclRule| {
+        let star = if rule.resource.pattern_type == api::AclPatternType::Prefix { "…" } else { "" };
+        format!(
+            "{:?} {}{star} {:?}",
+            rule.resource.kind,
+            rule.resource.name.as_deref().unwrap_or("-"),
+            rule.operations
+        )
+    };
+    rules.iter().map(line).collect()
+}
+
+fn with(operation: &str, lines: Vec<String>) -> Vec<String> {
+    lines.into_iter().filter(|line| line.contains(operation)).collect()
+}
+
+#[test]
+fn an_acl_covers_all_that_a_regular_expression_matches() {
+    let prefix = |text: &str| Names::Prefix(text.to_owned());
+    for (regex, names) in [
+        ("orders", Names::Literal("orders".to_owned())),
+        (r"^shop\.orders$", Names::Literal("shop.orders".to_owned())),
+        (r"shop[.].*", prefix("shop.")),
+        ("shop.orders", prefix("shop")),
+        ("orders?", prefix("order")),
+        (r"a\.{0,1}b", prefix("a")),
+        ("orders|payments", prefix("")),
+        ("(?i)orders", prefix("")),
+        (r"a\d", prefix("a")),
+        ("aé", prefix("a")),
+        (".*", prefix("")),
+        ("^$", prefix("")),
+    ] {
+        assert_eq!(Names::of_regex(regex), names, "{regex}");
+    }
+}
+
+#[test]
+fn a_link_gets_only_the_rights_that_its_filters_need() {
+    let link = link(r"topics: {include: ['shop\..*', 'shop\.orders', audit]}, groups: {include: [web]}");
+    let source = [
+        "Topic shop.… [Read, DescribeConfigs]",
+        "Topic audit [Read, DescribeConfigs]",
+        "Group web [Describe]",
+        "Topic __ottla-origins.… [Read]",
+        "Cluster - [Describe]",
+    ];
+    assert_eq!(lines(access(&link, Side::Source, SCRAM, ACLS)), source);
+    let target = [
+        "Topic shop.… [Create, Read, Write, DescribeConfigs, AlterConfigs, Alter]",
+        "Topic audit [Create, Read, Write, DescribeConfigs, AlterConfigs, Alter]",
+        "Group web [Read]",
+        "Topic __ottla-mirror.dr.copy [Create, Read, Write]",
+        "Group __ottla-mirror.dr.copy [Read]",
+        "Topic __ottla-origins.… [Read]",
+        "Cluster - [Describe]",
+    ];
+    assert_eq!(lines(access(&link, Side::Target, SCRAM, ACLS)), target);
+}
+
+#[test]
+fn the_source_can_be_altered_only_while_something_is_to_be_promoted() {
+    let alters = |fields: &str, cluster: &str| {
+        with("Alter", lines(access(&link(fields), Side::Source, SCRAM, cluster)))
+    };
+    assert_eq!(alters("state: Promoted", ACLS), ["Topic * [Alter]"]);
+    let one = "topics: {overrides: [{name: a, state: Promoted}, {name: b, state: FailedOver}]}";
+    assert_eq!(alters(one, ACLS), ["Topic a [Alter]"]);
+    let (facts, grants) = cluster(SCRAM, ACLS);
+    let stored = [("a".to_owned(), TopicState::Promoted)].into();
+    assert!(with("Alter", lines(link(one).access(Side::Source, &facts, &grants, Some(&stored)))).is_empty());
+
+    let promoted = format!("{FOREIGN}, state: Promoted");
+    assert!(alters(&promoted, &format!("{ACLS}, {}", grant("shop.", "Read"))).is_empty());
+    assert_eq!(
+        alters(&promoted, &format!("{ACLS}, {}", grant("shop.", "Read, Fence"))),
+        ["Topic shop.… [Alter]"]
+    );
+}
+
+#[test]
+fn only_an_approval_allows_deletion_and_only_within_the_grant() {
+    let mut link = link("target: {cluster: standby, clusterNamespace: prod}");
+    let topics = [("shop.orders".to_owned(), 3), ("salaries".to_owned(), 0)].into();
+    link.status.recopy = Some(RecopyStatus { approval: "abc".to_owned(), records_lost: 3, topics });
+    let cluster = format!("{ACLS}, {}", grant("shop.", "Write"));
+    for (request, expected) in
+        [(None, &[][..]), (Some("old"), &[]), (Some("abc"), &["Topic shop.orders [Delete]"])]
+    {
+        link.request = request.map(str::to_owned);
+        assert_eq!(with("Delete", lines(access(&link, Side::Target, SCRAM, &cluster))), expected);
+    }
+}
+
+#[test]
+fn another_namespace_needs_a_grant_and_stays_within_it() {
+    let reason =
+        |link: &KafkaMirrorLink, side, fields: &str| access(link, side, OPEN, fields).unwrap_err().reason;
+    let reader = link(&format!(r"{FOREIGN}, topics: {{include: ['s.*', salaries, 'shop\.eu\..*']}}"));
+    assert_eq!(reason(&reader, Side::Source, ""), "NotGranted");
+    assert_eq!(reason(&reader, Side::Source, &grant("shop.", "Write, Fence")), "NotGranted");
+    assert_eq!(reason(&reader, Side::Source, &grant("shop.", "Read").replace("dr", "other")), "NotGranted");
+    let writer = link("target: {cluster: standby, clusterNamespace: prod}");
+    assert_eq!(reason(&writer, Side::Target, &grant("shop.", "Read")), "NotGranted");
+    let syncing = link(&format!("{FOREIGN}, acls: {{sync: true}}"));
+    assert_eq!(reason(&syncing, Side::Source, &grant("''", "Read, Write, Fence")), "NotGranted");
+
+    let granted = [
+        "Topic shop.… [Read, DescribeConfigs]",
+        "Group cart.… [Describe]",
+        "Group shop.… [Describe]",
+        "Topic __ottla-origins.… [Read]",
+    ];
+    let fields = format!("{ACLS}, {}", grant("shop., cart.", "Read"));
+    assert_eq!(lines(access(&reader, Side::Source, SCRAM, &fields)), granted);
+    // Without authorization, the workers' file is the limit.
+    let open = access(&reader, Side::Source, OPEN, &grant("shop.", "Read")).unwrap();
+    let endpoint = open.connection(None).unwrap().endpoint;
+    assert_eq!(
+        (open.user, endpoint.prefixes, endpoint.fence),
+        (None, Some(vec!["shop.".to_owned()]), Some(false))
+    );
+}
+
+#[test]
+fn the_topics_of_mirror_maker_need_the_grant_too() {
+    let target = "mode: MirrorMaker2, target: {cluster: standby, clusterNamespace: prod}";
+    let refusal = access(&link(target), Side::Target, OPEN, &grant("main.", "Write")).unwrap_err();
+    assert!(refusal.message.contains("mm2-offset-syncs.main.internal, heartbeats,"), "{refusal:?}");
+    let enough = grant("main., heartbeats, mm2-offset-syncs.main.", "Write");
+    assert!(access(&link(target), Side::Target, OPEN, &enough).is_ok());
+    let taking = link(&format!("{target}, mirrorMaker2: {{takeOver: {{offsetsTopic: salaries}}}}"));
+    assert_eq!(access(&taking, Side::Target, OPEN, &enough).unwrap_err().reason, "NotGranted");
+    let syncs = link(&format!("mode: MirrorMaker2, {FOREIGN}, mirrorMaker2: {{offsetSyncs: Source}}"));
+    assert_eq!(access(&syncs, Side::Source, OPEN, &grant("''", "Read")).unwrap_err().reason, "NotGranted");
+    assert!(access(&syncs, Side::Source, OPEN, &grant("''", "Read, Write")).is_ok());
+}
+
+#[test]
+fn the_workers_use_the_best_listener_that_they_can() {
+    const OAUTH: &str = "{name: oauth, port: 3, type: internal, tls: true, authentication: {type: oauth}}";
+    const MUTUAL: &str = "{name: mutual, port: 4, type: nodeport, tls: true, authentication: {type: tls}}";
+    for (listeners, fields, expected) in [
+        (format!("{OPEN}, {SCRAM}"), "", Ok("scram")),
+        (format!("{OPEN}, {MUTUAL}"), "", Ok("open")),
+        (format!("{OPEN}, {OAUTH}, {MUTUAL}"), ACLS, Ok("mutual")),
+        (OPEN.to_owned(), "authorization: {type: simple, enforce: false}", Ok("open")),
+        (format!("{OPEN}, {OAUTH}"), ACLS, Err("NoListener")),
+    ] {
+        let found = access(&link(""), Side::Source, &listeners, fields);
+        let found =
+            found.as_ref().map(|access| access.listener.spec.name.as_str()).map_err(|verdict| verdict.reason);
+        assert_eq!(found, expected, "{listeners}");
+    }
+    let mutual = access(&link(""), Side::Target, MUTUAL, "").unwrap();
+    assert_eq!(mutual.user.as_ref().unwrap().authorization, None);
+    assert_eq!(mutual.connection(None), None);
+    let connection =
+        mutual.connection(Some(&secret("stringData: {user.crt: C, user.key: K, user.p12: P}"))).unwrap();
+    let files = ["target.cluster.ca", "target.cluster.certificate", "target.cluster.key"];
+    assert_eq!(connection.files.keys().collect::<Vec<_>>(), files);
+}
+
+#[test]
+fn a_user_is_replaced_or_deleted_but_never_taken_from_another_owner() {
+    let link = link(FOREIGN);
+    let spec = access(&link, Side::Source, SCRAM, &grant("shop.", "Read")).unwrap().user.unwrap();
+    let step = |wanted, live| link.user_step(UID, Side::Source, wanted, live);
+    let UserStep::Apply(user) = step(Some(&spec), None) else { panic!("no user") };
+    assert_eq!(user["metadata"]["namespace"], "prod");
+    assert_eq!(step(Some(&spec), Some(&user)), UserStep::Apply(user.clone()));
+    assert_eq!(step(None, Some(&user)), UserStep::Delete);
+    let moved = api::KafkaUserSpec { cluster: "other".to_owned(), ..spec.clone() };
+    assert_eq!(step(Some(&moved), Some(&user)), UserStep::Delete);
+    let mut foreign = user.clone();
+    foreign["metadata"]["labels"] = json!({});
+    assert!(matches!(step(Some(&spec), Some(&foreign)), UserStep::Conflict(_)));
+    assert_eq!(step(None, Some(&foreign)), UserStep::Leave);
+}
+
+#[test]
+fn no_other_user_can_have_the_principal_of_a_link() {
+    let principal = format!("ottla-mirror-{UID}-source");
+    let denial = |namespace: &str, name: &str, fields: &str, cluster_fields: &str| {
+        let spec = format!("{{cluster: main, clusterNamespace: prod, userName: '{principal}', {fields}}}");
+        let user = KafkaUser {
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+            created_at: 0,
+            generation: 1,
+            is_deleting: false,
+            has_finalizer: false,
+            request: None,
+            spec: serde_yaml::from_str(&spec).unwrap(),
+            status: KafkaUserStatus::default(),
+        };
+        user.denial(&cluster(SCRAM, cluster_fields).1).map(|verdict| verdict.reason)
+    };
+    let (own, granted) = (link(FOREIGN).user_name(UID, Side::Source), grant("shop.", "Read"));
+    assert_eq!(denial("prod", &own, "", &granted), None);
+    assert_eq!(denial("prod", &own, "", ""), Some("NotGranted"));
+    assert_eq!(denial("prod", "other", "adopt: true", &granted), Some("ReservedName"));
+    assert_eq!(denial("prod", "other", "authentication: {type: tls}", &granted), Some("ReservedName"));
+    let tenant = format!("{granted}, userNamespaces: [{{namespace: dr, prefixes: [ottla-]}}]");
+    assert_eq!(denial("dr", &own, "", &tenant), Some("ReservedName"));
+}

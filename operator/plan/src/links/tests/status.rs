@@ -1,0 +1,171 @@
+//! The status and events of a link.
+
+use api::mirror_worker::TopicState::{FailedOver, Mirroring, Paused, Promoted, Promoting};
+use api::mirror_worker::{Problem, Reason, Report, TopicReport, TopicState};
+use jiff::Timestamp;
+
+use super::*;
+
+fn report(state: TopicState, lag_records: u64) -> Report {
+    let topic = TopicReport {
+        target: "orders".to_owned(),
+        state,
+        lag_records,
+        lag_seconds: 2.2,
+        ..TopicReport::default()
+    };
+    Report { is_current: true, topics: [("orders".to_owned(), topic)].into(), ..Report::default() }
+}
+
+fn problem(reason: Reason, message: &str) -> Problem {
+    Problem { reason, topic: Some("orders".to_owned()), partition: Some(1), message: message.to_owned() }
+}
+
+/// Reconciles the link at a second, and writes its status if that is due.
+fn observe(
+    link: &mut KafkaMirrorLink,
+    second: i64,
+    report: Option<&Report>,
+    stored: Option<TopicState>,
+) -> Outcome {
+    let stored: Option<Stored> = stored.map(|state| [("orders".to_owned(), state)].into());
+    let observed = Observed { report, stored: stored.as_ref(), has_workers: report.is_some(), trouble: None };
+    let outcome = link.outcome(&observed, Timestamp::from_second(second).unwrap());
+    if outcome.is_due {
+        link.status = outcome.status.clone();
+    }
+    outcome
+}
+
+/// The state, the reason, and the conditions that are true.
+fn summary(outcome: &Outcome) -> String {
+    let conditions = outcome.status.conditions.iter().filter(|one| one.status == "True");
+    let kinds: Vec<&str> = conditions.map(|one| one.kind.as_str()).collect();
+    format!("{:?} {} {}", outcome.status.state.unwrap(), outcome.verdict.reason, kinds.join("+"))
+}
+
+#[test]
+fn a_link_is_ready_only_while_it_copies() {
+    let failing = |reason, is_current| Report {
+        problems: vec![problem(reason, "x")],
+        is_current,
+        ..report(Mirroring, 0)
+    };
+    let deleted =
+        Report { warnings: vec![problem(Reason::SourceChanged, "x")], ..report(TopicState::Failed, 0) };
+    let empty = Report { is_current: true, ..Report::default() };
+    for stored in [None, Some(Mirroring)] {
+        assert_eq!(
+            summary(&observe(&mut link(""), 0, Some(&empty), stored)),
+            "Mirroring NoTopics Reconciling"
+        );
+    }
+    for (fields, report, expected) in [
+        ("", None, "Pending WorkersStarting Reconciling"),
+        ("", Some(Report::default()), "Pending WorkersStarting Reconciling"),
+        ("", Some(report(Mirroring, 5)), "Mirroring Ready Ready"),
+        ("", Some(failing(Reason::RecordTooLarge, true)), "Mirroring RecordTooLarge Stalled"),
+        ("", Some(failing(Reason::SourceUnavailable, false)), "Pending SourceUnavailable Reconciling"),
+        (
+            "",
+            Some(failing(Reason::SourceAuthenticationFailed, false)),
+            "Pending SourceAuthenticationFailed Stalled",
+        ),
+        ("", Some(deleted), "Mirroring SourceChanged Stalled"),
+        ("state: Paused", Some(report(Paused, 5)), "Paused Paused Paused"),
+        ("state: Promoted", Some(report(Promoting, 5)), "Promoting Promoting Reconciling"),
+        ("state: FailedOver", None, "Pending FailingOver Reconciling"),
+    ] {
+        assert_eq!(summary(&observe(&mut link(fields), 0, report.as_ref(), Some(Mirroring))), expected);
+    }
+}
+
+#[test]
+fn a_promotion_ends_when_the_workers_and_the_target_agree() {
+    let mut link = link("state: Promoted");
+    let stored: Stored = [("orders".to_owned(), Promoted)].into();
+    let mut more = report(Promoted, 0);
+    more.topics.insert("new".to_owned(), TopicReport::default());
+    for report in [None, Some(&more)] {
+        assert!(!link.is_finished(&Observed {
+            report,
+            stored: Some(&stored),
+            has_workers: true,
+            trouble: None
+        }));
+    }
+    let outcome = observe(&mut link, 0, Some(&report(Promoted, 0)), Some(Promoted));
+    assert_eq!(
+        (summary(&outcome).as_str(), outcome.news[0].reason),
+        ("Promoted Promoted Promoted", "Promoted")
+    );
+    // Neither the end of the workers nor an outage of the target changes that.
+    for stored in [Some(Promoted), None] {
+        let outcome = observe(&mut link, 100, None, stored);
+        assert!(!outcome.is_due && outcome.news.is_empty(), "{outcome:?}");
+    }
+    link.spec.settings.state = LinkState::FailedOver;
+    assert_eq!(
+        summary(&observe(&mut link, 0, None, Some(Promoted))),
+        "Promoted Promoted Promoted+FailedOver"
+    );
+}
+
+#[test]
+fn a_failover_keeps_the_last_lag_and_outlasts_a_revert() {
+    let mut link = link("");
+    observe(&mut link, 0, Some(&report(Mirroring, 42)), Some(Mirroring));
+    assert_eq!(observe(&mut link, 5, None, Some(Mirroring)).status.lag_records, Some(42));
+    link.spec.settings.state = LinkState::FailedOver;
+    let outcome = observe(&mut link, 10, None, Some(FailedOver));
+    assert_eq!(summary(&outcome), "FailedOver FailedOver FailedOver");
+    for text in [&outcome.verdict.message, &outcome.news[0].note] {
+        assert!(text.contains("42 record(s) and 2 s") && text.contains("may still accept writes"), "{text}");
+    }
+    link.spec.settings.state = LinkState::Mirroring;
+    let reverted = observe(&mut link, 15, Some(&report(FailedOver, 0)), Some(FailedOver));
+    assert_eq!((summary(&reverted), reverted.status.lag_records), (summary(&outcome), Some(42)));
+    assert!(reverted.news.is_empty());
+    assert_eq!(summary(&observe(&mut super::link(""), 0, None, Some(FailedOver))), summary(&outcome));
+}
+
+#[test]
+fn small_changes_are_written_only_now_and_then() {
+    let mut link = link("");
+    for (second, lag, is_due) in [
+        (0, 10, true),
+        (5, 30, false),
+        (15, 20, true),
+        (20, 5000, true),
+        (25, 6000, false),
+        (26, 0, true),
+        (50, 0, false),
+        (56, 0, true),
+    ] {
+        let report = Report { groups_synced_at_ms: Some(second * 1000), ..report(Mirroring, lag) };
+        assert_eq!(
+            observe(&mut link, second, Some(&report), Some(Mirroring)).is_due,
+            is_due,
+            "at {second} s"
+        );
+    }
+}
+
+#[test]
+fn each_skipped_gap_is_one_event() {
+    let mut link = link("onGap: Skip");
+    let skipping =
+        |range| Report { warnings: vec![problem(Reason::RecordsSkipped, range)], ..report(Mirroring, 0) };
+    let mut notes = Vec::new();
+    for report in [
+        Some(skipping("3 to 7")),
+        Some(skipping("3 to 7")),
+        None,
+        Some(skipping("3 to 7")),
+        Some(skipping("9 to 12")),
+    ] {
+        let outcome = observe(&mut link, 0, report.as_ref(), Some(Mirroring));
+        notes.extend(outcome.news.into_iter().filter(|_| outcome.is_due).map(|news| news.note));
+    }
+    assert_eq!(notes, ["orders-1: 3 to 7", "orders-1: 9 to 12"]);
+}

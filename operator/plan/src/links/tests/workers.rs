@@ -1,0 +1,161 @@
+//! The Secrets that a link names, and the objects of its workers.
+
+use std::collections::BTreeMap;
+
+use api::ManifestFile;
+
+use super::*;
+use crate::Kind;
+use crate::pki::CertifiedKey;
+
+const EXTERNAL: &str = r#"source: {bootstrapServers: 'old:9092',
+    authentication: {type: plain, username: "a\"\n: b", password: {name: login, key: password}}}"#;
+const RUNTIME: Runtime<'_> = Runtime { image: "ottla:1", upgrades: false, image_pull_secrets: &[] };
+
+fn login(password: &str) -> Secret {
+    secret(&format!(
+        "{{metadata: {{labels: {{{CREDENTIALS_LABEL}: 'true'}}}}, stringData: {{password: '{password}', other: x}}}}"
+    ))
+}
+
+fn external(link: &KafkaMirrorLink, secret: Option<Secret>) -> Result<Connection, Verdict> {
+    let name = &link.spec.source.secret_refs().next().unwrap().1.name;
+    let secrets: BTreeMap<_, _> = secret.map(|secret| (name.clone(), secret)).into_iter().collect();
+    link.external_connection(Side::Source, &secrets, &["standby-certificates".to_owned()])
+}
+
+fn objects(
+    fields: &str,
+    password: &str,
+    live: &WorkerObjects,
+    runtime: &Runtime<'_>,
+) -> Result<WorkerObjects, Verdict> {
+    let link = link(&format!("{EXTERNAL}, {fields}"));
+    let target = access(&link, Side::Target, OPEN, "")?.connection(None).unwrap();
+    let wanted =
+        link.worker_objects(UID, [external(&link, Some(login(password)))?, target], live, runtime)?;
+    let [secret, network_policy, deployment] = wanted.map(|(_, object)| Some(object));
+    Ok(WorkerObjects { secret, network_policy, deployment, pods: Vec::new() })
+}
+
+fn running() -> WorkerObjects {
+    objects("", "first", &WorkerObjects::default(), &RUNTIME).unwrap()
+}
+
+fn pod(objects: &WorkerObjects, replica_set: &str, status: Value) -> Value {
+    let mut pod = objects.deployment.as_ref().unwrap()["spec"]["template"].clone();
+    pod["metadata"]["name"] = json!("worker");
+    pod["metadata"]["labels"]["pod-template-hash"] = json!("abc");
+    pod["metadata"]["ownerReferences"] = json!([{"kind": "ReplicaSet", "name": replica_set}]);
+    pod["status"] = status;
+    pod
+}
+
+#[test]
+fn a_link_reads_only_labelled_secrets_that_belong_to_nothing_else() {
+    let reason = |secret| external(&link(EXTERNAL), secret).unwrap_err().reason;
+    let changed = |change: &dyn Fn(&mut Secret)| {
+        let mut secret = login("x");
+        change(&mut secret);
+        reason(Some(secret))
+    };
+    let label =
+        |key: &str, value: &str| changed(&|secret| drop(secret.labels.insert(key.into(), value.into())));
+    let data = |key: &str, value: &str| changed(&|secret| drop(secret.data.insert(key.into(), value.into())));
+    assert_eq!(reason(None), "SecretNotFound");
+    assert_eq!(changed(&|secret| secret.labels.clear()), "SecretNotLabelled");
+    assert_eq!(label(CREDENTIALS_LABEL, "false"), "SecretNotLabelled");
+    assert_eq!(data("password", ""), "SecretInvalid");
+    let ca = CertifiedKey::new_ca("ca", jiff::Timestamp::UNIX_EPOCH, 1).unwrap();
+    for found in [
+        label("ottla.dev/cluster", "gone"),
+        label(LINK, "other"),
+        label("app.kubernetes.io/managed-by", "ottla-operator"),
+        data("ca.key", "key"),
+        data("username", &format!("ottla-mirror-{UID}-target")),
+        changed(&|secret| secret.kind = "kubernetes.io/service-account-token".to_owned()),
+        changed(&|secret| {
+            secret.data.extend([
+                ("tls.crt".into(), ca.certificate.clone().into()),
+                ("tls.key".into(), ca.key.clone().into()),
+            ]);
+        }),
+    ] {
+        assert_eq!(found, "SecretForbidden");
+    }
+    for name in ["standby-certificates".to_owned(), link("").user_name(UID, Side::Target)] {
+        let link = link(&EXTERNAL.replace("login", &name));
+        assert_eq!(external(&link, Some(login("x"))).unwrap_err().reason, "SecretForbidden");
+    }
+}
+
+#[test]
+fn the_workers_get_a_valid_file_the_named_keys_and_no_token() {
+    let objects = objects("mode: MirrorMaker2", "first", &WorkerObjects::default(), &RUNTIME).unwrap();
+    let mut files = Secret::from_json(objects.secret.as_ref().unwrap()).data;
+    assert_eq!(
+        files.keys().collect::<Vec<_>>(),
+        ["revision.key", "source.authentication.password", "worker.yaml"]
+    );
+    let file = ManifestFile { name: "worker.yaml".to_owned(), bytes: files.remove("worker.yaml").unwrap() };
+    let (config, _) = file.parse_worker_config().unwrap();
+    let deployment = objects.deployment.as_ref().unwrap();
+    assert_eq!((config.name.as_str(), config.revision.as_str()), ("dr.copy", revision(deployment)));
+    assert_eq!(config.mirror_maker2_names().unwrap().target_alias, "standby");
+    assert_eq!(config.source.authentication.unwrap().username.unwrap(), "a\"\n: b");
+    assert_eq!(deployment["spec"]["template"]["spec"]["automountServiceAccountToken"], false);
+}
+
+#[test]
+fn workers_restart_for_their_file_and_credentials_but_not_for_an_operator_upgrade() {
+    let live = running();
+    let template = |objects: &WorkerObjects| objects.deployment.as_ref().unwrap()["spec"]["template"].clone();
+    let upgraded = Runtime { image: "ottla:2", ..RUNTIME };
+    for (fields, password, runtime, restarts) in [
+        ("", "first", upgraded, false),
+        ("workers: {replicas: 3}", "first", upgraded, false),
+        ("", "first", Runtime { upgrades: true, ..upgraded }, true),
+        ("", "second", upgraded, true),
+        ("state: Paused", "first", upgraded, true),
+    ] {
+        let after = template(&objects(fields, password, &live, &runtime).unwrap());
+        assert_eq!(after != template(&live), restarts, "{fields} {password}");
+        assert_eq!(after["spec"]["containers"][0]["image"] == "ottla:2", restarts);
+    }
+}
+
+#[test]
+fn objects_of_other_owners_are_not_touched() {
+    for (owners, reason) in [
+        (json!([]), "NameConflict"),
+        (json!([{"kind": "KafkaMirrorLink", "uid": "old"}]), "WaitingForDeletion"),
+    ] {
+        let other = Some(json!({"metadata": {"ownerReferences": owners}}));
+        for live in [
+            WorkerObjects { secret: other.clone(), ..WorkerObjects::default() },
+            WorkerObjects { deployment: other.clone(), ..WorkerObjects::default() },
+        ] {
+            assert_eq!(objects("", "x", &live, &RUNTIME).err().unwrap().reason, reason);
+            assert!(live.own(Kind::Secret, UID).or(live.own(Kind::Deployment, UID)).is_none());
+        }
+    }
+}
+
+#[test]
+fn only_the_present_pods_of_the_deployment_are_polled_and_reported() {
+    let mut live = running();
+    let at = |ip: &str| json!({"phase": "Running", "podIP": ip});
+    let mut old = pod(&live, "copy-mirror-abc", at("10.0.0.3"));
+    old["metadata"]["annotations"] = json!({});
+    live.pods =
+        vec![pod(&live, "copy-mirror-abc", at("10.0.0.1")), pod(&live, "other-abc", at("10.0.0.2")), old];
+    assert_eq!(live.addresses(UID), ["10.0.0.1:9406".parse().unwrap()]);
+    assert_eq!(live.trouble(UID), None);
+
+    let waiting = json!({"name": "mirror", "state": {"waiting": {"reason": "ImagePullBackOff", "message": "no such tag"}}});
+    live.pods.push(pod(&live, "copy-mirror-abc", json!({"containerStatuses": [waiting]})));
+    assert_eq!(
+        live.trouble(UID).unwrap().message,
+        "pod worker does not run (ImagePullBackOff): mirror: no such tag"
+    );
+}

@@ -1,0 +1,134 @@
+//! The `KafkaUser` that holds a link's credentials for one `KafkaCluster`.
+//!
+//! Its principal is `ottla-mirror-<the link's UID>-<side>`, which no user can have had before the link existed and no
+//! other user may have. The resource has that name too, followed by `.<the link's namespace>`.
+
+use api::kafka_mirror_link::Side;
+use api::{KafkaUserSpec, KafkaUserStatus};
+use serde_json::{Value, json};
+
+use super::{KafkaMirrorLink, LINK};
+use crate::managed::{Grants, Verdict};
+use crate::object::text;
+use crate::users::KafkaUser;
+use crate::users::secret::MANAGED_BY;
+
+/// The label of a link's users, with the link's UID.
+pub const LINK_UID: &str = "ottla.dev/mirror-link-uid";
+const PREFIX: &str = "ottla-mirror-";
+const UID_LENGTH: usize = 36;
+
+/// Whether only a link may have this user name.
+pub(super) fn is_reserved(name: &str) -> bool {
+    let rest = name.strip_prefix(PREFIX);
+    let uid = rest.and_then(|rest| rest.strip_suffix("-source").or_else(|| rest.strip_suffix("-target")));
+    uid.is_some_and(|uid| {
+        uid.len() == UID_LENGTH && uid.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-')
+    })
+}
+
+/// Whether this is the name of a link's `KafkaUser`, and so of that user's Secret.
+pub(super) fn is_user_resource(name: &str) -> bool {
+    name.split_once('.').is_some_and(|(name, _)| is_reserved(name))
+}
+
+/// Why a user may not have its principal, if that is a link's. The grant is checked here as well, so that removing it
+/// revokes the credentials of a link that is gone or cannot be reconciled.
+pub(crate) fn user_denial(user: &KafkaUser, grants: &Grants) -> Option<Verdict> {
+    let principal = user.principal_name();
+    let name = principal.strip_prefix("CN=").unwrap_or(&principal);
+    if !is_reserved(name) {
+        return None;
+    }
+    let link_namespace = user.name.strip_prefix(name).and_then(|rest| rest.strip_prefix('.'));
+    let Some(namespace) = link_namespace.filter(|_| !user.is_foreign()) else {
+        let message = format!("User:{principal} is reserved for a KafkaMirrorLink: use another name");
+        return Some(Verdict::stalled("ReservedName", message));
+    };
+    (namespace != user.namespace && grants.mirror_grant(namespace).is_none()).then(|| {
+        let message = format!(
+            "this is the user of a KafkaMirrorLink in namespace '{namespace}', which is not in spec.mirrorNamespaces of \
+             KafkaCluster '{}': add it there, or delete this resource",
+            user.spec.cluster
+        );
+        Verdict::stalled("NotGranted", message)
+    })
+}
+
+/// What to do about the `KafkaUser` of one side.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum UserStep {
+    /// Make the user this object.
+    Apply(Value),
+    /// Delete it: none is wanted, or one that this cannot become.
+    Delete,
+    /// Nothing: there is none and none is wanted, or it is being deleted.
+    Leave,
+    /// It is not this link's.
+    Conflict(Verdict),
+}
+
+impl KafkaMirrorLink {
+    /// The name of a side's `KafkaUser`, and of that user's Secret, for the link with this UID.
+    pub fn user_name(&self, uid: &str, side: Side) -> String {
+        format!("{PREFIX}{uid}-{side}.{}", self.namespace)
+    }
+
+    /// What makes the `live` user of a side the `wanted` one.
+    pub fn user_step(
+        &self,
+        uid: &str,
+        side: Side,
+        wanted: Option<&KafkaUserSpec>,
+        live: Option<&Value>,
+    ) -> UserStep {
+        let (name, namespace) = (self.user_name(uid, side), self.cluster_of(side).unwrap_or_default().0);
+        let principal = format!("{PREFIX}{uid}-{side}");
+        if let Some(live) = live {
+            if live["metadata"]["labels"][LINK_UID] != uid {
+                let conflict = || self.conflict(&format!("KafkaUser {namespace}/{name}"));
+                return wanted.map_or(UserStep::Leave, |_| UserStep::Conflict(conflict()));
+            }
+            if !text(live, "/metadata/deletionTimestamp").is_empty() {
+                return UserStep::Leave;
+            }
+            let identity = |spec: &KafkaUserSpec| (spec.cluster.clone(), spec.principal_name(&principal));
+            let found = serde_json::from_value::<KafkaUserSpec>(live["spec"].clone()).ok();
+            if wanted.is_none_or(|wanted| found.as_ref().map(identity) != Some(identity(wanted))) {
+                return UserStep::Delete;
+            }
+        }
+        let Some(spec) = wanted else { return UserStep::Leave };
+        let labels = json!({MANAGED_BY.0: MANAGED_BY.1, LINK: self.name, LINK_UID: uid});
+        let mut metadata = json!({"name": name, "namespace": namespace, "labels": labels});
+        if namespace == self.namespace {
+            metadata["ownerReferences"] = json!([self.owner_reference(uid)]);
+        }
+        let spec = KafkaUserSpec { user_name: Some(principal), ..spec.clone() };
+        UserStep::Apply(
+            json!({"apiVersion": api::API_VERSION, "kind": "KafkaUser", "metadata": metadata, "spec": spec}),
+        )
+    }
+
+    /// Why Kafka does not have the credentials and ACLs of a side's `user` yet, if it does not.
+    pub fn user_trouble(&self, side: Side, user: Option<&Value>) -> Option<Verdict> {
+        let waiting = || Some(self.waiting_for("the workers' credentials and ACLs on the brokers", side));
+        let Some(user) = user.filter(|user| user["metadata"]["deletionTimestamp"].is_null()) else {
+            return waiting();
+        };
+        let status: KafkaUserStatus = serde_json::from_value(user["status"].clone()).unwrap_or_default();
+        let is_current = user["metadata"]["generation"] == status.observed_generation;
+        let condition = |kind| {
+            status.conditions.iter().find(|one| is_current && one.kind == kind && one.status == "True")
+        };
+        if let Some(stalled) = condition("Stalled") {
+            let (namespace, name) = (text(user, "/metadata/namespace"), text(user, "/metadata/name"));
+            let message = format!(
+                "spec.{side}: the workers' KafkaUser {namespace}/{name} is stalled: {}",
+                stalled.message
+            );
+            return Some(Verdict::stalled("CredentialsFailed", message));
+        }
+        if condition("Ready").is_some() { None } else { waiting() }
+    }
+}

@@ -1,0 +1,240 @@
+//! What the resources that belong to a cluster have in common: metadata, the state of their cluster, namespace grants
+//! and verdicts.
+
+use api::{Condition, KafkaClusterSpec, MirrorNamespace, UserNamespace, Violation};
+
+use crate::Health;
+
+/// The reason of conditions and events that report a change made directly in Kafka.
+pub const DRIFT: &str = "Drift";
+
+/// A resource that belongs to a cluster, with the metadata that matters.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Managed<Spec, Status> {
+    /// The resource's namespace.
+    pub namespace: String,
+    /// The resource's name.
+    pub name: String,
+    /// When it was created, in seconds since 1970.
+    pub created_at: i64,
+    /// Counts the changes of its spec.
+    pub generation: i64,
+    /// Whether it is removed once it has no finalizers.
+    pub is_deleting: bool,
+    /// Whether it has the finalizer of its kind.
+    pub has_finalizer: bool,
+    /// The value of the annotation with which its kind is asked for an action.
+    pub request: Option<String>,
+    /// The desired state.
+    pub spec: Spec,
+    /// The last status that was written.
+    pub status: Status,
+}
+
+/// The fields that every spec has.
+pub trait ManagedSpec {
+    /// `spec.cluster`.
+    fn cluster(&self) -> &str;
+    /// `spec.clusterNamespace`.
+    fn cluster_namespace(&self) -> Option<&str>;
+}
+
+/// The fields that every status has.
+pub trait ManagedStatus {
+    /// `status.observedGeneration`.
+    fn observed_generation(&self) -> i64;
+    /// `status.conditions`.
+    fn conditions(&self) -> &[Condition];
+}
+
+/// The state of a resource's cluster, as far as it is known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cluster {
+    /// The clusters have not been listed yet.
+    Unknown,
+    /// There is none of that name.
+    Missing,
+    /// It is being deleted, alone or with its namespace.
+    Deleting,
+    /// Its brokers cannot be reached.
+    Unreachable,
+    /// Its brokers can be reached.
+    Reachable,
+}
+
+/// What a cluster allows to its resources.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Grants {
+    /// The namespaces that may have topics; `*` stands for all.
+    pub topic_namespaces: Vec<String>,
+    /// The namespaces that may have users and topics with certain prefixes.
+    pub user_namespaces: Vec<UserNamespace>,
+    /// The namespaces whose links may use the cluster.
+    pub mirror_namespaces: Vec<MirrorNamespace>,
+    /// The names, without `User:`, that no user may have.
+    pub super_users: Vec<String>,
+}
+
+impl From<&KafkaClusterSpec> for Grants {
+    fn from(spec: &KafkaClusterSpec) -> Self {
+        let super_users =
+            spec.authorization.iter().flat_map(|authorization| authorization.super_user_names());
+        Self {
+            topic_namespaces: spec.topic_namespaces.clone(),
+            user_namespaces: spec.user_namespaces.clone(),
+            mirror_namespaces: spec.mirror_namespaces.clone(),
+            super_users: super_users.map(str::to_owned).collect(),
+        }
+    }
+}
+
+impl Grants {
+    /// The prefixes of a namespace in `userNamespaces`.
+    pub(crate) fn prefixes(&self, namespace: &str) -> Option<&[String]> {
+        let grant = self.user_namespaces.iter().find(|grant| grant.namespace == namespace)?;
+        Some(&grant.prefixes)
+    }
+
+    /// The entry of a namespace in `mirrorNamespaces`.
+    pub(crate) fn mirror_grant(&self, namespace: &str) -> Option<&MirrorNamespace> {
+        self.mirror_namespaces.iter().find(|grant| grant.namespace == namespace)
+    }
+}
+
+/// Whether `name` starts with one of `prefixes`.
+pub(crate) fn has_prefix(name: &str, prefixes: &[String]) -> bool {
+    prefixes.iter().any(|prefix| name.starts_with(prefix))
+}
+
+/// Alternatives for a message: `'a' or 'b'`.
+pub(crate) fn quoted(prefixes: &[String]) -> String {
+    format!("'{}'", prefixes.join("' or '"))
+}
+
+/// What to do about a resource before any request to Kafka.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Approach {
+    /// Nothing until something changes.
+    Leave,
+    /// Write this to the status, and continue when something changes.
+    Say(Verdict),
+    /// Compare the spec with Kafka, and apply the differences.
+    Reconcile,
+    /// Delete what the resource owns in Kafka, then remove the finalizer.
+    Delete,
+    /// Remove the finalizer and change nothing in Kafka. The text says why, for the log.
+    Release(String),
+}
+
+/// A Kubernetes event.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct News {
+    /// Whether its type is `Warning`.
+    pub is_warning: bool,
+    /// In one CamelCase word.
+    pub reason: &'static str,
+    /// For people.
+    pub note: String,
+}
+
+/// The health of a resource, and its cause.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Verdict {
+    /// The health.
+    pub health: Health,
+    /// Why, in one CamelCase word.
+    pub reason: &'static str,
+    /// Why, for people, and what to do next.
+    pub message: String,
+}
+
+impl Verdict {
+    /// Kafka matches the spec.
+    pub fn ready(message: impl Into<String>) -> Self {
+        Self { health: Health::Ready, reason: "Ready", message: message.into() }
+    }
+
+    /// It does not, and will without intervention.
+    pub fn waits(reason: &'static str, message: impl Into<String>) -> Self {
+        Self { health: Health::Reconciling, reason, message: message.into() }
+    }
+
+    /// It does not, and will not until a person acts.
+    pub fn stalled(reason: &'static str, message: impl Into<String>) -> Self {
+        Self { health: Health::Stalled, reason, message: message.into() }
+    }
+
+    /// A field of the spec cannot be applied.
+    pub fn refused(reason: &'static str, violation: &Violation) -> Self {
+        Self::stalled(reason, violation.to_string())
+    }
+
+    /// The conditions that replace `previous`. `now` is in RFC 3339.
+    pub(crate) fn conditions(&self, previous: &[Condition], generation: i64, now: &str) -> Vec<Condition> {
+        crate::conditions(previous, self.health, self.reason, &self.message, generation, now)
+    }
+}
+
+impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
+    /// The namespace of its cluster.
+    pub fn cluster_namespace(&self) -> &str {
+        self.spec.cluster_namespace().unwrap_or(&self.namespace)
+    }
+
+    /// Whether it is in another namespace than its cluster, and so needs a grant.
+    pub fn is_foreign(&self) -> bool {
+        self.cluster_namespace() != self.namespace
+    }
+
+    /// Whether the status has this condition with the value `True`.
+    pub fn has_condition(&self, kind: &str) -> bool {
+        self.status.conditions().iter().any(|one| one.kind == kind && one.status == "True")
+    }
+
+    /// Whether the status says that the current spec is applied.
+    pub fn is_ready(&self) -> bool {
+        self.status.observed_generation() == self.generation && self.has_condition("Ready")
+    }
+
+    /// Where its cluster is, for messages.
+    pub(crate) fn place(&self) -> String {
+        match self.spec.cluster_namespace() {
+            Some(namespace) => format!("namespace '{namespace}'"),
+            None => "this namespace".to_owned(),
+        }
+    }
+
+    /// What the messages of this resource call another one.
+    pub(crate) fn name_of(&self, other: &Self) -> String {
+        match other.namespace == self.namespace {
+            true => other.name.clone(),
+            false => format!("{}/{}", other.namespace, other.name),
+        }
+    }
+
+    /// The approach of a resource that depends only on the state of its cluster.
+    pub(crate) fn approach_cluster(&self, cluster: Cluster) -> Approach {
+        let name = self.spec.cluster();
+        match cluster {
+            Cluster::Reachable => Approach::Reconcile,
+            Cluster::Unknown => Approach::Leave,
+            // An outage is reported once, on the cluster.
+            Cluster::Unreachable if self.is_ready() => Approach::Leave,
+            Cluster::Unreachable => Approach::Say(Verdict::waits(
+                "ClusterNotReady",
+                format!("waits until the brokers of KafkaCluster '{name}' answer"),
+            )),
+            Cluster::Missing => Approach::Say(Verdict::waits(
+                "ClusterNotFound",
+                format!(
+                    "there is no KafkaCluster '{name}' in {}: create it, or correct spec.cluster",
+                    self.place()
+                ),
+            )),
+            Cluster::Deleting => Approach::Say(Verdict::waits(
+                "ClusterDeleted",
+                format!("KafkaCluster '{name}' is being deleted: create it again, or delete this resource"),
+            )),
+        }
+    }
+}

@@ -1,0 +1,25 @@
+//! What makes a principal match its `KafkaUser`. The operator and `ottla up` follow the same plan.
+//!
+//! A resource owns a principal while `status.username` names it, and of that principal the parts in `status.managed`.
+//! Both are written before anything changes in Kafka (docs/decisions/0016).
+//! New passwords and keys are random; everything else follows from the facts.
+
+mod account;
+mod cluster;
+mod credentials;
+mod grants;
+mod plan;
+pub mod refused;
+mod resource;
+mod seal;
+pub(crate) mod secret;
+
+pub use account::{Account, Changes, ITERATIONS};
+pub use cluster::{ClusterFacts, UserListener};
+pub use plan::{Facts, Plan};
+pub use resource::{FINALIZER, KafkaUser, RENEW_CREDENTIALS};
+pub use seal::SealKey;
+pub use secret::{CLIENT_PROPERTIES, Secret};
+
+#[cfg(test)]
+mod tests;

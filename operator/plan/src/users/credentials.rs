@@ -1,0 +1,302 @@
+//! A user's password or certificate: which one is kept, when a new one is made, and the Secret that delivers it.
+
+use api::{IssuedCertificate, SecretKeyRef, UserAuthenticationType};
+use jiff::{SignedDuration, Timestamp};
+
+use super::refused::Serial;
+use super::secret::{self, Secret};
+use super::{Facts, KafkaUser, RENEW_CREDENTIALS, UserListener, account};
+use crate::managed::{News, Verdict};
+use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError, Usage};
+
+const VALIDITY_DAYS: u16 = 365;
+const RENEWAL_DAYS: u16 = 30;
+/// The unexpired certificates that one user may have. Beyond it the oldest are revoked.
+const CERTIFICATES_MAX: usize = 16;
+const PASSWORD_BYTES_MAX: usize = 1024;
+
+/// The credentials that a user must have.
+pub(super) struct Credentials {
+    /// `None` for a user that has no Secret.
+    pub(super) secret: Option<Secret>,
+    /// The new `status.certificates`.
+    pub(super) certificates: Vec<IssuedCertificate>,
+    /// Whether the Secret has the address of a listener.
+    pub(super) has_listener: bool,
+    /// Reports that credentials were replaced.
+    pub(super) news: Option<News>,
+}
+
+impl KafkaUser {
+    /// Whether the plan needs the Secret that has the user's name.
+    pub fn uses_secret(&self) -> bool {
+        self.has_credentials() || self.status.secret.is_some()
+    }
+
+    fn has_credentials(&self) -> bool {
+        self.spec.authentication_type().is_some_and(|kind| kind != UserAuthenticationType::TlsExternal)
+    }
+
+    /// `certificates` are those of the status that have not expired.
+    pub(super) fn credentials(
+        &self,
+        facts: &Facts<'_>,
+        mut certificates: Vec<IssuedCertificate>,
+    ) -> Result<Credentials, Verdict> {
+        let live = facts.secret.filter(|secret| secret.owners.iter().any(|uid| uid == facts.uid));
+        let mut wanted = Secret::blank(self, live);
+        if !self.has_credentials() {
+            // The operator may not delete Secrets, so one that is left from another type of authentication is emptied.
+            revoke(&mut certificates);
+            return Ok(Credentials {
+                secret: live.map(|_| wanted),
+                certificates,
+                has_listener: false,
+                news: None,
+            });
+        }
+        if facts.cluster_secrets.contains(&self.name) || facts.secret.is_some() && live.is_none() {
+            let message = format!(
+                "the Secret '{}' does not belong to this KafkaUser and is not overwritten: give the resource another \
+                 metadata.name, and keep the user's name in spec.userName",
+                self.name
+            );
+            return Err(Verdict::stalled("SecretExists", message));
+        }
+        let listener = facts.cluster.listener_of(self)?;
+        let name = self.principal_name();
+        let bootstrap = listener.and_then(|listener| listener.bootstrap.as_deref());
+        let mut shared: Vec<(&str, &str)> = Vec::new();
+        shared.extend(bootstrap.map(|address| (secret::BOOTSTRAP_SERVERS, address)));
+        shared
+            .extend(listener.map(|listener| (secret::SECURITY_PROTOCOL, listener.spec.security_protocol())));
+        let listener_cas = listener.map_or("", |listener| &listener.certificates);
+        let mut stores = Vec::new();
+        if !listener_cas.is_empty() {
+            stores.extend([("ssl.truststore.type", "PEM"), ("ssl.truststore.certificates", listener_cas)]);
+        }
+
+        let (jaas_config, key);
+        let mut bundle = listener_cas.to_owned();
+        let news = if let Some(scram) = account::mechanism(&self.spec) {
+            let password = self.password(facts, live)?;
+            let mechanism =
+                listener.and_then(|listener| listener.spec.sasl_mechanism()).unwrap_or(scram.name());
+            jaas_config = secret::jaas_config(mechanism, &name, &password);
+            shared.extend([(secret::SASL_MECHANISM, mechanism), (secret::JAAS_CONFIG, &jaas_config)]);
+            let is_changed =
+                self.status.secret.is_some() && live.and_then(Secret::password) != Some(&password);
+            wanted.set(secret::USERNAME, name.as_str());
+            wanted.set(secret::PASSWORD, password);
+            is_changed.then(|| News {
+                is_warning: false,
+                reason: "PasswordChanged",
+                note: format!(
+                    "the Secret '{}' has a new password; the previous one does not log in",
+                    self.name
+                ),
+            })
+        } else {
+            let ca = self.clients_ca(facts, listener)?;
+            let news;
+            (key, news) = self.certificate(facts, ca, live, &mut certificates).map_err(failed)?;
+            wanted.set(secret::USER_CERTIFICATE, key.certificate.as_str());
+            wanted.set(secret::USER_KEY, key.key.as_str());
+            let keys = [secret::USER_CERTIFICATE, secret::USER_STORE, secret::USER_STORE_PASSWORD];
+            set_store(&mut wanted, live, keys, |password| key.to_pkcs12(&self.name, password))
+                .map_err(failed)?;
+            stores.extend([
+                ("ssl.keystore.type", "PEM"),
+                ("ssl.keystore.certificate.chain", &key.certificate),
+                ("ssl.keystore.key", &key.key),
+            ]);
+            // Strimzi's `ca.crt` is the clients CA.
+            bundle += &ca.certificate;
+            news
+        };
+        if !bundle.is_empty() {
+            wanted.set(secret::CA_CERTIFICATE, bundle.as_str());
+            let keys = [secret::CA_CERTIFICATE, secret::CA_STORE, secret::CA_STORE_PASSWORD];
+            set_store(&mut wanted, live, keys, |password| pki::pkcs12_truststore(&bundle, password))
+                .map_err(failed)?;
+        }
+        for (key, value) in &shared {
+            wanted.set(key, *value);
+        }
+        wanted.set(secret::CLIENT_PROPERTIES, secret::properties(&[shared, stores].concat()));
+        Ok(Credentials { secret: Some(wanted), certificates, has_listener: listener.is_some(), news })
+    }
+
+    /// Whether the annotation on the resource has a value that `live` was not made for.
+    fn requests_renewal(&self, live: &Secret) -> bool {
+        self.request.is_some() && self.request.as_ref() != live.annotations.get(RENEW_CREDENTIALS)
+    }
+
+    fn password(&self, facts: &Facts<'_>, live: Option<&Secret>) -> Result<String, Verdict> {
+        if let Some(source) = self.spec.password_ref() {
+            return given_password(source, facts).map(str::to_owned);
+        }
+        let kept = live.filter(|live| !self.requests_renewal(live)).and_then(Secret::password);
+        match kept.filter(|password| is_usable(password)) {
+            Some(password) => Ok(password.to_owned()),
+            None => pki::random_password().map_err(failed),
+        }
+    }
+
+    fn clients_ca<'a>(
+        &self,
+        facts: &Facts<'a>,
+        listener: Option<&UserListener>,
+    ) -> Result<&'a CertifiedKey, Verdict> {
+        let cluster = &self.spec.cluster;
+        match (listener, &facts.cluster.clients_ca) {
+            (Some(_), Some(ca)) => Ok(ca),
+            (Some(_), None) => Err(Verdict::waits(
+                "ClusterNotReady",
+                format!("waiting for the clients CA of KafkaCluster '{cluster}'"),
+            )),
+            (None, _) => Err(Verdict::stalled(
+                "NoListener",
+                format!(
+                    "KafkaCluster '{cluster}' accepts no client certificates: add a listener with authentication.type \
+                     tls, or change spec.authentication.type"
+                ),
+            )),
+        }
+    }
+
+    /// The certificate of the Secret if it is still good, else a new one, which is added to `issued`.
+    fn certificate(
+        &self,
+        facts: &Facts<'_>,
+        ca: &CertifiedKey,
+        live: Option<&Secret>,
+        issued: &mut Vec<IssuedCertificate>,
+    ) -> Result<(CertifiedKey, Option<News>), PkiError> {
+        let authentication = self.spec.authentication.as_ref();
+        let validity = authentication.and_then(|spec| spec.validity_days).unwrap_or(VALIDITY_DAYS);
+        let renewal = authentication.and_then(|spec| spec.renewal_days).unwrap_or(RENEWAL_DAYS);
+        let is_forced = live.is_some_and(|live| {
+            self.requests_renewal(live)
+                || live.annotations.get(secret::FORCE_RENEW).is_some_and(|value| value == "true")
+        });
+        // Anyone who can edit the Secret can put another user's certificate there, so only the status is trusted.
+        let current = live.and_then(|live| {
+            let key = CertifiedKey::parse(live.text(secret::USER_CERTIFICATE)?, live.text(secret::USER_KEY)?)
+                .ok()?;
+            let info = CertificateInfo::parse(&key.certificate).ok()?;
+            let is_own =
+                self.status.certificates.iter().any(|one| one.serial_number == info.serial && !one.revoking);
+            is_own.then_some((key, info))
+        });
+        let ca_info = CertificateInfo::parse(&ca.certificate)?;
+        let days_left = |info: &CertificateInfo| info.not_after.duration_since(facts.now);
+        let (why, revokes) = match current {
+            _ if is_forced => ("a renewal was requested", true),
+            None => ("the Secret had no valid certificate", true),
+            Some((_, info))
+                if Serial::parse(&info.serial).is_some_and(|serial| facts.refused.contains(&serial)) =>
+            {
+                ("the previous one is refused", false)
+            }
+            Some((_, info)) if !info.is_issued_by(&ca_info) => ("the clients CA has changed", false),
+            // A certificate that expires with its CA cannot be extended.
+            Some((_, info)) if days_left(&info) <= days(renewal) && info.not_after < ca_info.not_after => {
+                ("the previous one is due for renewal", false)
+            }
+            Some((_, info)) if days_left(&info) > days(validity + 1) => ("validityDays was lowered", false),
+            Some((key, _)) => return Ok((key, None)),
+        };
+        let revoked =
+            if revokes { issued.len() } else { (issued.len() + 1).saturating_sub(CERTIFICATES_MAX) };
+        revoke(&mut issued[..revoked]);
+        let common_name = self.spec.user_name.as_ref().unwrap_or(&self.name);
+        let key = ca.issue(common_name, Usage::Client, facts.now, validity.into())?;
+        let CertificateInfo { serial, not_after, .. } = CertificateInfo::parse(&key.certificate)?;
+        let news = self.status.secret.is_some().then(|| {
+            let earlier = if revokes { "; earlier certificates are revoked" } else { "" };
+            let note = format!("issued the certificate with serial number {serial} because {why}{earlier}");
+            News { is_warning: false, reason: "CertificateRenewed", note }
+        });
+        issued.push(IssuedCertificate {
+            serial_number: serial,
+            not_after: not_after.to_string(),
+            revoking: false,
+        });
+        Ok((key, news))
+    }
+
+    /// The certificates of the status that a broker may still accept.
+    pub(super) fn unexpired_certificates(&self, now: Timestamp) -> Vec<IssuedCertificate> {
+        let is_valid =
+            |certificate: &&IssuedCertificate| !super::refused::has_expired(&certificate.not_after, now);
+        self.status.certificates.iter().filter(is_valid).cloned().collect()
+    }
+}
+
+pub(super) fn revoke(certificates: &mut [IssuedCertificate]) {
+    certificates.iter_mut().for_each(|certificate| certificate.revoking = true);
+}
+
+fn days(count: u16) -> SignedDuration {
+    SignedDuration::from_hours(24 * i64::from(count))
+}
+
+fn failed(error: PkiError) -> Verdict {
+    Verdict::waits("CredentialsFailed", format!("failed to make the user's credentials: {error}"))
+}
+
+/// PLAIN separates its fields with NUL.
+fn is_usable(password: &str) -> bool {
+    password.len() <= PASSWORD_BYTES_MAX && !password.contains('\0')
+}
+
+/// The operator copies a password into a Secret that the user's applications read, so it must not be a key.
+fn given_password<'a>(source: &SecretKeyRef, facts: &Facts<'a>) -> Result<&'a str, Verdict> {
+    let SecretKeyRef { name, key } = source;
+    let field = "spec.authentication.password.valueFrom.secretKeyRef";
+    let is_protected = |secret: &Secret| {
+        secret.labels.get(secret::MANAGED_BY.0).is_some_and(|manager| manager == secret::MANAGED_BY.1)
+            || secret.labels.contains_key(crate::cluster::CLUSTER)
+            || ["kubernetes.io/tls", "kubernetes.io/service-account-token"].contains(&secret.kind.as_str())
+            || secret.data.contains_key(crate::security_names::CA_KEY)
+            || secret.text(key).is_some_and(|value| value.contains("PRIVATE KEY-----"))
+    };
+    if facts.cluster_secrets.contains(name) || facts.password_secret.is_some_and(is_protected) {
+        let message = format!(
+            "{field}: the Secret '{name}' belongs to a cluster, a CA, a service account or another user, or holds a \
+             private key: keep the password in a Secret of its own"
+        );
+        return Err(Verdict::stalled("PasswordForbidden", message));
+    }
+    let Some(secret) = facts.password_secret.filter(|secret| secret.data.contains_key(key)) else {
+        let message =
+            format!("{field}: there is no Secret '{name}' with the key '{key}' in this namespace: create it");
+        return Err(Verdict::waits("PasswordNotFound", message));
+    };
+    secret.text(key).filter(|password| is_usable(password)).ok_or_else(|| {
+        let message = format!(
+            "{field}: the key '{key}' of the Secret '{name}' is not a password: use 1 to {PASSWORD_BYTES_MAX} bytes of \
+             UTF-8 without NUL"
+        );
+        Verdict::stalled("PasswordInvalid", message)
+    })
+}
+
+/// Sets a PKCS#12 store and its password. A store is salted, so it is kept as long as the PEM in `source` is the same;
+/// the password is always kept, because applications often read it only at startup.
+fn set_store(
+    wanted: &mut Secret,
+    live: Option<&Secret>,
+    [source, store, password_key]: [&str; 3],
+    write: impl FnOnce(&str) -> Result<Vec<u8>, PkiError>,
+) -> Result<(), PkiError> {
+    let kept_password = live.and_then(|live| live.text(password_key));
+    let is_current =
+        |live: &&Secret| kept_password.is_some() && live.data.get(source) == wanted.data.get(source);
+    let kept_store = live.filter(is_current).and_then(|live| live.data.get(store)).cloned();
+    let password = kept_password.map_or_else(pki::random_password, |password| Ok(password.to_owned()))?;
+    wanted.set(store, kept_store.map_or_else(|| write(&password), Ok)?);
+    wanted.set(password_key, password);
+    Ok(())
+}

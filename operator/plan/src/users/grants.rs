@@ -1,0 +1,90 @@
+//! What a cluster allows to a user: its name, and from another namespace its ACLs.
+
+use api::{AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType};
+use security::acl::WILDCARD;
+
+use super::KafkaUser;
+use crate::managed::{Grants, Verdict, has_prefix, quoted};
+
+impl KafkaUser {
+    /// Why the cluster does not allow this user at all, if it does not.
+    pub fn denial(&self, grants: &Grants) -> Option<Verdict> {
+        let cluster = &self.spec.cluster;
+        if let Some(denial) = crate::links::user_denial(self, grants) {
+            return Some(denial);
+        }
+        if self.is_foreign() {
+            let Some(prefixes) = grants.prefixes(&self.namespace) else {
+                let message = format!(
+                    "KafkaCluster '{cluster}' in {} accepts no users of this namespace: add it to \
+                     spec.userNamespaces there",
+                    self.place()
+                );
+                return Some(Verdict::stalled("NotGranted", message));
+            };
+            let name = self.spec.user_name.as_ref().unwrap_or(&self.name);
+            // A name with `=` can be the subject of any certificate.
+            if !has_prefix(name, prefixes) || name.contains('=') {
+                let message = format!(
+                    "the user name '{name}' is outside this namespace's grant in spec.userNamespaces of KafkaCluster \
+                     '{cluster}': use a name that starts with {} and has no '='",
+                    quoted(prefixes)
+                );
+                return Some(Verdict::stalled("NotGranted", message));
+            }
+        }
+        let name = self.principal_name();
+        let is_reserved =
+            ["ANONYMOUS", WILDCARD].contains(&name.as_str()) || grants.super_users.contains(&name);
+        is_reserved.then(|| {
+            let message = format!(
+                "User:{name} is a super user or a reserved principal of KafkaCluster '{cluster}', which no KafkaUser \
+                 can own: use another name, or remove it from spec.authorization.superUsers"
+            );
+            Verdict::stalled("ReservedName", message)
+        })
+    }
+
+    /// The rules that the grant allows, and the verdict on the first that it does not.
+    pub(super) fn granted_rules(&self, grants: &Grants) -> (Vec<&AclRule>, Option<Verdict>) {
+        let rules = self.spec.authorization.as_ref().map_or(&[][..], |authorization| &authorization.acls);
+        if !self.is_foreign() {
+            return (rules.iter().collect(), None);
+        }
+        let prefixes = grants.prefixes(&self.namespace).unwrap_or_default();
+        let is_granted = |rule: &&AclRule| {
+            let is_inside = |name: &str| name != WILDCARD && has_prefix(name, prefixes);
+            rule.resource.kind != AclResourceType::Cluster
+                && rule.resource.name.as_deref().is_some_and(is_inside)
+        };
+        let verdict = rules.iter().position(|rule| !is_granted(&rule)).map(|index| {
+            let message = format!(
+                "spec.authorization.acls[{index}].resource: this namespace's grant in spec.userNamespaces of \
+                 KafkaCluster '{}' allows no cluster rights and no wildcard, only names that start with {}: remove or \
+                 change the rule",
+                self.spec.cluster,
+                quoted(prefixes)
+            );
+            Verdict::stalled("AclNotGranted", message)
+        });
+        let (mut granted, refused): (Vec<&AclRule>, Vec<&AclRule>) = rules.iter().partition(is_granted);
+        // Leaving a denial out must not give the user a right that the spec denies.
+        for denial in refused.iter().filter(|rule| rule.kind == AclRuleType::Deny) {
+            granted
+                .retain(|rule| rule.kind == AclRuleType::Deny || !overlap(&denial.resource, &rule.resource));
+        }
+        (granted, verdict)
+    }
+}
+
+/// Whether some resource matches both patterns.
+fn overlap(one: &AclResource, other: &AclResource) -> bool {
+    let covers = |wide: &AclResource, narrow: &AclResource| {
+        let [name, inner] = [wide, narrow].map(|resource| resource.name.as_deref().unwrap_or_default());
+        match wide.pattern_type {
+            AclPatternType::Literal => name == WILDCARD || name == inner,
+            AclPatternType::Prefix | AclPatternType::Prefixed => inner.starts_with(name),
+        }
+    };
+    one.kind == other.kind && (covers(one, other) || covers(other, one))
+}

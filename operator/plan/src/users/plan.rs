@@ -1,0 +1,232 @@
+//! The plan for one user, from what Kafka and its Secret contain.
+//!
+//! A resource that owns nothing yet changes nothing while it has a problem. An owner's problem blocks only the part
+//! that it concerns, so that a broken Secret cannot keep a withdrawn right in force.
+
+use std::collections::BTreeSet;
+
+use api::{KafkaUserStatus, UserPart};
+use jiff::Timestamp;
+
+use super::account::{self, Account, Changes, ITERATIONS};
+use super::credentials::{Credentials, revoke};
+use super::refused::Serial;
+use super::{ClusterFacts, KafkaUser, Secret};
+use crate::managed::{DRIFT, Grants, News, Verdict};
+
+/// What is observed for one user.
+#[derive(Clone, Copy, Debug)]
+pub struct Facts<'a> {
+    /// The resource's UID.
+    pub uid: &'a str,
+    /// Its cluster.
+    pub cluster: &'a ClusterFacts,
+    /// What its cluster allows.
+    pub grants: &'a Grants,
+    /// Its principal in Kafka.
+    pub account: &'a Account,
+    /// The Secret that has the resource's name.
+    pub secret: Option<&'a Secret>,
+    /// The Secret that the spec takes the password from.
+    pub password_secret: Option<&'a Secret>,
+    /// The names of the Secrets of all clusters in the resource's namespace.
+    pub cluster_secrets: &'a [String],
+    /// The serial numbers that the cluster refuses.
+    pub refused: &'a BTreeSet<Serial>,
+    /// The time.
+    pub now: Timestamp,
+}
+
+/// What to do for one user, in the order of the fields. It is safe to stop after any step.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// The status to write first: what the resource owns from here on.
+    pub claim: KafkaUserStatus,
+    /// The Secret as it must be; `None` if it is not to be touched.
+    pub secret: Option<Secret>,
+    /// The changes in Kafka.
+    pub changes: Changes,
+    /// The verdict once all is done.
+    pub verdict: Verdict,
+    /// An event to publish then.
+    pub news: Option<News>,
+    /// The parts that the resource owns then.
+    remaining: Vec<UserPart>,
+}
+
+impl Plan {
+    /// The status once all is done, given the version of [`Plan::secret`].
+    pub fn record(&self, secret_version: Option<&str>) -> KafkaUserStatus {
+        let mut record = KafkaUserStatus { managed: self.remaining.clone(), ..self.claim.clone() };
+        if let Some(secret) = &self.secret {
+            record.secret_version = secret.password().and(secret_version).map(str::to_owned);
+        }
+        record
+    }
+
+    /// Reduces the plan to what does not depend on the Secret, after the Secret could not be written.
+    pub fn skip_secret(&mut self, verdict: Verdict) {
+        self.verdict = verdict;
+        (self.secret, self.news) = (None, None);
+        self.remaining = self.claim.managed.clone();
+        if self.changes.set_credential.take().is_some() {
+            self.changes.delete_credentials.clear();
+        }
+    }
+}
+
+impl KafkaUser {
+    /// The plan for a resource that the cluster allows and that no other resource blocks.
+    ///
+    /// # Errors
+    /// Why nothing can be done.
+    pub fn plan(&self, facts: &Facts<'_>) -> Result<Plan, Verdict> {
+        let Facts { account, .. } = facts;
+        let name = self.principal_name();
+        if name != self.spec.principal_name(&self.name) {
+            let message = format!(
+                "the resource owns User:{name}, but its spec names another principal: undo the change, or create \
+                 another KafkaUser"
+            );
+            return Err(Verdict::stalled("NotPossible", message));
+        }
+        let owned: BTreeSet<UserPart> = self.status.managed.iter().copied().collect();
+        let declared = account::declared_parts(&self.spec);
+        // A new resource must not inherit rights either, so even the parts that it does not declare count.
+        let mut foreign = &account.parts() - &owned;
+        foreign.retain(|part| !self.is_owner() || declared.contains(part));
+        let adopts = self.spec.adopt && !self.is_foreign();
+        let conflict = (!foreign.is_empty() && !adopts).then(|| self.exists(&foreign));
+        let mut taken = if conflict.is_some() { &declared - &foreign } else { declared };
+
+        let (rules, ungranted) = self.granted_rules(facts.grants);
+        let certificates = self.unexpired_certificates(facts.now);
+        let credentials = match conflict.as_ref().filter(|_| foreign.contains(&UserPart::Credentials)) {
+            Some(conflict) => Err(conflict.clone()),
+            None => self.credentials(facts, certificates.clone()),
+        };
+        let problem = ungranted.or(conflict).or_else(|| credentials.as_ref().err().cloned());
+        if let Some(problem) = problem.as_ref().filter(|_| !self.is_owner()) {
+            return Err(problem.clone());
+        }
+
+        // The parts that cannot be changed at present stay with whoever has them.
+        let mut blocked = BTreeSet::new();
+        blocked.extend(credentials.is_err().then_some(UserPart::Credentials));
+        blocked.extend(account.acls.is_none().then_some(UserPart::Acls));
+        taken.retain(|part| owned.contains(part) || !blocked.contains(part));
+        let managed = &owned | &taken;
+        let Credentials { secret, certificates, has_listener, news } = credentials.unwrap_or(Credentials {
+            secret: None,
+            certificates,
+            has_listener: false,
+            news: None,
+        });
+
+        let mut changes = Changes::default();
+        if managed.contains(&UserPart::Credentials) && !blocked.contains(&UserPart::Credentials) {
+            let wanted = account::mechanism(&self.spec);
+            changes.set_credential =
+                wanted.filter(|wanted| account.credentials.get(wanted) != Some(&ITERATIONS));
+            changes.delete_credentials =
+                account.credentials.keys().copied().filter(|mechanism| Some(*mechanism) != wanted).collect();
+        }
+        if let Some(live) = account.acls.as_ref().filter(|_| managed.contains(&UserPart::Acls)) {
+            changes.change_acls(live, &account::acls(&rules, &name));
+        }
+        if managed.contains(&UserPart::Quotas) {
+            changes.change_quotas(&account.quotas, self.spec.quotas.as_ref());
+        }
+        let problem = problem.or_else(|| {
+            (account.acls.is_none() && !rules.is_empty()).then(|| self.without_authorizer(facts.cluster))
+        });
+        let news = if !foreign.is_empty() && adopts {
+            let note = format!("User:{name} already existed in Kafka and is managed by this resource");
+            Some(News { is_warning: false, reason: "Adopted", note })
+        } else if self.is_ready() && problem.is_none() && changes != Changes::default() {
+            let note =
+                format!("User:{name} was changed directly in Kafka; {}", changes.describe().join(", "));
+            Some(News { is_warning: true, reason: DRIFT, note })
+        } else {
+            news
+        };
+        if let Some(password) = secret.as_ref().and_then(Secret::password) {
+            let is_applied = |live: &Secret| {
+                self.status.secret_version.as_ref() == Some(&live.version)
+                    && live.password() == Some(password)
+            };
+            if !facts.secret.is_some_and(is_applied) {
+                changes.set_credential = account::mechanism(&self.spec);
+            }
+        }
+
+        let has_secret =
+            secret.is_some() || blocked.contains(&UserPart::Credentials) && self.status.secret.is_some();
+        let verdict = problem.unwrap_or_else(|| match account::mechanism(&self.spec) {
+            Some(mechanism) if !has_listener => Verdict::ready(format!(
+                "the user matches its spec, but no listener of KafkaCluster '{}' accepts {mechanism}, so the Secret \
+                 has no address",
+                self.spec.cluster
+            )),
+            _ => Verdict::ready("the user matches its spec"),
+        });
+        Ok(Plan {
+            claim: KafkaUserStatus {
+                username: Some(name),
+                managed: managed.iter().copied().collect(),
+                secret: has_secret.then(|| self.name.clone()),
+                certificates,
+                ..self.status.clone()
+            },
+            secret,
+            changes,
+            verdict,
+            news,
+            remaining: (&taken | &(&owned & &blocked)).into_iter().collect(),
+        })
+    }
+
+    /// The status once the resource's parts are deleted in Kafka, except for those in `remaining`. Its certificates
+    /// are still to be refused.
+    pub fn revoked(&self, remaining: Vec<UserPart>, now: Timestamp) -> KafkaUserStatus {
+        let mut certificates = self.unexpired_certificates(now);
+        revoke(&mut certificates);
+        KafkaUserStatus { managed: remaining, secret_version: None, certificates, ..self.status.clone() }
+    }
+
+    /// The verdict on a user whose ACLs the brokers do not accept.
+    pub fn without_authorizer(&self, cluster: &ClusterFacts) -> Verdict {
+        let name = &self.spec.cluster;
+        if cluster.has_authorization {
+            let message =
+                format!("waiting for the nodes of KafkaCluster '{name}' to restart with authorization");
+            return Verdict::waits("AuthorizationPending", message);
+        }
+        let message = format!(
+            "the user's ACLs are not stored, because KafkaCluster '{name}' allows every request: set \
+             spec.authorization there, at first with enforce: false, or remove spec.authorization here"
+        );
+        Verdict::stalled("AuthorizationDisabled", message)
+    }
+
+    fn exists(&self, parts: &BTreeSet<UserPart>) -> Verdict {
+        let words = parts.iter().map(|part| match part {
+            UserPart::Credentials => "credentials",
+            UserPart::Acls => "ACLs",
+            UserPart::Quotas => "quotas",
+        });
+        let advice = match self.is_foreign() {
+            true => {
+                "spec.adopt works only in the cluster's own namespace, so use another name, or have an \
+                     administrator delete them"
+            }
+            false => "set spec.adopt to true to take them over, or use another name",
+        };
+        let message = format!(
+            "Kafka has {} for User:{} that this resource did not create: {advice}",
+            words.collect::<Vec<_>>().join(" and "),
+            self.principal_name()
+        );
+        Verdict::stalled("UserExists", message)
+    }
+}

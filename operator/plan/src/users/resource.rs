@@ -1,0 +1,101 @@
+//! Which `KafkaUser` owns a principal, what to do about a resource before any request to Kafka, and its status.
+
+use api::{Condition, KafkaUserSpec, KafkaUserStatus};
+
+use crate::managed::{Approach, Cluster, Managed, ManagedSpec, ManagedStatus, Verdict};
+
+/// The finalizer of a resource that owns a principal.
+pub const FINALIZER: &str = "ottla.dev/user";
+
+/// On a `KafkaUser`: a new value requests a new password or certificate. On its Secret: the last value.
+pub const RENEW_CREDENTIALS: &str = "ottla.dev/renew-credentials";
+
+/// A `KafkaUser` resource.
+pub type KafkaUser = Managed<KafkaUserSpec, KafkaUserStatus>;
+
+impl ManagedSpec for KafkaUserSpec {
+    fn cluster(&self) -> &str {
+        &self.cluster
+    }
+
+    fn cluster_namespace(&self) -> Option<&str> {
+        self.cluster_namespace.as_deref()
+    }
+}
+
+impl ManagedStatus for KafkaUserStatus {
+    fn observed_generation(&self) -> i64 {
+        self.observed_generation
+    }
+
+    fn conditions(&self) -> &[Condition] {
+        &self.conditions
+    }
+}
+
+impl KafkaUser {
+    /// The principal, without `User:`. The CRD keeps the spec from naming another one than the status.
+    pub fn principal_name(&self) -> String {
+        self.status.username.clone().unwrap_or_else(|| self.spec.principal_name(&self.name))
+    }
+
+    /// Whether the resource owns its principal.
+    pub fn is_owner(&self) -> bool {
+        self.status.username.is_some() && (self.has_finalizer || !self.is_deleting)
+    }
+
+    /// Of several resources for one principal, the smallest comes first.
+    pub fn precedence(&self) -> (bool, bool, i64, &str, &str) {
+        (!self.is_owner(), self.is_foreign(), self.created_at, &self.namespace, &self.name)
+    }
+
+    /// The first step. `rivals` are the cluster's other resources for the same principal; only an owner blocks.
+    /// A resource that is denied yields to any other owner.
+    pub fn approach(&self, cluster: Cluster, denial: Option<Verdict>, rivals: &[&KafkaUser]) -> Approach {
+        let owners = rivals
+            .iter()
+            .filter(|rival| rival.is_owner() && (denial.is_some() || rival.precedence() < self.precedence()));
+        let owner = owners.min_by_key(|rival| rival.precedence());
+        let must_delete = self.is_owner() && owner.is_none();
+        let name = &self.spec.cluster;
+        if self.is_deleting {
+            return match cluster {
+                _ if !self.has_finalizer => Approach::Leave,
+                _ if !must_delete => Approach::Release("it owns no principal".to_owned()),
+                Cluster::Unknown => Approach::Leave,
+                Cluster::Missing => Approach::Release(format!("there is no KafkaCluster '{name}'")),
+                Cluster::Deleting => Approach::Release(format!("KafkaCluster '{name}' is being deleted")),
+                Cluster::Reachable => Approach::Delete,
+                Cluster::Unreachable => Approach::Say(Verdict::waits(
+                    "ClusterNotReady",
+                    format!("the user is deleted once the brokers of KafkaCluster '{name}' respond"),
+                )),
+            };
+        }
+        match (denial, owner) {
+            (Some(_), _) if must_delete && cluster == Cluster::Reachable => Approach::Delete,
+            (Some(denial), _) => Approach::Say(denial),
+            (None, Some(owner)) => Approach::Say(self.taken_by(owner)),
+            (None, None) => self.approach_cluster(cluster),
+        }
+    }
+
+    /// The verdict on a resource whose principal `owner` owns.
+    pub fn taken_by(&self, owner: &KafkaUser) -> Verdict {
+        let message = format!(
+            "KafkaUser '{}' already owns the principal User:{}: delete one of the two, or set another spec.userName",
+            self.name_of(owner),
+            self.principal_name()
+        );
+        Verdict::stalled("UserTaken", message)
+    }
+
+    /// The status that reports `verdict`, with the other fields of `record`. `now` is in RFC 3339.
+    pub fn status(&self, verdict: &Verdict, record: Option<&KafkaUserStatus>, now: &str) -> KafkaUserStatus {
+        KafkaUserStatus {
+            observed_generation: self.generation,
+            conditions: verdict.conditions(&self.status.conditions, self.generation, now),
+            ..record.unwrap_or(&self.status).clone()
+        }
+    }
+}

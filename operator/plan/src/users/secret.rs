@@ -1,0 +1,209 @@
+//! A user's Secret: its keys, the client's configuration, and the requests that write it.
+
+use std::collections::BTreeMap;
+use std::fmt::{self, Write};
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use serde_json::{Map, Value, json};
+
+use super::{KafkaUser, RENEW_CREDENTIALS};
+
+pub(crate) const USERNAME: &str = "username";
+pub(crate) const PASSWORD: &str = "password";
+pub(super) const JAAS_CONFIG: &str = "sasl.jaas.config";
+pub(super) const SASL_MECHANISM: &str = "sasl.mechanism";
+pub(super) const SECURITY_PROTOCOL: &str = "security.protocol";
+pub(super) const BOOTSTRAP_SERVERS: &str = "bootstrap.servers";
+pub(crate) const USER_CERTIFICATE: &str = "user.crt";
+pub(crate) const USER_KEY: &str = "user.key";
+pub(super) const USER_STORE: &str = "user.p12";
+pub(super) const USER_STORE_PASSWORD: &str = "user.password";
+pub(super) use crate::security_names::{CA_CERTIFICATE, CA_STORE, CA_STORE_PASSWORD};
+/// The key of the complete configuration for Kafka's Java client and tools, and for `ottla`.
+pub const CLIENT_PROPERTIES: &str = "client.properties";
+
+/// Strimzi's annotation that requests a new certificate. The operator removes it.
+pub(super) const FORCE_RENEW: &str = "strimzi.io/force-renew";
+pub(crate) const MANAGED_BY: (&str, &str) = ("app.kubernetes.io/managed-by", "ottla-operator");
+/// The annotations that list the keys taken from `spec.template`, so that they can be removed again.
+const TEMPLATE_LABELS: &str = "ottla.dev/template-labels";
+const TEMPLATE_ANNOTATIONS: &str = "ottla.dev/template-annotations";
+
+/// A Secret. Its `Debug` shows no values.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Secret {
+    /// Its `metadata.resourceVersion`.
+    pub version: String,
+    /// Its `type`; empty stands for `Opaque`.
+    pub kind: String,
+    /// The UIDs of its owners.
+    pub owners: Vec<String>,
+    /// Its labels.
+    pub labels: BTreeMap<String, String>,
+    /// Its annotations.
+    pub annotations: BTreeMap<String, String>,
+    /// Its decoded values.
+    pub data: BTreeMap<String, Vec<u8>>,
+}
+
+impl fmt::Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Secret").field("keys", &self.data.keys()).finish_non_exhaustive()
+    }
+}
+
+impl Secret {
+    /// The keys that the operator writes. It leaves other keys alone.
+    pub const KEYS: [&str; 14] = [
+        USERNAME,
+        PASSWORD,
+        JAAS_CONFIG,
+        SASL_MECHANISM,
+        SECURITY_PROTOCOL,
+        BOOTSTRAP_SERVERS,
+        USER_CERTIFICATE,
+        USER_KEY,
+        USER_STORE,
+        USER_STORE_PASSWORD,
+        CA_CERTIFICATE,
+        CA_STORE,
+        CA_STORE_PASSWORD,
+        CLIENT_PROPERTIES,
+    ];
+
+    /// Reads an object of the API server or of a manifest.
+    pub fn from_json(object: &Value) -> Self {
+        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+        let strings = |value: &Value| -> BTreeMap<String, String> {
+            let entries = value.as_object().into_iter().flatten();
+            entries.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect()
+        };
+        let decode = |(key, value): (String, String)| {
+            Some((key, BASE64_STANDARD.decode(value.replace(['\r', '\n'], "")).ok()?))
+        };
+        let encoded = strings(&object["data"]).into_iter().filter_map(decode);
+        let plain = strings(&object["stringData"]).into_iter().map(|(key, value)| (key, value.into_bytes()));
+        let metadata = &object["metadata"];
+        let owners = metadata["ownerReferences"].as_array().into_iter().flatten();
+        Self {
+            version: text(&metadata["resourceVersion"]),
+            kind: text(&object["type"]),
+            owners: owners.map(|owner| text(&owner["uid"])).collect(),
+            labels: strings(&metadata["labels"]),
+            annotations: strings(&metadata["annotations"]),
+            data: encoded.chain(plain).collect(),
+        }
+    }
+
+    /// The password of a SCRAM user.
+    pub fn password(&self) -> Option<&str> {
+        self.text(PASSWORD)
+    }
+
+    /// A value that is UTF-8 and not empty.
+    pub(crate) fn text(&self, key: &str) -> Option<&str> {
+        std::str::from_utf8(self.data.get(key)?).ok().filter(|text| !text.is_empty())
+    }
+
+    pub(super) fn set(&mut self, key: &str, value: impl Into<Vec<u8>>) {
+        self.data.insert(key.to_owned(), value.into());
+    }
+
+    /// What the Secret of `user` starts from: the user's metadata, and of `live` what other clients have added.
+    pub(super) fn blank(user: &KafkaUser, live: Option<&Secret>) -> Self {
+        let mut secret = live.cloned().unwrap_or_default();
+        secret.data.retain(|key, _| !Self::KEYS.contains(&key.as_str()));
+        let mut listed = |name: &str| secret.annotations.remove(name).unwrap_or_default();
+        let (labels, annotations) = (listed(TEMPLATE_LABELS), listed(TEMPLATE_ANNOTATIONS));
+        secret.labels.retain(|key, _| labels.split(',').all(|old| old != key));
+        secret
+            .annotations
+            .retain(|key, _| key != FORCE_RENEW && annotations.split(',').all(|old| old != key));
+        if let Some(template) = user.spec.secret_metadata() {
+            secret.labels.extend(template.labels.clone());
+            secret.annotations.extend(template.annotations.clone());
+            for (name, entries) in
+                [(TEMPLATE_LABELS, &template.labels), (TEMPLATE_ANNOTATIONS, &template.annotations)]
+            {
+                if !entries.is_empty() {
+                    secret
+                        .annotations
+                        .insert(name.to_owned(), entries.keys().cloned().collect::<Vec<_>>().join(","));
+                }
+            }
+        }
+        secret.labels.insert(MANAGED_BY.0.to_owned(), MANAGED_BY.1.to_owned());
+        secret.annotations.extend(user.request.clone().map(|value| (RENEW_CREDENTIALS.to_owned(), value)));
+        secret
+    }
+
+    /// The object to create for `user`, which has this UID.
+    pub fn to_object(&self, user: &KafkaUser, uid: &str) -> Value {
+        let owner = json!({
+            "apiVersion": api::API_VERSION, "kind": "KafkaUser", "name": user.name, "uid": uid, "controller": true,
+        });
+        json!({
+            "apiVersion": "v1",
+            "kind": "Secret",
+            "type": "Opaque",
+            "metadata": {
+                "name": user.name,
+                "namespace": user.namespace,
+                "labels": self.labels,
+                "annotations": self.annotations,
+                "ownerReferences": [owner],
+            },
+            "data": self.encoded(),
+        })
+    }
+
+    /// The merge patch that turns `live` into this Secret, and fails on any other version.
+    pub fn to_patch(&self, live: &Secret) -> Value {
+        let difference = |before: &BTreeMap<String, String>, after: &BTreeMap<String, String>| {
+            let changed = before.keys().chain(after.keys()).filter(|key| before.get(*key) != after.get(*key));
+            changed.map(|key| (key.clone(), json!(after.get(key)))).collect::<Map<_, _>>()
+        };
+        json!({
+            "metadata": {
+                "resourceVersion": live.version,
+                "labels": difference(&live.labels, &self.labels),
+                "annotations": difference(&live.annotations, &self.annotations),
+            },
+            "data": difference(&live.encoded(), &self.encoded()),
+        })
+    }
+
+    fn encoded(&self) -> BTreeMap<String, String> {
+        self.data.iter().map(|(key, value)| (key.clone(), BASE64_STANDARD.encode(value))).collect()
+    }
+}
+
+/// The value of `sasl.jaas.config` for a SCRAM mechanism or PLAIN.
+pub(super) fn jaas_config(mechanism: &str, name: &str, password: &str) -> String {
+    let module = if mechanism == "PLAIN" { "plain.PlainLoginModule" } else { "scram.ScramLoginModule" };
+    let [name, password] = [name, password].map(security::jaas::quote);
+    format!("org.apache.kafka.common.security.{module} required username={name} password={password};")
+}
+
+/// A properties file. It is ASCII, so that it reads the same as ISO 8859-1 and as UTF-8.
+pub(super) fn properties(entries: &[(&str, &str)]) -> String {
+    let mut text = String::new();
+    for (key, value) in entries {
+        text.extend([*key, "="]);
+        for (index, unit) in value.encode_utf16().enumerate() {
+            match u8::try_from(unit) {
+                Ok(b'\\') => text.push_str("\\\\"),
+                Ok(b'\n') => text.push_str("\\n"),
+                Ok(b' ') if index == 0 => text.push_str("\\ "),
+                Ok(byte @ b' '..=b'~') => text.push(byte.into()),
+                _ => {
+                    // Writing to a string cannot fail.
+                    let _ = write!(text, "\\u{unit:04x}");
+                }
+            }
+        }
+        text.push('\n');
+    }
+    text
+}

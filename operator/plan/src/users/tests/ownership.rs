@@ -1,0 +1,238 @@
+use api::UserPart;
+use security::quota::QuotaKind;
+use security::scram::ScramMechanism;
+
+use super::*;
+use crate::managed::{Approach, Cluster};
+
+fn approach(user: &KafkaUser, cluster: Cluster, grants: &Grants, rivals: &[&KafkaUser]) -> &'static str {
+    match user.approach(cluster, user.denial(grants), rivals) {
+        Approach::Leave => "leave",
+        Approach::Say(verdict) => verdict.reason,
+        Approach::Reconcile => "reconcile",
+        Approach::Delete => "delete",
+        Approach::Release(_) => "release",
+    }
+}
+
+/// What a user that was made by hand may have, one part each.
+fn made_by_hand() -> [Account; 3] {
+    let empty = Account { acls: Some(BTreeSet::new()), ..Account::default() };
+    [
+        Account { credentials: [(ScramMechanism::Sha256, 4096)].into(), ..empty.clone() },
+        World::ready(&acls("{resource: {type: cluster}, operations: [All]}")).account,
+        Account { quotas: [(QuotaKind::Fetch, 5.0)].into(), ..empty },
+    ]
+}
+
+#[test]
+fn a_secret_that_the_resource_does_not_own_is_never_written() {
+    for spec in [SCRAM, TLS] {
+        for owners in [vec![], vec!["an earlier resource".to_owned()]] {
+            let mut world = World::new(user("kafka", "app", spec));
+            world.secrets.insert("app".to_owned(), Secret { owners, ..secret_with("password", "theirs") });
+            assert_eq!(world.plan().unwrap_err().reason, "SecretExists");
+        }
+        // Not even before the cluster has created them.
+        for name in ["demo-clients-ca", "demo-cluster-ca-cert", "demo-identity", "demo-scram-tls", "own"] {
+            assert_eq!(World::new(user("kafka", name, spec)).reconcile().0, "SecretExists", "{name}");
+        }
+        let mut world = World::ready(spec);
+        world.edit_secret(|secret| secret.owners.clear());
+        let plan = world.plan().unwrap();
+        assert_eq!(
+            (plan.verdict.reason, plan.secret, plan.changes),
+            ("SecretExists", None, Changes::default())
+        );
+    }
+}
+
+#[test]
+fn no_user_takes_the_name_of_a_super_user() {
+    let grants = World::ready("").grants;
+    for (namespace, name, spec, is_reserved) in [
+        ("kafka", "admin", SCRAM, true),
+        ("kafka", "other", "userName: admin", true),
+        ("kafka", "root", TLS, true),
+        ("kafka", "other", "userName: CN=root", true),
+        ("kafka", "other", "userName: ANONYMOUS", true),
+        ("kafka", "other", "userName: '*'", true),
+        ("shop", "shop.admin", SCRAM, true),
+        ("kafka", "root", SCRAM, false),
+        ("kafka", "admin", TLS, false),
+    ] {
+        let reason = user(namespace, name, spec).denial(&grants).map(|verdict| verdict.reason);
+        assert_eq!(reason, is_reserved.then_some("ReservedName"), "{name} {spec}");
+    }
+}
+
+#[test]
+fn a_user_that_was_made_by_hand_is_neither_changed_nor_deleted() {
+    for account in made_by_hand() {
+        for (namespace, spec) in
+            [("kafka", SCRAM), ("kafka", "quotas: {}"), ("shop", "adopt: true, quotas: {}")]
+        {
+            let mut world =
+                World { account: account.clone(), ..World::new(user(namespace, "shop.app", spec)) };
+            // Whoever creates a resource can give it the finalizer, but not a status.
+            world.user.has_finalizer = true;
+            assert_eq!(world.plan().unwrap_err().reason, "UserExists");
+            world.user.is_deleting = true;
+            assert_eq!(approach(&world.user, Cluster::Reachable, &world.grants, &[]), "release");
+        }
+    }
+}
+
+#[test]
+fn adoption_takes_over_only_the_declared_parts() {
+    let [credentials, rights, quotas] = made_by_hand();
+    let account = Account { acls: rights.acls, quotas: quotas.quotas, ..credentials };
+    let spec = format!("adopt: true, {}", acls("{resource: {type: topic, name: a}, operations: [Read]}"));
+    let mut world = World { account: account.clone(), ..World::new(user("kafka", "app", &spec)) };
+    assert_eq!(world.reconcile(), ("Ready", Some("Adopted")));
+    assert_eq!(world.acls(), ["ALLOW User:app from * to READ TOPIC:LITERAL:a"]);
+    assert_eq!((&world.account.credentials, &world.account.quotas), (&account.credentials, &account.quotas));
+    assert_eq!(world.user.status.managed, [UserPart::Acls]);
+    world.assert_settled();
+
+    world.change(&format!("{SCRAM}, {}", acls("")));
+    assert_eq!(world.reconcile().0, "UserExists");
+    assert!(
+        world.acls().is_empty()
+            && world.secrets.is_empty()
+            && world.account.credentials == account.credentials
+    );
+    world.user.spec.adopt = true;
+    assert_eq!(world.reconcile(), ("Ready", Some("Adopted")));
+    assert_eq!(world.account.credentials, [(ScramMechanism::Sha512, ITERATIONS)].into());
+}
+
+#[test]
+fn a_creation_that_was_interrupted_continues() {
+    let spec = format!(
+        "{SCRAM}, quotas: {{producerByteRate: 1}}, {}",
+        acls("{resource: {type: cluster}, operations: [Describe]}")
+    );
+    for steps in 1..=4 {
+        let mut world = World::new(user("kafka", "app", &spec));
+        world.reconcile_steps(steps);
+        assert_eq!(world.reconcile().0, "Ready");
+        assert_eq!((world.password.clone(), world.acls().len()), (Some(world.text("password")), 1));
+        world.assert_settled();
+    }
+}
+
+#[test]
+fn one_resource_owns_a_principal() {
+    let World { user: owner, grants, .. } = World::ready(SCRAM);
+    let older = KafkaUser { created_at: -1, ..user("kafka", "other", "userName: app, adopt: true") };
+    let approach = |user, rivals: &[&KafkaUser]| approach(user, Cluster::Reachable, &grants, rivals);
+    assert_eq!((approach(&owner, &[&older]), approach(&older, &[&owner])), ("reconcile", "UserTaken"));
+    let deleting = KafkaUser { is_deleting: true, ..owner.clone() };
+    assert_eq!((approach(&deleting, &[&older]), approach(&older, &[&deleting])), ("delete", "UserTaken"));
+    let deleted = KafkaUser { has_finalizer: false, ..deleting.clone() };
+    assert_eq!((approach(&deleted, &[&older]), approach(&older, &[&deleted])), ("leave", "reconcile"));
+    let first = KafkaUser { created_at: -1, ..owner.clone() };
+    assert_eq!(approach(&deleting, &[&first]), "release", "of two owners only the first deletes");
+}
+
+#[test]
+fn deletion_in_every_state_of_the_cluster() {
+    let World { user, grants, .. } = World::ready(SCRAM);
+    let user = KafkaUser { is_deleting: true, ..user };
+    for (cluster, expected) in [
+        (Cluster::Unknown, "leave"),
+        (Cluster::Missing, "release"),
+        (Cluster::Deleting, "release"),
+        (Cluster::Unreachable, "ClusterNotReady"),
+        (Cluster::Reachable, "delete"),
+    ] {
+        assert_eq!(approach(&user, cluster, &grants, &[]), expected);
+    }
+}
+
+#[test]
+fn revoking_a_grant_deletes_its_users() {
+    let mut world = World::new(user("shop", "shop.app", SCRAM));
+    assert_eq!(approach(&world.user, Cluster::Reachable, &Grants::default(), &[]), "NotGranted");
+    world.reconcile();
+    let (mut narrowed, mut promoted) = (world.grants.clone(), world.grants.clone());
+    narrowed.user_namespaces[0].prefixes.remove(0);
+    promoted.super_users.push("shop.app".to_owned());
+    for grants in [Grants::default(), narrowed, promoted] {
+        for is_deleting in [false, true] {
+            let user = KafkaUser { is_deleting, ..world.user.clone() };
+            assert_eq!(approach(&user, Cluster::Reachable, &grants, &[]), "delete");
+        }
+    }
+    assert_eq!(approach(&world.user, Cluster::Unreachable, &Grants::default(), &[]), "NotGranted");
+}
+
+#[test]
+fn a_status_outside_the_clusters_namespace_counts_only_as_the_operator_sealed_it() {
+    let new_key = || SealKey::from_secret(&Secret::from_json(&SealKey::new_secret("demo").unwrap())).unwrap();
+    let (key, mut world) = (new_key(), World::new(user("shop", "shop.app", TLS)));
+    assert!(!world.user.needs_seal() && !World::ready(TLS).user.needs_seal());
+    world.reconcile();
+    assert!(world.user.needs_seal() && !key.verifies(UID, &world.user.status));
+    key.seal(UID, &mut world.user.status);
+    let status = &world.user.status;
+    assert!(
+        key.verifies(UID, status)
+            && !key.verifies("another resource", status)
+            && !new_key().verifies(UID, status)
+    );
+    let edits: [fn(&mut KafkaUserStatus); 3] = [
+        |status| status.username = Some("billing".to_owned()),
+        |status| status.managed.push(UserPart::Quotas),
+        |status| status.certificates[0].serial_number = "1".to_owned(),
+    ];
+    for edit in edits {
+        let mut edited = status.clone();
+        edit(&mut edited);
+        assert!(!key.verifies(UID, &edited));
+    }
+}
+
+#[test]
+fn a_stored_seal_stays_valid() {
+    let key = SealKey::from_secret(&secret_with("key", "0123456789abcdef0123456789abcdef")).unwrap();
+    let status = "{username: a, managed: [acls], certificates: [{serialNumber: '1f', notAfter: '2027-01-01T00:00:00Z'}], \
+                  seal: 'D3UqOIa4UGwr2vLOAXzEpPZ6/SbT1nwqhwshNGpA6Sg='}";
+    assert!(key.verifies(UID, &serde_yaml::from_str(status).unwrap()));
+}
+
+#[test]
+fn a_status_from_before_a_revocation_does_not_verify() {
+    let (mut secret, mut world) = (secret_with("key", "key"), World::new(user("shop", "shop.app", SCRAM)));
+    world.reconcile();
+    let mut saved = Vec::new();
+    for _ in 0..2 {
+        let key = SealKey::from_secret(&secret).unwrap();
+        key.seal(UID, &mut world.user.status);
+        assert!(key.verifies(UID, &world.user.status));
+        saved.push(world.user.status.clone());
+        secret.data.extend(Secret::from_json(&key.invalidation(&[UID])).data);
+        let key = SealKey::from_secret(&secret).unwrap();
+        assert!(saved.iter().all(|status| !key.verifies(UID, status)));
+    }
+}
+
+#[test]
+fn an_older_status_outranks_no_owner_that_has_a_better_right() {
+    let owner = |namespace: &str, created_at| {
+        let mut world = World::new(KafkaUser { created_at, ..user(namespace, "shop.app", SCRAM) });
+        world.reconcile();
+        world.user
+    };
+    let (restored, grants) = (owner("shop", 0), World::ready("").grants);
+    for is_deleting in [false, true] {
+        let denied = KafkaUser { is_deleting, ..restored.clone() };
+        let expected = if is_deleting { "release" } else { "NotGranted" };
+        assert_eq!(
+            approach(&denied, Cluster::Reachable, &Grants::default(), &[&owner("other", 1)]),
+            expected
+        );
+    }
+    assert_eq!(approach(&restored, Cluster::Reachable, &grants, &[&owner("kafka", 1)]), "UserTaken");
+}

@@ -1,0 +1,73 @@
+//! `KafkaMirrorLink`, as a kind of the shared controller.
+//!
+//! A link is reconciled whatever the state of its clusters: a failover needs no source, and a revocation no target.
+
+mod objects;
+mod reports;
+mod sides;
+mod update;
+
+use std::time::Duration;
+
+use api::kafka_mirror_link::{KafkaMirrorLinkSpec, KafkaMirrorLinkStatus};
+use env::Env;
+use plan::links::KafkaMirrorLink;
+use plan::managed::Verdict;
+
+use crate::clusters::Cluster;
+use crate::context::Context;
+use crate::managed::{self, Item, Kind, Outcomes, concurrently};
+use crate::metrics::Metrics;
+
+/// No watch reports a link's lag, its Secrets or its source's grants.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+
+type Resource = managed::Resource<Links>;
+type Report = managed::Report<Links>;
+
+/// The kind `KafkaMirrorLink`.
+#[derive(Clone, Debug)]
+pub(crate) struct Links;
+
+impl Kind for Links {
+    type Spec = KafkaMirrorLinkSpec;
+    type Status = KafkaMirrorLinkStatus;
+    type Observed = KafkaMirrorLinkStatus;
+
+    const NAME: &str = "KafkaMirrorLink";
+    const PLURAL: &str = "kafkamirrorlinks";
+    const FINALIZER: &str = plan::links::FINALIZER;
+    const REQUEST_ANNOTATION: Option<&str> = Some(plan::links::APPROVE_RECOPY);
+
+    /// Links are no rivals: the target decides which one may write to a topic.
+    fn claim(link: &KafkaMirrorLink) -> String {
+        link.id()
+    }
+
+    /// The plan has made the whole status.
+    fn status(
+        link: &KafkaMirrorLink,
+        _verdict: &Verdict,
+        status: Option<&KafkaMirrorLinkStatus>,
+        _now: &str,
+    ) -> KafkaMirrorLinkStatus {
+        status.unwrap_or(&link.status).clone()
+    }
+
+    fn count(metrics: &Metrics, state: &'static str, count: i64) {
+        metrics.links(state, count);
+    }
+
+    fn interval(_count: usize) -> Duration {
+        POLL_INTERVAL
+    }
+
+    async fn act<E: Env>(
+        context: &Context<E>,
+        _target: Option<&Cluster<E>>,
+        _is_complete: bool,
+        items: Vec<Item<Self>>,
+    ) -> Outcomes<Self> {
+        concurrently(items.into_iter().map(|item| update::reconcile(context, item.resource)).collect()).await
+    }
+}

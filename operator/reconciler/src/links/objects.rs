@@ -1,0 +1,146 @@
+//! Reads and writes the Kubernetes objects of a link.
+
+use api::kafka_mirror_link::Side;
+use env::Env;
+use kube::Api;
+use kube::api::{ApiResource, DeleteParams, DynamicObject, ListParams, Preconditions};
+use plan::Kind;
+use plan::links::{Files, LINK, LINK_UID, WorkerObjects};
+use plan::managed::Verdict;
+use serde_json::Value;
+
+use super::Resource;
+use crate::apply::{enforce, objects, to_value};
+use crate::clusters::Key;
+use crate::context::Context;
+use crate::managed::visible;
+use crate::resources::{of_kind, own};
+
+pub(super) fn kafka_users() -> ApiResource {
+    own("KafkaUser", "kafkausers")
+}
+
+pub(super) async fn get(api: &Api<DynamicObject>, name: &str) -> kube::Result<Option<Value>> {
+    api.get_opt(name).await?.as_ref().map(to_value).transpose()
+}
+
+/// Deletes exactly this object, unless it is being deleted already.
+pub(super) async fn delete(api: &Api<DynamicObject>, object: &Value) -> kube::Result<()> {
+    let field = |name: &str| object["metadata"][name].as_str().map(str::to_owned);
+    if field("deletionTimestamp").is_some() {
+        return Ok(());
+    }
+    let params =
+        DeleteParams::background().preconditions(Preconditions { uid: field("uid"), resource_version: None });
+    match api.delete(&field("name").unwrap_or_default(), &params).await {
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
+        deleted => deleted.map(drop),
+    }
+}
+
+/// The workers' objects as they are.
+pub(super) async fn observe<E: Env>(
+    context: &Context<E>,
+    resource: &Resource,
+) -> kube::Result<WorkerObjects> {
+    let name = resource.object.workers_name();
+    let [secrets, policies, deployments, pods] =
+        [Kind::Secret, Kind::NetworkPolicy, Kind::Deployment, Kind::Pod]
+            .map(|kind| objects(context, &resource.key.namespace, &of_kind(kind)));
+    // The API server's cache is recent enough for pods.
+    let labelled = ListParams::default().labels(&format!("{LINK}={}", resource.key.name)).match_any();
+    let (secret, network_policy, deployment, pods) = futures::try_join!(
+        get(&secrets, &name),
+        get(&policies, &name),
+        get(&deployments, &name),
+        pods.list(&labelled)
+    )?;
+    let pods = pods.items.iter().map(to_value).collect::<kube::Result<_>>()?;
+    Ok(WorkerObjects { secret, network_policy, deployment, pods })
+}
+
+/// Writes the workers' objects in order. Returns the Deployment.
+pub(super) async fn run_workers<E: Env>(
+    context: &Context<E>,
+    resource: &Resource,
+    wanted: &[(Kind, Value)],
+    live: &WorkerObjects,
+) -> kube::Result<Option<Value>> {
+    let mut deployment = None;
+    for (kind, object) in wanted {
+        let api = objects(context, &resource.key.namespace, &of_kind(*kind));
+        let written = enforce(&api, object, live.get(*kind)).await?;
+        if *kind == Kind::Deployment {
+            deployment = Some(written);
+        }
+    }
+    Ok(deployment)
+}
+
+/// Deletes the workers, and the credentials that they had.
+pub(super) async fn stop_workers<E: Env>(
+    context: &Context<E>,
+    resource: &Resource,
+    live: &WorkerObjects,
+) -> kube::Result<()> {
+    let api = |kind| objects(context, &resource.key.namespace, &of_kind(kind));
+    if let Some(deployment) = live.own(Kind::Deployment, &resource.uid) {
+        delete(&api(Kind::Deployment), deployment).await?;
+        tracing::info!(%resource, "stopped the workers of a link");
+    }
+    if let Some(secret) = live.own(Kind::Secret, &resource.uid) {
+        let emptied = resource.object.workers_secret(&resource.uid, &Files::new());
+        enforce(&api(Kind::Secret), &emptied, Some(secret)).await?;
+    }
+    Ok(())
+}
+
+/// Deletes the link's users in all namespaces, except those of the `kept` sides. Returns the clusters of the deleted
+/// users that still exist and are not stalled.
+pub(super) async fn delete_users<E: Env>(
+    context: &Context<E>,
+    resource: &Resource,
+    kept: &[Side],
+) -> kube::Result<Vec<Key>> {
+    let link = &resource.object;
+    let labelled = ListParams::default().labels(&format!("{LINK_UID}={}", resource.uid));
+    let mut clusters = Vec::new();
+    for api in context.watched::<DynamicObject>(&kafka_users()) {
+        let users = match api.list(&labelled).await {
+            // Without the CRD there are no users.
+            Err(kube::Error::Api(status)) if status.code == 404 => None,
+            listed => visible(listed.map(Some))?,
+        };
+        for user in users.into_iter().flatten() {
+            let namespace = user.metadata.namespace.clone().unwrap_or_default();
+            let is_named = |side: &Side| user.metadata.name == Some(link.user_name(&resource.uid, *side));
+            let Some(side) = Side::BOTH.into_iter().find(is_named) else { continue };
+            if kept.contains(&side) && link.cluster_of(side).is_some_and(|(wanted, _)| wanted == namespace) {
+                continue;
+            }
+            let user = to_value(&user)?;
+            delete(&objects(context, &namespace, &kafka_users()), &user).await?;
+            let mut conditions = user["status"]["conditions"].as_array().into_iter().flatten();
+            if conditions.all(|condition| condition["type"] != "Stalled") {
+                clusters.push(Key {
+                    namespace,
+                    name: user["spec"]["cluster"].as_str().unwrap_or_default().to_owned(),
+                });
+            }
+        }
+    }
+    Ok(clusters)
+}
+
+/// The verdict on a request to the API server that failed.
+pub(super) fn failed(error: &kube::Error) -> Verdict {
+    match error {
+        kube::Error::Api(status) if matches!(status.code, 400 | 403 | 413 | 422) => Verdict::stalled(
+            "ApiServerRefuses",
+            format!("the API server refuses a request for this link: {}", status.message),
+        ),
+        _ => {
+            Verdict::waits("ApiServerFails", format!("a request to the API server failed; retrying: {error}"))
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! Provides what the workers need to connect to one side of a link, and takes it away again.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use api::KafkaUserSpec;
+use api::kafka_mirror_link::Side;
+use env::Env;
+use plan::Kind;
+use plan::links::{Connection, Stored, UserStep};
+use plan::managed::Verdict;
+use plan::users::Secret;
+use serde_json::Value;
+
+use super::Resource;
+use super::objects::{delete, get, kafka_users};
+use crate::apply::{enforce, objects};
+use crate::clusters::{Cluster, Key};
+use crate::context::Context;
+use crate::managed::visible;
+use crate::resources::of_kind;
+
+/// One side of a link, as far as it can be used.
+pub(super) struct Prepared {
+    /// How the workers connect, or why they may not.
+    pub(super) connection: Result<Connection, Verdict>,
+    /// Why the brokers may still refuse them.
+    pub(super) pending: Option<Verdict>,
+}
+
+impl From<Result<Connection, Verdict>> for Prepared {
+    fn from(connection: Result<Connection, Verdict>) -> Self {
+        Self { connection, pending: None }
+    }
+}
+
+/// The `KafkaCluster` of a side, if it has one that exists.
+pub(super) fn cluster<E: Env>(
+    context: &Context<E>,
+    resource: &Resource,
+    side: Side,
+) -> Option<Arc<Cluster<E>>> {
+    let (namespace, name) = resource.object.cluster_of(side)?;
+    let key = Key { namespace: namespace.to_owned(), name: name.to_owned() };
+    context.clusters.get(&key).filter(|cluster| !cluster.is_deleting)
+}
+
+/// Reads a side's Secrets, or makes its user what the spec and the grant say. All clusters must have been listed.
+pub(super) async fn prepare<E: Env>(
+    context: &Context<E>,
+    resource: &Resource,
+    side: Side,
+    stored: Option<&Stored>,
+) -> kube::Result<Prepared> {
+    let link = &resource.object;
+    let Some((namespace, _)) = link.cluster_of(side) else { return external(context, resource, side).await };
+    let access = match cluster(context, resource, side) {
+        Some(cluster) => link.access(side, &cluster.users, &cluster.grants, stored),
+        None => Err(link.without_cluster(side)),
+    };
+    let wanted = access.as_ref().ok().and_then(|access| access.user.as_ref());
+    let user = set_user(context, resource, side, wanted).await?;
+    let (access, user) = match access.and_then(|access| Ok((access, user?))) {
+        Ok(both) => both,
+        Err(verdict) => return Ok(Err(verdict).into()),
+    };
+    let mut secret = None;
+    if let Some(user) = &user {
+        let secrets = objects(context, namespace, &of_kind(Kind::Secret));
+        let found =
+            get(&secrets, &link.user_name(&resource.uid, side)).await?.as_ref().map(Secret::from_json);
+        secret = found.filter(|secret| secret.owners.iter().any(|uid| user["metadata"]["uid"] == **uid));
+    }
+    let pending = access.user.as_ref().and_then(|_| link.user_trouble(side, user.as_ref()));
+    let waiting = || pending.clone().unwrap_or_else(|| link.waiting_for("the workers' credentials", side));
+    Ok(Prepared { connection: access.connection(secret.as_ref()).ok_or_else(waiting), pending })
+}
+
+/// Makes a side's `KafkaUser` the wanted one, or deletes it. Returns it if it is the wanted one.
+pub(super) async fn set_user<E: Env>(
+    context: &Context<E>,
+    resource: &Resource,
+    side: Side,
+    wanted: Option<&KafkaUserSpec>,
+) -> kube::Result<Result<Option<Value>, Verdict>> {
+    let link = &resource.object;
+    let watched = &context.options.namespaces;
+    let is_watched =
+        |(namespace, _): &(&str, &str)| watched.is_empty() || watched.iter().any(|one| one == namespace);
+    let Some((namespace, _)) = link.cluster_of(side).filter(is_watched) else { return Ok(Ok(None)) };
+    let users = objects(context, namespace, &kafka_users());
+    let live = visible(get(&users, &link.user_name(&resource.uid, side)).await)?;
+    Ok(match (link.user_step(&resource.uid, side, wanted, live.as_ref()), live) {
+        (UserStep::Apply(user), live) => Ok(Some(enforce(&users, &user, live.as_ref()).await?)),
+        (UserStep::Delete, Some(live)) => {
+            delete(&users, &live).await?;
+            tracing::info!(%resource, %side, "revoked the credentials of a link");
+            Ok(None)
+        }
+        (UserStep::Delete | UserStep::Leave, _) => Ok(None),
+        (UserStep::Conflict(verdict), _) => Err(verdict),
+    })
+}
+
+async fn external<E: Env>(context: &Context<E>, resource: &Resource, side: Side) -> kube::Result<Prepared> {
+    let link = &resource.object;
+    let api = objects(context, &link.namespace, &of_kind(Kind::Secret));
+    let mut secrets = BTreeMap::new();
+    for (_, source) in link.spec.side(side).secret_refs() {
+        if !secrets.contains_key(&source.name)
+            && let Some(secret) = get(&api, &source.name).await?
+        {
+            secrets.insert(source.name.clone(), Secret::from_json(&secret));
+        }
+    }
+    Ok(link.external_connection(side, &secrets, &context.clusters.secret_names(&link.namespace)).into())
+}

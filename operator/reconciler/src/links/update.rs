@@ -1,0 +1,233 @@
+//! One reconciliation of a link: observe the workers, fail topics over, provide credentials and workers, write the
+//! status. It may be cancelled between any two steps; the next one continues from what it finds.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::kafka_mirror_link::{LinkState, MirrorMode, Side};
+use client::ClientError;
+use env::Env;
+use plan::links::{Observed, Outcome, Runtime, Stored, WorkerObjects, revision};
+use plan::managed::Verdict;
+use plan::{Health, Kind};
+
+use super::{Report, Resource, objects, reports, sides};
+use crate::context::Context;
+use crate::managed::{Pace, add_finalizer, check_cluster, publish_event};
+
+/// How long a target may take to list the link's topics. One that is down must not delay revocations.
+const READ_TIME_MAX: Duration = Duration::from_secs(3);
+
+/// Reconciles a link. Returns its newest version, and how soon it is due again.
+pub(super) async fn reconcile<E: Env>(
+    context: &Context<E>,
+    resource: Arc<Resource>,
+) -> (Arc<Resource>, Pace) {
+    if resource.object.is_deleting {
+        return delete(context, resource).await.publish(context).await;
+    }
+    let resource = match add_finalizer(context, resource).await {
+        Ok(resource) => resource,
+        Err(report) => return (report.resource, Pace::Blocked),
+    };
+    let Some(Outcome { verdict, status, is_due, news }) = update(context, &resource).await else {
+        return (resource, Pace::Blocked);
+    };
+    // Every other pace can grow beyond the interval at which workers are polled.
+    let pace = if verdict.health == Health::Ready { Pace::Settled } else { Pace::Blocked };
+    if !is_due {
+        return (resource, pace);
+    }
+    let report = Report { observed: Some(status.clone()), ..Report::saying(resource, verdict, pace) };
+    let (resource, pace) = report.publish(context).await;
+    // If the write failed, the next reconciliation finds the same news.
+    for news in news.iter().filter(|_| resource.object.status == status) {
+        tracing::info!(%resource, reason = news.reason, "{}", news.note);
+        publish_event(context, &resource, news).await;
+    }
+    (resource, pace)
+}
+
+/// `None` if the status is to stay as it is for now.
+async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Outcome> {
+    let (link, uid) = (&resource.object, resource.uid.as_str());
+    // Read before the clusters are, so that one that is missing then does not exist.
+    let knows_clusters = context.clusters.is_complete();
+    let mut live = objects::observe(context, resource).await;
+    let deployment = live.as_ref().ok().and_then(|live| Some((live, live.own(Kind::Deployment, uid)?)));
+    // Before a failover, which ends the measuring of lag.
+    let mut report = match deployment {
+        Some((live, deployment)) => {
+            reports::fetch(&context.env, live.addresses(uid), revision(deployment)).await
+        }
+        None => None,
+    };
+    let has_workers = deployment.is_some() || live.is_err();
+    let (stored, switch_trouble) = match switch(context, resource).await {
+        Ok(stored) => (stored, None),
+        Err(verdict) => (None, Some(verdict)),
+    };
+    let observed = Observed { report: report.as_ref(), stored: stored.as_ref(), has_workers, trouble: None };
+    let is_finished = link.is_finished(&observed);
+    let may_report = knows_clusters || is_finished && stored.is_some();
+    if !may_report {
+        return None;
+    }
+
+    let acted = match &mut live {
+        Err(error) => Ok(Some(objects::failed(error))),
+        Ok(live) if is_finished => finish(context, resource, live).await.map(|()| None),
+        Ok(live) => run(context, resource, live, stored.as_ref()).await,
+    };
+    // The users of a side that the spec had before are found only by a list.
+    if link.status.observed_generation != link.generation
+        && let Err(error) = objects::delete_users(context, resource, &Side::BOTH).await
+    {
+        tracing::warn!(%resource, %error, "failed to delete the former users of a link; retrying");
+        return None;
+    }
+    let trouble = match acted {
+        Ok(trouble) => trouble,
+        // An object changed during the reconciliation.
+        Err(kube::Error::Api(status)) if status.code == 409 => return None,
+        Err(error) => {
+            tracing::warn!(%resource, %error, "failed to update the users and workers of a link; retrying");
+            Some(objects::failed(&error))
+        }
+    };
+    if let Ok(live) = &live
+        && !is_finished
+    {
+        report.take_if(|report| live.own(Kind::Deployment, uid).map(revision) != Some(&report.revision));
+    }
+    // Otherwise the workers report a target that is down, and know more about it.
+    let matters = |verdict: &Verdict| {
+        verdict.health == Health::Stalled || link.spec.settings.wants(LinkState::FailedOver)
+    };
+    let trouble = switch_trouble.filter(matters).or(trouble);
+    let observed =
+        Observed { report: report.as_ref(), stored: stored.as_ref(), has_workers, trouble: trouble.as_ref() };
+    Some(link.outcome(&observed, context.timestamp()))
+}
+
+/// Fails over the topics that are to, with the operator's own access to the target. Returns the link's topics there;
+/// `None` in a mode that stores no state.
+async fn switch<E: Env>(context: &Context<E>, resource: &Resource) -> Result<Option<Stored>, Verdict> {
+    let link = &resource.object;
+    let settings = &link.spec.settings;
+    if settings.mode != MirrorMode::OffsetPreserving {
+        return Ok(None);
+    }
+    let target =
+        sides::cluster(context, resource, Side::Target).ok_or_else(|| link.without_cluster(Side::Target))?;
+    let grant = link.grant(Side::Target, &target.grants)?;
+    let waiting = || link.waiting_for("the brokers", Side::Target);
+    let client = target.client.as_ref().ok_or_else(waiting)?;
+    let failed = |error: ClientError| {
+        link.target_failed(&error.to_string(), matches!(error, ClientError::Unsupported { .. }))
+    };
+    let is_granted =
+        |topic: &str| grant.is_none_or(|grant| grant.prefixes.iter().any(|prefix| topic.starts_with(prefix)));
+    let id = link.id();
+    let read = || async {
+        let read = async {
+            check_cluster(client, target.cluster_id.as_deref()).await?;
+            mirror::switched_topics(client, &id).await
+        };
+        let mut stored =
+            env::timeout(&context.env, READ_TIME_MAX, read).await.ok_or_else(waiting)?.map_err(failed)?;
+        stored.retain(|topic, _| is_granted(topic));
+        Ok::<_, Verdict>(stored)
+    };
+    let stored = read().await?;
+    if stored.is_empty() {
+        return Ok(Some(stored));
+    }
+    // It also completes a failover that was interrupted, whatever the spec says by now.
+    let selects = |topic: &str| is_granted(topic) && settings.state_of(topic) == LinkState::FailedOver;
+    let topics = mirror::fail_over(client, &id, selects).await.map_err(failed)?;
+    if topics.is_empty() {
+        return Ok(Some(stored));
+    }
+    tracing::info!(%resource, count = topics.len(), "failed topics over");
+    read().await.map(Some)
+}
+
+/// Makes the users and workers match the spec, and updates `live`. Returns what keeps the workers from copying.
+async fn run<E: Env>(
+    context: &Context<E>,
+    resource: &Resource,
+    live: &mut WorkerObjects,
+    stored: Option<&Stored>,
+) -> kube::Result<Option<Verdict>> {
+    let (link, uid) = (&resource.object, resource.uid.as_str());
+    let (source, target) = futures::join!(
+        sides::prepare(context, resource, Side::Source, stored),
+        sides::prepare(context, resource, Side::Target, stored)
+    );
+    let runtime = Runtime {
+        image: &context.options.image,
+        upgrades: context.options.upgrade_clusters,
+        image_pull_secrets: &context.options.image_pull_secrets,
+    };
+    // What one side has lost is taken from the workers even if the other cannot be read.
+    let refusals = [&source, &target].into_iter().flatten().filter_map(|side| side.connection.clone().err());
+    let invalid = mirror::check_filters(&link.spec.settings).into_iter();
+    let invalid = invalid.map(|violation| Verdict::stalled("InvalidSpec", format!("spec.{violation}")));
+    let planned = match invalid.chain(refusals).min_by_key(|verdict| verdict.health != Health::Stalled) {
+        Some(verdict) => Err(verdict),
+        None => {
+            let (source, target) = (source?, target?);
+            let pending = source.pending.or(target.pending);
+            let connections = source.connection.and_then(|source| Ok([source, target.connection?]));
+            match pending {
+                // New workers would start with a refused login.
+                Some(pending) if live.own(Kind::Deployment, uid).is_none() => Err(pending),
+                _ => connections
+                    .and_then(|both| Ok((link.worker_objects(uid, both, live, &runtime)?, pending))),
+            }
+        }
+    };
+    match planned {
+        Ok((wanted, pending)) => {
+            live.deployment = objects::run_workers(context, resource, &wanted, live).await?;
+            Ok(live.trouble(uid).or(pending))
+        }
+        Err(verdict) => {
+            objects::stop_workers(context, resource, live).await?;
+            live.deployment = None;
+            Ok(Some(verdict))
+        }
+    }
+}
+
+/// Removes the workers and users of a link that has nothing more to copy.
+async fn finish<E: Env>(context: &Context<E>, resource: &Resource, live: &WorkerObjects) -> kube::Result<()> {
+    objects::stop_workers(context, resource, live).await?;
+    for side in Side::BOTH {
+        drop(sides::set_user(context, resource, side, None).await?);
+    }
+    Ok(())
+}
+
+/// Stops the workers and revokes their credentials; it changes no topic. The link does not wait for a cluster whose
+/// brokers are down, because its deleted `KafkaUser` does.
+async fn delete<E: Env>(context: &Context<E>, resource: Arc<Resource>) -> Report {
+    if !resource.object.has_finalizer {
+        return Report::silent(resource, Pace::Settled);
+    }
+    let deleted = async {
+        let clusters = objects::delete_users(context, &resource, &[]).await?;
+        objects::stop_workers(context, &resource, &objects::observe(context, &resource).await?).await?;
+        Ok::<_, kube::Error>(clusters)
+    };
+    let is_reachable = |key| context.clusters.get(key).is_some_and(|cluster| cluster.client.is_some());
+    match &deleted.await {
+        Ok(clusters) if clusters.iter().any(is_reachable) => Report::silent(resource, Pace::Blocked),
+        Ok(_) => Report::released(resource),
+        Err(error) => {
+            tracing::warn!(%resource, %error, "failed to delete the users and workers of a link; retrying");
+            Report::silent(resource, Pace::Failed)
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! The controller of the resources that belong to a cluster: queue, batching, finalizer, namespace grants and status.
+//! A [`Kind`] supplies only what is its own.
+//!
+//! One loop for each kind owns the [`table`] of its resources. It follows watch events, changes of clusters and the
+//! clock, and reconciles the resources that are due in one [`batch`] for each cluster. Two batches of one kind and
+//! cluster never run at once.
+
+mod batch;
+mod kind;
+mod report;
+mod resource;
+mod surroundings;
+mod table;
+mod write;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use env::Env;
+use futures::stream::{self, BoxStream, FuturesUnordered, SelectAll, StreamExt};
+use kube::runtime::watcher::{self, Event};
+use model::Instant;
+
+use crate::clusters::{Cluster, Key, Known};
+use crate::context::Context;
+use crate::resources::RawResource;
+pub(crate) use batch::{Batch, act_in_kafka, check_cluster, concurrently};
+pub(crate) use kind::{InKafka, Kind, Outcomes};
+pub(crate) use report::{Report, publish_event};
+pub(crate) use resource::Resource;
+pub(crate) use surroundings::visible;
+use table::Table;
+pub(crate) use table::{INTERVAL, Item, Pace};
+pub(crate) use write::{add_finalizer, set_status};
+
+/// Reconciles all resources of a kind, for ever. May be dropped at any moment.
+pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
+    let mut worker = Worker::<E, K>::new(&context);
+    let mut events = watch::<E, K>(&context);
+    let mut clusters = context.clusters.watch();
+    clusters.mark_changed();
+    let mut batches = FuturesUnordered::new();
+    loop {
+        while let Some((key, items)) = worker.take_batch() {
+            let cluster = worker.known.clusters.get(&key).cloned();
+            batches.push(reconcile(&context, key, cluster, worker.known.is_complete, items));
+        }
+        for (state, count) in worker.table.states() {
+            K::count(&context.metrics, state.name(), *count);
+        }
+        tokio::select! {
+            biased;
+            Some(done) = batches.next() => worker.table.finish(&done.cluster, done.outcomes, context.env.now()),
+            Ok(()) = clusters.changed() => worker.hear_of_clusters(clusters.borrow_and_update().clone()),
+            Some((source, event)) = events.next() => worker.hear(source, event),
+            () = context.sleep_until(worker.next_due()) => {}
+        }
+    }
+}
+
+/// What a batch has come to.
+struct Done<K: Kind> {
+    cluster: Key,
+    outcomes: Outcomes<K>,
+}
+
+async fn reconcile<E: Env, K: Kind>(
+    context: &Context<E>,
+    key: Key,
+    cluster: Option<Arc<Cluster<E>>>,
+    is_complete: bool,
+    items: Vec<Item<K>>,
+) -> Done<K> {
+    let started = context.env.now();
+    let outcomes = K::act(context, cluster.as_deref(), is_complete, items).await;
+    let is_success = outcomes.iter().all(|(_, pace)| *pace != Pace::Failed);
+    let took = context.env.now().saturating_since(started);
+    context.metrics.reconciled(K::NAME, is_success, took);
+    tracing::debug!(kind = K::NAME, cluster = key.name, count = outcomes.len(), ?took, "reconciled a batch");
+    Done { cluster: key, outcomes }
+}
+
+type Change = Event<RawResource>;
+
+/// All changes of all resources, each with the number of the watch that it comes from.
+fn watch<E: Env, K: Kind>(context: &Context<E>) -> SelectAll<BoxStream<'static, (usize, Change)>> {
+    let watches = context.watched(&K::api_resource()).into_iter().enumerate().map(|(source, api)| {
+        context.watch(api, watcher::Config::default()).map(move |change| (source, change)).boxed()
+    });
+    stream::select_all(watches)
+}
+
+struct Worker<'a, E: Env, K: Kind> {
+    context: &'a Context<E>,
+    table: Table<K>,
+    known: Known<E>,
+    /// How often each watch has begun to list its resources.
+    listings: Vec<u32>,
+    /// The watches that have not listed theirs once.
+    unlisted: BTreeSet<usize>,
+}
+
+impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
+    fn new(context: &'a Context<E>) -> Self {
+        let listings = vec![0; context.options.namespaces.len().max(1)];
+        let unlisted = (0..listings.len()).collect();
+        Self { context, table: Table::default(), known: Known::default(), listings, unlisted }
+    }
+
+    /// Nothing is done before all resources are known: one that is not yet could own the name that another claims.
+    fn take_batch(&mut self) -> Option<(Key, Vec<Item<K>>)> {
+        if self.unlisted.is_empty() { self.table.take_batch(self.context.env.now()) } else { None }
+    }
+
+    fn next_due(&self) -> Option<Instant> {
+        if self.unlisted.is_empty() { self.table.next_due() } else { None }
+    }
+
+    fn hear(&mut self, source: usize, change: Change) {
+        let now = self.context.env.now();
+        let listing = self.listings[source];
+        match change {
+            Event::Init => self.listings[source] += 1,
+            Event::Apply(object) | Event::InitApply(object) => {
+                if let Some(resource) = Resource::of(object) {
+                    self.table.put(resource, listing, now);
+                }
+            }
+            Event::Delete(RawResource { metadata, .. }) => {
+                if let (Some(namespace), Some(name)) = (metadata.namespace, metadata.name) {
+                    self.table.remove(&Key { namespace, name }, now);
+                }
+            }
+            Event::InitDone => {
+                self.unlisted.remove(&source);
+                let namespace = self.context.options.namespaces.get(source);
+                self.table.keep_listed(namespace.map(String::as_str), listing, now);
+            }
+        }
+    }
+
+    /// Resources that wait for their cluster go on when something about it changes.
+    fn hear_of_clusters(&mut self, known: Known<E>) {
+        let now = self.context.env.now();
+        let before = std::mem::replace(&mut self.known, known);
+        for cluster in self.table.clusters() {
+            let (old, new) = (before.clusters.get(&cluster), self.known.clusters.get(&cluster));
+            let is_same = match (old, new) {
+                (Some(old), Some(new)) => Arc::ptr_eq(old, new),
+                (None, None) => before.is_complete == self.known.is_complete,
+                _ => false,
+            };
+            let affects_all = match (old, new) {
+                (Some(old), Some(new)) => {
+                    old.is_deleting != new.is_deleting || old.grants != new.grants || K::is_affected(old, new)
+                }
+                (old, new) => old.is_some() != new.is_some(),
+            };
+            if !is_same {
+                self.table.call_cluster(&cluster, affects_all, now);
+            }
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! One reconciliation of some resources of one cluster: observe the cluster, sort the resources by their approach, let
+//! the kind act, write the statuses.
+//!
+//! It may be cancelled between any two steps; the next one continues from what it finds.
+
+use std::sync::Arc;
+
+use client::{Client, ClientError};
+use env::Env;
+use futures::{StreamExt, stream};
+use plan::managed::Approach;
+
+use super::surroundings::Surroundings;
+use super::table::{Item, Pace};
+use super::{InKafka, Outcomes, Report, Resource};
+use crate::clusters::Cluster;
+use crate::context::Context;
+
+/// Requests that one batch has in flight.
+const CONCURRENCY: usize = 16;
+
+/// What a kind needs to act on a cluster whose brokers can be reached.
+pub(crate) struct Batch<'a, E: Env> {
+    pub(crate) context: &'a Context<E>,
+    pub(crate) cluster: &'a Cluster<E>,
+    pub(crate) client: &'a Client<E>,
+}
+
+/// Runs some futures, a bounded number at a time. The results are in any order.
+pub(crate) async fn concurrently<F: Future>(futures: Vec<F>) -> Vec<F::Output> {
+    stream::iter(futures).buffer_unordered(CONCURRENCY).collect().await
+}
+
+/// Reconciles some resources of a cluster, which is unknown if it is `None`. Returns the newest version of each, and how
+/// soon it is due again.
+pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
+    context: &Context<E>,
+    cluster: Option<&Cluster<E>>,
+    is_complete: bool,
+    items: Vec<Item<K>>,
+) -> Outcomes<K> {
+    let with_rivals = items.iter().flat_map(|item| item.rivals.iter().chain([&item.resource]));
+    let with_rivals: Vec<&Resource<K>> = with_rivals.map(Arc::as_ref).collect();
+    let observed = futures::try_join!(
+        Surroundings::observe(context, cluster, is_complete, &items),
+        K::unverified(context, &with_rivals)
+    );
+    let (surroundings, unverified) = match observed {
+        Ok(observed) => observed,
+        Err(error) => {
+            tracing::warn!(kind = K::NAME, %error, "failed to read the state of a cluster from the API server; retrying");
+            return items.into_iter().map(|item| (item.resource, Pace::Failed)).collect();
+        }
+    };
+    let denial = |resource: &Resource<K>| K::denial(&resource.object, &cluster?.grants);
+
+    let (mut reports, mut abandoned) = (vec![], vec![]);
+    let (mut releases, mut deletions, mut updates) = (vec![], vec![], vec![]);
+    for Item { resource, mut rivals } in items {
+        if let Some(verdict) = unverified.get(&resource.key) {
+            reports.push(match resource.object.is_deleting {
+                true => Report::released(resource),
+                false => Report::saying(resource, verdict.clone(), Pace::Blocked),
+            });
+            continue;
+        }
+        rivals.retain(|rival| !unverified.contains_key(&rival.key));
+        // A denied resource blocks only those that hold nothing themselves.
+        let holds = |resource: &Resource<K>| K::holds_claim_while_denied(&resource.object);
+        rivals.retain(|rival| denial(rival).is_none() || holds(rival) && !holds(&resource));
+        let state = surroundings.state_for(&resource);
+        let denial = denial(&resource).filter(|_| state != plan::managed::Cluster::Deleting);
+        let is_denied = denial.is_some();
+        let others: Vec<_> = rivals.iter().map(|rival| &rival.object).collect();
+        let approach = K::approach(&resource.object, state, denial, &others);
+        if rivals.is_empty() && (is_denied || matches!(approach, Approach::Release(_))) {
+            abandoned.push(Arc::clone(&resource));
+        }
+        match approach {
+            Approach::Leave => reports.push(Report::silent(resource, Pace::Settled)),
+            Approach::Say(verdict) => reports.push(Report::saying(resource, verdict, Pace::Settled)),
+            Approach::Reconcile => updates.push(resource),
+            Approach::Delete => deletions.push(resource),
+            Approach::Release(why) => {
+                tracing::debug!(kind = K::NAME, %resource, why, "released without a change in Kafka");
+                releases.push(resource);
+            }
+        }
+    }
+    K::abandon(context, &abandoned);
+    if let Some(cluster) = cluster.filter(|_| deletions.len() + updates.len() > 0)
+        && let Some(client) = &cluster.client
+    {
+        match check_cluster(client, cluster.cluster_id.as_deref()).await {
+            Ok(()) => {
+                let batch = Batch { context, cluster, client };
+                reports.extend(K::delete(&batch, deletions).await);
+                reports.extend(K::reconcile(&batch, updates).await);
+            }
+            Err(error) => reports.extend(Report::unreachable(deletions.into_iter().chain(updates), &error)),
+        }
+    }
+    reports.extend(K::release(context, releases).await);
+    concurrently(reports.into_iter().map(|report| report.publish(context)).collect()).await
+}
+
+/// Fails when the brokers are not those of the cluster: an address can have passed on to another's pod.
+pub(crate) async fn check_cluster<E: Env>(
+    client: &Client<E>,
+    cluster_id: Option<&str>,
+) -> Result<(), ClientError> {
+    let metadata = client.refresh().await?;
+    match (&metadata.cluster_id, cluster_id) {
+        (Some(found), Some(expected)) if found != expected => {
+            Err(ClientError::Invalid(format!("a broker of the cluster {found} answers, not of {expected}")))
+        }
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,139 @@
+//! What a kind of resource supplies to the shared controller.
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::Env;
+use kube::api::ApiResource;
+use plan::managed::{Approach, Cluster, Grants, Managed, ManagedSpec, ManagedStatus, Verdict};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::{Batch, INTERVAL, Item, Pace, Report, Resource};
+use crate::clusters::{self, Key};
+use crate::context::Context;
+use crate::metrics::Metrics;
+
+/// A resource of a kind, as `plan` sees it.
+pub(crate) type Object<K> = Managed<<K as Kind>::Spec, <K as Kind>::Status>;
+
+/// The resources of a batch after it, each with how soon it is due again.
+pub(crate) type Outcomes<K> = Vec<(Arc<Resource<K>>, Pace)>;
+
+/// A kind of resource that belongs to a cluster.
+pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
+    type Spec: ManagedSpec + Clone + Debug + DeserializeOwned + Send + Sync;
+    type Status: ManagedStatus
+        + Clone
+        + Debug
+        + Default
+        + PartialEq
+        + Serialize
+        + DeserializeOwned
+        + Send
+        + Sync;
+    /// What a reconciliation learns for the status.
+    type Observed: Send + Sync;
+
+    /// The `kind` of the resources.
+    const NAME: &str;
+    /// Their name in the API server's paths.
+    const PLURAL: &str;
+    /// The finalizer of a resource that has something to delete in Kafka.
+    const FINALIZER: &str;
+    /// The annotation, under `ottla.dev/`, with which a resource requests an action.
+    const REQUEST_ANNOTATION: Option<&str> = None;
+
+    /// The kind, for the Kubernetes client.
+    fn api_resource() -> ApiResource {
+        crate::resources::own(Self::NAME, Self::PLURAL)
+    }
+
+    /// The name that only one resource of a cluster can own. Resources with the same claim are rivals.
+    fn claim(object: &Object<Self>) -> String;
+
+    /// The status that reports `verdict`. `now` is in RFC 3339.
+    fn status(
+        object: &Object<Self>,
+        verdict: &Verdict,
+        observed: Option<&Self::Observed>,
+        now: &str,
+    ) -> Self::Status;
+
+    /// Sets the metric of the number of resources in a state.
+    fn count(metrics: &Metrics, state: &'static str, count: i64);
+
+    /// The time between two reconciliations of an unchanged resource, in a cluster that has `count` of them.
+    fn interval(_count: usize) -> Duration {
+        INTERVAL
+    }
+
+    /// Whether a change of a cluster, other than of its grants, concerns resources that are ready.
+    fn is_affected<E: Env>(_before: &clusters::Cluster<E>, _after: &clusters::Cluster<E>) -> bool {
+        false
+    }
+
+    /// Reconciles one batch. `cluster` is `None` if it is not known, and `is_complete` says whether all clusters have been
+    /// listed. Returns the newest version of each resource, and how soon it is due again.
+    async fn act<E: Env>(
+        context: &Context<E>,
+        cluster: Option<&clusters::Cluster<E>>,
+        is_complete: bool,
+        items: Vec<Item<Self>>,
+    ) -> Outcomes<Self>;
+}
+
+/// A kind whose resources own something in the Kafka of their cluster, and can do nothing while its brokers are down.
+/// Its [`Kind::act`] is [`super::act_in_kafka`].
+pub(crate) trait InKafka: Kind {
+    /// Whether a resource that is deleted with its CRD or its own namespace is treated like one that is deleted with its
+    /// cluster, and so leaves what it owns in Kafka.
+    const SURVIVES_BULK_DELETION: bool;
+
+    /// Why the cluster does not allow a resource, if it does not.
+    fn denial(object: &Object<Self>, grants: &Grants) -> Option<Verdict>;
+
+    /// Whether a denied resource still blocks its rivals, because it has something left to delete.
+    fn holds_claim_while_denied(_object: &Object<Self>) -> bool {
+        false
+    }
+
+    /// What to do about a resource. `Reconcile` and `Delete` require a cluster that is `Reachable`.
+    fn approach(
+        object: &Object<Self>,
+        cluster: Cluster,
+        denial: Option<Verdict>,
+        rivals: &[&Object<Self>],
+    ) -> Approach;
+
+    /// Called with the resources that are released or denied and have no rival to continue their work.
+    fn abandon<E: Env>(_context: &Context<E>, _resources: &[Arc<Resource<Self>>]) {}
+
+    /// The verdicts on those resources of one cluster whose status cannot be trusted. They change nothing and block no
+    /// rival.
+    async fn unverified<E: Env>(
+        _context: &Context<E>,
+        _resources: &[&Resource<Self>],
+    ) -> kube::Result<BTreeMap<Key, Verdict>> {
+        Ok(BTreeMap::new())
+    }
+
+    /// Releases resources without a request to Kafka. Returns one report for each.
+    async fn release<E: Env>(
+        _context: &Context<E>,
+        resources: Vec<Arc<Resource<Self>>>,
+    ) -> Vec<Report<Self>> {
+        resources.into_iter().map(Report::released).collect()
+    }
+
+    /// Deletes what the resources own in Kafka. Returns one report for each.
+    async fn delete<E: Env>(batch: &Batch<'_, E>, resources: Vec<Arc<Resource<Self>>>) -> Vec<Report<Self>>;
+
+    /// Makes Kafka match the resources, after it has given them their finalizer. Returns one report for each.
+    async fn reconcile<E: Env>(
+        batch: &Batch<'_, E>,
+        resources: Vec<Arc<Resource<Self>>>,
+    ) -> Vec<Report<Self>>;
+}

@@ -1,0 +1,123 @@
+//! The state of a batch's cluster, and whether its resources are being deleted as part of something larger.
+
+use std::collections::BTreeSet;
+
+use env::Env;
+use k8s_openapi::api::core::v1::Namespace;
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
+use kube::Api;
+use kube::core::ObjectMeta;
+use plan::managed::Cluster;
+
+use super::table::Item;
+use super::{InKafka, Kind, Resource};
+use crate::apply::objects;
+use crate::clusters;
+use crate::context::Context;
+use crate::resources::kafka_clusters;
+
+/// What is known around the resources of a batch.
+pub(super) struct Surroundings {
+    state: Cluster,
+    /// The namespaces other than the cluster's that are being deleted.
+    ending: BTreeSet<String>,
+}
+
+impl Surroundings {
+    /// `is_complete` says whether all clusters have been listed.
+    pub(super) async fn observe<E: Env, K: InKafka>(
+        context: &Context<E>,
+        cluster: Option<&clusters::Cluster<E>>,
+        is_complete: bool,
+        items: &[Item<K>],
+    ) -> kube::Result<Self> {
+        let state = match cluster {
+            None if is_complete => Cluster::Missing,
+            None => Cluster::Unknown,
+            Some(cluster) if cluster.is_deleting => Cluster::Deleting,
+            Some(cluster) if cluster.client.is_none() => Cluster::Unreachable,
+            Some(_) => Cluster::Reachable,
+        };
+        let (is_ending, ending) =
+            futures::try_join!(surroundings_end(context, state, items), ending_namespaces(context, items))?;
+        let state = match (is_ending, state) {
+            (true, Cluster::Missing) => state,
+            (true, _) => Cluster::Deleting,
+            // The cluster was created a moment ago, or its spec cannot be parsed.
+            (false, Cluster::Missing) => Cluster::Unreachable,
+            (false, _) => state,
+        };
+        Ok(Self { state, ending })
+    }
+
+    /// The state of the cluster for one resource.
+    pub(super) fn state_for<K: Kind>(&self, resource: &Resource<K>) -> Cluster {
+        if self.ending.contains(&resource.key.namespace) { Cluster::Deleting } else { self.state }
+    }
+}
+
+/// Whether the resources are being deleted with their cluster, its namespace or their CRD. This asks the API server,
+/// because the watch of clusters may lag behind that of the resources; but only when a resource is being deleted or the
+/// cluster seems to be missing.
+async fn surroundings_end<E: Env, K: InKafka>(
+    context: &Context<E>,
+    state: Cluster,
+    items: &[Item<K>],
+) -> kube::Result<bool> {
+    let leaves = |item: &&Item<K>| item.resource.object.is_deleting && item.resource.object.has_finalizer;
+    let item = if state == Cluster::Missing { items.first() } else { items.iter().find(leaves) };
+    let Some(item) = item else { return Ok(false) };
+    let key = item.resource.cluster();
+    let namespaces: Api<Namespace> = Api::all(context.kube.clone());
+    let clusters = objects(context, &key.namespace, &kafka_clusters());
+    let definitions: Api<CustomResourceDefinition> = Api::all(context.kube.clone());
+    let kind = K::api_resource();
+    let definition = format!("{}.{}", kind.plural, kind.group);
+    let (namespace, cluster, definition) = futures::join!(
+        namespaces.get_metadata_opt(&key.namespace),
+        clusters.get_metadata_opt(&key.name),
+        definitions.get_metadata_opt(&definition)
+    );
+    let (namespace, cluster) = (visible(namespace)?, visible(cluster)?);
+    // An operator with rights in some namespaces cannot see it.
+    let definition = visible(definition)?.filter(|_| K::SURVIVES_BULK_DELETION);
+    if definition.is_some_and(|definition| definition.metadata.deletion_timestamp.is_some()) {
+        return Ok(true);
+    }
+    let is_there = |metadata: &ObjectMeta| metadata.deletion_timestamp.is_none();
+    Ok(!namespace.is_some_and(|namespace| is_there(&namespace.metadata))
+        || !cluster.is_some_and(|cluster| is_there(&cluster.metadata)))
+}
+
+/// What the operator has no rights to see is not there for it: they went with a namespace, or were never given.
+pub(crate) fn visible<T>(found: kube::Result<Option<T>>) -> kube::Result<Option<T>> {
+    match found {
+        Err(kube::Error::Api(status)) if status.code == 403 => Ok(None),
+        found => found,
+    }
+}
+
+/// The namespaces beside the cluster's that are being deleted with resources of theirs.
+async fn ending_namespaces<E: Env, K: InKafka>(
+    context: &Context<E>,
+    items: &[Item<K>],
+) -> kube::Result<BTreeSet<String>> {
+    let leaves = |item: &&Item<K>| item.resource.object.is_deleting && item.resource.object.has_finalizer;
+    if !K::SURVIVES_BULK_DELETION {
+        return Ok(BTreeSet::new());
+    }
+    let foreign = |item: &Item<K>| {
+        let namespace = &item.resource.key.namespace;
+        (item.resource.cluster().namespace != *namespace).then(|| namespace.clone())
+    };
+    let foreign: BTreeSet<String> = items.iter().filter(leaves).filter_map(foreign).collect();
+    let namespaces: Api<Namespace> = Api::all(context.kube.clone());
+    let mut ending = BTreeSet::new();
+    for name in foreign {
+        let found = visible(namespaces.get_metadata_opt(&name).await)?;
+        if found.is_none_or(|found| found.metadata.deletion_timestamp.is_some()) {
+            ending.insert(name);
+        }
+    }
+    Ok(ending)
+}

@@ -1,0 +1,85 @@
+//! Writes of a resource's finalizer and status. Every write names the version that it is based on, so that no decision
+//! takes effect on a resource that has changed since.
+
+use std::sync::Arc;
+
+use env::Env;
+use kube::api::{Patch, PatchParams};
+use serde_json::{Value, json};
+
+use super::{Kind, Pace, Report, Resource};
+use crate::apply::{FIELD_MANAGER, replacing, to_value};
+use crate::context::Context;
+use crate::resources::RawResource;
+
+/// The resource after a write, or the report that has it retried.
+pub(crate) type Written<K> = Result<Arc<Resource<K>>, Box<Report<K>>>;
+
+/// Adds the finalizer unless the resource has it.
+pub(crate) async fn add_finalizer<E: Env, K: Kind>(
+    context: &Context<E>,
+    resource: Arc<Resource<K>>,
+) -> Written<K> {
+    set_finalizer(context, resource, true).await
+}
+
+/// Adds or removes the finalizer.
+pub(super) async fn set_finalizer<E: Env, K: Kind>(
+    context: &Context<E>,
+    resource: Arc<Resource<K>>,
+    is_wanted: bool,
+) -> Written<K> {
+    if resource.object.has_finalizer == is_wanted {
+        return Ok(resource);
+    }
+    let others = resource.finalizers.iter().map(String::as_str).filter(|one| *one != K::FINALIZER);
+    let finalizers: Vec<&str> = others.chain(is_wanted.then_some(K::FINALIZER)).collect();
+    let body = json!({"metadata": {"finalizers": finalizers}});
+    let outcome = patch(context, &resource, false, body).await;
+    written(resource, outcome)
+}
+
+/// Replaces the status unless it is the same.
+pub(crate) async fn set_status<E: Env, K: Kind>(
+    context: &Context<E>,
+    resource: Arc<Resource<K>>,
+    status: &K::Status,
+) -> Written<K> {
+    if *status == resource.object.status {
+        return Ok(resource);
+    }
+    let outcome = async {
+        let status = replacing(&to_value(&resource.object.status)?, to_value(status)?);
+        patch(context, &resource, true, json!({"metadata": {}, "status": status})).await
+    };
+    let outcome = outcome.await;
+    written(resource, outcome)
+}
+
+fn written<K: Kind>(resource: Arc<Resource<K>>, outcome: kube::Result<RawResource>) -> Written<K> {
+    match outcome {
+        Ok(raw) => return Ok(Resource::of(raw).map_or(resource, Arc::new)),
+        Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => {
+            tracing::debug!(kind = K::NAME, %resource, "the resource changed during its reconciliation");
+        }
+        Err(error) => tracing::warn!(%resource, %error, "failed to write a {}; retrying", K::NAME),
+    }
+    Err(Box::new(Report::silent(resource, Pace::Failed)))
+}
+
+async fn patch<E: Env, K: Kind>(
+    context: &Context<E>,
+    resource: &Resource<K>,
+    is_status: bool,
+    mut patch: Value,
+) -> kube::Result<RawResource> {
+    patch["metadata"]["resourceVersion"] = resource.version.to_string().into();
+    patch["metadata"]["uid"] = resource.uid.clone().into();
+    let api = context.namespaced::<RawResource>(&resource.key.namespace, &K::api_resource());
+    let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
+    let (name, patch) = (&resource.key.name, Patch::Merge(&patch));
+    match is_status {
+        true => api.patch_status(name, &params, &patch).await,
+        false => api.patch(name, &params, &patch).await,
+    }
+}

@@ -1,0 +1,135 @@
+//! `KafkaUser`, as a kind of the shared controller.
+
+mod refused;
+mod remove;
+mod seal;
+mod secrets;
+mod update;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::{KafkaUserSpec, KafkaUserStatus};
+use client::{ClientError, RetryClass};
+use env::Env;
+use plan::managed::{Approach, Cluster, Grants, Verdict};
+use plan::users::KafkaUser;
+
+use crate::clusters::{self, Key};
+use crate::context::Context;
+use crate::managed::{self, Batch, INTERVAL, InKafka, Item, Kind, Outcomes, Pace};
+use crate::metrics::Metrics;
+
+/// The operator may not watch Secrets, so each reconciliation reads one. This bounds the periodic reads of a cluster.
+const USERS_PER_SECOND: u64 = 20;
+
+type Resource = managed::Resource<Users>;
+type Report = managed::Report<Users>;
+
+/// The kind `KafkaUser`.
+#[derive(Clone, Debug)]
+pub(crate) struct Users;
+
+impl Kind for Users {
+    type Spec = KafkaUserSpec;
+    type Status = KafkaUserStatus;
+    type Observed = KafkaUserStatus;
+
+    const NAME: &str = "KafkaUser";
+    const PLURAL: &str = "kafkausers";
+    const FINALIZER: &str = plan::users::FINALIZER;
+    const REQUEST_ANNOTATION: Option<&str> = Some(plan::users::RENEW_CREDENTIALS);
+
+    fn claim(user: &KafkaUser) -> String {
+        user.principal_name()
+    }
+
+    fn status(
+        user: &KafkaUser,
+        verdict: &Verdict,
+        record: Option<&KafkaUserStatus>,
+        now: &str,
+    ) -> KafkaUserStatus {
+        user.status(verdict, record, now)
+    }
+
+    fn count(metrics: &Metrics, state: &'static str, count: i64) {
+        metrics.users(state, count);
+    }
+
+    fn interval(count: usize) -> Duration {
+        INTERVAL.max(Duration::from_secs(count as u64 / USERS_PER_SECOND))
+    }
+
+    fn is_affected<E: Env>(before: &clusters::Cluster<E>, after: &clusters::Cluster<E>) -> bool {
+        before.users != after.users
+    }
+
+    async fn act<E: Env>(
+        context: &Context<E>,
+        cluster: Option<&clusters::Cluster<E>>,
+        is_complete: bool,
+        items: Vec<Item<Self>>,
+    ) -> Outcomes<Self> {
+        managed::act_in_kafka(context, cluster, is_complete, items).await
+    }
+}
+
+impl InKafka for Users {
+    const SURVIVES_BULK_DELETION: bool = false;
+
+    fn denial(user: &KafkaUser, grants: &Grants) -> Option<Verdict> {
+        user.denial(grants)
+    }
+
+    fn holds_claim_while_denied(user: &KafkaUser) -> bool {
+        user.is_owner()
+    }
+
+    fn approach(
+        user: &KafkaUser,
+        cluster: Cluster,
+        denial: Option<Verdict>,
+        rivals: &[&KafkaUser],
+    ) -> Approach {
+        user.approach(cluster, denial, rivals)
+    }
+
+    async fn unverified<E: Env>(
+        context: &Context<E>,
+        resources: &[&Resource],
+    ) -> kube::Result<BTreeMap<Key, Verdict>> {
+        seal::unverified(context, resources).await
+    }
+
+    async fn release<E: Env>(context: &Context<E>, resources: Vec<Arc<Resource>>) -> Vec<Report> {
+        remove::release(context, resources).await
+    }
+
+    async fn delete<E: Env>(batch: &Batch<'_, E>, resources: Vec<Arc<Resource>>) -> Vec<Report> {
+        remove::delete(batch, resources).await
+    }
+
+    async fn reconcile<E: Env>(batch: &Batch<'_, E>, resources: Vec<Arc<Resource>>) -> Vec<Report> {
+        update::reconcile(batch, resources).await
+    }
+}
+
+/// The report of a user for which a request to Kafka failed.
+fn kafka_failed<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, error: &ClientError) -> Report {
+    if accounts::lacks_authorizer(error) {
+        let verdict = resource.object.without_authorizer(&batch.cluster.users);
+        return Report::saying(resource, verdict, Pace::Failed);
+    }
+    match error {
+        ClientError::Broker(_) if error.retry_class() == RetryClass::Never => {
+            Report::saying(resource, Verdict::stalled("KafkaRefuses", error.to_string()), Pace::Refused)
+        }
+        _ => {
+            let verdict =
+                Verdict::waits("KafkaFails", format!("a request to Kafka failed and is retried: {error}"));
+            Report::saying(resource, verdict, Pace::Failed)
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! Takes everything away from users that are deleted, or that their cluster does not allow any more.
+
+use std::sync::Arc;
+
+use api::KafkaUserStatus;
+use env::Env;
+use plan::managed::News;
+use plan::security_names::clients_ca;
+
+use super::seal::Sealer;
+use super::{Report, Resource, kafka_failed, refused};
+use crate::apply::objects;
+use crate::context::Context;
+use crate::managed::{Batch, Pace, concurrently, visible};
+use crate::resources::of_kind;
+
+/// Deletes what the users own in Kafka, and revokes their certificates.
+pub(super) async fn delete<E: Env>(batch: &Batch<'_, E>, mut resources: Vec<Arc<Resource>>) -> Vec<Report> {
+    let (sealer, mut reports) = Sealer::new(batch.context, &mut resources).await;
+    let deletions = resources.into_iter().map(|resource| delete_one(batch, resource));
+    reports.extend(concurrently(deletions.collect()).await);
+    refused::revoke(batch.context, &mut reports).await;
+    sealer.invalidate(batch.context, &mut reports).await;
+    for report in reports.iter_mut().filter(|report| report.is_released) {
+        report.observed = Some(KafkaUserStatus::default());
+    }
+    sealer.seal_reports(&mut reports);
+    reports
+}
+
+async fn delete_one<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>) -> Report {
+    let user = &resource.object;
+    let name = user.principal_name();
+    let (remaining, mut report) = match accounts::delete(batch.client, &name, &user.status.managed).await {
+        Ok(remaining) => {
+            let report = deleted(batch, Arc::clone(&resource), remaining.is_empty());
+            (remaining, report)
+        }
+        Err(error) => (user.status.managed.clone(), kafka_failed(batch, Arc::clone(&resource), &error)),
+    };
+    report.observed = Some(user.revoked(remaining, batch.context.timestamp()));
+    report
+}
+
+/// The report of a user of which nothing is left in Kafka, or only ACLs that no authorizer reads.
+fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: bool) -> Report {
+    let user = &resource.object;
+    let name = user.principal_name();
+    let denial = user.denial(&batch.cluster.grants).filter(|_| !user.is_deleting);
+    if is_complete {
+        tracing::info!(%resource, principal = name, "deleted a user's credentials, ACLs and quotas");
+        let note = format!("deleted the credentials, ACLs and quotas that this resource had for User:{name}");
+        let news = denial.is_some().then_some(News { is_warning: true, reason: "Revoked", note });
+        return Report { verdict: denial, news, ..Report::released(resource) };
+    }
+    if let Some(denial) = denial {
+        return Report::saying(resource, denial, Pace::Blocked);
+    }
+    if batch.cluster.users.has_authorization {
+        let verdict = user.without_authorizer(&batch.cluster.users);
+        return Report::saying(resource, verdict, Pace::Moving);
+    }
+    let note = format!(
+        "the ACLs of User:{name} cannot be deleted while authorization is off: delete them with 'ottla acls' if you \
+         turn it on again"
+    );
+    Report { news: Some(News { is_warning: true, reason: "AclsKept", note }), ..Report::released(resource) }
+}
+
+/// Releases users without a request to Kafka. Their certificates are revoked as long as the clients CA exists, because
+/// a cluster that is created again can use it.
+pub(super) async fn release<E: Env>(context: &Context<E>, resources: Vec<Arc<Resource>>) -> Vec<Report> {
+    let mut reports: Vec<Report> = resources.into_iter().map(Report::released).collect();
+    let has_certificates = |report: &&Report| !report.resource.object.status.certificates.is_empty();
+    let Some(cluster) = reports.iter().find(has_certificates).map(|report| report.resource.cluster()) else {
+        return reports;
+    };
+    let secrets = objects(context, &cluster.namespace, &of_kind(plan::Kind::Secret));
+    if let Ok(None) = visible(secrets.get_metadata_opt(&clients_ca(&cluster.name)).await) {
+        return reports;
+    }
+    for report in &mut reports {
+        report.observed = Some(report.resource.object.revoked(Vec::new(), context.timestamp()));
+    }
+    refused::revoke(context, &mut reports).await;
+    // A retry starts from the same status.
+    reports.iter_mut().for_each(|report| report.observed = None);
+    reports
+}

@@ -1,0 +1,168 @@
+//! Creates and updates the users of one batch: observe, plan, record the claim, write the Secret, change Kafka.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use accounts::Catalog;
+use api::KafkaUserStatus;
+use env::Env;
+use plan::Health;
+use plan::managed::{DRIFT, Verdict};
+use plan::users::refused::Serial;
+use plan::users::{Facts, Plan, Secret};
+
+use super::seal::Sealer;
+use super::{Report, Resource, kafka_failed, refused, secrets};
+use crate::managed::{Batch, Pace, add_finalizer, concurrently, set_status};
+
+/// What is read once for a batch.
+struct Shared<'a, E: Env> {
+    batch: &'a Batch<'a, E>,
+    catalog: Catalog,
+    refused: BTreeSet<Serial>,
+    sealer: Sealer,
+}
+
+/// Makes Kafka and the Secrets match the resources.
+pub(super) async fn reconcile<E: Env>(
+    batch: &Batch<'_, E>,
+    mut resources: Vec<Arc<Resource>>,
+) -> Vec<Report> {
+    if resources.is_empty() {
+        return Vec::new();
+    }
+    let catalog = match Catalog::read(batch.client).await {
+        Ok(catalog) => catalog,
+        Err(error) => return Report::unreachable(resources, &error),
+    };
+    let mut refused = BTreeSet::new();
+    if let Some(resource) = resources.iter().find(|resource| !resource.object.status.certificates.is_empty())
+    {
+        match refused::read(batch.context, &resource.cluster()).await {
+            Ok(serials) => refused = serials,
+            // It only tells which certificates to issue again, which the next reconciliation can do.
+            Err(error) => {
+                tracing::warn!(%resource, %error, "failed to read the refused certificates of a user's cluster")
+            }
+        }
+    }
+    let (sealer, mut reports) = Sealer::new(batch.context, &mut resources).await;
+    let shared = Shared { batch, catalog, refused, sealer };
+
+    resources.sort_by(|one, other| one.object.precedence().cmp(&other.object.precedence()));
+    let mut by_principal: BTreeMap<String, Vec<Arc<Resource>>> = BTreeMap::new();
+    for resource in resources {
+        by_principal.entry(resource.object.principal_name()).or_default().push(resource);
+    }
+    let groups = by_principal.into_values().map(|rivals| shared.reconcile_rivals(rivals));
+    reports.extend(concurrently(groups.collect()).await.into_iter().flatten());
+    refused::revoke(batch.context, &mut reports).await;
+    shared.sealer.seal_reports(&mut reports);
+    reports
+}
+
+impl<E: Env> Shared<'_, E> {
+    /// Resources for one principal take turns, and the first that can claims it.
+    async fn reconcile_rivals(&self, rivals: Vec<Arc<Resource>>) -> Vec<Report> {
+        let mut reports: Vec<Report> = Vec::new();
+        for resource in rivals {
+            // A write that failed may have made its resource the owner all the same.
+            let may_own = |report: &&Report| report.resource.object.is_owner() || report.verdict.is_none();
+            let report = match reports.iter().find(may_own) {
+                Some(_) => Report::silent(resource, Pace::Moving),
+                None => self.reconcile_one(resource).await.unwrap_or_else(|report| *report),
+            };
+            reports.push(report);
+        }
+        reports
+    }
+
+    async fn reconcile_one(&self, resource: Arc<Resource>) -> Result<Report, Box<Report>> {
+        let Batch { context, client, cluster } = *self.batch;
+        let user = &resource.object;
+        let name = user.principal_name();
+        let account = match self.catalog.account(client, &name).await {
+            Ok(account) => account,
+            Err(_) if user.is_ready() => return Ok(Report::silent(resource, Pace::Failed)),
+            Err(error) => return Ok(kafka_failed(self.batch, resource, &error)),
+        };
+        let read = futures::try_join!(
+            secrets::read(context, &resource, user.uses_secret().then_some(&user.name)),
+            secrets::read(context, &resource, user.spec.password_ref().map(|source| source.name.as_str())),
+        );
+        let (live, password_secret) = match read {
+            Ok(secrets) => secrets,
+            Err(error) => {
+                let verdict = secrets::failed("read the user's Secrets", &error);
+                return Ok(Report::saying(resource, verdict, Pace::Failed));
+            }
+        };
+        let plan = user.plan(&Facts {
+            uid: &resource.uid,
+            cluster: &cluster.users,
+            grants: &cluster.grants,
+            account: &account,
+            secret: live.as_ref(),
+            password_secret: password_secret.as_ref(),
+            cluster_secrets: &context.clusters.secret_names(&user.namespace),
+            refused: &self.refused,
+            now: context.timestamp(),
+        });
+        match plan {
+            Ok(plan) => self.carry_out(resource, plan, live.as_ref()).await,
+            Err(verdict) => Ok(report(resource, verdict)),
+        }
+    }
+
+    async fn carry_out(
+        &self,
+        before: Arc<Resource>,
+        mut plan: Plan,
+        live: Option<&Secret>,
+    ) -> Result<Report, Box<Report>> {
+        let Batch { context, client, .. } = *self.batch;
+        self.sealer.seal(&before, &mut plan.claim);
+        let resource = add_finalizer(context, Arc::clone(&before)).await?;
+        let resource = set_status(context, resource, &plan.claim).await?;
+
+        let mut version = None;
+        if let Some(wanted) = &plan.secret {
+            match secrets::write(context, &resource, wanted, live).await {
+                Ok(written) => version = Some(written),
+                Err(error) => {
+                    plan.skip_secret(secrets::failed("write the user's Secret", &error));
+                    if secrets::is_rejection(&error) {
+                        forget_new_certificate(&mut plan.claim, &before.object.status);
+                    }
+                }
+            }
+        }
+
+        let name = resource.object.principal_name();
+        let password = plan.secret.as_ref().and_then(Secret::password);
+        if let Err(error) = accounts::apply(client, &name, &plan.changes, password).await {
+            return Ok(Report { observed: Some(plan.claim), ..kafka_failed(self.batch, resource, &error) });
+        }
+        if plan.news.as_ref().is_some_and(|news| news.reason == DRIFT) {
+            context.metrics.user_drifted();
+        }
+        let observed = Some(plan.record(version.as_deref()));
+        Ok(Report { observed, news: plan.news, ..report(resource, plan.verdict) })
+    }
+}
+
+/// A certificate that was never delivered needs no place on the list of refused ones.
+fn forget_new_certificate(claim: &mut KafkaUserStatus, before: &KafkaUserStatus) {
+    let was_issued = |serial: &str| before.certificates.iter().any(|one| one.serial_number == serial);
+    claim.certificates.retain(|certificate| was_issued(&certificate.serial_number));
+}
+
+/// No watch reports the changes of Kafka and of Secrets that end a problem, so it is checked again soon.
+fn report(resource: Arc<Resource>, verdict: Verdict) -> Report {
+    let pace = match verdict.health {
+        Health::Ready => Pace::Settled,
+        Health::Reconciling => Pace::Moving,
+        Health::Stalled => Pace::Blocked,
+    };
+    Report::saying(resource, verdict, pace)
+}

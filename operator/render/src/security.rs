@@ -1,0 +1,243 @@
+//! The security settings of a node, the files that they need, and their keys in `server.properties`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::{KafkaClusterSpec, Listener, ListenerAuthenticationType};
+use serde::{Deserialize, Serialize};
+
+use crate::CertificateFiles;
+use crate::server_properties::escaped;
+
+const AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+/// The settings that a node reads only at startup. Certificates and their sources are not among them, so they
+/// change without a restart.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct NodeSecurity {
+    /// The listeners with TLS or authentication, by name. Empty on a node that is not a broker.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub listeners: BTreeMap<String, ListenerSecurity>,
+    /// The authorizer's settings, if there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub authorization: Option<Authorization>,
+}
+
+/// How a listener is secured.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ListenerSecurity {
+    /// Whether it has TLS.
+    pub tls: bool,
+    /// How clients authenticate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub authentication: Option<ListenerAuthenticationType>,
+    /// How tokens are validated, for `oauth`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oauth: Option<OAuth>,
+}
+
+/// How a listener validates tokens.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct OAuth {
+    jwks_url: String,
+    issuer: String,
+    audience: String,
+    user_name_claim: String,
+    /// Whether [`ListenerFile::JwksCas`] verifies the JWKS endpoint.
+    has_ca: bool,
+}
+
+/// The authorizer's settings.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Authorization {
+    /// User names, without `User:`.
+    pub super_users: BTreeSet<String>,
+    /// If false, denials are only logged.
+    pub enforce: bool,
+}
+
+/// A file that belongs to a listener.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ListenerFile {
+    /// The private key and the certificate chain, in one file so that they change together.
+    Keystore,
+    /// The CAs that clients need to verify the listener. The broker does not read it.
+    ServerCas,
+    /// The IP addresses in the certificate, one on each line, if the operator adds those of new Kubernetes nodes.
+    Addresses,
+    /// The CAs of client certificates.
+    ClientCas,
+    /// The CAs of the JWKS endpoint.
+    JwksCas,
+}
+
+impl ListenerFile {
+    /// The file's name. Listener names contain neither `-` nor `.`, so no two files share one.
+    pub fn name(self, listener: &str) -> String {
+        let suffix = match self {
+            Self::Keystore => ".pem",
+            Self::ServerCas => "-ca.crt",
+            Self::Addresses => ".addresses",
+            Self::ClientCas => "-clients.crt",
+            Self::JwksCas => "-jwks.crt",
+        };
+        format!("{listener}{suffix}")
+    }
+}
+
+/// Where a node finds the files of its listeners.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ListenerPaths {
+    /// The directory of the [`ListenerFile`]s.
+    pub dir: String,
+    /// The file with the serial numbers of refused client certificates. It may be missing.
+    pub refused_serials: String,
+}
+
+impl ListenerPaths {
+    /// Where a pod mounts the Secret with the listeners' files.
+    pub const POD_DIR: &str = "/etc/ottla-listeners";
+    /// Where a pod mounts the ConfigMap of refused certificates.
+    pub const POD_REFUSED_DIR: &str = "/etc/ottla-refused-certificates";
+
+    /// The paths in a pod.
+    pub fn of_pod() -> Self {
+        Self { dir: Self::POD_DIR.to_owned(), refused_serials: format!("{}/serials", Self::POD_REFUSED_DIR) }
+    }
+
+    /// The path of a listener's file.
+    pub fn file(&self, listener: &str, file: ListenerFile) -> String {
+        format!("{}/{}", self.dir, file.name(listener))
+    }
+}
+
+impl NodeSecurity {
+    /// The settings of a cluster's brokers, or of its other nodes.
+    pub fn of(spec: &KafkaClusterSpec, is_broker: bool) -> Self {
+        let secured = spec.listeners.iter().filter(|listener| is_broker && listener.is_secured());
+        Self {
+            listeners: secured
+                .map(|listener| (listener.name.clone(), ListenerSecurity::of(listener)))
+                .collect(),
+            authorization: spec.authorization.as_ref().map(|authorization| Authorization {
+                super_users: authorization.super_user_names().map(str::to_owned).collect(),
+                enforce: authorization.enforce,
+            }),
+        }
+    }
+
+    /// Whether nothing is secured.
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// The files without which the node does not start, each with its listener.
+    pub fn files(&self) -> impl Iterator<Item = (&str, ListenerFile)> {
+        self.listeners.iter().flat_map(|(name, listener)| {
+            let files = [
+                (listener.tls, ListenerFile::Keystore),
+                (listener.authentication == Some(ListenerAuthenticationType::Tls), ListenerFile::ClientCas),
+                (listener.oauth.as_ref().is_some_and(|oauth| oauth.has_ca), ListenerFile::JwksCas),
+            ];
+            files.into_iter().filter_map(move |(is_needed, file)| is_needed.then_some((name.as_str(), file)))
+        })
+    }
+
+    /// The security protocol of a client listener.
+    pub(crate) fn protocol(&self, listener: &str) -> &'static str {
+        let secured = self.listeners.get(listener);
+        secured.map_or("PLAINTEXT", |secured| api::security_protocol(secured.tls, secured.authentication))
+    }
+
+    /// The keys of the listeners and of the authorizer.
+    pub(crate) fn entries(&self, paths: &ListenerPaths) -> Vec<(String, String)> {
+        let mut entries = Vec::new();
+        for (name, listener) in &self.listeners {
+            let keys = listener.entries(name, paths).into_iter();
+            entries.extend(keys.map(|(key, value)| (format!("listener.name.{name}.{key}"), value)));
+        }
+        if let Some(Authorization { super_users, enforce }) = &self.authorization {
+            let principals: Vec<String> = super_users.iter().map(|name| format!("User:{name}")).collect();
+            let keys = [
+                ("authorizer.class.name", AUTHORIZER.to_owned()),
+                ("super.users", principals.join(";")),
+                ("allow.everyone.if.no.acl.found", false.to_string()),
+                ("ottla.authorizer.enforce", enforce.to_string()),
+            ];
+            entries.extend(keys.map(|(key, value)| (key.to_owned(), value)));
+        }
+        entries
+    }
+}
+
+impl ListenerSecurity {
+    fn of(listener: &Listener) -> Self {
+        let oauth =
+            listener.authentication.as_ref().filter(|it| it.kind == ListenerAuthenticationType::OAuth);
+        let oauth = oauth.map(|it| OAuth {
+            jwks_url: it.jwks_url.clone().unwrap_or_default(),
+            issuer: it.issuer.clone().unwrap_or_default(),
+            audience: it.audience.clone().unwrap_or_default(),
+            user_name_claim: it.user_name_claim.clone().unwrap_or_else(|| "sub".to_owned()),
+            has_ca: it.ca.is_some(),
+        });
+        Self { tls: listener.tls, authentication: listener.authentication_type(), oauth }
+    }
+
+    /// The listener's keys, without their prefix.
+    fn entries(&self, name: &str, paths: &ListenerPaths) -> Vec<(&'static str, String)> {
+        let mut entries = Vec::new();
+        let mut set = |key, value: &str| entries.push((key, value.to_owned()));
+        let is_mutual = self.authentication == Some(ListenerAuthenticationType::Tls);
+        if self.tls {
+            set("ssl.keystore.type", "PEM");
+            set("ssl.keystore.location", &paths.file(name, ListenerFile::Keystore));
+            set("ssl.client.auth", if is_mutual { "required" } else { "none" });
+        }
+        if is_mutual {
+            set("ssl.truststore.type", "PEM");
+            set("ssl.truststore.location", &paths.file(name, ListenerFile::ClientCas));
+            set("ottla.ssl.refused.serials.location", &paths.refused_serials);
+        }
+        if let Some(mechanism) = self.authentication.and_then(ListenerAuthenticationType::sasl_mechanism) {
+            set("sasl.enabled.mechanisms", mechanism);
+        }
+        if self.authentication == Some(ListenerAuthenticationType::Plain) {
+            set("ottla.sasl.plain.scram.credentials", "true");
+        }
+        if let Some(oauth) = &self.oauth {
+            set("sasl.oauthbearer.jwks.endpoint.url", &oauth.jwks_url);
+            set("sasl.oauthbearer.expected.issuer", &oauth.issuer);
+            set("sasl.oauthbearer.expected.audience", &oauth.audience);
+            set("sasl.oauthbearer.sub.claim.name", &oauth.user_name_claim);
+            if oauth.has_ca {
+                set(
+                    "ottla.sasl.oauthbearer.jwks.truststore.location",
+                    &paths.file(name, ListenerFile::JwksCas),
+                );
+            }
+        }
+        entries
+    }
+}
+
+/// Client properties with which an administrator connects to replication listeners as a node, and so as a super user.
+pub fn admin_client_properties(bootstrap: &str, files: &CertificateFiles) -> String {
+    let entries = [
+        ("bootstrap.servers", bootstrap.to_owned()),
+        ("security.protocol", "SSL".to_owned()),
+        ("ssl.keystore.type", "PEM".to_owned()),
+        ("ssl.keystore.location", files.keystore.clone()),
+        ("ssl.truststore.type", "PEM".to_owned()),
+        ("ssl.truststore.location", files.truststore.clone()),
+        ("ssl.endpoint.identification.algorithm", String::new()),
+    ];
+    let lines = entries.map(|(key, value)| format!("{key}={}\n", escaped(&value, false)));
+    format!(
+        "# Written by Ottla. Connects with the nodes' certificate, which has every right.\n{}",
+        lines.concat()
+    )
+}
