@@ -1,22 +1,32 @@
 //! Options that every command with a cluster has, and the client that they make.
 
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
 use client::{Client, ClientConfig};
+use credentials::ClientProperties;
 use env::Env;
 use env::machine::Machine;
 
-use crate::failure::{Failure, note};
+use crate::failure::{Failure, WITH_PROPERTIES, note};
 use crate::time::parse_duration;
+
+const DEFAULT_BOOTSTRAP: &str = "127.0.0.1:9092";
+/// How long a step may overrun its timeout, so that it can still report its own, more precise error.
+pub const GRACE: Duration = Duration::from_millis(500);
+/// How long one address may take to respond before the next is tried too.
+const CONNECT_STAGGER: Duration = Duration::from_millis(250);
 
 /// Where the cluster is and how long to try.
 #[derive(Debug, Args)]
 pub struct Connect {
-    /// Brokers to ask first, as host:port, separated by commas
-    #[arg(short, long, env = "OTTLA_BOOTSTRAP", default_value = "127.0.0.1:9092", value_delimiter = ',')]
-    #[arg(value_name = "HOST:PORT")]
+    /// Brokers to ask first, as host:port or PLAINTEXT://host:port, separated by commas [default: 127.0.0.1:9092]
+    #[arg(short, long, env = "OTTLA_BOOTSTRAP", value_delimiter = ',', value_name = "HOST:PORT")]
     bootstrap_server: Vec<String>,
+    /// A Kafka client's properties file with the TLS and SASL settings; its bootstrap.servers replaces the default
+    #[arg(long, env = "OTTLA_COMMAND_CONFIG", value_name = "FILE")]
+    command_config: Option<PathBuf>,
     /// How long each call to the cluster may take, retries included
     #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
     request_timeout: Duration,
@@ -34,20 +44,69 @@ impl Connect {
         env: Machine,
         change: impl FnOnce(&mut ClientConfig),
     ) -> Result<Client<Machine>, Failure> {
+        let properties = self.properties()?;
         let mut config = ClientConfig {
-            bootstrap: self.bootstrap_server.clone(),
+            bootstrap: self.bootstrap(&properties)?,
             request_timeout: self.request_timeout,
             deadline: self.request_timeout,
+            deadline_grace: Some(GRACE),
+            connect_stagger: Some(CONNECT_STAGGER),
+            // Commands about all topics need all of them.
+            metadata_topics_max: usize::MAX,
             ..Default::default()
         };
         config.connection.client_id = "ottla-cli".to_owned();
         config.connection.connect_timeout = self.request_timeout.min(config.connection.connect_timeout);
+        let env = properties.apply(env, &mut config).map_err(|error| self.wrong_properties(&error))?;
         change(&mut config);
         let client = Client::new(env.clone(), config).map_err(|error| {
             Failure::usage(error.to_string(), "ottla topics list --bootstrap-server 127.0.0.1:9092")
         })?;
         env.spawn("impatience", tell_wait(client.clone()));
         Ok(client)
+    }
+
+    fn properties(&self) -> Result<ClientProperties, Failure> {
+        let Some(path) = &self.command_config else { return Ok(ClientProperties::default()) };
+        let file = std::fs::File::open(path).map_err(|error| self.wrong_properties(&error))?;
+        let properties = model::properties::read(file).map_err(|error| self.wrong_properties(&error))?;
+        ClientProperties::read(&properties).map_err(|error| self.wrong_properties(&error))
+    }
+
+    fn wrong_properties(&self, reason: &dyn std::fmt::Display) -> Failure {
+        let path = self.command_config.as_deref().unwrap_or(Path::new("")).display();
+        Failure::usage(
+            format!("--command-config {path}: {reason}"),
+            format!("ottla topics list --command-config {path}"),
+        )
+    }
+
+    /// An address such as `SSL://host:port` is never contacted in plaintext.
+    fn bootstrap(&self, properties: &ClientProperties) -> Result<Vec<String>, Failure> {
+        let mut addresses = self.bootstrap_server.clone();
+        if addresses.is_empty() {
+            addresses.push(properties.bootstrap_servers.as_deref().unwrap_or(DEFAULT_BOOTSTRAP).to_owned());
+        }
+        let names_protocol = |address: &&String| {
+            let listener =
+                address.split_once("://").map_or(String::new(), |(listener, _)| listener.to_uppercase());
+            ["SSL", "TLS", "SASL"].iter().any(|protocol| listener.contains(protocol))
+        };
+        match addresses.iter().find(names_protocol).filter(|_| self.command_config.is_none()) {
+            Some(address) => Err(Failure::usage(
+                format!("bootstrap address '{address}' needs TLS or SASL, but --command-config is not given"),
+                WITH_PROPERTIES,
+            )),
+            None => Ok(addresses),
+        }
+    }
+}
+
+/// What a call that was interrupted was waiting for: `subject`, with the last error that the client retried.
+pub fn waiting_for(client: &Client<Machine>, subject: &str) -> String {
+    match client.last_retried_error() {
+        Some(error) => format!("still waiting for {subject}; last error: {error}"),
+        None => format!("still waiting for {subject}"),
     }
 }
 

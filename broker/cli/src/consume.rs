@@ -1,5 +1,7 @@
 //! `ottla consume`: prints records as they come.
 
+mod watchdog;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -24,6 +26,8 @@ use crate::time::{format_time, parse_duration, parse_time};
 
 /// The longest wait before looking at timers again.
 const POLL_LIMIT: Duration = Duration::from_millis(500);
+/// How long committing and leaving the group may take after an error.
+const CLOSE_LIMIT: Duration = Duration::from_secs(1);
 
 /// Print the records of topics.
 #[derive(Debug, Args)]
@@ -130,6 +134,27 @@ pub async fn run(env: Machine, args: Consume) -> Outcome {
     let from_time = from_time
         .map_err(|reason| Failure::usage(format!("--from-time: {reason}"), "ottla consume --help"))?;
     let client = args.connect.client(env.clone())?;
+    let subject = format!(
+        "the metadata and offsets of {} from {}",
+        args.topics.join(","),
+        client.config().bootstrap.join(",")
+    );
+    let (consumer, ends) = tokio::select! {
+        biased;
+        opened = open(&client, &args, from_time) => opened?,
+        failure = watchdog::idle(&client, &args, env.now(), &subject) => return Err(failure),
+    };
+    let mut reading =
+        Reading { left: args.max_messages, ends, past: BTreeSet::new(), has_printed: false, args: &args };
+    reading.run(&env, client, consumer).await
+}
+
+/// The consumer, and where `--exit-at-end` ends.
+async fn open(
+    client: &Client<Machine>,
+    args: &Consume,
+    from_time: Option<TimestampMs>,
+) -> Result<(Consumer<Machine>, Option<BTreeMap<TopicPartition, Offset>>), Failure> {
     let mut partitions = Vec::new();
     for topic in &args.topics {
         let known = client.topic(topic).await?;
@@ -143,12 +168,10 @@ pub async fn run(env: Machine, args: Consume) -> Outcome {
         partitions.extend(indexes.map(|index| TopicPartition::new(topic, index)));
     }
     let ends = match args.exit_at_end {
-        true => Some(offsets(&client, &partitions, OffsetSpec::Latest).await?),
+        true => Some(offsets(client, &partitions, OffsetSpec::Latest).await?),
         false => None,
     };
-    let consumer = consumer(client.clone(), &args, from_time, &partitions).await?;
-    let mut reading = Reading { left: args.max_messages, ends, past: BTreeSet::new(), args: &args };
-    reading.run(&env, client, consumer).await
+    Ok((consumer(client.clone(), args, from_time, &partitions).await?, ends))
 }
 
 async fn consumer(
@@ -160,7 +183,12 @@ async fn consumer(
     let start = if args.from_beginning { OffsetSpec::Earliest } else { OffsetSpec::Latest };
     let isolation =
         if args.read_committed { IsolationLevel::ReadCommitted } else { IsolationLevel::ReadUncommitted };
-    let fetcher = FetcherConfig { isolation, reset: Some(OffsetSpec::Earliest), ..Default::default() };
+    let fetcher = FetcherConfig {
+        isolation,
+        reset: Some(OffsetSpec::Earliest),
+        retry_timeout: Some(client.config().deadline),
+        ..Default::default()
+    };
     let config = ConsumerConfig { fetcher, start, ..Default::default() };
     if let Some(group) = &args.group {
         let mut group = GroupConfig::new(group, args.topics.clone());
@@ -213,6 +241,7 @@ struct Reading<'a> {
     ends: Option<BTreeMap<TopicPartition, Offset>>,
     /// Partitions read to their end.
     past: BTreeSet<TopicPartition>,
+    has_printed: bool,
     args: &'a Consume,
 }
 
@@ -235,14 +264,17 @@ impl Reading<'_> {
             if self.is_late(env.now(), last_record) {
                 break Ok(failure::TIMEOUT);
             }
-            let fetched = tokio::select! {
+            let is_joining = consumer.assigned().next().is_none();
+            let polled = tokio::select! {
                 biased;
                 () = signals.next() => break Ok(0),
-                fetched = consumer.poll(POLL_LIMIT) => fetched?,
+                polled = consumer.poll(POLL_LIMIT) => polled,
+                failure = watchdog::poll(&client, self.args, last_record, is_joining) => break Err(failure),
             };
-            if let Some((_, error)) = fetched.errors.into_iter().next() {
-                break Err(error.into());
-            }
+            let fetched = match polled {
+                Ok(fetched) => fetched,
+                Err(error) => break Err(error.into()),
+            };
             for partition in &fetched.partitions {
                 last_record = env.now();
                 if let Err(failure) = self.print(partition, &mut consumer) {
@@ -251,10 +283,22 @@ impl Reading<'_> {
                     return Err(failure);
                 }
             }
+            if let Some((_, error)) = fetched.errors.into_iter().next() {
+                break Err(error.into());
+            }
         };
+        if outcome.is_err() {
+            // The cluster has failed already: closing gets no second timeout, and does not hide the first error.
+            let closed = env::timeout(env, CLOSE_LIMIT, close(env, consumer, &mut signals)).await;
+            if !matches!(closed, Some(Ok(()))) && self.has_printed {
+                note("the last offsets may not be committed: the group may read these records again");
+            }
+            return outcome;
+        }
+        let cause = consumer.retried_error().map(|error| format!("; last error: {error}"));
         close(env, consumer, &mut signals).await?;
         if matches!(outcome, Ok(failure::TIMEOUT)) {
-            note("no record within --timeout");
+            note(&format!("no record within --timeout{}", cause.unwrap_or_default()));
         }
         outcome
     }
@@ -301,6 +345,7 @@ impl Reading<'_> {
             self.left = self.left.map(|left| left - 1);
         }
         output::write_bytes(&text)?;
+        self.has_printed = true;
         consumer.store(&fetched.partition, next);
         Ok(())
     }

@@ -22,6 +22,9 @@ use crate::output;
 use crate::time::format_time;
 use decode::Decoder;
 
+/// The largest index, producer snapshot or text file. These are read whole; segments have no limit.
+const WHOLE_FILE_BYTES_MAX: u64 = 256 << 20;
+
 /// Print what is in log files and check it: segments (.log), indexes (.index, .timeindex), producer snapshots
 /// (.snapshot), metadata snapshots (.checkpoint), checkpoint files; or all files of a directory.
 ///
@@ -110,6 +113,10 @@ impl Dump<'_> {
     /// Prints the file, or answers `false` when it is not one of a log's.
     async fn file(&mut self, env: &Machine) -> Result<bool, Failure> {
         let name = self.file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+        // A pipe or a device may block, or never end.
+        if std::fs::metadata(self.file).is_ok_and(|about| !about.is_file()) {
+            return Ok(false);
+        }
         match name.rsplit_once('.') {
             Some((_, "log")) => self.batches(env).await,
             Some((stem, "checkpoint"))
@@ -129,6 +136,14 @@ impl Dump<'_> {
     }
 
     async fn read(&self, env: &Machine) -> Result<Bytes, Failure> {
+        let size_bytes = std::fs::metadata(self.file).map_err(|error| unreadable(self.file, &error))?.len();
+        if size_bytes > WHOLE_FILE_BYTES_MAX {
+            let limit = WHOLE_FILE_BYTES_MAX >> 20;
+            return Err(unreadable(
+                self.file,
+                &format!("larger than the limit of {limit} MiB for this kind of file"),
+            ));
+        }
         env.disk().read(self.file).await.map_err(|error| unreadable(self.file, &error))
     }
 

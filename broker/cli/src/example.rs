@@ -26,6 +26,12 @@ pub enum Manifest {
     ThreeBrokers,
     /// Three brokers and three dedicated controllers
     SeparateControllers,
+    /// TLS, ACLs, a SCRAM user and a certificate user
+    Secure,
+    /// Two clusters and a mirror link that keeps offsets
+    Mirror,
+    /// Two secured clusters and a link for disaster recovery
+    Standby,
 }
 
 impl Manifest {
@@ -35,6 +41,9 @@ impl Manifest {
             Manifest::Quickstart => include_str!("../../../examples/quickstart.yaml"),
             Manifest::ThreeBrokers => include_str!("../../../examples/three-brokers.yaml"),
             Manifest::SeparateControllers => include_str!("../../../examples/separate-controllers.yaml"),
+            Manifest::Secure => include_str!("../../../examples/secure.yaml"),
+            Manifest::Mirror => include_str!("../../../examples/mirror.yaml"),
+            Manifest::Standby => include_str!("../../../examples/standby.yaml"),
         }
     }
 }

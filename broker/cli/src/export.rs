@@ -51,12 +51,13 @@ pub async fn run(client: Client<Machine>, args: Export) -> Outcome {
         metadata.topics.values().filter(|topic| is_wanted(&topic.name, topic.is_internal)).collect();
     let resources: Vec<ConfigResource> =
         topics.iter().map(|topic| ConfigResource::topic(&topic.name)).collect();
-    let mut configs = client.describe_configs(&resources, None, false).await;
+    let configs = client.describe_configs(&resources, None, false).await;
+    let mut configs: BTreeMap<String, _> =
+        configs.into_iter().map(|(resource, outcome)| (resource.name, outcome)).collect();
     let moving = client.list_partition_reassignments().await?;
     let mut taken = BTreeSet::new();
     for topic in topics {
-        let position = configs.iter().position(|(resource, _)| resource.name == topic.name);
-        let own = match position.map(|position| configs.swap_remove(position).1) {
+        let own = match configs.remove(&topic.name) {
             Some(outcome) => outcome?.into_iter().filter(|config| config.source.is_own()).collect(),
             None => Vec::new(),
         };

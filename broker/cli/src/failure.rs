@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use client::{ClientError, RetryClass};
+use client::{BrokerError, ClientError};
 use model::ErrorCode;
 
 /// Something went wrong.
@@ -13,6 +13,9 @@ pub const USAGE: u8 = 2;
 pub const DIFFERENT: u8 = 3;
 /// Time ran out.
 pub const TIMEOUT: u8 = 124;
+
+/// The command to try after a failure to authenticate.
+pub const WITH_PROPERTIES: &str = "ottla topics list --command-config FILE";
 
 /// A command's exit code, or why it failed.
 pub type Outcome = Result<u8, Failure>;
@@ -39,6 +42,11 @@ impl Failure {
         Self { exit: 0, ..Self::new("", "") }
     }
 
+    /// Time ran out.
+    pub fn timeout(message: impl Into<String>, next: impl Into<String>) -> Self {
+        Self { exit: TIMEOUT, ..Self::new(message, next) }
+    }
+
     /// A mistake in the command line that only shows while it runs.
     pub fn usage(message: impl Into<String>, next: impl Into<String>) -> Self {
         Self { exit: USAGE, ..Self::new(message, next) }
@@ -48,56 +56,69 @@ impl Failure {
 impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Self {
         let exit = if error.is_timeout() { TIMEOUT } else { ERROR };
-        let next = match (&error, error.code()) {
-            (ClientError::Connect { .. } | ClientError::Closed { .. } | ClientError::Malformed { .. }, _) => {
-                "ottla topics list --bootstrap-server HOST:PORT"
-            }
-            (ClientError::Deadline { last, .. }, None) if last.retry_class() == RetryClass::AfterRefresh => {
-                "ottla topics list --bootstrap-server HOST:PORT"
-            }
-            (
-                _,
-                Some(
-                    ErrorCode::UnknownTopicOrPartition
-                    | ErrorCode::TopicAlreadyExists
-                    | ErrorCode::UnknownTopicId,
-                ),
-            ) => "ottla topics list",
-            (
-                _,
-                Some(
-                    ErrorCode::InvalidTopicException
-                    | ErrorCode::InvalidPartitions
-                    | ErrorCode::InvalidReplicaAssignment
-                    | ErrorCode::PolicyViolation,
-                ),
-            ) => "ottla topics create --help",
-            (_, Some(ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge)) => {
-                "ottla topics alter TOPIC --config max.message.bytes=BYTES"
-            }
-            (_, Some(ErrorCode::InvalidRecord)) => "ottla produce TOPIC --key-separator :",
-            (_, Some(ErrorCode::GroupIdNotFound | ErrorCode::NonEmptyGroup | ErrorCode::InvalidGroupId)) => {
-                "ottla groups list -o wide"
-            }
-            (_, Some(ErrorCode::InvalidReplicationFactor)) => {
-                "ottla topics create --replication-factor 1 NAME"
-            }
-            (_, Some(ErrorCode::InvalidConfig | ErrorCode::InvalidRequest)) => {
-                "ottla configs describe --help"
-            }
-            (ClientError::Broker(broker), _) => {
-                // What the error is about can be looked at.
-                let next = match broker.subject.split_once(' ') {
-                    Some(("topic", name)) => format!("ottla topics describe {name}"),
-                    Some(("group", id)) => format!("ottla groups describe {id}"),
-                    _ => "ottla topics describe --unhealthy".to_owned(),
-                };
-                return Self { message: error.to_string(), next, exit };
-            }
-            _ => "ottla --help",
-        };
-        Self { message: error.to_string(), next: next.to_owned(), exit }
+        Self { message: error.to_string(), next: next_after(&error), exit }
     }
+}
+
+/// The command that helps most with an error of the cluster.
+fn next_after(error: &ClientError) -> String {
+    let next = match error {
+        ClientError::Deadline { last, .. } => return next_after(last),
+        ClientError::Broker(error) => return next_after_code(error),
+        ClientError::Connect { .. } | ClientError::Closed { .. } | ClientError::Malformed { .. } => {
+            "ottla topics list --bootstrap-server HOST:PORT"
+        }
+        ClientError::RequestTimeout { .. }
+        | ClientError::NotAvailable(_)
+        | ClientError::LimitReached(_)
+        | ClientError::ShutDown => "ottla nodes list",
+        ClientError::Authentication { .. } => WITH_PROPERTIES,
+        ClientError::DeliveryTimeout { .. } => "ottla topics describe --unhealthy",
+        ClientError::Unsupported { .. } => "ottla topics list --bootstrap-server BROKER:PORT",
+        ClientError::Invalid(_) => "ottla topics describe",
+        ClientError::Corrupt { partition, .. } => return format!("ottla dump-log LOG-DIR/{partition}"),
+    };
+    next.to_owned()
+}
+
+fn next_after_code(error: &BrokerError) -> String {
+    let next = match error.code {
+        ErrorCode::UnknownTopicOrPartition | ErrorCode::TopicAlreadyExists | ErrorCode::UnknownTopicId => {
+            "ottla topics list"
+        }
+        ErrorCode::PolicyViolation
+            if error.message.as_ref().is_some_and(|text| text.contains("mirror link")) =>
+        {
+            "ottla mirror --help"
+        }
+        ErrorCode::InvalidTopicException | ErrorCode::InvalidPartitions | ErrorCode::PolicyViolation => {
+            "ottla topics create --help"
+        }
+        ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => {
+            "ottla topics alter TOPIC --config max.message.bytes=BYTES"
+        }
+        ErrorCode::InvalidRecord => "ottla produce TOPIC --key-separator :",
+        ErrorCode::GroupIdNotFound | ErrorCode::NonEmptyGroup | ErrorCode::InvalidGroupId => {
+            "ottla groups list -o wide"
+        }
+        ErrorCode::InvalidReplicationFactor => "ottla topics create --replication-factor 1 NAME",
+        ErrorCode::InvalidConfig | ErrorCode::InvalidRequest => "ottla configs describe --help",
+        ErrorCode::InvalidReplicaAssignment | ErrorCode::CoordinatorNotAvailable => "ottla nodes list",
+        ErrorCode::TopicAuthorizationFailed
+        | ErrorCode::GroupAuthorizationFailed
+        | ErrorCode::ClusterAuthorizationFailed
+        | ErrorCode::TransactionalIdAuthorizationFailed => {
+            "ottla acls list --principal NAME, as an administrator"
+        }
+        ErrorCode::SecurityDisabled => "ottla configs describe --help",
+        ErrorCode::NotController => "ottla quorum describe",
+        _ => match error.subject.split_once(' ') {
+            Some(("topic", name)) => return format!("ottla topics describe {name}"),
+            Some(("group", id)) => return format!("ottla groups describe {id}"),
+            _ => "ottla topics describe --unhealthy",
+        },
+    };
+    next.to_owned()
 }
 
 /// A usage error of `command` from the parser's text, without its usage.
@@ -128,6 +149,33 @@ mod tests {
     use super::*;
 
     #[test]
+    fn errors_of_the_cluster_suggest_a_command_that_inspects_it() {
+        let limit = std::time::Duration::from_secs(2);
+        let late = |subject: &str, code| {
+            let last = ClientError::Broker(BrokerError { subject: subject.to_owned(), code, message: None });
+            ClientError::Deadline { what: "Call".to_owned(), limit, last: Box::new(last) }
+        };
+        let undelivered =
+            ClientError::DeliveryTimeout { partition: "t-0".to_owned(), limit, reason: String::new() };
+        let corrupt = ClientError::Corrupt { partition: "t-0".to_owned(), reason: String::new() };
+        for (error, next, exit) in [
+            (late("coordinator of group g", ErrorCode::CoordinatorNotAvailable), "ottla nodes list", TIMEOUT),
+            (
+                late("partition t-0", ErrorCode::LeaderNotAvailable),
+                "ottla topics describe --unhealthy",
+                TIMEOUT,
+            ),
+            (late("topic t", ErrorCode::RequestTimedOut), "ottla topics describe t", TIMEOUT),
+            (undelivered, "ottla topics describe --unhealthy", TIMEOUT),
+            (ClientError::NotAvailable("no controller".to_owned()), "ottla nodes list", ERROR),
+            (corrupt, "ottla dump-log LOG-DIR/t-0", ERROR),
+        ] {
+            let failure = Failure::from(error);
+            assert_eq!((failure.next.as_str(), failure.exit), (next, exit), "{}", failure.message);
+        }
+    }
+
+    #[test]
     fn usage_errors_become_one_line_with_the_command_to_try() {
         let text = "error: the following required arguments were not provided:\n  <NAME>\n\n\
             Usage: ottla topics create <NAME>\n\nFor more information, try '--help'.\n";
@@ -135,5 +183,15 @@ mod tests {
         assert_eq!(failure.message, "the following required arguments were not provided: <NAME>");
         assert_eq!(failure.next, "ottla topics create --help");
         assert_eq!(failure.exit, USAGE);
+    }
+
+    #[test]
+    fn a_read_only_mirror_topic_points_to_the_mirror_commands() {
+        let next = |message: &str| {
+            let (subject, code) = ("partition t-0".to_owned(), ErrorCode::PolicyViolation);
+            next_after_code(&BrokerError { subject, code, message: Some(message.to_owned()) })
+        };
+        assert_eq!(next("the topic is read-only because of mirror link 'dr'"), "ottla mirror --help");
+        assert_eq!(next("too many partitions"), "ottla topics create --help");
     }
 }

@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
-use client::{Client, DescribedGroup, IsolationLevel, OffsetCommit, OffsetSpec};
+use client::{Client, ClientError, DescribedGroup, IsolationLevel, OffsetCommit, OffsetSpec};
 use env::machine::Machine;
-use model::{Offset, TopicPartition};
+use model::{ErrorCode, Offset, TopicPartition};
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::Outcome;
+use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
+use crate::precheck;
 use crate::reset_offsets::{self, ResetOffsets};
 use crate::topics::settle;
 
@@ -90,11 +91,28 @@ pub async fn run(env: Machine, command: Groups) -> Outcome {
         Groups::List(args) => list(args.connect.client(env)?, args).await,
         Groups::Describe(args) => describe(args.connect.client(env)?, args).await,
         Groups::ResetOffsets(args) => reset_offsets::run(env, args).await,
-        Groups::Delete(args) => {
-            let outcomes = args.connect.client(env)?.delete_groups(&args.groups).await;
-            settle(outcomes, |id| format!("group {id} deleted"), |_, _| None)
-        }
+        Groups::Delete(args) => delete(args.connect.client(env)?, args).await,
     }
+}
+
+async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
+    let ids = precheck::distinct(&args.groups);
+    if ids.len() > 1 {
+        let problem = |(id, outcome): (String, Result<DescribedGroup, ClientError>)| match outcome {
+            Err(error) => Some(Failure::from(error)),
+            Ok(group) if group.state == "Dead" => {
+                Some(Failure::new(format!("group {id} does not exist"), "ottla groups list"))
+            }
+            Ok(group) if !group.members.is_empty() => Some(Failure::new(
+                format!("group {id} has members; stop them first"),
+                format!("ottla groups describe {id} --members"),
+            )),
+            Ok(_) => None,
+        };
+        let described = client.describe_groups(&ids).await;
+        precheck::refuse(described.into_iter().filter_map(problem), "no group was deleted")?;
+    }
+    settle(client.delete_groups(&ids).await, |id| format!("group {id} deleted"), |_, _| None)
 }
 
 async fn list(client: Client<Machine>, args: List) -> Outcome {
@@ -144,11 +162,12 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
         false => args.groups,
     };
     let mut rows = Vec::new();
+    let mut unavailable = BTreeSet::new();
     for (_, outcome) in client.describe_groups(&ids).await {
         let group = outcome?;
         match args.members {
             true => rows.extend(member_rows(&group)),
-            false => rows.extend(offset_rows(&group, &positions(&client, &group).await?)),
+            false => rows.extend(offset_rows(&group, &positions(&client, &group, &mut unavailable).await?)),
         }
     }
     let view = match args.members {
@@ -170,19 +189,29 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
 }
 
 /// What the group has committed, and the ends of those partitions and of the assigned ones.
+///
+/// `unavailable` collects the partitions whose end cannot be looked up, so that each is waited for only once.
 async fn positions(
     client: &Client<Machine>,
     group: &DescribedGroup,
-) -> Result<BTreeMap<TopicPartition, Position>, client::ClientError> {
+    unavailable: &mut BTreeSet<TopicPartition>,
+) -> Result<BTreeMap<TopicPartition, Position>, ClientError> {
     let committed = client.fetch_offsets(&group.id, None).await?;
     let assigned = group.members.iter().filter_map(|member| member.assignment.as_ref()).flatten();
     let partitions: BTreeSet<TopicPartition> = committed.keys().chain(assigned).cloned().collect();
-    let wanted = partitions.iter().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
+    let wanted =
+        partitions.difference(unavailable).map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let mut ends = BTreeMap::new();
     for (partition, outcome) in client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await {
-        // A topic that is gone has no end; its commits are still shown.
-        if let Ok(listed) = outcome {
-            ends.insert(partition, listed.offset);
+        match outcome {
+            Ok(listed) => ends.extend([(partition, listed.offset)]),
+            Err(error) => {
+                // A topic that is gone has no end; its commits are still shown.
+                if error.code() != Some(ErrorCode::UnknownTopicOrPartition) {
+                    note(&format!("the end offset and lag of {partition} are unknown: {error}"));
+                }
+                unavailable.insert(partition);
+            }
         }
     }
     let position = |partition: TopicPartition| {

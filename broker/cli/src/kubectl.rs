@@ -1,9 +1,12 @@
 //! Kubernetes by way of `kubectl`, which people have with their clusters and their rights in it.
 
+use std::time::Duration;
+
 use clap::Args;
 use tokio::process::Command;
 
 use crate::failure::Failure;
+use crate::time::parse_duration;
 
 /// Which Kubernetes.
 #[derive(Clone, Debug, Args)]
@@ -14,17 +17,34 @@ pub struct Kubectl {
     /// The context of the kubeconfig; the current one when left out
     #[arg(long, value_name = "NAME")]
     context: Option<String>,
+    /// How long each call of kubectl may take
+    #[arg(long, default_value = "60s", value_parser = parse_duration, value_name = "DURATION")]
+    request_timeout: Duration,
 }
 
 impl Kubectl {
     /// What `kubectl` prints; its complaint is the error.
     pub async fn run(&self, arguments: &[&str]) -> Result<String, Failure> {
+        self.run_with_stdin(arguments, std::process::Stdio::null()).await
+    }
+
+    /// As [`run`](Self::run), with this standard input.
+    pub async fn run_with_stdin(
+        &self,
+        arguments: &[&str],
+        stdin: std::process::Stdio,
+    ) -> Result<String, Failure> {
         let options = [("--namespace", &self.namespace), ("--context", &self.context)];
         let options =
             options.into_iter().filter_map(|(name, value)| Some(format!("{name}={}", value.as_ref()?)));
         let mut kubectl = Command::new("kubectl");
-        kubectl.args(options).args(arguments).stdin(std::process::Stdio::null()).kill_on_drop(true);
-        let output = kubectl.output().await.map_err(|error| {
+        kubectl.args(options).args(arguments).stdin(stdin).kill_on_drop(true);
+        let output = tokio::time::timeout(self.request_timeout, kubectl.output()).await.map_err(|_| {
+            let (verb, limit) = (arguments.first().unwrap_or(&""), self.request_timeout);
+            let message = format!("kubectl {verb} did not finish within --request-timeout {limit:?}");
+            Failure::timeout(message, "kubectl cluster-info")
+        })?;
+        let output = output.map_err(|error| {
             Failure::new(format!("cannot run kubectl: {error}"), "kubectl version, once it is installed")
         })?;
         match output.status.success() {

@@ -3,6 +3,7 @@
 //! Promises: data goes to standard output, everything else to standard error; an error is one line that ends with a
 //! command to try next; exit codes are 0 fine, 1 error, 2 usage, 3 something is different or unhealthy, 124 timeout.
 
+mod acls;
 mod base64;
 mod configs;
 mod connect;
@@ -14,13 +15,15 @@ mod export;
 mod failure;
 mod groups;
 mod kubectl;
+mod mirror;
 mod nodes;
 mod output;
 mod partition_health;
 mod plan;
+mod precheck;
 mod produce;
-mod properties;
 mod quorum;
+mod quotas;
 mod reassign;
 mod reset_offsets;
 mod restart;
@@ -29,6 +32,7 @@ mod storage_command;
 mod time;
 mod topics;
 mod up;
+mod users;
 
 use std::io::Write;
 use std::process::ExitCode;
@@ -41,7 +45,7 @@ use failure::{Failure, Outcome};
 /// Threads: one for the network, one for the work beside it.
 const WORKER_THREADS: usize = 2;
 
-/// Kafka from the command line: topics, records, groups, configs, nodes, and the files of a node.
+/// Kafka from the command line: topics, records, groups, configs, users, nodes, and the files of a node.
 #[derive(Debug, Parser)]
 #[command(name = "ottla", version, max_term_width = 110, arg_required_else_help = true)]
 #[command(after_help = "Examples:
@@ -52,7 +56,7 @@ const WORKER_THREADS: usize = 2;
   ottla groups describe billing
   ottla nodes list
 
-Environment: OTTLA_BOOTSTRAP is the default of --bootstrap-server.
+Environment: OTTLA_BOOTSTRAP is the default of --bootstrap-server, OTTLA_COMMAND_CONFIG that of --command-config.
 Exit codes: 0 fine, 1 error, 2 usage, 3 different or unhealthy, 124 timeout.")]
 struct Cli {
     #[command(subcommand)]
@@ -70,12 +74,20 @@ enum Command {
     #[command(subcommand)]
     Configs(configs::Configs),
     #[command(subcommand)]
+    Users(users::Users),
+    #[command(subcommand)]
+    Acls(acls::Acls),
+    #[command(subcommand)]
+    Quotas(quotas::Quotas),
+    #[command(subcommand)]
     Nodes(nodes::Nodes),
     Elect(elect::Elect),
     #[command(subcommand)]
     Reassign(reassign::Reassign),
     #[command(subcommand)]
     Quorum(quorum::Quorum),
+    #[command(subcommand)]
+    Mirror(mirror::Mirror),
     #[command(subcommand)]
     Storage(storage_command::Storage),
     DumpLog(dump_log::DumpLog),
@@ -121,10 +133,14 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::Consume(command) => consume::run(env, command).await,
         Command::Groups(command) => groups::run(env, command).await,
         Command::Configs(command) => configs::run(env, command).await,
+        Command::Users(command) => users::run(env, command).await,
+        Command::Acls(command) => acls::run(env, command).await,
+        Command::Quotas(command) => quotas::run(env, command).await,
         Command::Nodes(command) => nodes::run(env, command).await,
         Command::Elect(command) => elect::run(env, command).await,
         Command::Reassign(command) => reassign::run(env, command).await,
         Command::Quorum(command) => quorum::run(env, command).await,
+        Command::Mirror(command) => mirror::run(env, command).await,
         Command::Storage(command) => storage_command::run(env, command).await,
         Command::DumpLog(command) => dump_log::run(env, command).await,
         Command::Up(command) => up::run(env, command).await,

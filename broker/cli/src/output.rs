@@ -85,7 +85,7 @@ pub fn print(view: &View, args: OutputArgs) -> Result<(), Failure> {
 }
 
 /// Lines of padded columns.
-fn table(columns: &[&str], rows: &[Row], no_headers: bool) -> String {
+pub fn table(columns: &[&str], rows: &[Row], no_headers: bool) -> String {
     let header: Vec<String> = columns.iter().map(|name| (*name).to_owned()).collect();
     let mut lines: Vec<&[String]> = Vec::new();
     if !no_headers {

@@ -1,15 +1,16 @@
 //! `ottla plan`: what a file would change on a Kubernetes. The operator answers, since it and the brokers know.
 
+use std::io::Write;
 use std::path::PathBuf;
 
-use api::{AnyResource, KafkaCluster, PreviewStatus};
+use api::{AnyResource, KafkaCluster, Manifest, ManifestFile, PreviewStatus};
 use clap::Args;
 use serde_json::Value;
 
 use crate::failure::{self, Failure, Outcome, note};
 use crate::kubectl::Kubectl;
 use crate::output::{self, counted};
-use crate::up::Shape;
+use crate::up::{Shape, file_failure};
 
 /// Say what a file would change of clusters on Kubernetes, and change nothing: which pods restart and why, which partitions
 /// move, what clients notice.
@@ -22,7 +23,7 @@ Examples:
   ottla plan -f cluster.yaml
   ottla plan -f cluster.yaml --namespace kafka -o json")]
 pub struct Plan {
-    /// The file, as for kubectl apply
+    /// The file, as for kubectl apply; - for standard input
     #[arg(short, long, value_name = "FILE")]
     file: PathBuf,
     #[command(flatten)]
@@ -33,15 +34,12 @@ pub struct Plan {
 }
 
 pub async fn run(args: Plan) -> Outcome {
-    let file = args.file.display().to_string();
-    let text = std::fs::read_to_string(&args.file)
-        .map_err(|error| Failure::new(format!("{file}: {error}"), "ottla plan --help"))?;
-    let documents = api::read_documents(&file, &text).map_err(|errors| {
-        let lines = errors.iter().map(ToString::to_string).collect::<Vec<_>>();
-        Failure::new(lines.join("; "), "ottla plan --help")
-    })?;
-    // What only an API server can refuse: changes that cannot be made.
-    args.kubectl.run(&["apply", "--dry-run=server", "-f", &file]).await?;
+    let file = ManifestFile::read(&args.file)
+        .map_err(|error| Failure::new(error.to_string(), format!("ls -l {}", args.file.display())))?;
+    let Manifest { documents, skipped, .. } =
+        file.parse().map_err(|errors| file_failure(&errors, "ottla plan --help"))?;
+    skipped.iter().for_each(|skipped| note(&skipped.to_string()));
+    dry_run(&args.kubectl, file).await?;
     let (mut exit, mut found) = (0, false);
     for document in documents {
         let AnyResource::KafkaCluster(cluster) = document.resource else { continue };
@@ -58,9 +56,19 @@ pub async fn run(args: Plan) -> Outcome {
         })?;
     }
     if !found {
-        note("the file has no KafkaCluster: topics change without a restart");
+        note("the file has no KafkaCluster: topics and users change without a restart");
     }
     Ok(exit)
+}
+
+/// Asks the API server for what only it can refuse: changes that cannot be made. kubectl gets the bytes that were read,
+/// because a pipe cannot be read twice.
+async fn dry_run(kubectl: &Kubectl, file: ManifestFile) -> Result<(), Failure> {
+    let (reader, mut writer) = std::io::pipe()
+        .map_err(|error| Failure::new(format!("cannot create a pipe to kubectl: {error}"), "ulimit -n"))?;
+    // The write fails only if kubectl exits early, and then its own error is reported.
+    std::thread::spawn(move || writer.write_all(&file.bytes));
+    kubectl.run_with_stdin(&["apply", "--dry-run=server", "-f", "-"], reader.into()).await.map(drop)
 }
 
 /// The operator's answer; `None` when there is no such cluster yet.

@@ -1,28 +1,41 @@
 //! `ottla produce`: a record for each line of standard input.
 //!
 //! Lines are read by a thread of their own, a bounded number ahead. Records of a partition keep the order of lines.
-//! The command ends with an error when any record was not acknowledged.
+//! The command ends with an error when any record was not acknowledged, and stops reading at the first timeout.
+
+mod lines;
+mod sent;
 
 use std::collections::VecDeque;
-use std::io::BufRead;
+use std::io::BufReader;
 
 use bytes::Bytes;
 use clap::{Args, ValueEnum};
-use client::{Acks, ClientError, Delivered, Delivery, Producer, ProducerConfig, ProducerRecord};
+use client::{Acks, ClientError, Producer, ProducerConfig, ProducerRecord};
+use credentials::text::UTF8_BOM;
 use env::machine::Machine;
 use model::{PartitionIndex, TimestampMs};
 use records::{Compression, Header};
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::sync::mpsc;
 
 use crate::base64;
-use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
-use crate::output;
+use crate::connect::{Connect, GRACE};
+use crate::failure::{self, Failure, Outcome, note};
+use crate::output::counted;
 use crate::topics::key_value;
+use lines::{LineError, Lines};
+use sent::Sent;
 
-/// Lines that wait to become records.
-const LINES_MAX: usize = 1_000;
+const HELP: &str = "ottla produce --help";
+/// How much of the input is read at once.
+const READ_BYTES: usize = 64 << 10;
+/// Reads whose lines wait to become records.
+const READS_AHEAD_MAX: usize = 4;
+/// The most that one byte takes in a JSON string, as `\u0000`.
+const JSON_ESCAPE_BYTES: usize = 6;
+/// What a line of JSON may take beside its key, value and headers.
+const JSON_FIELDS_BYTES: usize = 4 << 10;
 /// Records that wait for their acknowledgement.
 const DELIVERIES_MAX: usize = 100_000;
 /// No broker takes a larger one: sizes are 31 bits wide, and a batch has its header.
@@ -37,6 +50,9 @@ const BATCH_BYTES_MAX: usize = 128 << 10;
   printf '42:paid\\n43:open\\n' | ottla produce orders --key-separator : --header source=shell
   ottla consume orders -o jsonl --from-beginning --exit-at-end | ottla produce copy --input json
   seq 1000 | ottla produce orders --compression zstd --acks all -o jsonl
+
+Lines end in LF, CRLF or CR. A blank line is a record with an empty value; with --key-separator or JSON input
+it is skipped.
 
 JSON input is one object a line, as `ottla consume -o jsonl` writes it; all fields may be left out:
   {\"key\": \"42\", \"value\": \"paid\", \"headers\": [{\"key\": \"source\", \"value\": \"shell\"}],
@@ -127,7 +143,7 @@ enum Report {
 }
 
 pub async fn run(env: Machine, args: Produce) -> Outcome {
-    let client = args.connect.client_with(env, |config| config.auto_create_topics = true)?;
+    let client = args.connect.client_with(env.clone(), |config| config.auto_create_topics = true)?;
     client.topic(&args.topic).await?;
     let config = ProducerConfig {
         acks: match args.acks {
@@ -149,110 +165,116 @@ pub async fn run(env: Machine, args: Produce) -> Outcome {
     };
     let producer = Producer::new(client, config);
     let mut sent = Sent::default();
-    let mut lines = read_lines();
-    let mut line_number = 0u64;
-    // What ends the reading early.
-    let mut stopped = None;
-    while let Some(line) = lines.recv().await {
-        line_number += 1;
-        let record = match line {
-            Ok(line) => args.record(&line),
-            Err(error) => Err(format!("cannot read standard input: {error}")),
-        };
-        let delivery = match record {
-            Ok(record) => producer.send(record).await.map_err(Failure::from),
-            Err(reason) => Err(Failure::new(reason, "ottla produce --help")),
-        };
-        match delivery {
-            Ok(delivery) => sent.deliveries.push_back(delivery),
-            Err(failure) => {
-                stopped = Some(failure);
-                break;
-            }
-        }
-        if sent.deliveries.len() >= DELIVERIES_MAX {
-            sent.settle_one(args.output).await?;
-        }
-    }
-    producer.flush().await;
-    while !sent.deliveries.is_empty() {
+    let mut read = Read::default();
+    let stopped = send_all(&args, &producer, &mut sent, &mut read).await?;
+    while !sent.deliveries.is_empty() && !sent.has_timed_out() {
         sent.settle_one(args.output).await?;
     }
-    let written = format!("{} records written to {}", sent.count, args.topic);
-    if let Some(failure) = stopped {
-        let message = format!("line {line_number}: {}; {written}", failure.message);
-        return Err(Failure { message, next: "ottla produce --help".to_owned(), ..failure });
-    }
-    note(&written);
-    match sent.error {
-        None => Ok(0),
-        Some(error) => {
-            let failure = Failure::from(error);
-            let message =
-                format!("{} of {line_number} records not written: {}", sent.failed_count, failure.message);
-            Err(Failure { message, ..failure })
+    // After a timeout, only partitions that work get the time to finish.
+    let rest = async {
+        while !sent.deliveries.is_empty() {
+            sent.settle_one(args.output).await?;
         }
+        Ok::<(), Failure>(())
+    };
+    env::timeout(&env, GRACE, rest).await.transpose()?;
+    let mut written = format!("{} records written to {}", sent.written_count, args.topic);
+    if read.skipped_count > 0 {
+        written += &format!(", {} skipped", counted(read.skipped_count, "blank line"));
     }
+    let failed_count = sent.failed_count + sent.deliveries.len() as u64;
+    let undelivered = sent.error.map(|error| {
+        let failure = Failure::from(error);
+        let total = failed_count + sent.written_count;
+        let message = format!("{failed_count} of {total} records not written: {}", failure.message);
+        Failure { message, ..failure }
+    });
+    let Some(stopped) = stopped else {
+        note(&written);
+        return undelivered.map_or(Ok(0), Err);
+    };
+    if let Some(undelivered) = &undelivered {
+        failure::print(undelivered);
+    }
+    let message = format!("line {}: {}; {written}", read.line_number, stopped.message);
+    Err(Failure { message, ..stopped })
 }
 
-/// Records on their way, and what became of the others.
+/// How far the input was read.
 #[derive(Default)]
-struct Sent {
-    deliveries: VecDeque<Delivery>,
-    count: u64,
-    failed_count: u64,
-    error: Option<ClientError>,
+struct Read {
+    line_number: u64,
+    skipped_count: usize,
 }
 
-impl Sent {
-    /// Waits for the oldest record.
-    async fn settle_one(&mut self, report: Report) -> Result<(), Failure> {
-        let Some(delivery) = self.deliveries.pop_front() else { return Ok(()) };
-        match delivery.wait().await {
-            Ok(delivered) => {
-                self.count += 1;
-                if report == Report::Jsonl {
-                    output::write(&format!("{}\n", delivered_json(&delivered)))?;
-                }
+/// Sends the lines of standard input until it ends or a record times out. Returns why a line could not be sent.
+async fn send_all(
+    args: &Produce,
+    producer: &Producer<Machine>,
+    sent: &mut Sent,
+    read: &mut Read,
+) -> Result<Option<Failure>, Failure> {
+    let mut reads = read_lines(args.line_bytes_max());
+    let mut lines = VecDeque::new();
+    while !sent.has_timed_out() {
+        let Some(line) = lines.pop_front() else {
+            tokio::select! {
+                biased;
+                settled = sent.settle_one(args.output), if !sent.deliveries.is_empty() => settled?,
+                next = reads.recv(), if sent.deliveries.len() < DELIVERIES_MAX => match next {
+                    Some(Ok(more)) => lines = more.into(),
+                    Some(Err(error)) => {
+                        read.line_number += 1;
+                        return Ok(Some(args.unreadable(&error)));
+                    }
+                    None => break,
+                },
             }
-            Err(error) => {
-                self.failed_count += 1;
-                self.error.get_or_insert(error);
-            }
+            continue;
+        };
+        read.line_number += 1;
+        let content = match read.line_number {
+            1 => args.first_line(&line),
+            _ => Ok(line.as_slice()),
+        };
+        let content = match content {
+            Ok(content) => content,
+            Err(failure) => return Ok(Some(failure)),
+        };
+        if args.skips(content) {
+            read.skipped_count += 1;
+            continue;
         }
-        Ok(())
+        let record = match args.record(content) {
+            Ok(record) => record,
+            Err(reason) => return Ok(Some(Failure::new(reason, HELP))),
+        };
+        match producer.send(record).await {
+            Ok(delivery) => sent.deliveries.push_back(delivery),
+            Err(ClientError::Invalid(reason)) => return Ok(Some(Failure::new(reason, HELP))),
+            Err(error) => return Ok(Some(error.into())),
+        }
     }
-}
-
-fn delivered_json(delivered: &Delivered) -> Value {
-    json!({
-        "topic": delivered.partition.topic,
-        "partition": delivered.partition.partition.0,
-        "offset": delivered.offset.map(|offset| offset.0),
-        "timestamp": delivered.timestamp.0,
-    })
+    Ok(None)
 }
 
 /// Reads lines ahead on a thread that ends with the input.
-fn read_lines() -> mpsc::Receiver<std::io::Result<Vec<u8>>> {
-    let (sender, receiver) = mpsc::channel(LINES_MAX);
+fn read_lines(line_bytes_max: usize) -> mpsc::Receiver<Result<Vec<Vec<u8>>, LineError>> {
+    let (sender, receiver) = mpsc::channel(READS_AHEAD_MAX);
     std::thread::spawn(move || {
-        let mut input = std::io::stdin().lock();
+        let input = BufReader::with_capacity(READ_BYTES, std::io::stdin().lock());
+        let mut input = Lines::new(input, line_bytes_max);
         loop {
-            let mut line = Vec::new();
-            let read = input.read_until(b'\n', &mut line);
-            let line = match read {
-                Ok(0) => return,
-                Ok(_) => {
-                    let end = if line.ends_with(b"\r\n") { 2 } else { usize::from(line.ends_with(b"\n")) };
-                    line.truncate(line.len() - end);
-                    Ok(line)
-                }
-                Err(error) => Err(error),
-            };
-            let is_over = line.is_err();
-            if sender.blocking_send(line).is_err() || is_over {
+            let mut lines = Vec::new();
+            let read = input.read(&mut lines);
+            if !lines.is_empty() && sender.blocking_send(Ok(lines)).is_err() {
                 return;
+            }
+            match read {
+                Ok(true) => {}
+                Ok(false) => return,
+                // The command may have ended already.
+                Err(error) => return drop(sender.blocking_send(Err(error))),
             }
         }
     });
@@ -260,6 +282,56 @@ fn read_lines() -> mpsc::Receiver<std::io::Result<Vec<u8>>> {
 }
 
 impl Produce {
+    /// The longest line that can still become a record of `--max-record-bytes`.
+    fn line_bytes_max(&self) -> usize {
+        let record_bytes = self.max_record_bytes as usize;
+        match self.input {
+            Input::Lines => record_bytes + self.key_separator.as_ref().map_or(0, String::len),
+            Input::Json => record_bytes.saturating_mul(JSON_ESCAPE_BYTES).saturating_add(JSON_FIELDS_BYTES),
+        }
+    }
+
+    fn unreadable(&self, error: &LineError) -> Failure {
+        let message = match error {
+            LineError::Io(error) => format!("cannot read standard input: {error}"),
+            LineError::TooLong => format!(
+                "the line is too long for a record of at most {} bytes (--max-record-bytes)",
+                self.max_record_bytes
+            ),
+        };
+        Failure::new(message, HELP)
+    }
+
+    /// Handles a byte order mark. A plain line keeps that of UTF-8, as it does in Kafka's console producer.
+    fn first_line<'a>(&self, line: &'a [u8]) -> Result<&'a [u8], Failure> {
+        if line.starts_with(b"\xFF\xFE") || line.starts_with(b"\xFE\xFF") {
+            let next = format!("iconv -f UTF-16 -t UTF-8 FILE | ottla produce {}", self.topic);
+            return Err(Failure::new("the input is UTF-16, which cannot be split into lines as bytes", next));
+        }
+        match (line.strip_prefix(UTF8_BOM), self.input) {
+            (None, _) => Ok(line),
+            (Some(rest), Input::Json) => Ok(rest),
+            (Some(rest), Input::Lines) if self.skips(rest) => Ok(rest),
+            (Some(_), Input::Lines) => {
+                note(
+                    "warning: the input starts with a byte order mark (BOM), which becomes part of the first \
+                     record; to drop it, pipe the input through `tail -c +4`",
+                );
+                Ok(line)
+            }
+        }
+    }
+
+    /// Whether a line is blank and cannot be a record. Without a key separator, a blank plain line is one.
+    fn skips(&self, line: &[u8]) -> bool {
+        let is_blank = line.trim_ascii().is_empty();
+        match (self.input, &self.key_separator) {
+            (Input::Json, _) => is_blank,
+            (Input::Lines, Some(separator)) => is_blank && position(line, separator).is_none(),
+            (Input::Lines, None) => false,
+        }
+    }
+
     /// The record of one line.
     fn record(&self, line: &[u8]) -> Result<ProducerRecord, String> {
         let mut record = match self.input {
@@ -284,17 +356,20 @@ impl Produce {
         let (key, value) = match &self.key_separator {
             None => (None, line),
             Some(separator) => {
-                let separator_bytes = separator.as_bytes();
                 let at =
-                    line.windows(separator_bytes.len().max(1)).position(|window| window == separator_bytes);
-                let at = at.ok_or_else(|| format!("no key separator '{separator}'"))?;
-                (Some(Bytes::copy_from_slice(&line[..at])), &line[at + separator_bytes.len()..])
+                    position(line, separator).ok_or_else(|| format!("no key separator '{separator}'"))?;
+                (Some(Bytes::copy_from_slice(&line[..at])), &line[at + separator.len()..])
             }
         };
         let is_null = self.null_marker.as_ref().is_some_and(|marker| marker.as_bytes() == value);
         let value = (!is_null).then(|| Bytes::copy_from_slice(value));
         Ok(ProducerRecord { key, value, ..Default::default() })
     }
+}
+
+/// Where `separator` first occurs in `line`.
+fn position(line: &[u8], separator: &str) -> Option<usize> {
+    line.windows(separator.len().max(1)).position(|window| window == separator.as_bytes())
 }
 
 fn record_of_json(line: &[u8]) -> Result<ProducerRecord, String> {
@@ -369,9 +444,26 @@ mod tests {
         produce: Produce,
     }
 
+    fn produce(args: &[&str]) -> Produce {
+        Cli::parse_from(["ottla", "orders"].into_iter().chain(args.iter().copied())).produce
+    }
+
     fn record(args: &[&str], line: &str) -> Result<ProducerRecord, String> {
-        let args = ["ottla", "orders"].into_iter().chain(args.iter().copied());
-        Cli::parse_from(args).produce.record(line.as_bytes())
+        produce(args).record(line.as_bytes())
+    }
+
+    #[test]
+    fn blank_lines_are_skipped_only_where_they_cannot_be_records() {
+        assert!(!produce(&[]).skips(b""));
+        assert!(produce(&["-k", ":"]).skips(b"") && produce(&["-i", "json"]).skips(b" \t"));
+        assert!(!produce(&["-k", "\t"]).skips(b"\t") && !produce(&["-k", ":"]).skips(b"none"));
+    }
+
+    #[test]
+    fn byte_order_marks() {
+        assert_eq!(produce(&[]).first_line(b"\xEF\xBB\xBFa").unwrap(), b"\xEF\xBB\xBFa");
+        assert_eq!(produce(&["-i", "json"]).first_line(b"\xEF\xBB\xBF{}").unwrap(), b"{}");
+        assert!(produce(&[]).first_line(b"\xFF\xFEa\0").unwrap_err().message.contains("UTF-16"));
     }
 
     #[test]

@@ -1,6 +1,10 @@
 //! `ottla reassign`: plan, execute, status, verify, cancel.
 
+mod check;
+mod execute;
 mod file;
+mod format;
+mod log_dirs;
 mod progress;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,31 +12,23 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgGroup, Args, Subcommand};
-use client::Client;
-use env::Env;
+use client::{Client, ClientError};
 use env::machine::Machine;
 use model::{NodeId, TopicPartition};
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{DIFFERENT, Failure, Outcome, TIMEOUT, note};
+use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, counted, join};
+use crate::precheck;
 use crate::size::{format_bytes, parse_bytes};
 use crate::time::parse_duration;
 use crate::topics::settle;
+use file::UNCHANGED;
+use format::{Assignment, Content, Target};
+use log_dirs::Placement;
 use plan::balance::{Placed, TooFewBrokers, balance};
-use progress::{Progress, State};
-
-/// The replicas of partitions, the preferred leader first.
-type Assignment = BTreeMap<TopicPartition, Vec<NodeId>>;
-
-/// How often --wait looks.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How long brokers may take to hear of a change, and how often they are asked meanwhile.
-const SPREAD_LIMIT: Duration = Duration::from_secs(5);
-const SPREAD_INTERVAL: Duration = Duration::from_millis(100);
-/// How often --wait says something when no partition has arrived.
-const REPORT_INTERVAL: Duration = Duration::from_secs(10);
+use progress::{State, summary};
 
 /// Move partitions to other nodes, or give them more or fewer replicas.
 #[derive(Debug, Subcommand)]
@@ -41,7 +37,7 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(10);
   ottla reassign execute plan.json --throttle 50MB --wait
   ottla reassign status
 
-Plans are the JSON of Kafka's kafka-reassign-partitions.")]
+Plans are the JSON of Kafka's kafka-reassign-partitions, or its printed output; - is standard input.")]
 pub enum Reassign {
     Plan(Plan),
     Execute(Execute),
@@ -56,6 +52,9 @@ struct Wanted {
     /// A topic; may be repeated
     #[arg(short, long)]
     topic: Vec<String>,
+    /// The topics in a file, as for --topics-to-move-json-file of kafka-reassign-partitions
+    #[arg(long, alias = "topics-to-move-json-file", value_name = "FILE")]
+    topics_file: Option<PathBuf>,
     /// All topics
     #[arg(long)]
     all_topics: bool,
@@ -70,10 +69,17 @@ struct Wanted {
     replication_factor: Option<u16>,
 }
 
+impl Wanted {
+    /// The topics that are named, by flags or in a file.
+    fn topics(&self) -> Result<Vec<String>, Failure> {
+        self.topics_file.as_deref().map_or_else(|| Ok(self.topic.clone()), file::topics)
+    }
+}
+
 /// Show which replicas would go where. Bytes, replicas and leaders are shared out evenly among the nodes, replicas over
 /// as many racks as there are, and what may stay stays.
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("scope").required(true).args(["topic", "all_topics"]))]
+#[command(group = ArgGroup::new("scope").required(true).args(["topic", "topics_file", "all_topics"]))]
 #[command(after_help = "Examples:
   ottla reassign plan --all-topics                       # spread onto a node that was added
   ottla reassign plan --all-topics --without 3           # empty a node that shall go
@@ -91,9 +97,9 @@ pub struct Plan {
     save: Option<PathBuf>,
 }
 
-/// Carry out a plan: one from a file, or one that is made at once.
+/// Carry out a plan: one from a file, or one that is made at once. Nothing changes unless all of it is valid.
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("scope").required(true).args(["plan", "topic", "all_topics"]))]
+#[command(group = ArgGroup::new("scope").required(true).args(["plan", "topic", "topics_file", "all_topics"]))]
 #[command(after_help = "Examples:
   ottla reassign execute plan.json --save-current back.json
   ottla reassign execute --all-topics --without 3 --throttle 50MB --wait")]
@@ -180,7 +186,7 @@ pub struct Cancel {
 pub async fn run(env: Machine, command: Reassign) -> Outcome {
     match command {
         Reassign::Plan(args) => plan(&args.connect.client(env)?, &args).await,
-        Reassign::Execute(args) => execute(&args.connect.client(env)?, &args).await,
+        Reassign::Execute(args) => execute::run(&args.connect.client(env)?, &args).await,
         Reassign::Status(args) => status(&args.connect.client(env)?, &args).await,
         Reassign::Verify(args) => verify(&args.connect.client(env)?, &args).await,
         Reassign::Cancel(args) => cancel(&args.connect.client(env)?, &args).await,
@@ -208,21 +214,29 @@ fn changes(current: &Assignment, wanted: Assignment) -> Assignment {
     wanted.into_iter().filter(|(at, replicas)| current.get(at) != Some(replicas)).collect()
 }
 
+/// An error for each of `topics` that does not exist.
+async fn unknown_topics(
+    client: &Client<Machine>,
+    topics: &[String],
+) -> impl Iterator<Item = ClientError> + use<> {
+    precheck::errors(client.describe_topics(&precheck::distinct(topics)).await)
+}
+
 /// A plan for what the command line says.
 async fn make(
     client: &Client<Machine>,
     current: &Assignment,
     wanted: &Wanted,
+    topics: &[String],
 ) -> Result<Assignment, Failure> {
     let brokers = client.describe_cluster().await?.brokers;
     let known = || join(brokers.iter().map(|(broker, _)| broker.id));
-    for id in wanted.onto.iter().chain(&wanted.without) {
-        if !brokers.iter().any(|(broker, _)| broker.id.0 == *id) && !wanted.without.contains(id) {
-            return Err(Failure::new(
-                format!("there is no broker {id}; there are {}", known()),
-                "ottla nodes list",
-            ));
-        }
+    let is_unknown = |id: &&i32| !brokers.iter().any(|(broker, _)| broker.id.0 == **id);
+    let unknown =
+        |id| Failure::new(format!("there is no broker {id}; there are {}", known()), "ottla nodes list");
+    let mut problems: Vec<Failure> = wanted.onto.iter().filter(is_unknown).map(unknown).collect();
+    for id in wanted.without.iter().filter(is_unknown) {
+        note(&format!("warning: --without {id} names no registered broker; there are {}", known()));
     }
     let is_wanted = |id: NodeId| match wanted.onto.is_empty() {
         true => !wanted.without.contains(&id.0),
@@ -232,18 +246,17 @@ async fn make(
     for (broker, is_fenced) in brokers.iter().filter(|(broker, _)| is_wanted(broker.id)) {
         if *is_fenced {
             let message = format!("broker {} is fenced: bring it back, or plan without it", broker.id);
-            return Err(Failure::new(
+            problems.push(Failure::new(
                 message,
                 format!("ottla reassign plan --all-topics --without {}", broker.id),
             ));
         }
         nodes.insert(broker.id, broker.rack.clone());
     }
-    for topic in &wanted.topic {
-        // An error that names the topic when it is not there.
-        client.topic(topic).await?;
-    }
-    let in_scope = |at: &TopicPartition| wanted.all_topics || wanted.topic.contains(&at.topic);
+    problems.extend(unknown_topics(client, topics).await.map(Failure::from));
+    precheck::refuse(problems, UNCHANGED)?;
+    let topics: BTreeSet<&String> = topics.iter().collect();
+    let in_scope = |at: &TopicPartition| wanted.all_topics || topics.contains(&at.topic);
     let mut scope: Assignment = current
         .iter()
         .filter(|(at, _)| in_scope(at))
@@ -266,8 +279,9 @@ async fn make(
 }
 
 async fn plan(client: &Client<Machine>, args: &Plan) -> Outcome {
+    let topics = args.wanted.topics()?;
     let current = current(client).await?;
-    let changes = changes(&current, make(client, &current, &args.wanted).await?);
+    let changes = changes(&current, make(client, &current, &args.wanted, &topics).await?);
     let sizes = progress::leader_sizes(client, changes.keys()).await?;
     let mut copied_count = 0;
     let mut copied_bytes = 0;
@@ -299,7 +313,7 @@ async fn plan(client: &Client<Machine>, args: &Plan) -> Outcome {
     let columns = &["TOPIC", "PARTITION", "REPLICAS", "NEW", "TO-COPY"];
     output::print(&View { kind: "Move", columns, wide_columns: &[], rows }, args.output)?;
     if let Some(path) = &args.save {
-        file::write(path, &changes)?;
+        file::write(path, &Target { replicas: changes.clone(), ..Target::default() })?;
     }
     if changes.is_empty() {
         note("nothing has to move");
@@ -317,108 +331,6 @@ async fn plan(client: &Client<Machine>, args: &Plan) -> Outcome {
     Ok(0)
 }
 
-async fn execute(client: &Client<Machine>, args: &Execute) -> Outcome {
-    let current = current(client).await?;
-    let wanted = match &args.plan {
-        Some(path) => file::read(path)?,
-        None => make(client, &current, &args.wanted).await?,
-    };
-    if let Some(at) = wanted.keys().find(|at| !current.contains_key(at)) {
-        return Err(Failure::new(format!("there is no partition {at}"), "ottla topics list"));
-    }
-    let changes = changes(&current, wanted.clone());
-    // Some may be on their way there since an earlier call.
-    let moving = client.list_partition_reassignments().await?;
-    let concerned: Assignment =
-        wanted.into_iter().filter(|(at, _)| changes.contains_key(at) || moving.contains_key(at)).collect();
-    if concerned.is_empty() {
-        note("nothing has to move");
-        return Ok(0);
-    }
-    if let Some(path) = &args.save_current {
-        let before = changes.keys().map(|at| (at.clone(), current[at].clone())).collect();
-        file::write(path, &before)?;
-    }
-    if let Some(rate) = args.throttle {
-        // Of those on their way, who had the records in the beginning.
-        let mut senders = current;
-        for (at, mut moving) in moving {
-            moving.replicas.retain(|id| !moving.adding.contains(id));
-            senders.insert(at, moving.replicas);
-        }
-        let copies = concerned.iter().map(|(at, target)| (at, (senders[at].as_slice(), target.as_slice())));
-        gate::limit_copies(client, &copies.collect(), rate).await?;
-        note(&format!("each broker may copy {rate} bytes a second for this"));
-    }
-    let targets = changes.iter().map(|(at, replicas)| (at.clone(), Some(replicas.clone()))).collect();
-    let outcomes = client.alter_partition_reassignments(&targets, true).await;
-    let failed = outcomes.into_iter().filter(|(_, outcome)| outcome.is_err()).collect();
-    settle(failed, |_| String::new(), |_, _| None)?;
-    note(&format!("moving {}", counted(concerned.len(), "partition")));
-    if !args.wait.wait {
-        note("see how far they are: ottla reassign status");
-        return Ok(0);
-    }
-    wait(client, &concerned, args.wait.timeout).await?;
-    remove_throttles(client, &concerned).await?;
-    Ok(0)
-}
-
-/// Waits until the partitions are where they shall be.
-async fn wait(
-    client: &Client<Machine>,
-    wanted: &Assignment,
-    timeout: Option<Duration>,
-) -> Result<(), Failure> {
-    let started_at = client.env().now();
-    let mut reported = (wanted.len(), started_at);
-    let mut empty_since = None;
-    loop {
-        let moving = client.list_partition_reassignments().await?;
-        let left: Assignment = wanted
-            .iter()
-            .filter(|(at, _)| moving.contains_key(at))
-            .map(|(at, ids)| (at.clone(), ids.clone()))
-            .collect();
-        let now = client.env().now();
-        if left.is_empty() {
-            // Who answers may not have heard of the beginning or of the end yet.
-            let is_done = progress::of(client, wanted).await?.iter().all(|p| p.state == State::Done);
-            if is_done || now.saturating_since(*empty_since.get_or_insert(now)) >= SPREAD_LIMIT {
-                break;
-            }
-            client.env().sleep(SPREAD_INTERVAL).await;
-            continue;
-        }
-        empty_since = None;
-        if left.len() < reported.0 || now.saturating_since(reported.1) >= REPORT_INTERVAL {
-            note(&summary(&progress::of(client, &left).await?));
-            reported = (left.len(), now);
-        }
-        if timeout.is_some_and(|timeout| now.saturating_since(started_at) >= timeout) {
-            let left = counted(left.len(), "partition");
-            let message = format!("{left} did not arrive within --timeout; the reassignment goes on");
-            return Err(Failure { exit: TIMEOUT, ..Failure::new(message, "ottla reassign status") });
-        }
-        client.env().sleep(POLL_INTERVAL).await;
-    }
-    let unlike = progress::of(client, wanted).await?.iter().filter(|p| p.state != State::Done).count();
-    if unlike > 0 {
-        let message =
-            format!("{} not where planned: somebody moved them elsewhere", counted(unlike, "partition"));
-        return Err(Failure { exit: DIFFERENT, ..Failure::new(message, "ottla topics describe") });
-    }
-    note("all partitions have arrived");
-    Ok(())
-}
-
-fn summary(progress: &[Progress]) -> String {
-    let moving = progress.iter().filter(|progress| progress.state == State::Moving);
-    let bytes = moving.clone().filter_map(|progress| progress.bytes_left).sum();
-    let count = counted(moving.count(), "partition");
-    format!("moving {count}, {} left to copy", format_bytes(Some(bytes)))
-}
-
 /// Removes the throttles of brokers and of the topics of `partitions`, unless something is still being moved.
 async fn remove_throttles(client: &Client<Machine>, partitions: &Assignment) -> Result<(), Failure> {
     if !client.list_partition_reassignments().await?.is_empty() {
@@ -433,37 +345,50 @@ async fn remove_throttles(client: &Client<Machine>, partitions: &Assignment) -> 
 
 async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
     let moving = client.list_partition_reassignments().await?;
-    let wanted = moving.into_iter().map(|(at, moving)| (at, moving.target())).collect();
-    let progress = progress::of(client, &wanted).await?;
+    let replicas = moving.into_iter().map(|(at, moving)| (at, moving.target())).collect();
+    let progress = progress::of(client, &Target { replicas, ..Target::default() }).await?;
     output::print(&progress::view(&progress), args.output)?;
     note(&summary(&progress));
     Ok(0)
 }
 
 async fn verify(client: &Client<Machine>, args: &Verify) -> Outcome {
-    let wanted = file::read(&args.plan)?;
+    let wanted = file::plan(&args.plan, file::read_valid(&args.plan)?)?;
     let progress = progress::of(client, &wanted).await?;
     output::print(&progress::view(&progress), args.output)?;
-    if !args.preserve_throttles {
-        remove_throttles(client, &wanted).await?;
+    if !args.preserve_throttles && progress.iter().all(|progress| progress.state != State::Moving) {
+        remove_throttles(client, &wanted.replicas).await?;
     }
     Ok(if progress.iter().all(|progress| progress.state == State::Done) { 0 } else { DIFFERENT })
 }
 
 async fn cancel(client: &Client<Machine>, args: &Cancel) -> Outcome {
-    let plan = args.plan.as_deref().map(file::read).transpose()?.unwrap_or_default();
+    let (plan, topics) = match args.plan.as_deref().map(file::read_valid).transpose()? {
+        Some(Content::Plan(plan)) => (plan, Vec::new()),
+        Some(Content::Topics(topics)) => (Target::default(), topics),
+        None => (Target::default(), args.topic.clone()),
+    };
+    precheck::refuse(unknown_topics(client, &topics).await, UNCHANGED)?;
     let in_scope =
-        |at: &TopicPartition| args.all_topics || args.topic.contains(&at.topic) || plan.contains_key(at);
+        |at: &TopicPartition| args.all_topics || topics.contains(&at.topic) || plan.replicas.contains_key(at);
     let moving = client.list_partition_reassignments().await?;
-    let moving: Assignment =
+    let mut moving: Assignment =
         moving.into_iter().filter(|(at, _)| in_scope(at)).map(|(at, moving)| (at, moving.target())).collect();
-    if moving.is_empty() {
+    let origins = Placement::of(client, &plan.log_dirs).await?.origins_of_moving(&plan.log_dirs);
+    if moving.is_empty() && origins.is_empty() {
         note("nothing of this is being moved");
         return Ok(0);
     }
     let targets = moving.keys().map(|at| (at.clone(), None)).collect();
     let outcomes = client.alter_partition_reassignments(&targets, true).await;
     let done = settle(outcomes, |at| format!("{at} returns to the replicas that it had"), |_, _| None)?;
+    gate::direct_replicas(client, &origins).await?;
+    for (id, paths) in origins {
+        for (at, path) in paths {
+            note(&format!("{at} stays in {path} on broker {id}"));
+            moving.entry(at).or_default();
+        }
+    }
     remove_throttles(client, &moving).await?;
     Ok(done)
 }

@@ -16,6 +16,7 @@ use crate::export::{self, Export};
 use crate::failure::{self, Failure, Outcome, note};
 use crate::output::{self, Format, OutputArgs, Row, View, join};
 use crate::partition_health::Problems;
+use crate::precheck;
 
 /// Create, list, describe, alter, delete and export topics.
 #[derive(Debug, Subcommand)]
@@ -195,8 +196,7 @@ async fn create(client: Client<Machine>, args: Create) -> Outcome {
                 "ottla topics create --help",
             )
         })?;
-    let topics: Vec<CreateTopic> = args
-        .names
+    let topics: Vec<CreateTopic> = precheck::distinct(&args.names)
         .iter()
         .map(|name| CreateTopic {
             name: name.clone(),
@@ -206,15 +206,18 @@ async fn create(client: Client<Machine>, args: Create) -> Outcome {
             configs: args.config.iter().cloned().collect(),
         })
         .collect();
+    let is_tolerated =
+        |error: &ClientError| args.if_not_exists && error.code() == Some(ErrorCode::TopicAlreadyExists);
+    if topics.len() > 1 && !args.validate_only {
+        let errors = precheck::errors(client.create_topics(&topics, true).await);
+        precheck::refuse(errors.filter(|error| !is_tolerated(error)), "no topic was created")?;
+    }
     let outcomes = client.create_topics(&topics, args.validate_only).await;
     let verb = if args.validate_only { "could be created" } else { "created" };
     settle(
         outcomes,
         |name| format!("topic {name} {verb}"),
-        |name, error| {
-            let exists = error.code() == Some(ErrorCode::TopicAlreadyExists);
-            (args.if_not_exists && exists).then(|| format!("topic {name} exists"))
-        },
+        |name, error| is_tolerated(error).then(|| format!("topic {name} exists")),
     )
 }
 
@@ -235,6 +238,7 @@ pub fn settle<K: std::fmt::Display, V>(
             },
         }
     }
+    failed.dedup();
     let Some(last) = failed.pop() else { return Ok(0) };
     for error in failed {
         failure::print(&error.into());
@@ -403,21 +407,37 @@ async fn alter(client: Client<Machine>, args: Alter) -> Outcome {
     let changes: Vec<AlterConfig> =
         args.config.iter().map(set).chain(args.delete_config.iter().map(delete)).collect();
     let verb = if args.validate_only { "could be altered" } else { "altered" };
-    if !changes.is_empty() {
-        let changes = BTreeMap::from([(ConfigResource::topic(&args.name), changes)]);
+    let has_configs = !changes.is_empty();
+    let changes = BTreeMap::from([(ConfigResource::topic(&args.name), changes)]);
+    let partitions = |count| [NewPartitions { topic: args.name.clone(), count, assignments: None }];
+    if let Some(count) = args.partitions.filter(|_| has_configs && !args.validate_only) {
+        let topics = partitions(count);
+        let (configs, added) = tokio::join!(
+            client.incremental_alter_configs(&changes, true),
+            client.create_partitions(&topics, true)
+        );
+        precheck::refuse(
+            precheck::errors(configs).chain(precheck::errors(added)),
+            "the topic was not altered",
+        )?;
+    }
+    if has_configs {
         let outcomes = client.incremental_alter_configs(&changes, args.validate_only).await;
         settle(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)?;
     }
     if let Some(count) = args.partitions {
-        let topics = [NewPartitions { topic: args.name.clone(), count, assignments: None }];
-        let outcomes = client.create_partitions(&topics, args.validate_only).await;
+        let outcomes = client.create_partitions(&partitions(count), args.validate_only).await;
         settle(outcomes, |name| format!("topic {name} {verb} to {count} partitions"), |_, _| None)?;
     }
     Ok(0)
 }
 
 async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
-    let outcomes = client.delete_topics(&args.names).await;
+    let names = precheck::distinct(&args.names);
+    if names.len() > 1 && !args.if_exists {
+        precheck::refuse(precheck::errors(client.describe_topics(&names).await), "no topic was deleted")?;
+    }
+    let outcomes = client.delete_topics(&names).await;
     settle(
         outcomes,
         |name| format!("topic {name} deleted"),

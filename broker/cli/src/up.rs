@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use api::FileError;
 use clap::{Args, ValueEnum};
 use env::machine::Machine;
 use local::{Event, Input, Ready, UpError, UpOptions};
@@ -13,14 +14,17 @@ use crate::failure::{self, Failure, Outcome, note};
 use crate::output;
 use crate::time::parse_duration;
 
-/// Run a cluster and its topics on this machine until Ctrl-C. The data is kept for the next run.
+/// Thousands of topics can have the same mistake; only this many errors are printed.
+const FILE_ERRORS_MAX: usize = 50;
+
+/// Run clusters with their topics, users and mirror links on this machine until Ctrl-C. The data is kept for the next run.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla up
   ottla example three-brokers > cluster.yaml
   ottla up -f cluster.yaml --data-dir data --free-ports -o json")]
 pub struct Up {
-    /// A manifest with a KafkaCluster and its KafkaTopics; the built-in quickstart when left out
+    /// A manifest with KafkaClusters, their KafkaTopics, KafkaUsers and KafkaMirrorLinks, or - for standard input; the built-in quickstart when left out
     #[arg(short, long, value_name = "FILE")]
     file: Option<PathBuf>,
     /// Where data is kept; .ottla/CLUSTER when left out
@@ -32,7 +36,7 @@ pub struct Up {
     /// How long it may take until everything is ready
     #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
     ready_timeout: Duration,
-    /// Show the broker's log too
+    /// Show the logs of the brokers and workers too
     #[arg(short, long)]
     verbose: bool,
     /// How to tell that everything is ready
@@ -77,34 +81,66 @@ fn ready_text(ready: &Ready, shape: Shape) -> String {
     if let Shape::Json = shape {
         return format!("{}\n", json!(ready));
     }
+    let clusters = if ready.clusters.is_empty() { std::slice::from_ref(ready) } else { &ready.clusters };
+    let mut text: String = clusters.iter().map(cluster_text).collect();
+    for link in &ready.links {
+        text += &format!("link {}   {} -> {}\n", link.name, link.source, link.target);
+        for (index, worker) in link.workers.iter().enumerate() {
+            text += &format!("  worker {index}   status {}   log {}\n", worker.status, worker.log.display());
+        }
+    }
+    let topic = ready.topics.first().map_or("TOPIC", |topic| &topic.name);
+    let of_user = ready.users.iter().find_map(|user| user.client_properties.as_ref());
+    let connection = match of_user.or(ready.admin_properties.as_ref()) {
+        Some(properties) => format!("--command-config {}", properties.display()),
+        None => format!("--bootstrap-server {}", ready.bootstrap),
+    };
+    text += &format!("Try: ottla consume {topic} {connection}; Ctrl-C stops it\n");
+    text
+}
+
+fn cluster_text(ready: &Ready) -> String {
     let mut text = format!("{} is ready after {:.0} ms\n", ready.cluster, ready.ready_ms);
     for listener in &ready.listeners {
-        text += &format!("  listener {}   {}\n", listener.name, listener.bootstrap);
+        let ca = listener.ca_file.as_ref().map(|path| format!("CA {}", path.display()));
+        let security = [listener.security_protocol, listener.sasl_mechanism, ca.as_deref()];
+        let security: String = security.into_iter().flatten().flat_map(|part| ["   ", part]).collect();
+        text += &format!("  listener {}   {}{security}\n", listener.name, listener.bootstrap);
     }
     for topic in &ready.topics {
         text += &format!("  topic {}   {} partitions\n", topic.name, topic.partitions);
     }
+    for user in &ready.users {
+        let properties = user.client_properties.as_ref().map(|path| format!("   {}", path.display()));
+        text += &format!("  user {}   {}{}\n", user.name, user.principal, properties.unwrap_or_default());
+    }
     for node in &ready.nodes {
         text += &format!("  node {}   metrics {}   log {}\n", node.id, node.metrics, node.log.display());
     }
+    if let Some(properties) = &ready.admin_properties {
+        text += &format!("  administrator   {}\n", properties.display());
+    }
     text += &format!("  data in {}\n", ready.data_dir.display());
-    let topic = ready.topics.first().map_or("TOPIC", |topic| &topic.name);
-    text += &format!("Try: ottla consume {topic} --bootstrap-server {}; Ctrl-C stops it\n", ready.bootstrap);
     text
 }
 
-/// All but the last mistake of a file are told at once; each is a line of its own.
+/// Prints the errors of a manifest one to a line, except the last line, which is returned as the failure.
+pub fn file_failure(errors: &[FileError], next: &str) -> Failure {
+    let mut lines: Vec<String> = errors.iter().take(FILE_ERRORS_MAX).map(ToString::to_string).collect();
+    if errors.len() > FILE_ERRORS_MAX {
+        lines.push(format!("the first {FILE_ERRORS_MAX} of {} errors are shown", errors.len()));
+    }
+    let last = lines.pop().unwrap_or_default();
+    for line in lines {
+        failure::print(&Failure::new(line, next));
+    }
+    Failure::new(last, next)
+}
+
 fn failed(error: UpError) -> Failure {
     let message = error.to_string();
     match error {
-        UpError::File(mut errors) => {
-            let last = errors.pop().map_or(message, |error| error.to_string());
-            let next = "ottla up --help";
-            for error in errors {
-                failure::print(&Failure::new(error.to_string(), next));
-            }
-            Failure::new(last, next)
-        }
+        UpError::File(errors) => file_failure(&errors, "ottla up --help"),
         UpError::BrokerEnded { log, last_lines, .. } => {
             last_lines.iter().for_each(|line| note(line));
             Failure::new(message, format!("less {}", log.display()))

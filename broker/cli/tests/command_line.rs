@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 41] = [
+const COMMANDS: [&str; 45] = [
     "",
     "topics",
     "topics create",
@@ -40,6 +40,10 @@ const COMMANDS: [&str; 41] = [
     "quorum describe",
     "quorum add-controller",
     "quorum remove-controller",
+    "mirror",
+    "mirror status",
+    "mirror fail-over",
+    "mirror release",
     "storage",
     "storage format",
     "storage info",
@@ -50,7 +54,7 @@ const COMMANDS: [&str; 41] = [
     "completion",
 ];
 
-const MISTAKES: [&str; 36] = [
+const MISTAKES: [&str; 42] = [
     "topics delet orders",
     "topics create",
     "topics create orders --partitions many",
@@ -85,6 +89,12 @@ const MISTAKES: [&str; 36] = [
     "reassign execute --all-topics --throttle fast",
     "reassign execute --all-topics --timeout 5m",
     "reassign verify /nonexistent/plan.json",
+    "reassign execute /dev/zero",
+    "reassign plan --topics-file /dev/null",
+    "mirror fail-over --yes",
+    "mirror release --yes",
+    "topics list -b SSL://127.0.0.1:1",
+    "topics list -b PLAINTEXT://:9092",
     "example quickstrat",
     "up -f /nonexistent/cluster.yaml",
 ];

@@ -1,109 +1,86 @@
-//! Plans in files: the JSON that Kafka's `kafka-reassign-partitions` reads and writes.
+//! The files of `ottla reassign`: read within a size limit, in any encoding. [`super::format`] has their content.
 
-use std::collections::BTreeSet;
+use std::io::Read;
 use std::path::Path;
 
-use model::{NodeId, PartitionIndex, TopicPartition};
-use serde_json::{Value, json};
+use credentials::text;
 
-use super::Assignment;
-use crate::failure::Failure;
+use super::format::{self, Content, Parsed, Target};
+use crate::failure::{Failure, note};
+use crate::precheck;
 
-/// The only version that there is.
-const VERSION: i64 = 1;
-/// The log directory that a broker chooses by itself.
-const ANY_LOG_DIR: &str = "any";
+/// The largest file.
+const FILE_BYTES_MAX: u64 = 32 << 20;
+/// The command that writes a valid plan.
+const MAKE_PLAN: &str = "ottla reassign plan --all-topics --save plan.json";
+/// How every refusal ends.
+pub const UNCHANGED: &str = "nothing was changed";
 
-pub fn read(path: &Path) -> Result<Assignment, Failure> {
-    let next = "ottla reassign plan --all-topics --save plan.json";
-    let wrong = |reason: String| Failure::new(format!("{}: {reason}", path.display()), next);
-    let text = std::fs::read_to_string(path).map_err(|error| wrong(error.to_string()))?;
-    parse(&text).map_err(wrong)
+/// What a file lists, and a failure for each of its wrong entries. `-` is standard input.
+pub fn read(path: &Path) -> Result<(Content, Vec<Failure>), Failure> {
+    let wrong = |reason: String| Failure::new(format!("{}: {reason}", path.display()), MAKE_PLAN);
+    let bytes = read_bytes(path).map_err(|error| wrong(error.to_string()))?;
+    if bytes.len() as u64 > FILE_BYTES_MAX {
+        return Err(wrong(format!(
+            "the file is larger than the limit of {} MiB; split it",
+            FILE_BYTES_MAX >> 20
+        )));
+    }
+    let Parsed { content, heading, problems } =
+        text::decode(&bytes).and_then(|text| format::parse(&text)).map_err(wrong)?;
+    if let Some(heading) = heading {
+        note(&format!("{}: using the plan under '{heading}'", path.display()));
+    }
+    Ok((content, problems.into_iter().map(wrong).collect()))
 }
 
-pub fn write(path: &Path, assignment: &Assignment) -> Result<(), Failure> {
-    let written = std::fs::write(path, format!("{}\n", print(assignment)));
-    written.map_err(|error| Failure::new(format!("{}: {error}", path.display()), "df -h"))
-}
-
-fn print(assignment: &Assignment) -> Value {
-    let partition = |(at, replicas): (&TopicPartition, &Vec<NodeId>)| {
-        json!({
-            "topic": at.topic,
-            "partition": at.partition.0,
-            "replicas": replicas.iter().map(|id| id.0).collect::<Vec<_>>(),
-            "log_dirs": vec![ANY_LOG_DIR; replicas.len()],
-        })
+/// At most one byte more than the limit: a pipe or a device has no size, and may never end.
+fn read_bytes(path: &Path) -> std::io::Result<Vec<u8>> {
+    let input: Box<dyn Read> = if path == Path::new("-") {
+        Box::new(std::io::stdin())
+    } else {
+        Box::new(std::fs::File::open(path)?)
     };
-    json!({"version": VERSION, "partitions": assignment.iter().map(partition).collect::<Vec<_>>()})
+    let mut bytes = Vec::new();
+    input.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
+    Ok(bytes)
 }
 
-fn parse(text: &str) -> Result<Assignment, String> {
-    let json: Value = serde_json::from_str(text).map_err(|error| format!("not JSON: {error}"))?;
-    if json["version"].as_i64() != Some(VERSION) {
-        return Err(format!("not a plan: its version is {}, not {VERSION}", json["version"]));
-    }
-    let partitions = json["partitions"].as_array().ok_or("not a plan: it has no list of partitions")?;
-    let mut assignment = Assignment::new();
-    for entry in partitions {
-        let (at, replicas) = partition(entry).ok_or_else(|| {
-            format!(
-                "{entry} does not have the form {{\"topic\":\"orders\",\"partition\":0,\"replicas\":[1,2]}}"
-            )
-        })?;
-        if replicas.is_empty() || replicas.iter().collect::<BTreeSet<_>>().len() < replicas.len() {
-            return Err(format!("{at} has no replicas, or one twice"));
-        }
-        let log_dirs = entry["log_dirs"].as_array().into_iter().flatten();
-        if let Some(dir) = log_dirs.into_iter().find(|dir| *dir != ANY_LOG_DIR) {
-            return Err(format!("{at} names the log directory {dir}; only \"{ANY_LOG_DIR}\" is supported"));
-        }
-        if assignment.insert(at.clone(), replicas).is_some() {
-            return Err(format!("{at} is there twice"));
-        }
-    }
-    Ok(assignment)
+/// What a file without wrong entries lists.
+pub fn read_valid(path: &Path) -> Result<Content, Failure> {
+    let (content, problems) = read(path)?;
+    precheck::refuse(problems, UNCHANGED)?;
+    Ok(content)
 }
 
-fn partition(entry: &Value) -> Option<(TopicPartition, Vec<NodeId>)> {
-    let number = |value: &Value| i32::try_from(value.as_i64()?).ok();
-    let replicas = entry["replicas"].as_array()?.iter().map(|id| number(id).map(NodeId));
-    let at = TopicPartition::new(entry["topic"].as_str()?, PartitionIndex(number(&entry["partition"])?));
-    Some((at, replicas.collect::<Option<Vec<_>>>()?))
+/// The plan in `content`, which is that of `path`.
+pub fn plan(path: &Path, content: Content) -> Result<Target, Failure> {
+    match content {
+        Content::Plan(target) => Ok(target),
+        Content::Topics(_) => Err(Failure::new(
+            format!("{} lists topics to move, not where their partitions shall be", path.display()),
+            format!("ottla reassign plan --topics-file {} --save plan.json", path.display()),
+        )),
+    }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn plans_of_kafka_are_read_and_written() {
-        // As Kafka's tool proposes it.
-        let text = r#"{"version":1,"partitions":[{"topic":"a","partition":1,"replicas":[2,1],"log_dirs":["any","any"]}]}"#;
-        let assignment = parse(text).unwrap();
-        assert_eq!(assignment[&TopicPartition::new("a", PartitionIndex(1))], [NodeId(2), NodeId(1)]);
-        assert_eq!(print(&assignment), serde_json::from_str::<Value>(text).unwrap());
-        // Log directories may be left out.
-        assert_eq!(parse(&text.replace(r#","log_dirs":["any","any"]"#, "")).unwrap(), assignment);
+/// The topics that a file names.
+pub fn topics(path: &Path) -> Result<Vec<String>, Failure> {
+    match read_valid(path)? {
+        Content::Topics(topics) => Ok(topics),
+        Content::Plan(_) => Err(Failure::new(
+            format!("{} is a plan, not a list of topics to move", path.display()),
+            format!("ottla reassign execute {}", path.display()),
+        )),
     }
+}
 
-    #[test]
-    fn mistakes_in_plans_are_named() {
-        let plan = |partitions: &str| format!(r#"{{"version":1,"partitions":[{partitions}]}}"#);
-        let one = r#"{"topic":"a","partition":0,"replicas":[1]}"#;
-        for (text, expected) in [
-            ("x".to_owned(), "not JSON"),
-            ("{}".to_owned(), "its version is null"),
-            (r#"{"version":2,"partitions":[]}"#.to_owned(), "its version is 2"),
-            (r#"{"version":1}"#.to_owned(), "no list of partitions"),
-            (plan(r#"{"topic":"a","partition":0}"#), "does not have the form"),
-            (plan(r#"{"topic":"a","partition":0,"replicas":["1"]}"#), "does not have the form"),
-            (plan(r#"{"topic":"a","partition":0,"replicas":[1,1]}"#), "a-0 has no replicas, or one twice"),
-            (plan(&format!("{one},{one}")), "a-0 is there twice"),
-            (plan(r#"{"topic":"a","partition":0,"replicas":[1],"log_dirs":["/d"]}"#), "log directory \"/d\""),
-        ] {
-            let error = parse(&text).unwrap_err();
-            assert!(error.contains(expected), "{text}: {error}");
-        }
-    }
+pub fn write(path: &Path, target: &Target) -> Result<(), Failure> {
+    std::fs::write(path, format!("{}\n", format::print(target))).map_err(|error| {
+        let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        Failure::new(
+            format!("cannot write {}: {error}; {UNCHANGED}", path.display()),
+            format!("ls -ld {}", parent.display()),
+        )
+    })
 }

@@ -7,9 +7,10 @@ use env::machine::Machine;
 use model::{NodeId, TopicPartition};
 use serde_json::json;
 
-use super::Assignment;
-use crate::failure::Failure;
-use crate::output::{Row, View, join};
+use super::format::Target;
+use super::log_dirs::Placement;
+use crate::failure::{Failure, note};
+use crate::output::{Row, View, counted, join};
 use crate::size::format_bytes;
 
 /// Whether a partition is where it shall be.
@@ -45,7 +46,8 @@ struct Sizes {
 }
 
 /// How far each of `wanted` is.
-pub async fn of(client: &Client<Machine>, wanted: &Assignment) -> Result<Vec<Progress>, Failure> {
+pub async fn of(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>, Failure> {
+    let wanted = &plan.replicas;
     let moving = client.list_partition_reassignments().await?;
     let metadata = client.all_topics().await?;
     let partition = |at: &TopicPartition| metadata.topics.get(&at.topic)?.partition(at.partition);
@@ -59,11 +61,24 @@ pub async fn of(client: &Client<Machine>, wanted: &Assignment) -> Result<Vec<Pro
         nodes.extend(partition(at).map(|partition| partition.leader));
     }
     let sizes = sizes(client, nodes).await?;
+    let placement = Placement::of(client, &plan.log_dirs).await?;
+    if let Some(error) = placement.dirs.values().find_map(|dirs| dirs.as_ref().err()) {
+        return Err(error.clone().into());
+    }
+    let log_dirs_state = |at: &TopicPartition| {
+        let states =
+            plan.log_dirs.iter().filter_map(|(id, paths)| Some(placement.state(*id, at, paths.get(at)?)));
+        let states: Vec<State> = states.collect();
+        [State::Moving, State::Different]
+            .into_iter()
+            .find(|state| states.contains(state))
+            .unwrap_or(State::Done)
+    };
     let one = |(at, target): (&TopicPartition, &Vec<NodeId>)| {
         let replicas = partition(at).map(|partition| partition.replicas.clone()).unwrap_or_default();
         let (state, missing) = match moving.get(at) {
             Some(moving) => (State::Moving, missing(at, moving)),
-            None if replicas == *target => (State::Done, Vec::new()),
+            None if replicas == *target => (log_dirs_state(at), Vec::new()),
             None => (State::Different, Vec::new()),
         };
         let bytes_left = || {
@@ -102,16 +117,28 @@ async fn sizes(client: &Client<Machine>, nodes: BTreeSet<NodeId>) -> Result<Size
     let nodes: Vec<NodeId> = nodes.into_iter().filter(|id| alive.brokers.contains_key(id)).collect();
     let mut sizes = Sizes::default();
     for (id, outcome) in client.describe_log_dirs(&nodes).await {
-        let Ok(dirs) = outcome else {
+        let dirs = match outcome {
+            Ok(dirs) => dirs,
             // Whoever waits for a partition to move does not give up for that.
-            sizes.silent.insert(id);
-            continue;
+            Err(error) => {
+                note(&format!("the sizes of the replicas on broker {id} are unknown: {error}"));
+                sizes.silent.insert(id);
+                continue;
+            }
         };
         for replica in dirs.into_iter().flat_map(|dir| dir.replicas).filter(|replica| !replica.is_future) {
             sizes.known.entry(replica.partition).or_default().insert(id, replica.size_bytes);
         }
     }
     Ok(sizes)
+}
+
+/// One line about the partitions that are moving.
+pub fn summary(progress: &[Progress]) -> String {
+    let moving = progress.iter().filter(|progress| progress.state == State::Moving);
+    let bytes = moving.clone().filter_map(|progress| progress.bytes_left).sum();
+    let count = counted(moving.count(), "partition");
+    format!("moving {count}, {} left to copy", format_bytes(Some(bytes)))
 }
 
 pub fn view(progress: &[Progress]) -> View {

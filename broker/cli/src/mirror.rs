@@ -1,0 +1,118 @@
+//! `ottla mirror`: the state of mirror links, and the two switches that need no worker.
+
+mod link;
+mod render;
+mod switch;
+#[cfg(test)]
+mod tests;
+
+use std::io::IsTerminal;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use client::Client;
+use env::Env;
+use env::machine::Machine;
+
+use crate::connect::Connect;
+use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::output::{self, Format, OutputArgs, Row, View};
+use link::Link;
+
+/// The command that lists the links of a cluster.
+const LIST_LINKS: &str = "ottla mirror status --bootstrap-server TARGET:PORT";
+const WATCH_INTERVAL: Duration = Duration::from_secs(2);
+const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
+
+/// Show mirror links, fail them over, and release read-only topics.
+#[derive(Debug, Subcommand)]
+#[command(after_help = "Examples:
+  ottla mirror status -b standby:9092
+  ottla mirror fail-over kafka.dr -b standby:9092 --yes")]
+pub enum Mirror {
+    Status(Status),
+    FailOver(switch::FailOver),
+    Release(switch::Release),
+}
+
+/// Show the lag and the problems of the links into this cluster, and whether a promotion is safe.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla mirror status -b standby:9092
+  ottla mirror status kafka.dr --watch
+
+Connect to the link's target. Exits 3 if a link has a problem or no running worker.")]
+pub struct Status {
+    #[command(flatten)]
+    connect: Connect,
+    /// The link's id, which is NAMESPACE.NAME on Kubernetes [default: all links]
+    link: Option<String>,
+    /// Print the status every 2 seconds until interrupted
+    #[arg(short, long)]
+    watch: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+pub async fn run(env: Machine, command: Mirror) -> Outcome {
+    match command {
+        Mirror::Status(args) => status(&args.connect.client(env)?, &args).await,
+        Mirror::FailOver(args) => switch::fail_over(env, args).await,
+        Mirror::Release(args) => switch::release(env, args).await,
+    }
+}
+
+async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
+    let mut links = read_links(client, args.link.as_deref()).await?;
+    if !args.watch {
+        print(&links, args.output)?;
+        return Ok(if links.iter().all(Link::is_healthy) { 0 } else { DIFFERENT });
+    }
+    let clears =
+        std::io::stdout().is_terminal() && matches!(args.output.output, Format::Table | Format::Wide);
+    loop {
+        if clears {
+            output::write(CLEAR_SCREEN)?;
+        }
+        print(&links, args.output)?;
+        links = loop {
+            client.env().sleep(WATCH_INTERVAL).await;
+            match read_links(client, args.link.as_deref()).await {
+                Ok(links) => break links,
+                Err(failure) => note(&format!("{}; retrying", failure.message)),
+            }
+        };
+    }
+}
+
+async fn read_links(client: &Client<Machine>, wanted: Option<&str>) -> Result<Vec<Link>, Failure> {
+    let mut ids = ::mirror::links(client).await?;
+    if let Some(wanted) = wanted {
+        if !ids.iter().any(|id| id == wanted) {
+            let known = output::join(&ids);
+            let message = format!("this cluster is not the target of a link '{wanted}' (its links: {known})");
+            return Err(Failure::new(message, LIST_LINKS));
+        }
+        ids = vec![wanted.to_owned()];
+    }
+    let mut links = Vec::new();
+    for id in ids {
+        links.push(Link::read(client, &id).await?);
+    }
+    Ok(links)
+}
+
+fn print(links: &[Link], args: OutputArgs) -> Result<(), Failure> {
+    if links.is_empty() {
+        note("this cluster is not the target of any mirror link");
+    }
+    if matches!(args.output, Format::Table | Format::Wide) {
+        return output::write(
+            &links.iter().map(|link| render::text(link, args)).collect::<Vec<_>>().join("\n"),
+        );
+    }
+    let row =
+        |link: &Link| Row { name: link.report.link.clone(), cells: Vec::new(), json: render::json(link) };
+    let rows = links.iter().map(row).collect();
+    output::print(&View { kind: "MirrorLink", columns: &[], wide_columns: &[], rows }, args)
+}

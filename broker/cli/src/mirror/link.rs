@@ -1,0 +1,118 @@
+//! What the target knows of a link, and whether its promotion is safe.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::mirror_worker::{Report, TopicReport, TopicState};
+use client::{Client, ClientError};
+use env::Env;
+use env::machine::Machine;
+use model::TimestampMs;
+
+use crate::output::counted;
+
+/// Workers store a report every few seconds; an older one than this means that they have stopped.
+const REPORT_AGE_SECONDS_MAX: f64 = 30.0;
+/// A promotion keeps the source read-only until the copy has caught up, so a larger lag means an outage.
+const LAG_SECONDS_MAX: f64 = 60.0;
+
+/// A link, as stored on its target.
+pub struct Link {
+    /// The workers' last report, with the stored state of the topics that have been switched.
+    pub report: Report,
+    /// The state in the mark of each topic; empty in mode MirrorMaker2.
+    pub stored: BTreeMap<String, TopicState>,
+    pub now: TimestampMs,
+}
+
+/// What `state: Promoted` would do.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Promotion {
+    /// The link has no read-only topic.
+    NotNeeded,
+    Safe,
+    /// It would not finish, or not soon, for these reasons.
+    Unsafe(Vec<String>),
+}
+
+pub fn is_switched(state: TopicState) -> bool {
+    matches!(state, TopicState::Promoted | TopicState::FailedOver)
+}
+
+/// Whether the lag of a topic was measured; if not, its figures are zero.
+pub fn is_measured(topic: &TopicReport) -> bool {
+    topic.partitions > 0 && (topic.state != TopicState::Pending || topic.source_records > 0)
+}
+
+impl Link {
+    pub async fn read(client: &Client<Machine>, id: &str) -> Result<Self, ClientError> {
+        let report = ::mirror::read_report(client, id).await?;
+        let stored = match ::mirror::switched_topics(client, id).await {
+            // Only Ottla has marks.
+            Err(ClientError::Unsupported { .. }) => BTreeMap::new(),
+            stored => stored?,
+        };
+        Ok(Self::new(id, report, stored, client.env().wall_clock()))
+    }
+
+    /// A failover needs no worker, so the marks can be newer than the report.
+    pub fn new(id: &str, mut report: Report, stored: BTreeMap<String, TopicState>, now: TimestampMs) -> Self {
+        id.clone_into(&mut report.link);
+        for (name, topic) in &mut report.topics {
+            topic.state =
+                stored.get(name).copied().filter(|state| is_switched(*state)).unwrap_or(topic.state);
+        }
+        Self { report, stored, now }
+    }
+
+    pub fn seconds_since(&self, time_ms: i64) -> f64 {
+        self.now.0.saturating_sub(time_ms).max(0) as f64 / 1000.0
+    }
+
+    /// `None` if no worker has ever reported.
+    pub fn report_age_seconds(&self) -> Option<f64> {
+        (self.report.time_ms > 0).then(|| self.seconds_since(self.report.time_ms))
+    }
+
+    pub fn has_workers(&self) -> bool {
+        self.report.workers > 0 && self.report_age_seconds().is_some_and(|age| age <= REPORT_AGE_SECONDS_MAX)
+    }
+
+    /// A link whose topics have all been switched needs no worker.
+    pub fn is_healthy(&self) -> bool {
+        let states =
+            self.stored.values().copied().chain(self.report.topics.values().map(|topic| topic.state));
+        let is_finished = !self.stored.is_empty() && states.into_iter().all(is_switched);
+        is_finished || (self.has_workers() && self.report.problem_count == 0)
+    }
+
+    pub fn promotion(&self) -> Promotion {
+        if self.stored.values().copied().all(is_switched) {
+            return Promotion::NotNeeded;
+        }
+        let (report, mut reasons) = (&self.report, Vec::new());
+        if !self.has_workers() {
+            reasons.push("no worker is running".to_owned());
+        } else if !report.is_current {
+            reasons.push("the workers have not measured the lag yet".to_owned());
+        }
+        if report.problem_count > 0 {
+            let kinds: BTreeSet<_> = report.problems.iter().map(|problem| problem.reason).collect();
+            let kinds: Vec<String> = kinds.iter().map(|reason| format!("{reason:?}")).collect();
+            let count = counted(usize::try_from(report.problem_count).unwrap_or(usize::MAX), "problem");
+            reasons.push(format!("the link has {count} ({})", kinds.join(", ")));
+        }
+        for (state, count) in report.topics_by_state() {
+            if matches!(state, TopicState::Pending | TopicState::Failed) {
+                reasons.push(format!("{} in state {state:?}", counted(count as usize, "topic")));
+            }
+        }
+        let mirrors = report.topics.values().filter(|topic| !is_switched(topic.state));
+        let lag_seconds = mirrors.map(|topic| topic.lag_seconds).fold(0.0, f64::max);
+        if lag_seconds > LAG_SECONDS_MAX {
+            reasons.push(format!(
+                "the copy is {lag_seconds:.0} s behind, and neither cluster accepts writes until it has caught up"
+            ));
+        }
+        if reasons.is_empty() { Promotion::Safe } else { Promotion::Unsafe(reasons) }
+    }
+}

@@ -1,0 +1,147 @@
+//! `ottla mirror fail-over` and `release`: the commands that make read-only topics writable.
+
+use clap::Args;
+use env::Env;
+use env::machine::Machine;
+
+use super::LIST_LINKS;
+use super::link::{Link, is_measured, is_switched};
+use super::render::records;
+use crate::connect::Connect;
+use crate::failure::{Failure, Outcome, note};
+use crate::output::{self, counted};
+use crate::precheck;
+use crate::topics::settle;
+
+/// Make a link's topics writable at once, without the source and without a worker. This cannot be undone.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla mirror fail-over kafka.dr -b standby:9092
+  ottla mirror fail-over kafka.dr -b standby:9092 --topic orders --yes
+
+Connect to the link's target. Records that were not copied stay on the source. If the source is available, set
+'state: Promoted' on the link instead, which loses nothing.")]
+pub struct FailOver {
+    #[command(flatten)]
+    connect: Connect,
+    /// The link's id, which is NAMESPACE.NAME on Kubernetes
+    link: String,
+    /// Only this topic; may be repeated [default: all topics of the link]
+    #[arg(long, value_name = "TOPIC")]
+    topic: Vec<String>,
+    /// Do it; without this, only show the last known lag
+    #[arg(long)]
+    yes: bool,
+}
+
+/// Make topics writable that a promotion has fenced, or that a deleted link has left behind.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla mirror release orders
+  ottla mirror release orders invoices --yes
+
+Connect to the cluster that has the topics. To switch the topics of a link that still exists, use fail-over.")]
+pub struct Release {
+    #[command(flatten)]
+    connect: Connect,
+    /// Names of the topics
+    #[arg(required = true, value_name = "TOPIC")]
+    topics: Vec<String>,
+    /// Do it; without this, only show which link holds each topic
+    #[arg(long)]
+    yes: bool,
+}
+
+pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
+    let (client, id) = (args.connect.client(env)?, &args.link);
+    let stored = ::mirror::switched_topics(&client, id).await?;
+    if stored.is_empty() {
+        let message = format!(
+            "this cluster has no mirror topic of a link '{id}' (the topics of mode MirrorMaker2 are always writable)"
+        );
+        return Err(Failure::new(message, LIST_LINKS));
+    }
+    let unknown: Vec<&String> = args.topic.iter().filter(|topic| !stored.contains_key(*topic)).collect();
+    if !unknown.is_empty() {
+        let message =
+            format!("link '{id}' does not have the topics {}; nothing was changed", output::join(unknown));
+        return Err(Failure::new(message, format!("ottla mirror status {id}")));
+    }
+    let selects = |name: &str| args.topic.is_empty() || args.topic.iter().any(|topic| topic == name);
+    // The lag is only information: a failover must work without it.
+    let report = ::mirror::read_report(&client, id).await.unwrap_or_else(|error| {
+        note(&format!("cannot read the workers' last report: {error}"));
+        Default::default()
+    });
+    let link = Link::new(id, report, stored, client.env().wall_clock());
+    let pending: Vec<&String> = link
+        .stored
+        .iter()
+        .filter(|(name, state)| selects(name) && !is_switched(**state))
+        .map(|(name, _)| name)
+        .collect();
+    for name in &pending {
+        note(&last_known_lag(&link, name));
+    }
+    if pending.is_empty() {
+        note("the topics are writable already");
+    } else if !args.yes {
+        let topics: String = args.topic.iter().map(|topic| format!(" --topic {topic}")).collect();
+        return Err(Failure::usage(
+            format!(
+                "nothing was changed: failing over {} cannot be undone, and leaves the records that were not copied on \
+                 the source",
+                counted(pending.len(), "topic")
+            ),
+            format!("ottla mirror fail-over {id}{topics} --yes"),
+        ));
+    }
+    if args.yes {
+        // Also without pending topics, to finish a failover that was interrupted.
+        ::mirror::fail_over(&client, id, selects).await?;
+        pending.iter().for_each(|name| note(&format!("topic {name} failed over")));
+        note(
+            "warning: the old source may still accept writes, which are not copied; move its clients to this cluster",
+        );
+    }
+    Ok(0)
+}
+
+pub fn last_known_lag(link: &Link, name: &str) -> String {
+    match link.report.topics.get(name).filter(|topic| is_measured(topic)).zip(link.report_age_seconds()) {
+        Some((topic, age)) => format!(
+            "{name}: the last known lag is {} and {:.1} s, as reported {age:.0} s ago",
+            records(topic.lag_records),
+            topic.lag_seconds
+        ),
+        None => format!("{name}: the lag is unknown"),
+    }
+}
+
+pub async fn release(env: Machine, args: Release) -> Outcome {
+    let client = args.connect.client(env)?;
+    let marked = client.describe_mirror_topics().await?;
+    let mut held = Vec::new();
+    for name in &precheck::distinct(&args.topics) {
+        match marked.iter().find(|topic| topic.name == *name && !topic.mark.link.is_empty()) {
+            Some(topic) => {
+                note(&format!("{name}: read-only because of the link '{}'", topic.mark.link));
+                held.push(name.clone());
+            }
+            None => {
+                client.topic(name).await?;
+                note(&format!("{name}: writable already"));
+            }
+        }
+    }
+    if held.is_empty() {
+        return Ok(0);
+    }
+    if !args.yes {
+        return Err(Failure::usage(
+            "nothing was changed: once a released topic is written to, it differs from its copy on the other cluster",
+            format!("ottla mirror release {} --yes", held.join(" ")),
+        ));
+    }
+    settle(::mirror::release(&client, &held).await, |name| format!("topic {name} released"), |_, _| None)
+}

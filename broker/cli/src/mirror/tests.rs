@@ -1,0 +1,127 @@
+use api::mirror_worker::{Problem, Reason, Recopy, Report, TopicReport, TopicState};
+use model::TimestampMs;
+
+use super::link::{Link, Promotion};
+use super::{render, switch};
+use crate::output::{Format, OutputArgs};
+
+const NOW_MS: i64 = 1_000_000;
+
+fn topic(source_records: u64, lag_records: u64) -> TopicReport {
+    let target = "orders".to_owned();
+    TopicReport { target, partitions: 3, source_records, lag_records, lag_seconds: 1.5, ..Default::default() }
+}
+
+/// A healthy link with the topic `orders`, whose mark has the state `stored`, after `change`.
+fn link(stored: TopicState, change: impl FnOnce(&mut Report)) -> Link {
+    let mut report = Report {
+        time_ms: NOW_MS - 2000,
+        workers: 2,
+        is_current: true,
+        source_cluster_id: Some("a".to_owned()),
+        target_cluster_id: Some("b".to_owned()),
+        topics: [("orders".to_owned(), topic(1000, 250))].into(),
+        groups_synced_at_ms: Some(NOW_MS - 4000),
+        ..Default::default()
+    };
+    change(&mut report);
+    Link::new("dr", report, [("orders".to_owned(), stored)].into(), TimestampMs(NOW_MS))
+}
+
+fn text(link: &Link) -> String {
+    render::text(link, OutputArgs { output: Format::Table, no_headers: false })
+}
+
+fn records_lost(report: &mut Report) {
+    let (topic, message) = (Some("orders".to_owned()), "offsets\n5 to 9".to_owned());
+    report.problems.push(Problem { reason: Reason::RecordsLost, topic, partition: Some(1), message });
+    report.problem_count = 3;
+}
+
+#[test]
+fn a_healthy_link_shows_its_lag_and_is_safe_to_promote() {
+    let link = link(TopicState::Mirroring, |_| {});
+    assert_eq!(
+        text(&link),
+        "Link:        dr
+Clusters:    a -> b
+Workers:     2, last report 2 s ago
+Group sync:  4 s ago
+Promotion:   safe, with 250 records left to copy
+
+TOPIC    STATE       PARTITIONS   LAG   LAG-SECONDS   PROGRESS
+orders   Mirroring   3            250   1.5           [###############.....]  75%
+"
+    );
+    let json = render::json(&link);
+    assert_eq!((&json["lagRecords"], &json["promotion"]["state"]), (&250.into(), &"Safe".into()));
+    assert!(link.is_healthy());
+}
+
+#[test]
+fn a_promotion_is_unsafe_for_a_named_reason() {
+    let reasons = |change: fn(&mut Report)| match link(TopicState::Mirroring, change).promotion() {
+        Promotion::Unsafe(reasons) => reasons.join("; "),
+        other => format!("{other:?}"),
+    };
+    assert_eq!(reasons(|report| report.time_ms -= 60_000), "no worker is running");
+    assert_eq!(reasons(|report| *report = Report::default()), "no worker is running");
+    assert_eq!(reasons(|report| report.is_current = false), "the workers have not measured the lag yet");
+    assert_eq!(reasons(records_lost), "the link has 3 problems (RecordsLost)");
+    let slow = reasons(|report| report.topics.values_mut().for_each(|topic| topic.lag_seconds = 90.0));
+    assert!(slow.starts_with("the copy is 90 s behind"), "{slow}");
+}
+
+#[test]
+fn problems_and_the_approval_are_shown() {
+    let link = link(TopicState::Mirroring, |report| {
+        records_lost(report);
+        let topics = [("orders".to_owned(), 7)].into();
+        report.recopy = Some(Recopy { approval: "3f9a".to_owned(), topics, records_lost: 7 });
+    });
+    let text = text(&link);
+    for part in
+        ["RecordsLost orders-1: offsets 5 to 9\n", " 2 more;", "loses 7 records", "Approval:    3f9a "]
+    {
+        assert!(text.contains(part), "{part} is not in\n{text}");
+    }
+    assert!(!link.is_healthy());
+}
+
+#[test]
+fn a_failover_shows_although_no_worker_has_reported_it() {
+    let link = link(TopicState::FailedOver, |report| report.time_ms -= 600_000);
+    assert_eq!(
+        (link.report.topics["orders"].state, link.promotion()),
+        (TopicState::FailedOver, Promotion::NotNeeded)
+    );
+    assert!(link.is_healthy());
+    assert_eq!(
+        switch::last_known_lag(&link, "orders"),
+        "orders: the last known lag is 250 records and 1.5 s, as reported 602 s ago"
+    );
+}
+
+#[test]
+fn a_lag_that_was_not_measured_is_not_shown_as_zero() {
+    let link = link(TopicState::Mirroring, |report| {
+        report.topics.insert("orders".to_owned(), TopicReport { state: TopicState::Pending, ..topic(0, 0) });
+    });
+    assert_eq!(switch::last_known_lag(&link, "orders"), "orders: the lag is unknown");
+    assert!(
+        text(&link).ends_with("orders   Pending   -            -     -             -\n"),
+        "{}",
+        text(&link)
+    );
+}
+
+#[test]
+fn only_a_complete_copy_fills_the_bar() {
+    for (source_records, lag_records, bar) in [
+        (0, 0, "[####################] 100%"),
+        (u64::MAX, 1, "[###################.]  99%"),
+        (5, 9, "[....................]   0%"),
+    ] {
+        assert_eq!(render::progress_bar(&topic(source_records, lag_records)), bar);
+    }
+}

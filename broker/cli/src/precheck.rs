@@ -1,0 +1,36 @@
+//! Commands that change several things check all of them first, so that one mistake does not leave half of it done.
+
+use client::ClientError;
+
+use crate::failure::{self, Failure};
+use crate::output::counted;
+
+/// The most problems that are printed; the others are counted.
+const PRINTED_MAX: usize = 1_000;
+
+/// The errors among `outcomes`.
+pub fn errors<K, V>(outcomes: Vec<(K, Result<V, ClientError>)>) -> impl Iterator<Item = ClientError> {
+    outcomes.into_iter().filter_map(|(_, outcome)| outcome.err())
+}
+
+/// Reports every one of `problems`, if there are any. The last is the command's error, and ends in `consequence`.
+pub fn refuse<P: Into<Failure>>(
+    problems: impl IntoIterator<Item = P>,
+    consequence: &str,
+) -> Result<(), Failure> {
+    let mut problems: Vec<Failure> = problems.into_iter().map(Into::into).collect();
+    // A cluster that cannot be reached gives the same error for everything.
+    problems.dedup_by(|a, b| a.message == b.message);
+    let Some(last) = problems.pop() else { return Ok(()) };
+    problems.iter().take(PRINTED_MAX - 1).for_each(failure::print);
+    if problems.len() >= PRINTED_MAX {
+        failure::note(&format!("{} more not shown", counted(problems.len() + 1 - PRINTED_MAX, "problem")));
+    }
+    Err(Failure { message: format!("{}; {consequence}", last.message.trim_end_matches('.')), ..last })
+}
+
+/// `names` without repetitions, in their order.
+pub fn distinct(names: &[String]) -> Vec<String> {
+    let mut seen = std::collections::BTreeSet::new();
+    names.iter().filter(|name| seen.insert(*name)).cloned().collect()
+}

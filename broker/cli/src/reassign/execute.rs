@@ -1,0 +1,237 @@
+//! `ottla reassign execute`: checks all of a plan, then starts it, and waits for it if that is wanted.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::time::Duration;
+
+use client::{Client, Reassignment};
+use env::Env;
+use env::machine::Machine;
+use model::{NodeId, TopicPartition};
+
+use super::file::{self, UNCHANGED};
+use super::format::{Assignment, LogDirs, Target};
+use super::log_dirs::Placement;
+use super::progress::{self, State, summary};
+use super::{Execute, changes, check, current, make, remove_throttles};
+use crate::connect::{GRACE, waiting_for};
+use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::output::counted;
+use crate::precheck;
+
+/// How often --wait polls.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How long brokers may take to learn of a change, and how often they are polled meanwhile.
+const SPREAD_LIMIT: Duration = Duration::from_secs(5);
+const SPREAD_INTERVAL: Duration = Duration::from_millis(100);
+/// How often --wait reports progress when no partition has arrived.
+const REPORT_INTERVAL: Duration = Duration::from_secs(10);
+
+/// What the cluster is like before anything is changed.
+struct Before {
+    current: Assignment,
+    moving: BTreeMap<TopicPartition, Reassignment>,
+    /// The registered brokers, and whether each is fenced.
+    brokers: BTreeMap<NodeId, bool>,
+    placement: Placement,
+}
+
+pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
+    let (target, mut problems) = target(client, args).await?;
+    let before = match observe(client, &target).await {
+        Ok(before) => before,
+        Err(failure) => {
+            problems.push(failure);
+            return precheck::refuse(problems, UNCHANGED).map(|()| 0);
+        }
+    };
+    let registered = before.brokers.keys().copied().collect();
+    problems.extend(check::problems(&target, &before.current, &registered, &before.placement));
+    let reassigned = changes(&before.current, target.replicas.clone());
+    let relocated = before.placement.pending(&target.log_dirs);
+    let is_relocated = |at: &TopicPartition| relocated.values().any(|paths| paths.contains_key(at));
+    let is_changed = |at: &TopicPartition| reassigned.contains_key(at) || is_relocated(at);
+    // Some may be on their way there since an earlier call.
+    let mut concerned = target;
+    concerned.replicas.retain(|at, _| is_changed(at) || before.moving.contains_key(at));
+    let sources = before.sources();
+    let copies = concerned.replicas.iter();
+    let copies =
+        copies.filter_map(|(at, replicas)| Some((at, (sources.get(at)?.as_slice(), replicas.as_slice()))));
+    let copies: BTreeMap<_, _> = copies.collect();
+    if let Some(rate) = args.throttle.filter(|_| !copies.is_empty()) {
+        problems.extend(gate::validate_copy_limits(client, &copies, rate).await.into_iter().map(|error| {
+            let failure = Failure::from(error);
+            Failure { message: format!("--throttle cannot be set: {}", failure.message), ..failure }
+        }));
+    }
+    precheck::refuse(problems, UNCHANGED)?;
+    if concerned.replicas.is_empty() {
+        note("nothing has to move");
+        return Ok(0);
+    }
+    if let Some(path) = &args.save_current {
+        let mut replicas = before.current.clone();
+        replicas.retain(|at, _| is_changed(at));
+        file::write(path, &Target { replicas, log_dirs: before.placement.origins(&relocated) })?;
+    }
+    before.warn_of_fenced_brokers(&reassigned);
+    let started = async {
+        if let Some(rate) = args.throttle {
+            gate::limit_copies(client, &copies, rate).await?;
+            if !relocated.is_empty() {
+                gate::limit_relocations(client, rate).await?;
+            }
+            note(&format!("each broker may copy {rate} bytes a second for this"));
+        }
+        start(client, &reassigned, &relocated).await
+    };
+    started.await.map_err(|failure| {
+        let message = format!(
+            "{}; the plan may have started in part: run this command again, or cancel it",
+            failure.message
+        );
+        Failure { message, next: "ottla reassign status".to_owned(), ..failure }
+    })?;
+    note(&format!("moving {}", counted(concerned.replicas.len(), "partition")));
+    if !args.wait.wait {
+        note(&match args.plan.as_ref().filter(|_| !relocated.is_empty()) {
+            Some(path) => format!("see how far they are: ottla reassign verify {}", path.display()),
+            None => "see how far they are: ottla reassign status".to_owned(),
+        });
+        return Ok(0);
+    }
+    wait(client, &concerned, args.wait.timeout).await?;
+    remove_throttles(client, &concerned.replicas).await?;
+    Ok(0)
+}
+
+/// The plan, and the problems of its file.
+async fn target(client: &Client<Machine>, args: &Execute) -> Result<(Target, Vec<Failure>), Failure> {
+    let Some(path) = &args.plan else {
+        let topics = args.wanted.topics()?;
+        let replicas = make(client, &current(client).await?, &args.wanted, &topics).await?;
+        return Ok((Target { replicas, ..Target::default() }, Vec::new()));
+    };
+    let (content, problems) = file::read(path)?;
+    if args.save_current.as_ref().is_some_and(|saved| is_same_file(saved, path)) {
+        let message = format!("--save-current would overwrite the plan {}", path.display());
+        return Err(Failure::usage(
+            message,
+            format!("ottla reassign execute {} --save-current back.json", path.display()),
+        ));
+    }
+    Ok((file::plan(path, content)?, problems))
+}
+
+fn is_same_file(a: &Path, b: &Path) -> bool {
+    matches!((a.canonicalize(), b.canonicalize()), (Ok(a), Ok(b)) if a == b)
+}
+
+async fn observe(client: &Client<Machine>, target: &Target) -> Result<Before, Failure> {
+    let current = current(client).await?;
+    let moving = client.list_partition_reassignments().await?;
+    let brokers = client.describe_cluster().await?.brokers;
+    let brokers = brokers.into_iter().map(|(broker, is_fenced)| (broker.id, is_fenced)).collect();
+    Ok(Before { current, moving, brokers, placement: Placement::of(client, &target.log_dirs).await? })
+}
+
+impl Before {
+    /// The replicas that have each partition's records.
+    fn sources(&self) -> Assignment {
+        let mut sources = self.current.clone();
+        for (at, moving) in &self.moving {
+            let replicas = moving.replicas.iter().copied().filter(|id| !moving.adding.contains(id));
+            sources.insert(at.clone(), replicas.collect());
+        }
+        sources
+    }
+
+    fn warn_of_fenced_brokers(&self, reassigned: &Assignment) {
+        let added =
+            reassigned.iter().flat_map(|(at, ids)| ids.iter().filter(|id| !self.current[at].contains(id)));
+        for id in added.filter(|id| self.brokers[id]).collect::<BTreeSet<_>>() {
+            note(&format!("warning: broker {id} is fenced; the reassignment cannot finish until it is back"));
+        }
+    }
+}
+
+async fn start(
+    client: &Client<Machine>,
+    reassigned: &Assignment,
+    relocated: &LogDirs,
+) -> Result<(), Failure> {
+    // First, so that a new replica begins in its directory and is not copied twice.
+    gate::direct_replicas(client, relocated).await?;
+    let targets = reassigned.iter().map(|(at, replicas)| (at.clone(), Some(replicas.clone()))).collect();
+    let errors: Vec<_> =
+        precheck::errors(client.alter_partition_reassignments(&targets, true).await).collect();
+    let accepted =
+        format!("{} of {} reassignments were accepted", reassigned.len() - errors.len(), reassigned.len());
+    precheck::refuse(errors, &accepted)
+}
+
+/// Waits until the partitions are where they shall be, at most `timeout`.
+async fn wait(client: &Client<Machine>, wanted: &Target, timeout: Option<Duration>) -> Result<(), Failure> {
+    let mut left_count = None;
+    let arrived = arrival(client, wanted, timeout, &mut left_count);
+    let limit = timeout.map_or(Duration::MAX, |timeout| timeout.saturating_add(GRACE));
+    let message = match (env::timeout(client.env(), limit, arrived).await.transpose()?, left_count) {
+        (Some(true), _) => {
+            note("all partitions have arrived");
+            return Ok(());
+        }
+        (_, Some(count)) => format!("{} did not arrive within --timeout", counted(count, "partition")),
+        (_, None) => format!("--timeout has passed, {}", waiting_for(client, "the reassignment's status")),
+    };
+    Err(Failure::timeout(format!("{message}; the reassignment goes on"), "ottla reassign status"))
+}
+
+/// Polls until all partitions have arrived, or returns `false` at `timeout`. Keeps `left_count` up to date.
+async fn arrival(
+    client: &Client<Machine>,
+    wanted: &Target,
+    timeout: Option<Duration>,
+    left_count: &mut Option<usize>,
+) -> Result<bool, Failure> {
+    let env = client.env();
+    let ends_at = env.now() + timeout.unwrap_or(Duration::MAX);
+    let mut reported = (wanted.replicas.len(), env.now());
+    let mut idle_since = None;
+    loop {
+        let moving = client.list_partition_reassignments().await?;
+        let mut moving_count = wanted.replicas.keys().filter(|at| moving.contains_key(at)).count();
+        let mut unlike_count = 0;
+        if moving_count == 0 {
+            let progress = progress::of(client, wanted).await?;
+            let count = |state| progress.iter().filter(|progress| progress.state == state).count();
+            (moving_count, unlike_count) = (count(State::Moving), count(State::Different));
+        }
+        *left_count = Some(moving_count + unlike_count);
+        let now = env.now();
+        if moving_count + unlike_count == 0 {
+            return Ok(true);
+        }
+        if now >= ends_at {
+            return Ok(false);
+        }
+        if moving_count == 0 {
+            // The broker that responded may not have learned of the start or the end yet.
+            if now.saturating_since(*idle_since.get_or_insert(now)) >= SPREAD_LIMIT {
+                let unlike = counted(unlike_count, "partition");
+                let message = format!(
+                    "{unlike} not where planned: another client cancelled or replaced the reassignment"
+                );
+                return Err(Failure { exit: DIFFERENT, ..Failure::new(message, "ottla topics describe") });
+            }
+            env.sleep(SPREAD_INTERVAL).await;
+            continue;
+        }
+        idle_since = None;
+        if moving_count < reported.0 || now.saturating_since(reported.1) >= REPORT_INTERVAL {
+            note(&summary(&progress::of(client, wanted).await?));
+            reported = (moving_count, now);
+        }
+        env.sleep_until((now + POLL_INTERVAL).min(ends_at)).await;
+    }
+}

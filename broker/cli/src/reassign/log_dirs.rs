@@ -1,0 +1,95 @@
+//! Which log directory each replica is in, and which it is moving to.
+
+use std::collections::BTreeMap;
+
+use client::{Client, ClientError, LogDir};
+use env::machine::Machine;
+use model::{NodeId, TopicPartition};
+
+use super::format::LogDirs;
+use super::progress::State;
+
+/// The log directories of some brokers.
+#[derive(Debug, Default)]
+pub struct Placement {
+    /// By broker; an error for one that did not respond.
+    pub dirs: BTreeMap<NodeId, Result<Vec<LogDir>, ClientError>>,
+    current: LogDirs,
+    future: LogDirs,
+}
+
+impl Placement {
+    /// Describes the log directories of those brokers in `wanted` that are not fenced.
+    pub async fn of(client: &Client<Machine>, wanted: &LogDirs) -> Result<Placement, ClientError> {
+        if wanted.is_empty() {
+            return Ok(Placement::default());
+        }
+        let metadata = client.refresh().await?;
+        let ids: Vec<NodeId> =
+            wanted.keys().copied().filter(|id| metadata.brokers.contains_key(id)).collect();
+        Ok(Placement::new(client.describe_log_dirs(&ids).await.into_iter().collect()))
+    }
+
+    pub fn new(dirs: BTreeMap<NodeId, Result<Vec<LogDir>, ClientError>>) -> Placement {
+        let (mut current, mut future) = (LogDirs::new(), LogDirs::new());
+        for (id, described) in &dirs {
+            for dir in described.iter().flatten() {
+                for replica in &dir.replicas {
+                    let paths = if replica.is_future { &mut future } else { &mut current };
+                    paths.entry(*id).or_default().insert(replica.partition.clone(), dir.path.clone());
+                }
+            }
+        }
+        Placement { dirs, current, future }
+    }
+
+    /// The directory that holds a replica.
+    pub fn current(&self, id: NodeId, at: &TopicPartition) -> Option<&String> {
+        self.current.get(&id)?.get(at)
+    }
+
+    /// The directory that a replica is moving to.
+    pub fn future(&self, id: NodeId, at: &TopicPartition) -> Option<&String> {
+        self.future.get(&id)?.get(at)
+    }
+
+    /// Whether a replica is in the directory at `path`, or on its way there.
+    pub fn state(&self, id: NodeId, at: &TopicPartition, path: &String) -> State {
+        match (self.current(id, at), self.future(id, at)) {
+            (_, Some(future)) if future == path => State::Moving,
+            (Some(current), None) if current == path => State::Done,
+            _ => State::Different,
+        }
+    }
+
+    /// Those of `wanted` that are not in their directory yet.
+    pub fn pending(&self, wanted: &LogDirs) -> LogDirs {
+        select(wanted, |id, at, path| (self.state(id, at, path) != State::Done).then_some(path))
+    }
+
+    /// Where the replicas of `wanted` are now, of those that exist.
+    pub fn origins(&self, wanted: &LogDirs) -> LogDirs {
+        select(wanted, |id, at, _| self.current(id, at))
+    }
+
+    /// Where the replicas of `wanted` are now, of those that are moving to another directory.
+    pub fn origins_of_moving(&self, wanted: &LogDirs) -> LogDirs {
+        select(wanted, |id, at, _| self.future(id, at).and(self.current(id, at)))
+    }
+}
+
+/// The replicas of `wanted` that `path` gives a directory for.
+fn select<'a>(
+    wanted: &'a LogDirs,
+    path: impl Fn(NodeId, &'a TopicPartition, &'a String) -> Option<&'a String>,
+) -> LogDirs {
+    let mut selected = LogDirs::new();
+    for (id, paths) in wanted {
+        for (at, wanted) in paths {
+            if let Some(path) = path(*id, at, wanted) {
+                selected.entry(*id).or_default().insert(at.clone(), path.clone());
+            }
+        }
+    }
+    selected
+}

@@ -1,0 +1,94 @@
+//! The `server.properties` of `ottla storage`. Only the keys that formatting needs are read, by the broker's own rules.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use model::NodeId;
+use model::node_properties::{self, Directories, Endpoint, Roles};
+use model::properties::{self, ConfigError, Properties, PropertiesError};
+
+use super::FORMAT_HELP;
+use crate::failure::Failure;
+
+/// A node's configuration; empty when the command line names no file.
+#[derive(Default)]
+pub(super) struct Config {
+    path: Option<PathBuf>,
+    properties: Properties,
+}
+
+impl Config {
+    pub(super) fn read(path: Option<&Path>) -> Result<Config, Failure> {
+        let Some(path) = path else { return Ok(Config::default()) };
+        match File::open(path).map_err(PropertiesError::from).and_then(properties::read) {
+            Ok(properties) => Ok(Config { path: Some(path.to_owned()), properties }),
+            Err(error) => {
+                let path = path.display();
+                Err(Failure::new(format!("{path}: {error}"), format!("ls -l {path}")))
+            }
+        }
+    }
+
+    fn failure(&self, error: &ConfigError) -> Failure {
+        match (&self.path, error.place) {
+            (Some(path), Some(_)) => Failure::new(format!("{}: {error}", path.display()), FORMAT_HELP),
+            (Some(path), None) => Failure::usage(format!("{}: {error}", path.display()), FORMAT_HELP),
+            (None, _) => Failure::usage(error.to_string(), FORMAT_HELP),
+        }
+    }
+
+    pub(super) fn node_id(&self) -> Result<NodeId, Failure> {
+        node_properties::node_id(&self.properties).map_err(|error| self.failure(&error))
+    }
+
+    /// The node's roles; without `process.roles`, it may have both.
+    pub(super) fn roles(&self) -> Result<Roles, Failure> {
+        if !self.properties.contains_key("process.roles") {
+            return Ok(Roles::Combined);
+        }
+        node_properties::roles(&self.properties).map_err(|error| self.failure(&error))
+    }
+
+    /// The node's directories; `instead` replaces `log.dirs` unless it is empty.
+    pub(super) fn directories(&self, instead: &[PathBuf]) -> Result<Directories, Failure> {
+        let directories = match instead {
+            [] => Directories::read(&self.properties).map(|read| read.find_kafkas_spelling(Path::exists)),
+            _ => Directories::new(&self.properties, "--log-dir", instead.to_vec()),
+        };
+        directories.map_err(|error| self.failure(&error))
+    }
+
+    /// Why `ottla-broker` cannot run on these directories, which Apache Kafka can.
+    pub(super) fn unsupported(&self, directories: &Directories, roles: Roles) -> Option<String> {
+        directories.check_supported(&self.properties, roles).err().map(|error| self.failure(&error).message)
+    }
+
+    pub(super) fn has_static_voters(&self) -> bool {
+        !node_properties::list(&self.properties, "controller.quorum.voters").is_empty()
+    }
+
+    /// The name of the listener on which nodes connect to controllers.
+    pub(super) fn controller_listener_name(&self) -> String {
+        let names = node_properties::controller_listener_names(&self.properties);
+        names.into_iter().next().unwrap_or_else(|| "CONTROLLER".to_owned())
+    }
+
+    /// That listener as it is advertised; port 9093 if the configuration has no `listeners`.
+    pub(super) fn controller_listener(&self) -> Result<Endpoint, Failure> {
+        let name = self.controller_listener_name();
+        for key in ["advertised.listeners", "listeners"] {
+            let endpoints =
+                node_properties::endpoints(&self.properties, key).map_err(|error| self.failure(&error))?;
+            if let Some(endpoint) = endpoints.into_iter().find(|endpoint| endpoint.name == name) {
+                return Ok(endpoint);
+            }
+        }
+        if self.properties.contains_key("listeners") {
+            let message = format!(
+                "listeners has no controller listener {name}; add it, or correct controller.listener.names"
+            );
+            return Err(self.failure(&ConfigError::at(&self.properties, "listeners", message)));
+        }
+        Ok(Endpoint { name, at: node_properties::HostAndPort { host: String::new(), port: 9093 } })
+    }
+}

@@ -1,0 +1,99 @@
+//! The feature levels of a new cluster, from `--release-version` and `--feature`.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+const METADATA_VERSION: &str = "metadata.version";
+const KRAFT_VERSION: &str = "kraft.version";
+const ELR: &str = "eligible.leader.replicas.version";
+/// The lowest `metadata.version` that allows eligible leader replicas (4.0-IV1).
+const ELR_ALLOWED_FROM: i16 = 23;
+/// The lowest `metadata.version` at which they are enabled by default (4.1-IV0).
+const ELR_DEFAULT_FROM: i16 = 26;
+
+/// The features and their supported levels.
+const FEATURES: [(&str, RangeInclusive<i16>); 7] = [
+    (ELR, 0..=1),
+    ("group.version", 0..=0),
+    (KRAFT_VERSION, 0..=1),
+    (METADATA_VERSION, 17..=METADATA_VERSION_DEFAULT),
+    ("share.version", 0..=0),
+    ("streams.version", 0..=0),
+    ("transaction.version", 0..=0),
+];
+const METADATA_VERSION_DEFAULT: i16 = 30;
+
+/// Parses the value of `--feature`.
+pub(super) fn feature(text: &str) -> Result<(String, i16), String> {
+    let (name, level) = text.split_once('=').ok_or("write it as name=level")?;
+    let (name, level) = (name.trim(), level.trim().parse().map_err(|_| "the level is not a number")?);
+    let Some((_, levels)) = FEATURES.iter().find(|(known, _)| *known == name) else {
+        return Err(format!("unknown feature; known are {}", FEATURES.map(|(name, _)| name).join(", ")));
+    };
+    if !levels.contains(&level) {
+        let (lowest, highest) = (levels.start(), levels.end());
+        return Err(format!("level {level} is not supported; {name} has levels {lowest} to {highest}"));
+    }
+    Ok((name.to_owned(), level))
+}
+
+/// Parses the value of `--release-version` to a level of `metadata.version`.
+pub(super) fn release_version(text: &str) -> Result<i16, String> {
+    model::metadata_version_of_release(text).ok_or_else(|| {
+        let names: Vec<&str> = model::metadata_versions().map(|(_, name)| name).collect();
+        format!("the supported versions are {}", names.join(", "))
+    })
+}
+
+/// The levels for `bootstrap.checkpoint`. `kraft.version` is not among them: it follows from the kind of quorum.
+pub(super) fn levels(
+    release: Option<i16>,
+    features: &[(String, i16)],
+    has_static_voters: bool,
+) -> Result<BTreeMap<String, i16>, String> {
+    let mut levels: BTreeMap<String, i16> = features.iter().cloned().collect();
+    match (levels.remove(KRAFT_VERSION), has_static_voters) {
+        (Some(1), true) => {
+            return Err("kraft.version=1 is a dynamic quorum, but controller.quorum.voters is set; remove one of them".to_owned());
+        }
+        (Some(0), false) => {
+            return Err(
+                "kraft.version=0 is a static quorum; set controller.quorum.voters, or leave out the feature"
+                    .to_owned(),
+            );
+        }
+        _ => {}
+    }
+    if release.is_some() && levels.contains_key(METADATA_VERSION) {
+        return Err("--release-version and --feature both set metadata.version; use one of them".to_owned());
+    }
+    let metadata_version =
+        *levels.entry(METADATA_VERSION.to_owned()).or_insert(release.unwrap_or(METADATA_VERSION_DEFAULT));
+    let elr = *levels.entry(ELR.to_owned()).or_insert(i16::from(metadata_version >= ELR_DEFAULT_FROM));
+    if elr > 0 && metadata_version < ELR_ALLOWED_FROM {
+        return Err(format!(
+            "{ELR}={elr} requires release version 4.0-IV1 (metadata.version {ELR_ALLOWED_FROM}) or later"
+        ));
+    }
+    Ok(levels)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unsupported_levels_are_refused() {
+        assert_eq!(feature(" group.version = 0 "), Ok(("group.version".to_owned(), 0)));
+        for bad in ["group.version=1", "metadata.version=31", "unknown=1", "group.version", "group.version=x"]
+        {
+            assert!(feature(bad).is_err(), "{bad}");
+        }
+    }
+
+    #[test]
+    fn the_levels_of_metadata_version_are_those_that_have_a_name() {
+        let accepted = (0..100).filter(|level| feature(&format!("metadata.version={level}")).is_ok());
+        assert!(accepted.eq(model::metadata_versions().map(|(level, _)| level)));
+    }
+}

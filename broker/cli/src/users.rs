@@ -1,0 +1,156 @@
+//! `ottla users`: set, delete and list SCRAM credentials.
+
+use std::io::{IsTerminal, Read};
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use client::{Client, ScramChange};
+use credentials::{PASSWORD_BYTES_MAX, password_in};
+use env::machine::Machine;
+use security::Secret;
+use security::scram::{ITERATIONS, ScramMechanism};
+use serde_json::json;
+
+use crate::connect::Connect;
+use crate::failure::{Failure, Outcome, note};
+use crate::output::{self, OutputArgs, Row, View, join};
+
+/// Set, delete and list the SCRAM passwords of users.
+#[derive(Debug, Subcommand)]
+#[command(after_help = "Examples:
+  ottla users set shop --password-file shop.password
+  ottla users list")]
+pub enum Users {
+    Set(Set),
+    Delete(Delete),
+    List(List),
+}
+
+/// Create a user, or change its password. Open connections stay.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla users set shop --password-file shop.password
+  printf %s \"$PASSWORD\" | ottla users set shop --mechanism scram-sha-256")]
+pub struct Set {
+    #[command(flatten)]
+    connect: Connect,
+    /// The user's name, without User:
+    name: String,
+    /// A file with the password on one line; - is standard input
+    #[arg(long, value_name = "FILE", default_value = "-")]
+    password_file: PathBuf,
+    /// scram-sha-512 or scram-sha-256
+    #[arg(long, default_value = "scram-sha-512", value_parser = mechanism)]
+    mechanism: ScramMechanism,
+    /// How often the password is hashed, from 4096 to 16384
+    #[arg(long, default_value_t = *ITERATIONS.start())]
+    iterations: i32,
+}
+
+/// Delete a user's passwords, which ends its connections. Its ACLs and quotas stay.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla users delete shop")]
+pub struct Delete {
+    #[command(flatten)]
+    connect: Connect,
+    /// The user's name, without User:
+    name: String,
+    /// Only the password of this mechanism
+    #[arg(long, value_parser = mechanism)]
+    mechanism: Option<ScramMechanism>,
+}
+
+/// List the users that have a SCRAM password.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  ottla users list -o json")]
+pub struct List {
+    #[command(flatten)]
+    connect: Connect,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+fn mechanism(name: &str) -> Result<ScramMechanism, String> {
+    ScramMechanism::from_name(name).ok_or_else(|| "use scram-sha-512 or scram-sha-256".to_owned())
+}
+
+pub async fn run(env: Machine, command: Users) -> Outcome {
+    match command {
+        Users::Set(Set { connect, name, password_file, mechanism, iterations }) => {
+            let usage = |message: String| Failure::usage(message, "ottla users set --help");
+            if name.starts_with("User:") {
+                return Err(usage("a user's name has no User: in front".to_owned()));
+            }
+            let password = read_password(&password_file).map_err(usage)?;
+            alter(&connect.client(env)?, &name, ScramChange::Set { mechanism, password, iterations }).await?;
+            note(&format!("set the {mechanism} password of user {name}"));
+        }
+        Users::Delete(Delete { connect, name, mechanism }) => {
+            let client = connect.client(env)?;
+            let mut is_found = false;
+            for mechanism in
+                ScramMechanism::ALL.into_iter().filter(|each| mechanism.is_none_or(|only| only == *each))
+            {
+                match alter(&client, &name, ScramChange::Delete(mechanism)).await {
+                    Err(error) if error.code() == Some(model::ErrorCode::ResourceNotFound) => continue,
+                    outcome => outcome?,
+                }
+                is_found = true;
+                note(&format!("deleted the {mechanism} password of user {name}"));
+            }
+            if !is_found {
+                return Err(Failure::new(format!("user {name} has no such password"), "ottla users list"));
+            }
+        }
+        Users::List(List { connect, output }) => {
+            let rows = connect.client(env)?.describe_scram_credentials().await?.into_iter().map(|(name, credentials)| {
+                let each = credentials.iter().map(|(mechanism, iterations)| json!({"mechanism": mechanism.name(), "iterations": iterations}));
+                let json = json!({"name": name, "credentials": each.collect::<Vec<_>>()});
+                Row { cells: vec![name.clone(), join(credentials.keys()), join(credentials.values())], name, json }
+            });
+            output::print(
+                &View {
+                    kind: "User",
+                    columns: &["NAME", "MECHANISMS"],
+                    wide_columns: &["ITERATIONS"],
+                    rows: rows.collect(),
+                },
+                output,
+            )?;
+        }
+    }
+    Ok(0)
+}
+
+async fn alter(client: &Client<Machine>, user: &str, change: ScramChange) -> Result<(), client::ClientError> {
+    client
+        .alter_scram_credentials(&[(user.to_owned(), change)].into())
+        .await
+        .into_iter()
+        .try_for_each(|(_, outcome)| outcome)
+}
+
+fn read_password(path: &Path) -> Result<Secret, String> {
+    let (source, reader): (String, Box<dyn Read>) = match path.to_str() {
+        Some("-") if std::io::stdin().is_terminal() => {
+            return Err("pipe the password in, or give --password-file".to_owned());
+        }
+        Some("-") => ("standard input".to_owned(), Box::new(std::io::stdin())),
+        _ => (
+            path.display().to_string(),
+            Box::new(
+                std::fs::File::open(path)
+                    .map_err(|error| format!("cannot read {}: {error}", path.display()))?,
+            ),
+        ),
+    };
+    let mut bytes = Vec::new();
+    // UTF-16 takes twice the space.
+    reader
+        .take(4 * PASSWORD_BYTES_MAX as u64)
+        .read_to_end(&mut bytes)
+        .map_err(|error| format!("cannot read {source}: {error}"))?;
+    password_in(&bytes).map_err(|reason| format!("{source}: {reason}"))
+}
