@@ -49,6 +49,36 @@
     two
     three
 
+- name: "three brokers: a plan with mistakes is refused with all of them"
+  tool: reassign execute
+  args: "- --throttle 50MB"
+  input: |
+    {"version":1,"partitions":[
+      {"topic":"moved","partition":0,"replicas":[1,0]},
+      {"topic":"moved","partition":1,"replicas":[0,9]},
+      {"topic":"moved","partition":2,"replicas":[0,0]},
+      {"topic":"moved","partition":3,"replicas":[0,1],"log_dirs":["any","/nowhere"]},
+      {"topic":"moved","partition":6,"replicas":[0,1]}]}
+  exit: 1
+  shows:
+  - unknown broker 9 in the replicas of moved-1
+  - moved-2 lists broker 0 more than once
+  - log directory '/nowhere' for moved-3 on broker 1 does not exist
+  - there is no partition moved-6
+  - nothing was changed
+
+- name: "three brokers: a refused plan moves and throttles nothing"
+  tool: topics describe
+  args: moved -o json
+  hides: [throttled]
+  stdout: {json: {/0/items/0/partitions/0/replicas: [0, 1]}}
+
+- name: "three brokers: a list of topics to move"
+  tool: reassign plan
+  args: --topics-file - -o json
+  input: '{"topics":[{"topic":"moved"}],"version":1}'
+  stdout: {json: {/0/items/0/topic: moved}}
+
 - name: "three brokers: plan"
   tool: reassign plan
   args: "--topic moved --save {data}/plan.json -o json"
@@ -136,6 +166,19 @@
   args: careful --at-min-isr -o json
   exit: 3
   stdout: {json: {/0/items/0/partitions/0/partition: 1}}
+
+- name: "one stopped: a producer gives up on a partition without a leader"
+  tool: produce
+  args: lonely --request-timeout 500ms
+  input: one
+  exit: 124
+  shows: [partition lonely-0 did not acknowledge within 500ms (it has no leader), "try: ottla topics describe --unhealthy"]
+
+- name: "one stopped: a consumer gives up on a partition without a leader"
+  tool: consume
+  args: lonely --offset 0 --request-timeout 500ms
+  exit: 124
+  shows: ["partition lonely-0: LEADER_NOT_AVAILABLE", "try: ottla topics describe --unhealthy"]
 
 - name: "one stopped: no plan counts on it"
   tool: reassign plan

@@ -217,12 +217,75 @@
     a line of more than a hundred bytes, which is more than this producer was told to take: it is refused before it is sent
     c
   exit: 1
-  shows: ["line 3: a record of", "2 records written to copy; try: ottla produce --help"]
+  shows: ["line 3: the line is too long for a record of at most 100 bytes", "2 records written to copy; try: ottla produce --help"]
 
 - name: "produce: what was written before is there"
   tool: consume
   args: copy --from-beginning --exit-at-end
   stdout: {lines: 3}
+
+- name: "produce: LF, CRLF and CR end a line, and a blank line is a record"
+  tool: produce
+  args: endings --partition 0
+  input: "a\rb\r\n\nc"
+  shows: [4 records written]
+
+- name: "produce: blank lines between keyed lines are skipped, and a byte order mark is reported"
+  tool: produce
+  args: "endings --partition 0 --key-separator :"
+  input: "\uFEFFk:d\r\n\r\nl:e\r\n\r\n"
+  shows: [byte order mark, "2 records written to endings, 2 blank lines skipped"]
+
+- name: "produce: JSON with a byte order mark and blank lines"
+  tool: produce
+  args: endings --partition 0 --input json
+  input: "\uFEFF{\"value\":\"f\"}\r\n\r\n"
+  shows: [1 records written]
+
+- name: "produce: the records have no line endings"
+  tool: consume
+  args: endings --from-beginning --exit-at-end -o jsonl
+  stdout:
+    lines: 7
+    json: {/0/value: a, /1/value: b, /2/value: "", /3/value: c, /4/value: d, /5/key: l, /5/value: e, /6/value: f}
+
+- name: "several at once: no topic is created when one cannot be"
+  tool: topics create
+  args: fine in/valid copy
+  exit: 1
+  shows: [in/valid, "topic copy: TOPIC_ALREADY_EXISTS", no topic was created]
+
+- name: "several at once: no topic is deleted when one is missing"
+  tool: topics delete
+  args: copy fine
+  exit: 1
+  shows: ["topic fine: UNKNOWN_TOPIC_OR_PARTITION", no topic was deleted]
+
+- name: "several at once: no config is set when the partitions cannot be"
+  tool: topics alter
+  args: orders --partitions 1 --config segment.ms=1234567
+  exit: 1
+  shows: [the topic was not altered]
+
+- name: "several at once: a group to keep"
+  tool: groups reset-offsets
+  args: kept --topic copy --to-earliest --execute
+
+- name: "several at once: no group is deleted when one is missing"
+  tool: groups delete
+  args: kept missing
+  exit: 1
+  shows: [group missing, no group was deleted]
+
+- name: "several at once: the group is unchanged"
+  tool: groups list
+  args: ""
+  shows: [kept]
+
+- name: "several at once: the topics are unchanged"
+  tool: topics describe
+  args: orders copy
+  hides: ["1234567"]
 
 - name: "configs: set"
   tool: configs set

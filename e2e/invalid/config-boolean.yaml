@@ -1,4 +1,4 @@
-# refused: spec.config.auto.create.topics.enable: must be of type integer,string
+# refused: spec.config.auto.create.topics.enable: put booleans, decimals and comma-separated lists in quotes
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

@@ -7,9 +7,12 @@
 mod cases;
 mod cluster;
 mod load;
+mod mirror;
 mod offsets;
 mod page;
 mod report;
+mod security;
+mod validation;
 
 use std::time::Instant;
 
@@ -41,6 +44,8 @@ const SMOKE: Scale = Scale { rounds: 1, divisor: 100 };
 struct Reading {
     metric: Metric,
     value: f64,
+    /// Whose figure it is, if the case measures both sides in one call.
+    kind: Option<Kind>,
 }
 
 /// Runs the cases with the given numbers, or all, and prints the results. With `write`, also replaces the blocks of
@@ -88,8 +93,10 @@ fn measure(context: &Context, names: &[String], kinds: &[Kind], report: &mut Rep
             }
             for kind in order {
                 let started = Instant::now();
-                for Reading { metric, value } in (case.run)(context, kind, scale)? {
-                    report.add(case, metric, kind, value);
+                let readings = (case.run)(context, kind, scale)?;
+                let has_both = readings.iter().any(|reading| reading.kind.is_some());
+                for reading in readings {
+                    report.add(case, reading.metric, reading.kind.unwrap_or(kind), reading.value);
                 }
                 println!(
                     "  case {:<3} {kind:<6} round {} of {}: {:.1} s",
@@ -98,6 +105,9 @@ fn measure(context: &Context, names: &[String], kinds: &[Kind], report: &mut Rep
                     scale.rounds,
                     started.elapsed().as_secs_f64()
                 );
+                if has_both {
+                    break;
+                }
             }
         }
     }

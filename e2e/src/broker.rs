@@ -56,6 +56,8 @@ pub struct Volume {
     broker_port: Port,
     controller_port: Port,
     http_port: Port,
+    /// Options of the JVM when Apache Kafka runs here.
+    java_options: Vec<String>,
 }
 
 /// A broker that answers.
@@ -74,6 +76,7 @@ impl Volume {
             broker_port: Port::reserve()?,
             controller_port: Port::reserve()?,
             http_port: Port::reserve()?,
+            java_options: Vec::new(),
         };
         volume.configure(overrides)?;
         Ok(volume)
@@ -107,6 +110,11 @@ impl Volume {
         let text: String = properties.iter().map(|(key, value)| format!("{key}={value}\n")).collect();
         std::fs::write(self.properties(), text)?;
         Ok(())
+    }
+
+    /// Adds an option of the JVM, for when Apache Kafka runs here.
+    pub fn add_java_option(&mut self, option: &str) {
+        self.java_options.push(option.to_owned());
     }
 
     /// Removes all of it: volumes of large loads are not kept until the end, as the others are.
@@ -150,6 +158,22 @@ impl Volume {
 
     /// Formats the log directory with `kind`'s tool and a fixed cluster id.
     pub fn format(&self, context: &Context, kind: Kind) -> Result<Output> {
+        self.format_with(context, kind, &[])
+    }
+
+    /// [`Volume::format`] with more arguments.
+    pub fn format_with(&self, context: &Context, kind: Kind, arguments: &[&str]) -> Result<Output> {
+        self.format_as(context, kind, CLUSTER_ID, arguments)
+    }
+
+    /// [`Volume::format_with`] for the cluster `cluster_id`.
+    pub fn format_as(
+        &self,
+        context: &Context,
+        kind: Kind,
+        cluster_id: &str,
+        arguments: &[&str],
+    ) -> Result<Output> {
         let mut command = match kind {
             Kind::Kafka => {
                 let mut java = context.kafka()?.java(256);
@@ -162,7 +186,7 @@ impl Volume {
                 ottla
             }
         };
-        command.args(["--standalone", "-t", CLUSTER_ID, "-c"]).arg(self.properties());
+        command.args(["--standalone", "-t", cluster_id, "-c"]).arg(self.properties()).args(arguments);
         for feature in FEATURES {
             command.args(["--feature", feature]);
         }
@@ -174,7 +198,7 @@ impl Volume {
         let mut command = match kind {
             Kind::Kafka => {
                 let mut java = context.kafka()?.java(1024);
-                java.arg("kafka.Kafka");
+                java.args(&self.java_options).arg("kafka.Kafka");
                 java
             }
             Kind::Ottla => Command::new(context.broker()?),

@@ -1,4 +1,5 @@
 //! The `ottla` command against a broker, as `e2e/cli/steps.yaml` says, and against three of them, as `cluster.yaml` does.
+//! `special.yaml` is for a broker with unusual settings.
 
 use std::fs::File;
 use std::io::Write;
@@ -34,11 +35,30 @@ pub fn run(context: &Context) -> Result<Tally> {
         );
     }
     checks.check("the broker's log", broker.stop(&[]).map(drop));
+    special(context, &mut checks)?;
     let dir = context.scratch("cli-cluster")?;
     let up = Up::start(context, &context.root().join("examples/three-brokers.yaml"), &dir.join("up"))?;
     cluster(context, &up, &dir, &mut checks)?;
     checks.check("the cluster ends", up.end(Signal::INT));
     Ok(checks.tally())
+}
+
+/// One broker with two log directories, and too few peers for the offsets topic.
+fn special(context: &Context, checks: &mut Checks) -> Result<()> {
+    const KEY: &str = "offsets.topic.replication.factor";
+    let dir = context.scratch("cli-special")?;
+    let log_dirs = format!("{0}/a,{0}/b", dir.display());
+    let broker = Broker::start(context, context.broker_kind(), &[("log.dirs", &log_dirs), (KEY, "3")])?;
+    for step in &Step::read(&context.root().join("e2e/cli/special.yaml"))? {
+        checks.check(&step.name, take(context, &broker.bootstrap(), &dir, step));
+    }
+    let is_named = broker.log()?.contains(&format!("{KEY} is 3"));
+    checks.check(
+        "no coordinator: the broker's log names the setting",
+        is_named.then_some(()).with_context(|| format!("the log does not name {KEY}")),
+    );
+    checks.check("the special broker's log", broker.stop(&[KEY]).map(drop));
+    Ok(())
 }
 
 /// Three brokers: all well, then one of them stopped for longer than its session lasts, then back again.
@@ -75,17 +95,17 @@ fn cluster(context: &Context, up: &Up, dir: &Path, checks: &mut Checks) -> Resul
     Ok(())
 }
 
-/// Runs a step; `{data}` in its arguments is `dir`.
+/// Runs a step; `{data}` in its arguments and input is `dir`.
 fn take(context: &Context, bootstrap: &str, dir: &Path, step: &Step) -> Result<()> {
     let mut input = tempfile::tempfile_in(context.scratch("cli")?)?;
-    input.write_all(step.input.as_bytes())?;
-    std::io::Seek::rewind(&mut input)?;
     let data = dir.display().to_string();
+    input.write_all(step.input.replace("{data}", &data).as_bytes())?;
+    std::io::Seek::rewind(&mut input)?;
     let mut ottla = Command::new(context.cli()?);
     ottla
         .args(step.tool.split_whitespace())
         .args(step.args.split_whitespace().map(|word| word.replace("{data}", &data)))
-        .env("OTTLA_BOOTSTRAP", bootstrap)
+        .env("OTTLA_BOOTSTRAP", format!("PLAINTEXT://{bootstrap}"))
         .env("NO_COLOR", "1");
     let output = process::run_with_input(&step.tool, &mut ottla, input.into(), LIMIT)?;
     let exit = output.status.code().context("ended by a signal")?;

@@ -5,7 +5,9 @@
 //! the list but did not run. Exclusions are at most a tenth. The suites' own sources are fetched from the package
 //! registries into the cache and never kept here.
 
+pub mod clients;
 pub mod franz_go;
+mod go;
 pub mod kafka_python;
 pub mod kafka_tools;
 pub mod librdkafka;
@@ -40,7 +42,6 @@ struct Suite {
 
 /// What a suite is run against.
 struct Target<'a> {
-    kind: Kind,
     /// Addresses of brokers, as clients want them.
     bootstrap: String,
     /// Where the brokers are, unless they are on this host.
@@ -179,14 +180,13 @@ fn score(context: &Context, suite: &Suite, checks: &mut Checks) -> Result<Score>
                 disk_bytes: DISK_BYTES,
             },
         )?;
-        let target = Target { kind, bootstrap: brokers.bootstrap(), network: Some(&brokers.network) };
+        let target = Target { bootstrap: brokers.bootstrap(), network: Some(&brokers.network) };
         let cases = (suite.run)(context, &target, &list)?;
         checks.check("all is in sync in the end", brokers.wait_until_in_sync());
         cases
     } else {
         let mut broker = Broker::start(context, kind, suite.settings)?;
-        let cases =
-            (suite.run)(context, &Target { kind, bootstrap: broker.bootstrap(), network: None }, &list)?;
+        let cases = (suite.run)(context, &Target { bootstrap: broker.bootstrap(), network: None }, &list)?;
         checks.check("the broker is alive", broker.alive());
         checks.check("the broker's log", broker.stop(&[]).map(drop));
         cases

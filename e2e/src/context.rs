@@ -130,6 +130,11 @@ impl Context {
         self.program("ottla-agent")
     }
 
+    /// `ottla-mirror`, built at the first call.
+    pub fn mirror(&self) -> Result<PathBuf> {
+        self.program("ottla-mirror")
+    }
+
     /// All of our programs that users get.
     pub fn programs(&self) -> Result<Vec<PathBuf>> {
         self.programs_named(&PROGRAMS.map(|(name, _)| name))

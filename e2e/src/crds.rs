@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::context::Context;
 use crate::kubernetes::{Kubernetes, Options};
@@ -27,6 +27,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         checks.check(format_args!("accepted: {}", name(&file)), api.accepts(&file));
     }
     checks.check("defaults are filled in", api.defaults());
+    checks.check("config values are stored as the operator reads them", api.config_values(context));
     for change in CHANGES {
         checks.check(format_args!("a change: {}", change.patch), api.changes(change));
     }
@@ -45,6 +46,26 @@ struct Change {
 }
 
 const CHANGES: &[Change] = &[
+    Change {
+        resource: "okml/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/mode", "value": "MirrorMaker2"}]"#,
+        refusal: "spec.mode: Forbidden: a link cannot change its mode",
+    },
+    Change {
+        resource: "okml/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/target/cluster", "value": "third"}]"#,
+        refusal: "spec.target: Forbidden: a link cannot move to another target",
+    },
+    Change {
+        resource: "okml/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/state", "value": "FailedOver"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "okml/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/state", "value": "Mirroring"}]"#,
+        refusal: "",
+    },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/firstNodeId", "value": 0}]"#,
@@ -119,6 +140,42 @@ const CHANGES: &[Change] = &[
         patch: r#"[{"op": "replace", "path": "/spec/partitions", "value": 1}]"#,
         refusal: "",
     },
+    // A user's principal can be corrected until the resource owns it.
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "replace", "path": "/spec/userName", "value": "jane"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "oku/subject --subresource=status",
+        patch: r#"[{"op": "add", "path": "/status/username", "value": "jane"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "remove", "path": "/spec/userName"}]"#,
+        refusal: "spec.userName: Forbidden: a user cannot be renamed",
+    },
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "replace", "path": "/spec/cluster", "value": "smallest"}]"#,
+        refusal: "spec.cluster: Forbidden: a user cannot move to another cluster",
+    },
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "add", "path": "/spec/clusterNamespace", "value": "other"}]"#,
+        refusal: "spec.clusterNamespace: Forbidden: a user cannot move to another cluster",
+    },
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "add", "path": "/spec/authentication", "value": {"type": "tls-external"}}]"#,
+        refusal: "spec.authentication: Forbidden: a change to or from tls and tls-external",
+    },
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "add", "path": "/spec/authentication", "value": {"type": "scram-sha-256"}}]"#,
+        refusal: "",
+    },
 ];
 
 /// What is asked of the API server.
@@ -179,6 +236,22 @@ impl Api<'_> {
         ] {
             ensure!(object.pointer(field) == Some(&expected), "{field} is not {expected}: {object}");
         }
+        Ok(())
+    }
+
+    fn config_values(&self, context: &Context) -> Result<()> {
+        // Server-side apply, which Argo CD and Flux use, has its own view of the schema.
+        let file = context.root().join("e2e/valid/config-values.yaml").display().to_string();
+        self.0.kubectl(&["apply", "--server-side", "-f", &file])?.success("kubectl apply --server-side")?;
+        let topic = self.0.get(&["okt", "values"])?.context("no topic")?;
+        let expected = json!({
+            "cleanup.policy": ["compact", "delete"],
+            "compression.type": "zstd",
+            "min.cleanable.dirty.ratio": 0.1,
+            "retention.ms": 604_800_000,
+            "unclean.leader.election.enable": false,
+        });
+        ensure!(topic["spec"]["config"] == expected, "the config is not {expected}: {topic}");
         Ok(())
     }
 

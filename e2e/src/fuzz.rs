@@ -12,14 +12,19 @@ use crate::process;
 use crate::programs;
 use crate::tally::{Checks, Tally};
 
-const TARGETS: [&str; 7] = [
+const TARGETS: [&str; 12] = [
     "requests",
     "responses",
     "record_batches",
     "metadata_records",
     "keyed_records",
+    "cli_input",
     "group_log",
     "storage_files",
+    "properties",
+    "manifests",
+    "authentication",
+    "mirror",
 ];
 /// Clients, brokers and controllers that say anything to a node. It takes minutes to build, so only `--full` runs it.
 const CONVERSATIONS: &str = "conversations";

@@ -202,6 +202,7 @@ fn decompression(broker: &Broker, codec: Compression) -> Result<()> {
 fn malformed_frames(broker: &Broker) -> Result<()> {
     let served = broker.probe()?.api_versions()?;
     let targets: Vec<(i16, i16)> = (-1..=API_KEY_MAX)
+        .chain(served.iter().map(|range| range.key).filter(|key| *key > API_KEY_MAX))
         .flat_map(|key| {
             let range = served.iter().find(|range| range.key == key);
             let ApiRange { min, max, .. } = *range.unwrap_or(&ApiRange { key, min: 0, max: 1 });

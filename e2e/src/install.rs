@@ -46,7 +46,8 @@ fn from_tarball(context: &Context) -> Result<()> {
 fn from_git(context: &Context) -> Result<()> {
     let installed = context.scratch("installed")?;
     let url = format!("file://{}", context.root().display());
-    let mut cargo = context.cargo(&["install", "--locked", "--git", &url, "ottla-cli", "ottla-server"]);
+    let mut cargo = context.cargo(&["install", "--locked", "--git", &url]);
+    cargo.args(["ottla-cli", "ottla-server", "ottla-mirror"]);
     cargo.current_dir(&installed).arg("--root").arg(&installed);
     // Keeps the compiled dependencies for the next run.
     cargo.arg("--target-dir").arg(context.target_directory()?.join("install"));

@@ -13,14 +13,20 @@ const PREFIX: &str = "ottla-";
 const FRAME_USERS: [&str; 3] = ["wire", "client", "node"];
 /// The crates that may have the real world, `env`'s feature `machine`: the tops, which make it, and what they share. Others get
 /// an `Env`.
-const MACHINE_USERS: [&str; 7] = ["process", "server", "cli", "local", "reconciler", "agent", "e2e"];
+const MACHINE_USERS: [&str; 9] =
+    ["process", "credentials", "server", "cli", "local", "reconciler", "agent", "mirror", "e2e"];
 /// The calls that take something away from a cluster, and the only files of the operator that make them, once each: there
 /// they need a proof of `gate`, but for the operator's own lease and Services.
 const ACTS: [(&str, &[&str]); 5] = [
     (".evict(", &["reconciler/src/cluster/roll.rs"]),
     (
         ".delete(",
-        &["reconciler/src/cluster/roll.rs", "reconciler/src/cluster/scale.rs", "reconciler/src/lease.rs"],
+        &[
+            "reconciler/src/cluster/roll.rs",
+            "reconciler/src/cluster/scale.rs",
+            "reconciler/src/lease.rs",
+            "reconciler/src/links/objects.rs",
+        ],
     ),
     (".delete_opt(", &["reconciler/src/cluster/pass.rs"]),
     // Fewer pods; the one in `pass.rs` refuses an object that would end any.

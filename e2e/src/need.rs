@@ -18,6 +18,8 @@ pub enum Need {
     /// To build libFuzzer.
     Cxx,
     Git,
+    /// To write PKCS#12 files.
+    Openssl,
     /// To link programs that run without a C library.
     StaticLibc,
     /// To give nodes network namespaces and disks of their own.
@@ -38,6 +40,7 @@ impl Need {
             Need::Cmake => "cmake, g++",
             Need::Cxx => "g++",
             Need::Git => "git",
+            Need::Openssl => "openssl",
             Need::StaticLibc => "libc.a",
             Need::Root => "root",
             Need::Kubernetes => "root, Go, containerd",
@@ -55,6 +58,7 @@ impl Need {
             Need::Cmake => vec![require::cmake(), require::librdkafka_headers()],
             Need::Cxx => vec![require::on_path("g++", "g++")],
             Need::Git => vec![require::on_path("git", "git")],
+            Need::Openssl => vec![require::on_path("openssl", "openssl")],
             Need::StaticLibc => vec![require::static_libc()],
             Need::Root => vec![require::root().and_then(|()| require::namespace_tools())],
             Need::Kubernetes => {

@@ -5,10 +5,14 @@ mod changes;
 mod clients;
 mod faults;
 mod lab;
+mod links;
 mod neighbours;
+mod pages;
 mod replicated;
+mod secure;
 pub mod stages;
 mod upgrades;
+mod users;
 mod volumes;
 mod writer;
 
@@ -263,7 +267,14 @@ fn removed(lab: &Lab) -> Result<()> {
 
 /// The definitions of our resources are there.
 fn definitions(lab: &Lab) -> Result<()> {
-    lab.kubectl(&["get", "crd/kafkaclusters.ottla.dev", "crd/kafkatopics.ottla.dev"]).map(drop)
+    lab.kubectl(&[
+        "get",
+        "crd/kafkaclusters.ottla.dev",
+        "crd/kafkatopics.ottla.dev",
+        "crd/kafkausers.ottla.dev",
+        "crd/kafkamirrorlinks.ottla.dev",
+    ])
+    .map(drop)
 }
 
 /// What two listings of versions do not have in common.

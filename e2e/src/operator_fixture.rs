@@ -46,6 +46,18 @@ pub struct Fixture {
     operator: Option<Operator>,
     /// The brokers' image, as operators are told.
     image: &'static str,
+    is_cluster_wide: bool,
+}
+
+/// What a stage needs beyond the default fixture.
+#[derive(Default)]
+pub struct Setup {
+    /// More listeners of the broker on the loopback address: name, security protocol and port.
+    pub listeners: Vec<(&'static str, &'static str, u16)>,
+    /// More lines of its `server.properties`.
+    pub settings: Vec<(String, String)>,
+    /// Whether the operator watches all namespaces, with a ClusterRole.
+    pub is_cluster_wide: bool,
 }
 
 /// A broker whose cluster knows it by certificates.
@@ -64,6 +76,11 @@ pub struct Operator {
 impl Fixture {
     /// Everything but for a cluster; the operator runs.
     pub fn new(context: &Context) -> Result<Fixture> {
+        Fixture::with(context, &Setup::default())
+    }
+
+    /// The same with another broker or other rights.
+    pub fn with(context: &Context, setup: &Setup) -> Result<Fixture> {
         let programs = context.programs()?;
         let program =
             programs.into_iter().find(|path| path.ends_with("ottla-operator")).context("no operator")?;
@@ -71,10 +88,10 @@ impl Fixture {
         let dir = context.scratch("operator")?;
         let certificates = Certificates::issue()?;
         certificates.write(&dir)?;
-        let broker = Guarded::start(context, &dir)?;
+        let broker = Guarded::start_with(context, &dir, setup)?;
         kubernetes.define(context)?;
         let rules = std::fs::read_to_string(context.root().join("operator/reconciler/rbac.yaml"))?;
-        kubernetes.apply(&account(&serde_yaml::from_str(&rules)?)?)?;
+        kubernetes.apply(&account(&serde_yaml::from_str(&rules)?, setup.is_cluster_wide)?)?;
         let kubeconfig = kubeconfig(&kubernetes, &dir)?;
         let mut fixture = Fixture {
             kubernetes,
@@ -85,6 +102,7 @@ impl Fixture {
             dir,
             operator: None,
             image: "ottla:1",
+            is_cluster_wide: setup.is_cluster_wide,
         };
         fixture.start_operator()?;
         Ok(fixture)
@@ -255,7 +273,10 @@ impl Fixture {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, http.number()));
         let mut command = Command::new(&self.program);
         command.env("KUBECONFIG", &self.kubeconfig);
-        command.args(["--namespaces", NAMESPACE, "--lease-namespace", NAMESPACE, "--image", self.image]);
+        if !self.is_cluster_wide {
+            command.args(["--namespaces", NAMESPACE]);
+        }
+        command.args(["--lease-namespace", NAMESPACE, "--image", self.image]);
         command.arg("--upgrade-clusters");
         command.args(["--name", name, "--log-format", "text", "--http", &address.to_string()]);
         let process = Process::spawn(name, &mut command, &self.log())?;
@@ -279,11 +300,12 @@ impl Fixture {
         Ok(())
     }
 
-    fn log(&self) -> PathBuf {
+    /// The file that all operators log to.
+    pub fn log(&self) -> PathBuf {
         self.dir.join("operator.log")
     }
 
-    fn log_tail(&self) -> String {
+    pub fn log_tail(&self) -> String {
         process::tail(&std::fs::read_to_string(self.log()).unwrap_or_default(), 30)
     }
 
@@ -296,12 +318,22 @@ impl Fixture {
 impl Guarded {
     /// A broker with a listener for clients, and one for its cluster at the address of its pod.
     pub fn start(context: &Context, certificates: &Path) -> Result<Guarded> {
+        Guarded::start_with(context, certificates, &Setup::default())
+    }
+
+    fn start_with(context: &Context, certificates: &Path, setup: &Setup) -> Result<Guarded> {
         let slot = Port::reserve()?;
         let volume = Volume::new(context, &[])?;
         let (clients, controller, pod) = (volume.address(), volume.controller_address(), pod_address(&slot));
-        let listeners = format!("PLAINTEXT://{clients},CONTROLLER://{controller},REPLICATION://{pod}:9091");
-        let protocols = "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,REPLICATION:SSL".to_owned();
+        let mut listeners =
+            format!("PLAINTEXT://{clients},CONTROLLER://{controller},REPLICATION://{pod}:9091");
+        let mut protocols = "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,REPLICATION:SSL".to_owned();
+        for (name, protocol, port) in &setup.listeners {
+            listeners += &format!(",{name}://{}:{port}", Ipv4Addr::LOCALHOST);
+            protocols += &format!(",{name}:{protocol}");
+        }
         let mut settings = certificates::settings("replication", certificates);
+        settings.extend(setup.settings.clone());
         settings.extend([
             ("listeners".to_owned(), listeners.clone()),
             ("advertised.listeners".to_owned(), listeners),
@@ -351,7 +383,7 @@ impl Operator {
 }
 
 /// The namespace, under the restricted profile, with an account that may do what `rules` say and nothing else.
-fn account(rules: &Value) -> Result<String> {
+fn account(rules: &Value, is_cluster_wide: bool) -> Result<String> {
     let metadata = |name: &str| json!({"name": name, "namespace": NAMESPACE});
     let mut objects = vec![
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {
@@ -359,28 +391,19 @@ fn account(rules: &Value) -> Result<String> {
         }}),
         json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata("operator")}),
     ];
-    for name in ["watched", "own"] {
+    for (name, is_global) in [("watched", is_cluster_wide), ("own", false), ("nodes", true)] {
         ensure!(rules[name].is_array(), "no rules '{name}'");
+        let (kind, metadata) =
+            if is_global { ("ClusterRole", json!({"name": name})) } else { ("Role", metadata(name)) };
         objects.push(json!({
-            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": metadata(name),
-            "rules": rules[name],
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": kind, "metadata": metadata, "rules": rules[name],
         }));
         objects.push(json!({
-            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": metadata(name),
-            "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": name},
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": format!("{kind}Binding"), "metadata": metadata,
+            "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": name},
             "subjects": [{"kind": "ServiceAccount", "name": "operator", "namespace": NAMESPACE}],
         }));
     }
-    ensure!(rules["nodes"].is_array(), "no rules 'nodes'");
-    objects.push(json!({
-        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "nodes"},
-        "rules": rules["nodes"],
-    }));
-    objects.push(json!({
-        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding", "metadata": {"name": "nodes"},
-        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "nodes"},
-        "subjects": [{"kind": "ServiceAccount", "name": "operator", "namespace": NAMESPACE}],
-    }));
     Ok(objects.iter().map(|object| format!("---\n{object}\n")).collect())
 }
 

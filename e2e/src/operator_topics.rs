@@ -62,7 +62,10 @@ pub fn run(context: &Context) -> Result<Tally> {
         checks.check(name, scenario(&mut lab));
         println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
     }
-    checks.check("nothing unexpected in the operator's log", lab.fixture.check_log(&["/kafkatopics\""]));
+    checks.check(
+        "nothing unexpected in the operator's log",
+        lab.fixture.check_log(&["/kafkatopics\"", "/kafkausers\"", "/kafkamirrorlinks\""]),
+    );
     Ok(checks.tally())
 }
 
@@ -206,7 +209,7 @@ fn process_id(id: u32) -> Result<Pid> {
 }
 
 /// The reason and message of a condition that is true of the newest spec.
-fn condition(object: &Value, kind: &str) -> Option<(String, String)> {
+pub fn condition(object: &Value, kind: &str) -> Option<(String, String)> {
     let status = &object["status"];
     if status["observedGeneration"] != object["metadata"]["generation"] {
         return None;

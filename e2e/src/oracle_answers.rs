@@ -5,60 +5,97 @@
 //! why; such a request fails the check once the answers are the same, so that the list stays true.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::broker::{Broker, Kind};
 use crate::context::Context;
 use crate::process;
 use crate::tally::{Checks, Tally};
 
-const LIMIT: Duration = Duration::from_secs(900);
+const LIMIT: Duration = Duration::from_secs(1800);
 /// Fewer partitions of the offsets topic than by default: each broker makes them while it is asked.
 const SETTINGS: [(&str, &str); 1] = [("offsets.topic.num.partitions", "4")];
 
 /// One request to both brokers.
-#[derive(Debug, Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
-struct Request {
-    name: String,
-    api: String,
+#[derive(Debug, Default, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Request {
+    pub name: String,
+    pub api: String,
     /// `controller` when it goes to the controller's listener.
-    #[serde(default = "broker_listener")]
-    listener: String,
+    pub listener: Option<String>,
     /// The newest when there is none.
     #[serde(default)]
-    versions: Vec<i16>,
+    pub versions: Vec<i16>,
     /// The fields that are not at their defaults.
-    body: serde_json::Value,
+    pub body: Value,
     /// Whether it is sent again until neither answer has an error.
     #[serde(default)]
-    awaited: bool,
+    pub awaited: bool,
+    /// Texts that Apache Kafka's response must contain as JSON, so that two empty responses do not pass.
+    #[serde(default)]
+    pub shows: Vec<String>,
     /// Names of fields that may differ, `because` of a reason.
     #[serde(default)]
-    ignore: Vec<String>,
-    because: Option<String>,
+    pub ignore: Vec<String>,
+    pub because: Option<String>,
     /// Why the answers differ on purpose.
-    differs: Option<String>,
+    pub differs: Option<String>,
+    /// Who logs in to send it. The mechanism is PLAIN and the password `secret` by default.
+    pub user: Option<String>,
+    pub mechanism: Option<String>,
+    pub password: Option<String>,
+    /// The name of a connection to a SASL listener that has not logged in.
+    pub connection: Option<String>,
+    /// The ACL matrix: the request is sent as each of these users.
+    #[serde(default)]
+    pub users: Vec<String>,
+    /// In the matrix: a request that a super user sends before each user's.
+    pub before: Option<Value>,
+    /// In the matrix: the listener on which Apache Kafka gets the request, if not the same.
+    pub kafka_listener: Option<String>,
+    /// In the matrix: only authorization errors are compared.
+    #[serde(default)]
+    pub only_denials: bool,
+    /// In the matrix: the request needs no rights. Any other must have different outcomes for different users.
+    #[serde(default)]
+    pub open: bool,
 }
 
-fn broker_listener() -> String {
-    "broker".to_owned()
-}
+/// A broker's `host:port` by listener: `broker` and `controller`, and with SASL `sasl-broker` and `sasl-controller`.
+pub type Addresses = BTreeMap<&'static str, String>;
 
 /// The stage: every request is a check.
 pub fn run(context: &Context) -> Result<Tally> {
-    let requests = read(context)?;
+    let requests = read(context, "answers/requests.yaml")?;
     let mut checks = Checks::new();
     let kafka = Broker::start(context, Kind::Kafka, &SETTINGS)?;
     let other = Broker::start(context, context.broker_kind(), &SETTINGS)?;
-    let verdicts = compare(context, &requests, &kafka, &other)?;
-    for request in &requests {
+    check(context, &requests, [addresses(&kafka), addresses(&other)], &mut checks)?;
+    checks.check("the broker's log", other.stop(&[]).map(drop));
+    Ok(checks.tally())
+}
+
+/// The listeners that every broker has.
+pub fn addresses(broker: &Broker) -> Addresses {
+    [("broker", broker.bootstrap()), ("controller", broker.controller())].into()
+}
+
+/// Sends the requests to Apache Kafka and to the broker under test, in this order, and counts a check for each.
+pub fn check(
+    context: &Context,
+    requests: &[Request],
+    brokers: [Addresses; 2],
+    checks: &mut Checks,
+) -> Result<()> {
+    let verdicts = compare(context, requests, brokers)?;
+    for request in requests {
         // Apache Kafka does not differ from itself.
-        let differs = request.differs.as_ref().filter(|_| other.kind() != Kind::Kafka);
+        let differs = request.differs.as_ref().filter(|_| context.broker_kind() != Kind::Kafka);
         let result = match (verdicts.get(&request.name), differs) {
             (None, _) => Err(anyhow!("it was not compared")),
             (Some(None), None) | (Some(Some(_)), Some(_)) => Ok(()),
@@ -67,16 +104,24 @@ pub fn run(context: &Context) -> Result<Tally> {
         };
         checks.check(&request.name, result);
     }
-    checks.check("the broker's log", other.stop(&[]).map(drop));
-    Ok(checks.tally())
+    Ok(())
 }
 
-fn read(context: &Context) -> Result<Vec<Request>> {
-    let path = context.root().join("e2e/oracle/answers/requests.yaml");
+/// The requests of a file in `e2e/oracle`.
+pub fn read(context: &Context, file: &str) -> Result<Vec<Request>> {
+    let path = context.root().join("e2e/oracle").join(file);
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-    let requests: Vec<Request> = serde_yaml::from_str(&text).with_context(|| path.display().to_string())?;
+    serde_yaml::from_str(&text).with_context(|| path.display().to_string())
+}
+
+/// How the answers to each request differ, by its name.
+fn compare(
+    context: &Context,
+    requests: &[Request],
+    brokers: [Addresses; 2],
+) -> Result<BTreeMap<String, Option<String>>> {
     let mut names = BTreeSet::new();
-    for request in &requests {
+    for request in requests {
         ensure!(names.insert(&request.name), "two requests are named «{}»", request.name);
         ensure!(
             request.ignore.is_empty() == request.because.is_none(),
@@ -84,25 +129,13 @@ fn read(context: &Context) -> Result<Vec<Request>> {
             request.name
         );
     }
-    Ok(requests)
-}
-
-/// How the answers to each request differ, by its name.
-fn compare(
-    context: &Context,
-    requests: &[Request],
-    kafka: &Broker,
-    other: &Broker,
-) -> Result<BTreeMap<String, Option<String>>> {
     let lines: Vec<String> = requests.iter().map(serde_json::to_string).collect::<Result<_, _>>()?;
-    let input = context.scratch("oracle-answers")?.join("requests");
-    std::fs::write(&input, lines.join("\n"))?;
-    let mut java = context.kafka()?.java(256);
-    java.arg("-XX:TieredStopAtLevel=1")
-        .arg(context.root().join("e2e/oracle/answers/AnswersOracle.java"))
-        .args([kafka, other].map(|broker| [broker.bootstrap(), broker.controller()]).concat());
-    let input = Stdio::from(std::fs::File::open(input)?);
-    let output = process::run_with_input("AnswersOracle", &mut java, input, LIMIT)?;
+    let mut java = context.kafka()?.program("AnswersOracle", &context.root().join("e2e/oracle/answers"))?;
+    for addresses in brokers {
+        java.arg(serde_json::to_string(&addresses)?);
+    }
+    let output =
+        process::run_with_input("AnswersOracle", &mut java, process::input(&lines.join("\n"))?, LIMIT)?;
     Ok(verdicts(&output.success("AnswersOracle")?.stdout))
 }
 

@@ -4,6 +4,8 @@
 //! `DumpLogSegments` exits 0 on most damage, so its output is read line by line: a line that is not one of the few
 //! kinds that an undamaged file gives is a fault. That this sees damage is itself checked, on damaged copies.
 
+mod mirror;
+
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -38,6 +40,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     checks.check("logs move between directories, on either", move_logs(context, ours));
     if ours == Kind::Ottla {
         checks.check("a cluster with a higher level is not joined", join_higher(context, volume));
+        checks.check("Apache Kafka serves a mirror topic with gaps", mirror::open_by_kafka(context));
     }
     Ok(checks.tally())
 }

@@ -50,6 +50,35 @@ pub struct Fetched {
     pub records: Vec<u8>,
 }
 
+/// An ACL of a user, with Kafka's codes.
+#[derive(Clone, Debug)]
+pub struct Acl {
+    pub user: String,
+    pub host: &'static str,
+    pub resource_type: i8,
+    pub name: String,
+    pub is_prefix: bool,
+    pub operation: i8,
+    pub is_allowed: bool,
+}
+
+impl Acl {
+    pub const TOPIC: i8 = 2;
+    pub const GROUP: i8 = 3;
+    pub const CLUSTER: i8 = 4;
+    pub const TRANSACTIONAL_ID: i8 = 5;
+
+    pub const ALL: i8 = 2;
+    pub const READ: i8 = 3;
+    pub const WRITE: i8 = 4;
+
+    /// Allows an operation on a literal name, from any host.
+    pub fn allow(user: &str, operation: i8, resource_type: i8, name: &str) -> Acl {
+        let (user, name) = (user.to_owned(), name.to_owned());
+        Acl { user, host: "*", resource_type, name, is_prefix: false, operation, is_allowed: true }
+    }
+}
+
 impl Probe {
     /// Connects; every later call answers within `limit` or fails.
     pub fn connect(address: SocketAddr, limit: Duration) -> Result<Probe> {
@@ -148,6 +177,51 @@ impl Probe {
         })?;
         ensure!(errors.len() == 1, "{} topics answered", errors.len());
         Ok(errors[0])
+    }
+
+    /// CreateAcls v1, in requests that stay below Kafka's limit of 10,000 records.
+    pub fn create_acls(&mut self, acls: &[Acl]) -> Result<()> {
+        for acls in acls.chunks(5000) {
+            let mut body = Body::default();
+            body.i32(acls.len() as i32);
+            for acl in acls {
+                body.i8(acl.resource_type);
+                body.string(&acl.name);
+                body.i8(if acl.is_prefix { 4 } else { 3 });
+                body.string(&format!("User:{}", acl.user));
+                body.string(acl.host);
+                body.i8(acl.operation);
+                body.i8(if acl.is_allowed { 3 } else { 2 });
+            }
+            let response = self.request(30, 1, &body.0)?;
+            let mut read = Reader(&response);
+            read.i32()?; // throttle
+            let results = read.array(|read| Ok((read.i16()?, read.string()?)))?;
+            ensure!(results.len() == acls.len(), "{} results for {} ACLs", results.len(), acls.len());
+            for (acl, (error, message)) in acls.iter().zip(results) {
+                ensure!(error == 0, "creating {acl:?} failed with error code {error}: {message:?}");
+            }
+        }
+        Ok(())
+    }
+
+    /// SaslHandshake v1, which must succeed.
+    pub fn sasl_handshake(&mut self, mechanism: &str) -> Result<()> {
+        let mut body = Body::default();
+        body.string(mechanism);
+        no_error("SaslHandshake", Reader(&self.request(17, 1, &body.0)?).i16()?)
+    }
+
+    /// SaslAuthenticate v1. Returns the error code and the broker's token.
+    pub fn sasl_authenticate(&mut self, token: &str) -> Result<(i16, String)> {
+        let mut body = Body::default();
+        body.i32(token.len() as i32);
+        body.0.extend(token.as_bytes());
+        let response = self.request(36, 1, &body.0)?;
+        let mut read = Reader(&response);
+        let error = read.i16()?;
+        read.string()?; // message
+        Ok((error, String::from_utf8(read.bytes()?)?))
     }
 
     /// Produce v7 (the first that takes zstd) of one batch with `acks=-1`; hands back its base offset.

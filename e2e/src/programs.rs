@@ -11,10 +11,11 @@ use crate::{process, require};
 
 pub const BUILD_LIMIT: Duration = Duration::from_secs(3000);
 /// The programs that users get, each with its package.
-pub const PROGRAMS: [(&str, &str); 4] = [
+pub const PROGRAMS: [(&str, &str); 5] = [
     ("ottla", "ottla-cli"),
     ("ottla-agent", "ottla-agent"),
     ("ottla-broker", "ottla-server"),
+    ("ottla-mirror", "ottla-mirror"),
     ("ottla-operator", "ottla-reconciler"),
 ];
 

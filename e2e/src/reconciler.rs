@@ -1,6 +1,8 @@
 //! `KafkaCluster` resources against a real API server and Kubernetes' own controllers, without nodes: what the operator
 //! makes of them, what it leaves alone, and who writes when there are two operators.
 
+mod volumes;
+
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -50,6 +52,14 @@ const SCENARIOS: &[Scenario] = &[
     ("of two operators one leads; the other takes over", two),
     ("a cluster that is deleted and applied again has its id and claims", again),
     ("claims go with the cluster where it says so", with_claims),
+    (
+        "only the deletion of the KafkaCluster deletes PVCs, in each cascade mode",
+        volumes::stateful_set_deleted,
+    ),
+    ("PVCs that a StatefulSet owns are migrated without a restart", volumes::migrated),
+    ("a cluster leaves the PVCs of a cluster with the same generated names alone", volumes::name_collision),
+    ("a cluster that is recreated with a renamed pool stalls and names its PVCs", volumes::renamed_pool),
+    ("only one voter can be evicted where combined and dedicated controllers mix", volumes::mixed_voters),
 ];
 
 /// The stage.
@@ -264,7 +274,8 @@ fn refused_config(lab: &mut Lab) -> Result<()> {
     ensure!(message.contains("spec.config.log.retention.ms: "), "{message}");
     let now = lab.object("statefulset", "demo-nodes")?["spec"].clone();
     ensure!(now["template"] == before["template"], "the template has it");
-    ensure!(now["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete", "the claims would stay");
+    let owner = &lab.object("persistentvolumeclaim", "data-demo-nodes-1")?["metadata"]["ownerReferences"][0];
+    ensure!(owner["kind"] == "KafkaCluster", "the PVC would outlive the cluster");
     lab.apply("")?;
     lab.fixture.wait_cluster("Ready")?;
     ensure!(lab.object("statefulset", "demo-nodes")?["spec"] == before, "it is not as it was");

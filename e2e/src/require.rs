@@ -31,9 +31,9 @@ pub fn maven() -> Result<()> {
 
 /// Go as the modules here want it.
 pub fn go() -> Result<()> {
-    let hint = "Go 1.25 or later (go.dev/dl; Debian's is too old)";
+    let hint = "Go 1.26 or later (go.dev/dl; Debian's is too old)";
     let output = version("go", &["version"], hint)?;
-    if numbers(&output) < vec![1, 25] {
+    if numbers(&output) < vec![1, 26] {
         bail!("go is too old, install {hint}: {output}");
     }
     Ok(())

@@ -41,7 +41,19 @@ pub fn test(context: &Context) -> Result<Tally> {
         cargo.args(["--", "--skip", RUSTFMT_TEST]);
     }
     cargo.envs(context.full().then_some(("OTTLA_FULL", "1")));
-    let output = process::run("cargo test", &mut cargo, LIMIT)?;
+    count_tests(&mut cargo)
+}
+
+/// More seeds of the simulated mirror links than the stage `test` runs, in an optimised build.
+pub fn simulated_links(context: &Context) -> Result<Tally> {
+    let test = ["test", "--profile", "verify", "-p", "ottla-mirror", "--test", "links"];
+    process::run_visibly("cargo test --no-run", context.cargo(&test).arg("--no-run"), LIMIT)?;
+    let seeds = context.by_depth("10", "150", "1000");
+    count_tests(context.cargo(&test).arg("faults::").env("OTTLA_LINK_SEEDS", seeds))
+}
+
+fn count_tests(cargo: &mut std::process::Command) -> Result<Tally> {
+    let output = process::run("cargo test", cargo, LIMIT)?;
     let counts = TestCounts::parse(&output.stdout);
     let mut checks = Checks::new();
     checks.add(Tally { passed: counts.passed, failed: counts.failed });

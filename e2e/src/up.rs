@@ -1,6 +1,7 @@
 //! `ottla up` as a process: a cluster whose data outlives its runs, and what is refused before anything is touched.
 
 use std::net::{SocketAddr, TcpListener};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -10,6 +11,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::context::Context;
+use crate::mirror;
 use crate::port::Port;
 use crate::probe::Probe;
 use crate::process::{self, Output, Process};
@@ -22,8 +24,11 @@ pub fn run(context: &Context) -> Result<Tally> {
     context.broker()?; // beside `ottla`, where `up` finds it
     let mut checks = Checks::new();
     checks.check("its data outlives Ctrl-C, SIGTERM and SIGKILL", lives(context));
-    checks.check("a killed node of three is started again, and nothing is lost", heals(context));
+    checks.check("no record is lost by a killed node, or by a second start at other ports", heals(context));
     checks.check("clients that take every connection keep no node from the others", crowded(context));
+    checks.check("the users of the secure example have the rights that they declare", secured(context));
+    checks.check("the mirror example copies and is promoted", mirror::up::promotes(context));
+    checks.check("a link between secured clusters copies and fails over", mirror::up::fails_over(context));
     checks.check("what has no effect is told at its field", warns(context));
     for refusal in REFUSALS {
         checks.check(format_args!("refused: {}", refusal.what), refuse(context, refusal));
@@ -142,7 +147,8 @@ fn lives(context: &Context) -> Result<()> {
     expect(&refused, "has the data of cluster 'quickstart', not of 'other'")
 }
 
-/// Three brokers go on when one is killed, which comes back; with controllers among them, and beside them.
+/// Three brokers go on when one is killed, which comes back; with controllers among them, and beside them. Each cluster
+/// then starts again with new ports for all nodes.
 fn heals(context: &Context) -> Result<()> {
     heals_from(context, "three-brokers.yaml", 1)?;
     heals_from(context, "separate-controllers.yaml", 4)
@@ -150,7 +156,8 @@ fn heals(context: &Context) -> Result<()> {
 
 fn heals_from(context: &Context, example: &str, broker: usize) -> Result<()> {
     let data = context.scratch("heals")?.join("data");
-    let three = Up::start(context, &context.root().join("examples").join(example), &data)?;
+    let file = context.root().join("examples").join(example);
+    let three = Up::start(context, &file, &data)?;
     three.ottla(context, &["produce", "orders"], "one\ntwo\n")?;
     three.kill(broker)?;
     three.ottla(context, &["produce", "orders"], "three\nfour\n")?;
@@ -158,7 +165,13 @@ fn heals_from(context: &Context, example: &str, broker: usize) -> Result<()> {
     let consume = ["consume", "orders", "--from-beginning", "--exit-at-end"];
     let read = three.ottla(context, &consume, "")?.stdout.lines().count();
     ensure!(read == 4, "{read} records were read back");
-    three.end(Signal::INT)
+    three.end(Signal::INT)?;
+
+    let moved = Up::start(context, &file, &data)?;
+    moved.ottla(context, &["produce", "orders"], "five\n")?;
+    let read = moved.ottla(context, &consume, "")?.stdout.lines().count();
+    ensure!(read == 5, "{read} records were read back after the second start");
+    moved.end(Signal::INT)
 }
 
 /// Where clients have a listener of their own, a node comes back also when they have taken all connections.
@@ -181,6 +194,40 @@ fn crowded(context: &Context) -> Result<()> {
     up.kill(1)?;
     up.in_sync(context)?;
     drop(held);
+    up.end(Signal::INT)
+}
+
+/// Each user connects with nothing but its `client.properties`. A second start keeps the credentials of one user, and
+/// deletes the other, which has left the file.
+fn secured(context: &Context) -> Result<()> {
+    let dir = context.scratch("secured")?;
+    let (example, data) = (context.root().join("examples/secure.yaml"), dir.join("data"));
+    let up = Up::start(context, &example, &data)?;
+    let [audit, shop] = [up.text("/users/0/clientProperties")?, up.text("/users/1/clientProperties")?];
+    let run = |properties: &str, arguments: &[&str]| {
+        let mut command = Command::new(context.cli()?);
+        command.args(arguments).args(["--command-config", properties]);
+        process::run_with_input("ottla", &mut command, process::input("paid\n")?, LIMIT)
+    };
+    let consume = ["consume", "payments", "--from-beginning", "--exit-at-end"];
+    run(&shop, &["produce", "payments"])?.success("produce")?;
+    let read = run(&audit, &consume)?.success("consume")?.stdout;
+    ensure!(read == "paid\n", "read back: {read}");
+    let denied = run(&audit, &["produce", "payments"])?;
+    ensure!(denied.text().contains("AUTHORIZATION_FAILED"), "a user without Write got: {}", denied.text());
+    for file in ["shop/password", "shop/client.properties", "audit/user.key", "audit/user.p12"] {
+        let mode = std::fs::metadata(data.join("users").join(file))?.permissions().mode() & 0o777;
+        ensure!(mode == 0o600, "{file} has the mode {mode:o}");
+    }
+    let password = std::fs::read(data.join("users/shop/password"))?;
+    up.end(Signal::INT)?;
+
+    let (text, file) = (std::fs::read_to_string(&example)?, dir.join("cluster.yaml"));
+    std::fs::write(&file, text.rsplit_once("---\n").context("no last user")?.0)?;
+    let up = Up::start(context, &file, &data)?;
+    ensure!(std::fs::read(data.join("users/shop/password"))? == password, "the password has changed");
+    ensure!(!Path::new(&audit).exists(), "the deleted user's files are left");
+    run(&shop, &consume)?.success("consume")?;
     up.end(Signal::INT)
 }
 
@@ -225,9 +272,9 @@ const REFUSALS: &[Refusal] = &[
         says: ": spec.pools: the nodes with the role controller vote on the cluster's metadata",
     },
     Refusal {
-        what: "TLS",
-        replace: ("type: internal}", "type: internal, tls: true}"),
-        says: ": spec.listeners[0].tls: TLS is not built yet",
+        what: "client certificates without TLS",
+        replace: ("type: internal}", "type: internal, authentication: {type: tls}}"),
+        says: ": spec.listeners[0].authentication: client certificates need TLS",
     },
     Refusal {
         what: "a key that Ottla sets",

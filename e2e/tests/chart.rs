@@ -85,7 +85,17 @@ fn rights_are_fresh() {
 /// else, to run things in pods, or to read all secrets.
 #[test]
 fn rights_are_few() {
-    const DELETED: [&str; 5] = ["services", "persistentvolumeclaims", "statefulsets", "pods", "leases"];
+    const DELETED: [&str; 9] = [
+        "kafkausers",
+        "deployments",
+        "services",
+        "poddisruptionbudgets",
+        "persistentvolumeclaims",
+        "statefulsets",
+        "pods",
+        "leases",
+        "certificates",
+    ];
     let Rights { watched, nodes, own } = rights();
     for Rule { api_groups, resources, verbs } in watched.iter().chain(&nodes).chain(&own) {
         let all = || api_groups.iter().chain(resources).chain(verbs);

@@ -1,4 +1,4 @@
-version: franz-go 1.21.5
+version: franz-go 1.22.2
 about: >-
   The tests of its client package `kgo` that talk to a broker and need no transactions, no KIP-848 groups, no share
   groups and no SASL.

@@ -1,5 +1,5 @@
 # Calls of Apache Kafka's tools, in order, and what each must print. `name` is `<test of suite.yaml>: <what it shows>`.
-# {acls} is whether the broker serves DescribeAcls, {input} a file with the step's input.
+# {input} is a file with the step's input.
 
 - name: "topics: none at first"
   tool: topics
@@ -474,7 +474,7 @@
   args: >-
     --topic compatible --offsets-for-times-supported true --cluster-id-supported true
     --expect-record-too-large-exception false --num-cluster-nodes 1 --create-topics-supported true
-    --describe-acls-supported {acls} --describe-configs-supported true --idempotent-producer-supported true
+    --describe-acls-supported true --describe-configs-supported true --idempotent-producer-supported true
   shows: [SUCCESS.]
 
 - name: "leader-election: nothing is to be done"

@@ -5,8 +5,8 @@ mod counting;
 pub mod seeds;
 
 use bytes::{Bytes, BytesMut};
-use wire::testing::{BoxedMessage, Kind, MESSAGES, MessageType};
 use wire::frame::{self, SIZE_PREFIX_BYTES};
+use wire::testing::{BoxedMessage, Kind, MESSAGES, MessageType};
 use wire::{Chunk, Decoder, Encoder, Limits, Request};
 
 #[global_allocator]

@@ -9,15 +9,18 @@ use coordinator::GroupRecord;
 use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs, Uuid};
 use records::{Batch, BatchBuilder, Compression};
 use storage::{LeaderEpochs, ProducerState};
-use wire::group_metadata_value::{GroupMetadataValue, MemberMetadata};
+use wire::alter_mirror_topics_request::{AlterMirrorTopic, AlterMirrorTopicsRequest};
 use wire::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use wire::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use wire::broker_registration_request::{Feature, Listener};
 use wire::fetch_request::{FetchPartition, FetchTopic};
+use wire::group_metadata_value::{GroupMetadataValue, MemberMetadata};
+use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, MirrorAppendTopic};
 use wire::testing::{Kind, MESSAGES, MessageType, Random};
 use wire::{
-    AddRaftVoterRequest, AlterPartitionReassignmentsRequest, AlterPartitionRequest, ApiKey, BrokerHeartbeatRequest,
-    BrokerRegistrationRequest, Encoder, FetchRequest, OffsetCommitKey, OffsetCommitValue, RemoveRaftVoterRequest,
+    AddRaftVoterRequest, AlterPartitionReassignmentsRequest, AlterPartitionRequest, ApiKey,
+    BrokerHeartbeatRequest, BrokerRegistrationRequest, Encoder, FetchRequest, OffsetCommitKey,
+    OffsetCommitValue, RemoveRaftVoterRequest,
 };
 
 use crate::encode_request;
@@ -44,6 +47,20 @@ pub fn requests() {
     });
 }
 
+/// The files of `kafka-reassign-partitions`, in UTF-8 and UTF-16.
+pub fn cli_input() {
+    let Some(dir) = folder() else { return };
+    let plan = r#"{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2],"log_dirs":["any","/d"]}]}"#;
+    let printed = format!(
+        "Current partition replica assignment\r\n{plan}\r\n\r\nProposed partition reassignment configuration\r\n{plan}\r\n"
+    );
+    for (name, text) in [("plan", plan), ("printed", &printed), ("topics", r#"{"topics":[{"topic":"t"}]}"#)] {
+        write(&dir, name, text.as_bytes());
+        let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        write(&dir, &format!("{name}-utf16"), &utf16);
+    }
+}
+
 /// The cluster that conversations are with, and a topic that it has.
 pub const CLUSTER_ID: &str = "MkU3OEVBNTcwNTJENDM2Qg";
 pub const TOPIC: &str = "t";
@@ -58,13 +75,19 @@ pub struct Known {
 
 /// Of broker 2.
 pub fn registration() -> BrokerRegistrationRequest {
-    let listener = Listener { name: "PLAINTEXT".to_owned(), host: "two".to_owned(), port: 9092, security_protocol: 0 };
+    let listener =
+        Listener { name: "PLAINTEXT".to_owned(), host: "two".to_owned(), port: 9092, security_protocol: 0 };
     let feature = |(name, min_supported_version, max_supported_version): (&str, i16, i16)| Feature {
         name: name.to_owned(),
         min_supported_version,
         max_supported_version,
     };
-    let features = [("metadata.version", 7, 30), ("eligible.leader.replicas.version", 0, 1), ("kraft.version", 0, 1)];
+    let features = [
+        ("metadata.version", 7, 30),
+        ("eligible.leader.replicas.version", 0, 1),
+        ("kraft.version", 0, 1),
+        ("ottla.mirror.version", 0, 1),
+    ];
     BrokerRegistrationRequest {
         broker_id: 2,
         cluster_id: CLUSTER_ID.to_owned(),
@@ -79,7 +102,12 @@ pub fn registration() -> BrokerRegistrationRequest {
 
 /// Of broker 2, which has caught up.
 pub fn heartbeat(broker_epoch: i64) -> BrokerHeartbeatRequest {
-    BrokerHeartbeatRequest { broker_id: 2, broker_epoch, current_metadata_offset: 1 << 20, ..Default::default() }
+    BrokerHeartbeatRequest {
+        broker_id: 2,
+        broker_epoch,
+        current_metadata_offset: 1 << 20,
+        ..Default::default()
+    }
 }
 
 /// Requests to a node: some of each API alone, and a broker that follows, leads, and is to vote.
@@ -97,7 +125,8 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
     for message in MESSAGES {
         let Kind::Request(key) = message.kind else { continue };
         let version = *message.versions.end();
-        let Some(header_version) = ApiKey::from_i16(key).map(|key| key.request_header_version(version)) else {
+        let Some(header_version) = ApiKey::from_i16(key).map(|key| key.request_header_version(version))
+        else {
             continue;
         };
         for seed in 0..EACH {
@@ -127,16 +156,24 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
             ..FetchTopic::default()
         }];
         let cluster_id = Some(CLUSTER_ID.to_owned());
-        encode_request(&FetchRequest { cluster_id, replica_id: 2, topics, ..FetchRequest::default() }, version)
+        encode_request(
+            &FetchRequest { cluster_id, replica_id: 2, topics, ..FetchRequest::default() },
+            version,
+        )
     };
     let moved = ReassignableTopic {
         name: TOPIC.to_owned(),
         partitions: vec![ReassignablePartition { partition_index: 0, replicas: Some(vec![2, 1]) }],
     };
     let reassignment = AlterPartitionReassignmentsRequest { topics: vec![moved], ..Default::default() };
-    let isr = vec![BrokerState { broker_id: 1, broker_epoch: -1 }, BrokerState { broker_id: 2, broker_epoch: -1 }];
+    let isr =
+        vec![BrokerState { broker_id: 1, broker_epoch: -1 }, BrokerState { broker_id: 2, broker_epoch: -1 }];
     let changed = TopicData {
-        partitions: vec![PartitionData { partition_index: 1, new_isr_with_epochs: isr, ..PartitionData::default() }],
+        partitions: vec![PartitionData {
+            partition_index: 1,
+            new_isr_with_epochs: isr,
+            ..PartitionData::default()
+        }],
         topic_id,
     };
     let alter_partition = AlterPartitionRequest { broker_id: 2, broker_epoch, topics: vec![changed] };
@@ -146,7 +183,8 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
         voter_directory_id: Uuid([2; 16]),
         ..AddRaftVoterRequest::default()
     };
-    let removed = RemoveRaftVoterRequest { cluster_id: Some(CLUSTER_ID.to_owned()), voter_id: 1, ..Default::default() };
+    let removed =
+        RemoveRaftVoterRequest { cluster_id: Some(CLUSTER_ID.to_owned()), voter_id: 1, ..Default::default() };
     let conversation = [
         (1, encode_request(&registration(), 4)),
         (1, encode_request(&heartbeat(broker_epoch), 1)),
@@ -158,6 +196,30 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
         (1, encode_request(&removed, 0)),
     ];
     write(&dir, "a-broker-joins", &said(&conversation));
+    for codec in Compression::ALL {
+        write(&dir, &format!("a-link-appends-{}", codec.name()), &said(&mirroring(codec)));
+    }
+}
+
+/// A link marks the topic, and appends batches with gaps within and between them.
+fn mirroring(codec: Compression) -> [(u8, Bytes); 2] {
+    let (name, link) = (TOPIC.to_owned(), "link".to_owned());
+    let mark = AlterMirrorTopic { name: name.clone(), link: link.clone(), ..Default::default() };
+    let mut records = BytesMut::new();
+    for base in [3, 1 << 40] {
+        let mut builder = BatchBuilder::new().base_offset(Offset(base)).compression(codec, None);
+        for delta in [0, 4] {
+            builder.push_at(delta, TimestampMs(1), None, Some(b"value"), &[]);
+        }
+        records.put_slice(&builder.build());
+    }
+    let records = Some(records.freeze().into());
+    let partitions = vec![MirrorAppendPartition { expected_end_offset: 0, records, ..Default::default() }];
+    let topics = vec![MirrorAppendTopic { name, partitions, ..Default::default() }];
+    [
+        (0, encode_request(&AlterMirrorTopicsRequest { timeout_ms: 100, topics: vec![mark] }, 0)),
+        (0, encode_request(&MirrorAppendRequest { link, timeout_ms: 100, topics }, 0)),
+    ]
 }
 
 /// Bodies of responses behind API key and version.
@@ -295,6 +357,83 @@ pub fn record_batches() {
             }
             write(&dir, &format!("{}-{record_count}", codec.name()), &builder.build());
         }
+    }
+}
+
+/// A `server.properties` in each encoding.
+pub fn properties() {
+    let Some(dir) = folder() else { return };
+    let text = "\u{feff}# comment\r\nprocess.roles = broker,controller\nnode.id:1\rlog.dirs /ü,\\\n  /\\u0062\\t\n\
+                metadata.log.dir=/\\ud83d\\ude00\nlisteners=A://[::1]:9092,B://:9093\n";
+    let utf16 = |bytes_of: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes_of).collect::<Vec<u8>>();
+    write(&dir, "utf-8", text.as_bytes());
+    write(&dir, "utf-16le", &utf16(u16::to_le_bytes));
+    write(&dir, "utf-16be", &utf16(u16::to_be_bytes));
+}
+
+/// A valid input of each kind, after the byte that selects the kind.
+pub fn authentication() {
+    const NONCE: &str = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+    let Some(dir) = folder() else { return };
+    let scram = format!("n,a=u,n=u,r=x,a=b\nc=bixhPXUs,r=x{NONCE},p=AAAA");
+    let inputs = [
+        "u\0u\0password",
+        &scram,
+        &scram,
+        "n,,\x01auth=Bearer eyJhbGciOiJSUzI1NiJ9.e30.AAAA\x01\x01\n{\"keys\":[{\"kty\":\"RSA\",\"n\":\"AQAB\",\"e\":\"AQAB\"}]}",
+        &format!("r={NONCE}x,s=AAAA,i=4096\nv=AAAA"),
+        "a.PlainLoginModule required /* c */ user_a=\"b\\101\" c='d' e=f;",
+        "RULE:^CN=(?<n>.*?),O=\\/.*$/$1${n}/L,DEFAULT\nCN=a,O=/b",
+        "serial=00:AB # c\n0x1",
+        "-----BEGIN ENCRYPTED PRIVATE KEY-----\nMAA=\n-----END ENCRYPTED PRIVATE KEY-----\n",
+    ];
+    for (kind, input) in inputs.into_iter().enumerate() {
+        write(&dir, &kind.to_string(), &[&[kind as u8], input.as_bytes()].concat());
+    }
+}
+
+/// Manifest files in YAML and JSON, in UTF-8 and UTF-16.
+pub fn manifests() {
+    const ALIASES: &str = "%YAML 1.1\n---\n{apiVersion: ottla.dev/v1alpha1, kind: KafkaTopicList, items: [\
+                           &t {metadata: {name: a}, spec: {cluster: !!str c}}, {<<: [*t], status: {}}]}\n...\n";
+    const JSON: &str = r#"{"apiVersion": "v1", "kind": "Namespace"}
+        {"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "a"}, "spec": {"cluster": "c"}}"#;
+    let Some(dir) = folder() else { return };
+    let files = [include_str!("../../valid/everything.yaml"), include_str!("../../valid/config-values.yaml")];
+    for (index, text) in files.into_iter().chain([ALIASES, JSON]).enumerate() {
+        write(&dir, &format!("utf8-{index}"), text.as_bytes());
+        let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        write(&dir, &format!("utf16-{index}"), &utf16);
+    }
+}
+
+/// Record batches, workers' files, and MirrorMaker 2's records.
+pub fn mirror() {
+    const FILE: &str = "name: dr\nmode: MirrorMaker2\nsource: {bootstrapServers: 'a:9092', tls: {}}\n\
+                        target: {bootstrapServers: 'b:9092'}\ntopics: {include: ['(a|b)+\\..*']}\n\
+                        mirrorMaker2: {sourceAlias: a, takeOver: {}}\nmaxBytesPerSecond: 1Mi\n";
+    record_batches();
+    let Some(dir) = folder() else { return };
+    write(&dir, "file", FILE.as_bytes());
+    write(
+        &dir,
+        "report",
+        br#"{"workers":1,"topics":{"t":{"lagRecords":1}},"problems":[{"reason":"Diverged","message":""}]}"#,
+    );
+    write(&dir, "state", br#"{"next":9,"epochs":[[0,0],[3,5]],"skipped":[1,2,3]}"#);
+    write(&dir, "mark", br#"{"link":"dr","stage":"Promoted","sourceClusterId":"a","origins":["a"]}"#);
+    let records: [(&str, &[u8], &[u8]); 3] = [
+        (
+            "progress",
+            br#"["MirrorSourceConnector",{"cluster":"a","partition":0,"topic":"t"}]"#,
+            br#"{"offset":41}"#,
+        ),
+        ("checkpoint", b"\0\x01g\0\x03a.t\0\0\0\x02", b"\0\0\0\0\0\0\0\0\0\x0a\0\0\0\0\0\0\0\x07\0\0"),
+        ("sync", b"\0\x01t\0\0\0\x02", b"\0\0\0\0\0\0\0\x0a\0\0\0\0\0\0\0\x07"),
+    ];
+    for (name, key, value) in records {
+        // The first byte is the position of the value.
+        write(&dir, name, &[&[key.len() as u8 + 1], key, value].concat());
     }
 }
 

@@ -10,7 +10,8 @@ use wire::{Limits, frame};
 fuzz_target!(init: seeds::requests(), |frame: &[u8]| {
     let frame = Bytes::copy_from_slice(frame);
     let Ok((head, body)) = frame::decode_request(frame) else { return };
-    if head.is_unsupported_api_versions() {
+    // The header of ApiVersions is decoded in every version, including those without a schema.
+    if !head.api_key.versions().contains(&head.api_version) {
         return;
     }
     let request = ottla_fuzz::request_type(head.api_key.key()).expect("every API has a request");

@@ -186,7 +186,7 @@
 - {name: values of a topic's keys, api: ConfigValues, body: {resourceType: 2, resourceName: a, values: &values ["", x, "-1", "0", "1", "-2", "-3", "2", "100", "99999999999", "9223372036854775807", "9223372036854775808", "true", "TRUE", "yes", " 5 ", "1.5", "0.5", "a,b", "*", "1:1"]}}
 - {name: values of a group's keys, api: ConfigValues, body: {resourceType: 32, resourceName: g1, values: *values}}
 - {name: values of a subscription's keys, api: ConfigValues, body: {resourceType: 16, resourceName: m1, values: *values}}
-- {name: values of a broker's keys, api: ConfigValues, body: {resourceType: 4, resourceName: "1", values: *values}, ignore: [log.flush.interval.ms, log.retention.ms], because: Apache Kafka takes defaults of topics that no topic would take}
+- {name: values of a broker's keys, api: ConfigValues, body: {resourceType: 4, resourceName: "1", values: *values}, ignore: [log.flush.interval.ms, log.retention.ms, "ssl.*", "sasl.*"], because: Apache Kafka takes defaults of topics that no topic would take and changes TLS and SASL keys dynamically}
 - {name: values of all brokers' keys, api: ConfigValues, body: {resourceType: 4, resourceName: "", values: *values}, ignore: [log.flush.interval.ms, log.retention.ms], because: Apache Kafka takes defaults of topics that no topic would take}
 - name: incremental changes of topics
   api: IncrementalAlterConfigs
@@ -368,6 +368,16 @@
 - {name: produce too much, api: Produce, versions: [12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: small, partitionData: [{index: 0, records: {values: [aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa]}}]}]}, ignore: [errorMessage], because: every refusal has a sentence here}
 - {name: produce into the future, api: Produce, versions: [7, 12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: r, partitionData: [{index: 3, records: {values: [a, b], timestamp: 99000000000000}}]}]}, ignore: [logStartOffset, recordErrors], because: the batch is judged by its largest timestamp and its records are not read}
 - {name: produce what is recompressed, api: Produce, versions: [12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: zipped, partitionData: [{index: 0, records: {values: [a, b], timestamp: 5}}]}]}}
+- {name: a topic for batches that need correction, api: CreateTopics, body: {topics: [{name: corrected, numPartitions: 1, replicationFactor: 1}]}}
+- {name: its leader is elected, api: ListOffsets, awaited: true, body: {replicaId: -1, topics: [{name: corrected, partitions: [{partitionIndex: 0, timestamp: -1}]}]}}
+- {name: produce without a maximum timestamp, api: Produce, versions: [12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: corrected, partitionData: [{index: 0, records: {values: [a, b], timestamp: 1700000001000, patch: {"35": ffffffffffffffff}}}]}]}}
+- {name: produce a compressed batch without a maximum timestamp, api: Produce, versions: [12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: corrected, partitionData: [{index: 0, records: {values: [a, b], codec: gzip, timestamp: 1700000002000, patch: {"35": ffffffffffffffff}}}]}]}}
+- {name: produce a maximum timestamp far beyond the records, api: Produce, versions: [12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: corrected, partitionData: [{index: 0, records: {values: [a, b], codec: zstd, timestamp: 1700000003000, patch: {"35": 7fffffffffffffff}}}]}]}}
+- {name: "corrected batches are found by timestamp 1700000001001", api: ListOffsets, body: {replicaId: -1, topics: [{name: corrected, partitions: [{partitionIndex: 0, timestamp: 1700000001001}]}]}}
+- {name: "corrected batches are found by timestamp 1700000001500", api: ListOffsets, body: {replicaId: -1, topics: [{name: corrected, partitions: [{partitionIndex: 0, timestamp: 1700000001500}]}]}}
+- {name: "corrected batches are found by timestamp -3", api: ListOffsets, body: {replicaId: -1, topics: [{name: corrected, partitions: [{partitionIndex: 0, timestamp: -3}]}]}}
+- {name: produce more records than the header counts, api: Produce, versions: [12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: corrected, partitionData: [{index: 0, records: {values: [a, b], patch: {"23": "00000000", "57": "00000001"}}}]}]}, ignore: [errorMessage, logStartOffset], because: a rejected batch always has an error message and no log start offset}
+- {name: produce a body that is not gzip, api: Produce, versions: [12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: corrected, partitionData: [{index: 0, records: {values: [a, b], patch: {"21": "0001"}}}]}]}, differs: Kafka returns UNKNOWN_SERVER_ERROR for data that does not decompress}
 - {name: produce in a transaction without its id, api: Produce, versions: [12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: r, partitionData: [{index: 3, records: {values: [a], transactional: true, producerId: 900000, epoch: 0, sequence: 0}}]}]}, differs: transactions are not built yet; it is INVALID_TXN_STATE here and TRANSACTIONAL_ID_AUTHORIZATION_FAILED there}
 - {name: produce with a sequence, api: Produce, versions: [12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: r, partitionData: [{index: 2, records: {values: [a, b], producerId: 900001, epoch: 0, sequence: 0}}]}]}}
 - {name: produce the same sequence again, api: Produce, versions: [12], body: {acks: -1, timeoutMs: 1000, topicData: [{name: r, partitionData: [{index: 2, records: {values: [a, b], producerId: 900001, epoch: 0, sequence: 0}}]}]}}
@@ -549,7 +559,12 @@
 - {name: metadata in an old epoch, api: Fetch, listener: controller, body: {replicaState: {replicaId: 9}, topics: [{topicId: "AAAAAAAAAAAAAAAAAAAAAQ", partitions: [{partition: 0, currentLeaderEpoch: 0, lastFetchedEpoch: 0}]}]}, ignore: [leaderEpoch, logStartOffset, abortedTransactions], because: elections are counted from the start; nobody reads the rest beside an error}
 - {name: metadata from a negative offset, api: Fetch, listener: controller, body: {replicaState: {replicaId: 9}, topics: [{topicId: "AAAAAAAAAAAAAAAAAAAAAQ", partitions: [{partition: 0, currentLeaderEpoch: "{quorumEpoch}", fetchOffset: -1, lastFetchedEpoch: 0}]}]}, ignore: [currentLeader, nodeEndpoints, logStartOffset, abortedTransactions], because: no other leader would take it}
 - {name: two votes at once, api: Vote, listener: controller, body: {topics: [{topicName: __cluster_metadata, partitions: [{partitionIndex: 0, replicaEpoch: 9, replicaId: 2}, {partitionIndex: 0, replicaEpoch: 9, replicaId: 2}]}]}, ignore: [leaderEpoch], because: elections are counted from the start}
-- {name: nonsense in an envelope, api: Envelope, listener: controller, body: {requestData: AAAA, requestPrincipal: AAAA, clientHostAddress: fwAAAQ==}, differs: for whom a request is asked means nothing before there are ACLs}
+# The enclosed request is DeleteTopics v1 of the topic nope, for User:ann.
+- {name: an envelope, api: Envelope, listener: controller, body: {requestData: {text: "\0\x14\0\x01\0\0\0\x07\xff\xff\0\0\0\x01\0\x04nope\0\0\xea\x60"}, requestPrincipal: {text: "\0\0\x05User\x04ann\0\0"}, clientHostAddress: fwAAAQ==}}
+- {name: an envelope with an invalid principal, api: Envelope, listener: controller, body: {requestData: {text: "\0\x14\0\x01\0\0\0\x07\xff\xff\0\0\0\x01\0\x04nope\0\0\xea\x60"}, requestPrincipal: AAAA, clientHostAddress: fwAAAQ==}}
+- {name: an envelope with an invalid address, api: Envelope, listener: controller, body: {requestData: {text: "\0\x14\0\x01\0\0\0\x07\xff\xff\0\0\0\x01\0\x04nope\0\0\xea\x60"}, requestPrincipal: {text: "\0\0\x05User\x04ann\0\0"}, clientHostAddress: fwAA}}
+- {name: an envelope with an invalid request, api: Envelope, listener: controller, body: {requestData: AAAA, requestPrincipal: {text: "\0\0\x05User\x04ann\0\0"}, clientHostAddress: fwAAAQ==}}
+- {name: nonsense in an envelope, api: Envelope, listener: controller, body: {requestData: AAAA, requestPrincipal: AAAA, clientHostAddress: fwAAAQ==}}
 
 # ---- DeleteTopics
 - {name: delete by name, api: DeleteTopics, versions: [1, 3, 5], body: {timeoutMs: 10000, topicNames: [nope, "", d]}}
@@ -602,6 +617,13 @@
 - {name: the own directory is cordoned no more, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 4, resourceName: "1", configs: [{name: cordoned.log.dirs, configOperation: 1}]}]}}
 - {name: it is unregistered, api: UnregisterBroker, listener: controller, body: {brokerId: 7}, ignore: [errorMessage], because: an empty sentence is none}
 - {name: a controller without anything registers, api: ControllerRegistration, listener: controller, body: {controllerId: 8, incarnationId: "9QAAAAAAAAAAAAAAAAAAAA", listeners: [], features: []}, differs: a controller has to support what is finalized}
+
+# ---- security without an authorizer; ../acls has the rest
+- {name: ACLs are described, api: DescribeAcls, versions: [1, 3], body: {resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: null, hostFilter: null, operation: 1, permissionType: 1}}
+- {name: an ACL is created, api: CreateAcls, versions: [1, 3], body: {creations: [{resourceType: 2, resourceName: a, principal: "User:ann", host: "*", operation: 3, permissionType: 3}]}}
+- {name: ACLs are deleted, api: DeleteAcls, versions: [1, 3], body: {filters: [{resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: null, hostFilter: null, operation: 1, permissionType: 1}]}}
+- {name: quotas are described, api: DescribeClientQuotas, body: {components: []}}
+- {name: credentials are described, api: DescribeUserScramCredentials, body: {users: null}}
 
 # ---- what is not built: last, since Apache Kafka makes a topic for transactions
 - {name: a coordinator of transactions, api: FindCoordinator, versions: [1, 6], body: {keyType: 1, key: t1, coordinatorKeys: [t1]}, differs: transactions are not built yet}

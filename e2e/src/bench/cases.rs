@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result, ensure};
 use super::load::{self, Load};
 use super::report::Metric;
 use super::{Reading, Scale, warm_broker};
-use super::{cluster, offsets};
+use super::{cluster, mirror, offsets, security, validation};
 use crate::batch;
 use crate::broker::{Broker, Kind, Volume};
 use crate::cluster::SETTINGS;
@@ -40,9 +40,24 @@ pub const CASES: &[Case] = &[
         },
     },
     Case {
+        number: "4",
+        about: "One broker, record validation: uncompressed 100-byte records in batches of 16 KiB.",
+        run: |context, kind, scale| validation::produce(context, kind, scale, "none"),
+    },
+    Case {
         number: "5",
         about: "One broker, no batching: one 1,024-byte record per request, `acks=1`.",
         run: one_record_requests,
+    },
+    Case {
+        number: "8",
+        about: "Case 4 with LZ4.",
+        run: |context, kind, scale| validation::produce(context, kind, scale, "lz4"),
+    },
+    Case {
+        number: "8a",
+        about: "Case 4 with zstd.",
+        run: |context, kind, scale| validation::produce(context, kind, scale, "zstd"),
     },
     Case {
         number: "11",
@@ -91,6 +106,24 @@ pub const CASES: &[Case] = &[
             Kind::Kafka if scale.divisor == 1 => Ok(Vec::new()),
             _ => cluster::large_failover(context, kind, scale, SETTINGS),
         },
+    },
+    Case {
+        number: "26",
+        about: "One broker, bulk produce over TLS: the settings of case 2, 1 GB.",
+        run: security::tls,
+    },
+    Case {
+        number: "27",
+        about: "One broker, authorization: the requests of case 5 with 50,000 ACLs and without an authorizer. Only Ottla runs at full load.",
+        run: |context, kind, scale| match kind {
+            Kind::Kafka if scale.divisor == 1 => Ok(Vec::new()),
+            _ => security::acls(context, kind, scale),
+        },
+    },
+    Case {
+        number: "28",
+        about: "A mirror link in each mode, and MirrorMaker 2 in the column of Apache Kafka, between the same two Ottla brokers. CPU and throughput: backlogs of 2 GB in total, 16 partitions, 128 KiB batches of uncompressed 1,024-byte records. Delay: 1,000 records per second.",
+        run: mirror::run,
     },
 ];
 
@@ -284,7 +317,7 @@ impl Measured {
 }
 
 /// Runs a load to its end and reads what broker and client used meanwhile.
-fn measure(broker: &Broker, load: Load) -> Result<Measured> {
+pub fn measure(broker: &Broker, load: Load) -> Result<Measured> {
     measure_by(|| broker.cpu(), &load, || load.start())
 }
 
@@ -312,7 +345,7 @@ pub fn measure_by(
 }
 
 pub fn reading(name: &'static str, unit: &'static str, value: f64) -> Reading {
-    Reading { metric: Metric { name, unit }, value }
+    Reading { metric: Metric { name, unit }, value, kind: None }
 }
 
 pub fn mebibytes(bytes: u64) -> f64 {

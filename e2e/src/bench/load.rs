@@ -116,7 +116,8 @@ pub fn warm_up(broker: &Broker, scale: Scale) -> Result<()> {
     finish(&drain)
 }
 
-fn finish(load: &Load) -> Result<()> {
+/// Runs a load to its end.
+pub fn finish(load: &Load) -> Result<()> {
     let mut process = load.start()?;
     process.wait(Duration::from_secs(600))?;
     load.check(&mut process)

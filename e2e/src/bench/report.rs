@@ -5,7 +5,7 @@ use std::fmt::Write;
 use anyhow::{Result, ensure};
 
 use super::cases::{CASES, Case};
-use super::{Scale, page};
+use super::{Scale, mirror, page};
 use crate::broker::Kind;
 
 /// The header of a table of results, and the line below it.
@@ -19,16 +19,18 @@ pub struct Metric {
     pub unit: &'static str,
 }
 
-/// The upper bound for one of Ottla's figures.
+/// The bound for one of Ottla's figures.
 #[derive(Clone, Copy, Debug)]
 enum Target {
-    /// An absolute value.
+    /// At most an absolute value.
     Is(f64),
-    /// A multiple of Apache Kafka's figure in the same run.
+    /// At most a multiple of Apache Kafka's figure in the same run.
     TimesKafka(f64),
+    /// At least Apache Kafka's figure in the same run.
+    AtLeastKafka,
 }
 
-use Target::{Is, TimesKafka};
+use Target::{AtLeastKafka, Is, TimesKafka};
 
 /// The targets, by case number and metric name.
 const TARGETS: &[(&str, &str, Target)] = &[
@@ -54,6 +56,18 @@ const TARGETS: &[(&str, &str, Target)] = &[
     ("20", "VmRSS per replica", Is(8.0)),
     ("20", "node restart to first ack", Is(3.0)),
     ("21", "load time per million committed offsets", Is(1.0)),
+    ("26", "broker CPU per GB produced", TimesKafka(0.5)),
+    ("27", "extra CPU with ACLs", Is(5.0)),
+    ("28", mirror::CPU[0], TimesKafka(0.2)),
+    ("28", mirror::CPU[1], TimesKafka(0.2)),
+    ("28", mirror::THROUGHPUT[0], AtLeastKafka),
+    ("28", mirror::THROUGHPUT[1], AtLeastKafka),
+    ("28", mirror::DELAY_P99[0], TimesKafka(1.0)),
+    ("28", mirror::DELAY_P99[1], TimesKafka(1.0)),
+    ("28", mirror::MEMORY[0], Is(64.0)),
+    ("28", mirror::MEMORY[1], Is(64.0)),
+    ("28", mirror::MEMORY_TARGET_DOWN[0], Is(64.0)),
+    ("28", mirror::MEMORY_TARGET_DOWN[1], Is(64.0)),
 ];
 
 /// Readings of one metric of one case.
@@ -148,17 +162,23 @@ impl Row {
     fn cells(&self) -> String {
         let Metric { name, unit } = self.metric;
         let target = TARGETS.iter().find(|(case, metric, _)| *case == self.case && *metric == name);
+        let is_minimum = matches!(target, Some((_, _, AtLeastKafka)));
         let (target, bound) = match target {
             Some((_, _, Is(most))) => (format!("≤ {most}"), Some(*most)),
             Some((_, _, TimesKafka(factor))) => {
                 (format!("≤ {factor}x"), median(&self.kafka).map(|theirs| theirs * factor))
             }
+            Some((_, _, AtLeastKafka)) => ("≥ 1x".to_owned(), median(&self.kafka)),
             None => (String::new(), None),
+        };
+        let is_within = |ours: f64, bound: f64, factor: f64| match is_minimum {
+            true => ours * factor >= bound,
+            false => ours <= bound * factor,
         };
         let met = match (bound, median(&self.ottla)) {
             (None, _) => "",
-            (Some(bound), Some(ours)) if ours <= bound => "yes",
-            (Some(bound), Some(ours)) if ours <= 2.0 * bound => "no",
+            (Some(bound), Some(ours)) if is_within(ours, bound, 1.0) => "yes",
+            (Some(bound), Some(ours)) if is_within(ours, bound, 2.0) => "no",
             (Some(_), _) => "**no**",
         };
         let (ottla, kafka) = (summary(&self.ottla), summary(&self.kafka));
@@ -246,6 +266,15 @@ mod tests {
         assert_eq!(figure(0.0123), "0.012");
         assert_eq!(figure(12.34), "12.3");
         assert_eq!(summary(&[1.0, 3.0, 2.0]), "2.00 (1.00–3.00)");
+    }
+
+    #[test]
+    fn a_throughput_has_a_lower_bound() {
+        let metric = Metric { name: mirror::THROUGHPUT[0], unit: "MB/s" };
+        for (ours, met) in [(100.0, "yes"), (60.0, "no"), (40.0, "**no**")] {
+            let cells = Row { case: "28", metric, ottla: vec![ours], kafka: vec![100.0] }.cells();
+            assert!(cells.ends_with(&format!("| ≥ 1x | {met} |")), "{cells}");
+        }
     }
 
     #[test]

@@ -2,15 +2,15 @@
 //! `go.sum` pin it.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 
-use super::{Case, List, Suite, Target, distinct};
+use super::{Case, List, Suite, Target, distinct, go};
 use crate::context::Context;
-use crate::{cache, process, require};
+use crate::process;
 
+const MODULE: &str = "e2e/compat/franz-go";
 const LIMIT: Duration = Duration::from_secs(600);
 /// Records that its larger tests write and read; its own default is 500,000.
 const RECORDS: &str = "10000";
@@ -19,34 +19,14 @@ pub(super) const SUITE: Suite = Suite { name: "franz-go", is_replicated: true, s
 
 /// The compiled test program.
 fn prepare(context: &Context) -> Result<PathBuf> {
-    let module = context.root().join("e2e/compat/franz-go/suite.go");
-    build(context, "franz-go", &module, &["test", "-c", "-o", "program", "github.com/twmb/franz-go/pkg/kgo"])
+    let module = context.root().join(MODULE);
+    let arguments = ["test", "-c", "-o", "program", "github.com/twmb/franz-go/pkg/kgo"];
+    go::build("franz-go", &module, &[module.join("suite.go")], &arguments)
 }
 
 /// A program of ours that uses the client.
 pub fn program(context: &Context, source: &Path) -> Result<PathBuf> {
-    build(context, "franz-go-program", source, &["build", "-o", "program", "."])
-}
-
-/// Runs `go` on one file of source in the module.
-fn build(context: &Context, name: &str, source: &Path, arguments: &[&str]) -> Result<PathBuf> {
-    let module = context.root().join("e2e/compat/franz-go");
-    let files = [module.join("go.mod"), module.join("go.sum"), source.to_owned()];
-    let texts: Vec<String> = files
-        .iter()
-        .map(|file| std::fs::read_to_string(file).with_context(|| file.display().to_string()))
-        .collect::<Result<_>>()?;
-    let inputs: Vec<&str> = texts.iter().map(String::as_str).chain(arguments.iter().copied()).collect();
-    let dir = cache::product(name, &inputs, |dir| {
-        require::go()?;
-        for (file, text) in files.iter().zip(&texts) {
-            std::fs::write(dir.join(file.file_name().context("a file without a name")?), text)?;
-        }
-        let mut go = Command::new("go");
-        go.current_dir(dir).args(arguments);
-        process::run("go", &mut go, Duration::from_secs(1800))?.success("go").map(drop)
-    })?;
-    Ok(dir.join("program"))
+    go::build("franz-go-program", &context.root().join(MODULE), &[source.to_owned()], go::BUILD)
 }
 
 fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>> {

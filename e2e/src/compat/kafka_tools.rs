@@ -9,7 +9,6 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 
 use super::{Case, List, Suite, Target};
-use crate::broker::Kind;
 use crate::cluster::host::Network;
 use crate::context::Context;
 use crate::process::Process;
@@ -25,7 +24,8 @@ pub(super) const SUITE: Suite =
 const CLUSTER: &str = "cluster";
 
 /// The tools by the names that the steps use.
-const TOOLS: [(&str, &str); 14] = [
+const TOOLS: [(&str, &str); 15] = [
+    ("acls", "org.apache.kafka.tools.AclCommand"),
     ("client-compatibility", "org.apache.kafka.tools.ClientCompatibilityTest"),
     (CLUSTER, "org.apache.kafka.tools.ClusterTool"),
     ("configs", "kafka.admin.ConfigCommand"),
@@ -58,14 +58,11 @@ fn run(context: &Context, target: &Target<'_>, _list: &List) -> Result<Vec<Case>
 
 /// Runs one step; an error says what was expected and what was printed.
 fn take(context: &Context, target: &Target<'_>, jvm: &mut Option<Jvm>, step: &Step) -> Result<()> {
-    // Apache Kafka without an authorizer still answers DescribeAcls; ours does not serve it yet.
-    let acls = (target.kind == Kind::Kafka).to_string();
     // Some tools want a file instead of their standard input.
     let file = context.scratch("tools-input")?.join("input");
     std::fs::write(&file, &step.input)?;
     let file = file.display().to_string();
     let arguments = step.args.split_whitespace().map(|field| match field {
-        "{acls}" => acls.as_str(),
         "{input}" => file.as_str(),
         field => field,
     });

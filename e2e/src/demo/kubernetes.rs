@@ -17,6 +17,8 @@ const NAMESPACE: &str = "ottla-demo";
 /// The definitions of our resources.
 const CLUSTERS: &str = "kafkaclusters.ottla.dev";
 const TOPICS: &str = "kafkatopics.ottla.dev";
+const USERS: &str = "kafkausers.ottla.dev";
+const LINKS: &str = "kafkamirrorlinks.ottla.dev";
 const RECORDS: usize = 100_000;
 const LIMIT: Duration = Duration::from_secs(300);
 
@@ -36,8 +38,17 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
              it, and pass --image REGISTRY/ottla:TAG; or set KUBECONFIG=/dev/null to boot a cluster for the demo",
         )?;
         // Two operators would work on the same resources.
-        let installed =
-            cluster.kubectl(&["get", "crd", "--ignore-not-found", "-o", "name", CLUSTERS, TOPICS])?;
+        let installed = cluster.kubectl(&[
+            "get",
+            "crd",
+            "--ignore-not-found",
+            "-o",
+            "name",
+            CLUSTERS,
+            TOPICS,
+            USERS,
+            LINKS,
+        ])?;
         ensure!(
             installed.stdout.is_empty(),
             "this Kubernetes has Ottla already: try `kubectl apply -f examples/quickstart.yaml`, or remove it as \
@@ -156,7 +167,7 @@ impl Cluster {
         self.run("kubectl", &["delete", "kafkatopic,kafkacluster", "--all"])?;
         self.run("helm", &["uninstall", "ottla", "--wait"])?;
         self.run("kubectl", &["delete", "namespace", NAMESPACE])?;
-        self.run("kubectl", &["delete", "crd", CLUSTERS, TOPICS]).map(drop)
+        self.run("kubectl", &["delete", "crd", CLUSTERS, TOPICS, USERS, LINKS]).map(drop)
     }
 
     fn run(&self, program: &str, arguments: &[&str]) -> Result<Output> {

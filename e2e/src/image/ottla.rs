@@ -12,8 +12,8 @@ use crate::{process, require};
 
 /// Docker's own images are here: nobody else can give one this name, and `docker load` shows it as `ottla`.
 const REPOSITORY: &str = "docker.io/library/ottla";
-/// What a node has to fetch, at most.
-const COMPRESSED_BYTES_MAX: usize = 40 << 20;
+/// What a node has to fetch, at most: 10 MiB for each of the five programs.
+const COMPRESSED_BYTES_MAX: usize = 50 << 20;
 
 /// The image that the chart installs unless told otherwise.
 pub fn reference() -> String {
@@ -33,7 +33,10 @@ pub fn write_of(context: &Context, built: &[PathBuf], reference: &str, to: &Path
         reference,
         entrypoint: &["ottla"],
         labels: &[
-            ("description", "Kafka for Kubernetes without the JVM: broker, operator, agent and command line"),
+            (
+                "description",
+                "Kafka for Kubernetes without the JVM: broker, operator, agent, mirror worker and command line",
+            ),
             ("licenses", "Apache-2.0"),
             ("title", "Ottla"),
             ("version", env!("CARGO_PKG_VERSION")),

@@ -6,9 +6,11 @@ use std::process::Command;
 use anyhow::{Context as _, Result};
 
 use crate::context::Context;
-use crate::programs::{BUILD_LIMIT, PROGRAMS};
+use crate::programs::BUILD_LIMIT;
 use crate::{cache, process};
 
+/// The programs that the older commit has.
+const PROGRAMS: [&str; 4] = ["ottla", "ottla-agent", "ottla-broker", "ottla-operator"];
 /// The oldest commit whose nodes can be in one cluster with today's; it becomes the last release's once there is one.
 const COMMIT: &str = "8d7373908d9972f628ee3c3e215b46d8fe7e6c32";
 
@@ -31,17 +33,17 @@ pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
             "--config",
             "profile.dev.debug=false",
         ]);
-        cargo.args(PROGRAMS.iter().flat_map(|(name, _)| ["--bin", name]));
+        cargo.args(PROGRAMS.iter().flat_map(|name| ["--bin", name]));
         run(
             "cargo build",
             cargo
                 .env("RUSTFLAGS", "-Ctarget-feature=+crt-static -Cstrip=symbols")
                 .env("CARGO_INCREMENTAL", "0"),
         )?;
-        for (name, _) in PROGRAMS {
+        for name in PROGRAMS {
             std::fs::copy(source.join("target").join(&target).join("debug").join(name), dir.join(name))?;
         }
         Ok(())
     })?;
-    Ok(PROGRAMS.iter().map(|(name, _)| dir.join(name)).collect())
+    Ok(PROGRAMS.iter().map(|name| dir.join(name)).collect())
 }

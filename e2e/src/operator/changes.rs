@@ -107,7 +107,7 @@ pub fn renewed(lab: &Lab) -> Result<()> {
 }
 
 /// Whether a node answers who shows the certificate in `keystore`.
-fn is_let_in((host, port): (&str, u16), keystore: &[u8], truststore: &[u8]) -> Result<bool> {
+pub fn is_let_in((host, port): (&str, u16), keystore: &[u8], truststore: &[u8]) -> Result<bool> {
     let policy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };
     let tls = Arc::new(Tls::new(policy, TlsIdentity { keystore, truststore })?);
     let host = host.to_owned();

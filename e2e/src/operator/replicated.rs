@@ -2,13 +2,13 @@
 //! go, so do controllers and volumes, and a node of Kubernetes is lost.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::lab::{LIMIT, Lab, text};
+use super::pages::{self, Page, Shell};
 use super::writer::{while_writing, with_writer, without_writing};
 use crate::{process, timing};
 
@@ -279,36 +279,15 @@ pub fn replace(lab: &Lab, volume: &str, pod: &str) -> Result<()> {
 
 /// The pages of `docs/operations`: their commands as they stand there, while a client writes as long as there is a cluster.
 pub fn followed(lab: &Lab) -> Result<()> {
-    let home = lab.context.scratch("operations")?;
-    let config = home.join("kubeconfig");
-    std::fs::copy(lab.kubernetes.kubeconfig(), &config)?;
-    let kubectl = lab.kubernetes.kubectl_path();
-    let programs = [kubectl, lab.context.cli()?];
-    let programs: Vec<String> =
-        programs.iter().filter_map(|path| Some(path.parent()?.display().to_string())).collect();
-    let path = format!("{}:/usr/bin:/bin", programs.join(":"));
-    let run = |script: &str| {
-        let mut bash = Command::new("bash");
-        bash.args(["-eux", "-o", "pipefail", "-c", script]).env("PATH", &path).env("KUBECONFIG", &config);
-        bash.current_dir(lab.context.root());
-        process::run("bash", &mut bash, ROLL_LIMIT * 2)?.success(script).map(drop)
-    };
-    run(&format!("kubectl config set-context --current --namespace={}", super::NAMESPACE))?;
-    let dir = lab.context.root().join("docs/operations");
-    let mut pages: Vec<_> = std::fs::read_dir(&dir)?.collect::<Result<_, _>>()?;
-    pages.sort_by_key(std::fs::DirEntry::file_name);
+    let shell = Shell::new(lab, lab.context.root())?;
     let mut count = 0;
-    for page in pages {
-        let (name, text) = (page.file_name().display().to_string(), std::fs::read_to_string(page.path())?);
-        let blocks = text.split("\n```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
-        let script: String = blocks.collect();
-        if script.is_empty() {
-            continue;
-        }
+    for Page { name, script, .. } in
+        pages::all(lab)?.into_iter().filter(|page| !page.is_secure && !page.is_about_links)
+    {
         let started = Instant::now();
         let followed = match script.contains("Stopped") {
-            true => without_writing(lab, || run(&script)),
-            false => while_writing(lab, || run(&script)),
+            true => without_writing(lab, || shell.run(&script)),
+            false => while_writing(lab, || shell.run(&script)),
         };
         followed.with_context(|| name.clone())?;
         println!("         {name}: {:.1} s", started.elapsed().as_secs_f64());

@@ -7,7 +7,7 @@ use anyhow::Result;
 
 use super::lab::Lab;
 use super::neighbours::beside_quickstart;
-use super::{changes, faults, neighbours, replicated, upgrades, volumes};
+use super::{changes, faults, links, neighbours, replicated, secure, upgrades, users, volumes};
 use crate::context::Context;
 use crate::image;
 use crate::kubernetes::{self, Kubernetes, Options};
@@ -78,6 +78,70 @@ pub fn operations(context: &Context) -> Result<Tally> {
     run(context, &[INSTALL, LARGE_CLUSTER, OPERATOR_UPGRADE, pages])
 }
 
+/// The stage `secure`.
+pub fn secure(context: &Context) -> Result<Tally> {
+    run(context, SECURE)
+}
+
+/// The stage `mirror-kubernetes`.
+pub fn mirror(context: &Context) -> Result<Tally> {
+    run(context, MIRROR)
+}
+
+const MIRROR: &[Scenario] = &[
+    INSTALL,
+    scenario("a link between two secured clusters copies to read-only topics", links::example_copies),
+    scenario(
+        "a grant limits a link, and its revocation removes credentials and workers",
+        links::grant_revoked,
+    ),
+    scenario("a link needs a labelled Secret, and names a wrong password or address", links::secrets_opt_in),
+    scenario(
+        "after a promotion under load, a group continues without a gap or duplicate",
+        links::promoted_under_load,
+    ),
+    scenario(
+        "the documented commands for active/active and disaster recovery work as written",
+        links::pages_work,
+    ),
+    scenario("a link fails over without its source, and stays so", links::failed_over_without_source),
+];
+
+const SECURE: &[Scenario] = &[
+    INSTALL,
+    scenario(
+        "Java clients connect with the Secrets of users, and have exactly their ACLs",
+        secure::users_connect,
+    ),
+    scenario("kubectl exec runs ottla with every right", secure::administered),
+    scenario(
+        "the nodes' ports and a client listener refuse each other's certificates",
+        secure::authorities_are_separate,
+    ),
+    scenario("a listener certificate is renewed without a restart", secure::listener_renewed),
+    scenario("the documented commands for users work as written", users::pages_work),
+    scenario("every broker refuses a revoked certificate", users::certificate_revoked),
+    scenario(
+        "an issuerRef without cert-manager is reported and restarts nothing",
+        secure::cert_manager_is_missing,
+    ),
+    extra(
+        "certificates come from cert-manager or a Secret, without a restart",
+        secure::certificates_from_elsewhere,
+    ),
+    extra(
+        "a new listener CA is published before it is used, and the old one is dropped",
+        secure::listener_ca_replaced,
+    ),
+    scenario("a deleted cluster leaves no key behind", secure::deleted),
+    LARGE_CLUSTER,
+    scenario(
+        "authorization is turned on in two steps while a client writes",
+        secure::authorized_in_two_steps,
+    ),
+    extra("the node certificates are replaced with authorization on", changes::renewed),
+];
+
 const LIFECYCLE: &[Scenario] = &[
     scenario("cargo demo runs on the kubeconfig's cluster and leaves nothing there", super::demo),
     scenario("the chart lints, rejects typos, and needs no ClusterRole with watchNamespaces", super::chart),
@@ -118,6 +182,10 @@ const LIFECYCLE: &[Scenario] = &[
     scenario("another cluster's volume is refused and not written", volumes::foreign),
     scenario("a volume is expanded while its broker runs", volumes::grown),
     scenario("partitions are balanced over a broker's volumes", volumes::levelled),
+    scenario(
+        "a deleted StatefulSet keeps its PVCs under deletionPolicy Delete",
+        volumes::stateful_set_deleted,
+    ),
     scenario("a chart upgrade updates the CRDs and restarts nothing", super::upgraded),
     scenario("Helm uninstalls the operator; the cluster keeps serving", super::uninstalled),
     scenario("after deletion only CRDs and PVCs are left, and the namespace can go", super::removed),

@@ -111,6 +111,32 @@ pub fn levelled(lab: &Lab) -> Result<()> {
     lab.wait(&format!("pvc/data1-{NAME}-nodes-0"), "delete")
 }
 
+/// Under `deletionPolicy: Delete`, the records survive the deletion of the StatefulSet, but not that of the cluster.
+pub fn stateful_set_deleted(lab: &Lab) -> Result<()> {
+    const NAME: &str = "disposable";
+    let (pod, claim) = (format!("pod/{NAME}-nodes-0"), format!("pvc/data-{NAME}-nodes-0"));
+    let manifest = manifest(lab)?.replace(CLUSTER, NAME);
+    let cluster = manifest.split("\n---\n").next().context("no document")?;
+    lab.apply(&format!("{cluster}\n  deletionPolicy: Delete\n"))?;
+    lab.wait_ready(&format!("kafkacluster/{NAME}"))?;
+    let written = ["kept".to_owned()];
+    lab.ottla(NAME, &["topics", "create", "t", "--partitions", "1"], "")?;
+    lab.produce(NAME, "t", &written)?;
+
+    let uid = |object: &Value| object["metadata"]["uid"].clone();
+    let (old_pod, old_claim) = (uid(&lab.get(&pod)?), uid(&lab.get(&claim)?));
+    lab.kubectl(&["delete", &format!("statefulset/{NAME}-nodes")])?;
+    process::wait_for_slowly("a new pod", LIMIT, || Ok(lab.find(&pod)?.filter(|pod| uid(pod) != old_pod)))?;
+    lab.wait_ready(&pod)?;
+    ensure!(uid(&lab.get(&claim)?) == old_claim, "the PVC was deleted with the StatefulSet");
+    let read =
+        process::wait_for_slowly("the broker to be reachable", LIMIT, || Ok(lab.consume(NAME, "t").ok()))?;
+    ensure!(read == written, "wrote {written:?}, read back {read:?}");
+
+    delete_cluster(lab, NAME)?;
+    lab.wait(&claim, "delete")
+}
+
 /// How large the broker's file system is, as its agent says.
 fn size_bytes(lab: &Lab) -> Result<f64> {
     let pod = POD.trim_start_matches("pod/");

@@ -1,11 +1,13 @@
 //! Every stage of `cargo verify`, in the order in which they run: cheap and informative ones first.
 
 use super::Stage;
-use crate::need::Need::{Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Python, Root, Rustfmt, StaticLibc};
+use crate::need::Need::{
+    Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Openssl, Python, Root, Rustfmt, StaticLibc,
+};
 use crate::{
     agent, bench, cli, cluster, compat, crds, demo, fuzz, hostile, install, interleavings, kubernetes,
-    layering, node, operator, operator_topics, oracle_answers, oracle_codec, oracle_storage, oracle_tools,
-    reconciler, released_data, rust, simulation, up,
+    layering, mirror, node, operator, operator_topics, operator_users, oracle_acls, oracle_answers,
+    oracle_codec, oracle_storage, oracle_tools, reconciler, released_data, rust, security, simulation, up,
 };
 
 // Name, typical seconds on two cores, description, needs, function.
@@ -18,10 +20,11 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("build", 215, "the programs that the following stages test", &[], rust::build),
     Stage::gate("sim", 75, "simulated clusters under faults", &[], simulation::run),
     Stage::extra("sim-mutations", 60, "the simulator detects injected bugs", &[], simulation::mutations),
+    Stage::extra("sim-links", 300, "simulated mirror links under faults: copying, promotion, failover", &[], rust::simulated_links),
     Stage::extra("fuzz", 180, "every decoder under libFuzzer", &[Cxx], fuzz::run),
     Stage::gate("node", 5, "one broker: start, bad configuration, stop, kill, HTTP endpoint", &[], node::run),
     Stage::gate("cli", 30, "the ottla command", &[], cli::run),
-    Stage::gate("up", 15, "ottla up: restarts, a killed node, bad manifests", &[], up::run),
+    Stage::gate("up", 25, "ottla up: restarts, a killed node, mirror links, bad manifests", &[], up::run),
     Stage::gate("quickstart", 5, "cargo demo without Kubernetes", &[], demo::local_stage),
     Stage::gate("agent", 10, "the sidecar of broker pods: volumes, configuration, probes", &[], agent::run),
     Stage::gate("released-data", 10, "data stored by released versions is read back", &[], released_data::run),
@@ -31,8 +34,13 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("codec-oracle", 20, "every message version against Apache Kafka's classes", &[Java], oracle_codec::run),
     Stage::gate("storage-oracle", 75, "Apache Kafka reads our files, and we read its files", &[Java], oracle_storage::run),
     Stage::gate("answers-oracle", 30, "responses to admin requests against Apache Kafka's", &[Java], oracle_answers::run),
+    Stage::gate("acl-oracle", 40, "authorization, SASL errors and the security admin APIs against Apache Kafka's", &[Java], oracle_acls::run),
     Stage::extra("tools-oracle", 60, "the output of Kafka's tools for three nodes of each broker", &[Java, Root], oracle_tools::run),
     Stage::gate("compat-kafka-python", 20, "kafka-python's own tests", &[Python], |context| compat::stage(context, "kafka-python")),
+    Stage::gate("clients", 15, "the newest kafka-clients, franz-go and sarama, and sarama 1.38: produce, consume, offsets", &[Java, Go], compat::clients::run),
+    Stage::gate("security", 25, "clients and tools over TLS and every SASL mechanism; key and certificate rotation; quotas", &[Java, Go, Python, Openssl], security::run),
+    Stage::gate("mirror", 30, "mirror links from Apache Kafka: offsets, promotion, MirrorMaker 2's formats", &[Java], mirror::run),
+    Stage::extra("mirror-peers", 240, "mirror links with MirrorMaker 2, Kafka 2.8, Apache Kafka as the target, TLS and killed workers", &[Java], mirror::peers),
     Stage::extra("compat-librdkafka", 100, "librdkafka's own tests", &[Cmake, Root], |context| compat::stage(context, "librdkafka")),
     Stage::extra("compat-franz-go", 90, "franz-go's own tests", &[Go, Root], |context| compat::stage(context, "franz-go")),
     Stage::extra("compat-kafka-tools", 45, "Apache Kafka's command line tools", &[Java], |context| compat::stage(context, "kafka-tools")),
@@ -41,6 +49,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("crds", 25, "what an API server accepts, defaults and rejects", &[Kubernetes], crds::run),
     Stage::extra("reconciler", 150, "KafkaCluster against an API server and its controllers", &[Kubernetes], reconciler::run),
     Stage::extra("topics", 120, "KafkaTopic against an API server: scale, errors, drift, a killed operator", &[Kubernetes], operator_topics::run),
+    Stage::extra("users", 600, "KafkaUser against an API server: logins, ownership, grants, drift, 5,000 users", &[Kubernetes], operator_users::run),
     Stage::extra("interleavings", 100, "the operator killed between any two calls, on a model of Kubernetes", &[Kubernetes], interleavings::run),
     Stage::extra("kubernetes", 75, "the test Kubernetes itself: volumes, addresses, node failures, cleanup", &[Kubernetes], kubernetes::stage),
     Stage::extra("demo", 40, "cargo demo, with and without --kubernetes", &[Kubernetes], demo::stage),
@@ -49,7 +58,9 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("operator-kills", 300, "rolling restarts and scaling while the operator is killed repeatedly", &[Kubernetes], operator::stages::kills),
     Stage::extra("upgrades", 240, "a downgrade to an older build and back, under load", &[Kubernetes, Git], operator::stages::upgrades),
     Stage::extra("operations", 600, "the commands of docs/operations, under load", &[Kubernetes], operator::stages::operations),
-    Stage::extra("bench-smoke", 50, "every benchmark runs", &[Java, Cmake, Kubernetes], bench::smoke),
+    Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], operator::stages::secure),
+    Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], operator::stages::mirror),
+    Stage::extra("bench-smoke", 140, "every benchmark runs", &[Java, Cmake, Kubernetes], bench::smoke),
 ];
 
 #[cfg(test)]

@@ -1,0 +1,37 @@
+//! What the command line reads: the files of `ottla reassign`, and the lines of `ottla produce`.
+
+#![no_main]
+
+use std::io::BufReader;
+
+use libfuzzer_sys::fuzz_target;
+use ottla_fuzz::seeds;
+
+// The CLI is a program and cannot be a dependency, so its parsers are compiled in here.
+#[allow(dead_code)]
+#[path = "../../../broker/cli/src/reassign/format.rs"]
+mod format;
+#[allow(dead_code)]
+#[path = "../../../broker/cli/src/produce/lines.rs"]
+mod lines;
+#[allow(dead_code)]
+#[path = "../../../broker/credentials/src/text.rs"]
+mod text;
+
+fn split(input: &[u8], buffer_bytes: usize) -> (Vec<Vec<u8>>, bool) {
+    let mut reader = lines::Lines::new(BufReader::with_capacity(buffer_bytes, input), 200);
+    let (mut lines, mut read) = (Vec::new(), Ok(true));
+    while matches!(read, Ok(true)) {
+        read = reader.read(&mut lines);
+    }
+    (lines, read.is_ok())
+}
+
+fuzz_target!(init: seeds::cli_input(), |input: &[u8]| {
+    assert_eq!(split(input, 3), split(input, 4096));
+    let Ok(parsed) = text::decode(input).and_then(|text| format::parse(&text)) else { return };
+    if let (format::Content::Plan(target), true) = (&parsed.content, parsed.problems.is_empty()) {
+        let again = format::parse(&format::print(target).to_string()).expect("what was written can be read");
+        assert_eq!(again.content, parsed.content);
+    }
+});

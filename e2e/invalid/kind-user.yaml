@@ -1,9 +1,0 @@
-# refused: KafkaUser: no matches for kind
-apiVersion: ottla.dev/v1alpha1
-kind: KafkaUser
-metadata: {name: demo}
-spec:
-  pools:
-  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
-  listeners:
-  - {name: internal, port: 9092, type: internal}

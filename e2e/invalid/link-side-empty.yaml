@@ -1,0 +1,8 @@
+# refused: spec.source: set exactly one of cluster and bootstrapServers
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaMirrorLink
+metadata: {name: dr}
+spec:
+  source: {}
+  target: {cluster: standby}
+  mode: OffsetPreserving

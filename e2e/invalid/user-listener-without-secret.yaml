@@ -1,0 +1,7 @@
+# refused: spec.listener: only SCRAM and tls users have
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaUser
+metadata: {name: app}
+spec:
+  cluster: demo
+  listener: apps
