@@ -1,8 +1,7 @@
-//! Deliberate mistakes in the code that must not have any: small, plausible ones, of which `ottla-sim --mistake` chooses one
-//! for a whole process. A simulator that does not notice them would not notice ours either.
+//! Deliberate bugs that test the simulator: `ottla-sim --mistake` enables one for a whole process, and the run must fail.
 //!
-//! The code asks [`is_made`] where it would go wrong. Built without debug assertions, as programs that people run are, the
-//! answer is a constant no, and the compiler drops the question.
+//! Each bug is an [`inject!`] call on a line of its own, so deleting those lines leaves the correct code. Without debug
+//! assertions the calls compile to nothing.
 
 use std::fmt;
 use std::str::FromStr;
@@ -266,4 +265,27 @@ pub fn choose(mistake: Mistake) {
 #[inline]
 pub fn is_made(mistake: Mistake) -> bool {
     cfg!(debug_assertions) && CHOSEN.get() == Some(&mistake)
+}
+
+/// Injects a bug if it is the chosen one. A call takes exactly one line.
+///
+/// ```
+/// fn committed(offsets: &[i64]) -> Option<i64> {
+///     let offset = offsets.iter().copied().min();
+///     ottla_mistakes::inject!(FastestReplicaCommits => let offset = offsets.iter().copied().max());
+///     ottla_mistakes::inject!(TooSmallIsrCommits if offsets.len() < 2 => return offset);
+///     offset.filter(|_| offsets.len() >= 2)
+/// }
+/// assert_eq!((committed(&[3, 5]), committed(&[3])), (Some(3), None));
+/// ```
+#[macro_export]
+macro_rules! inject {
+    ($mistake:ident $(if $condition:expr)? => let $name:ident = $wrong:expr) => {
+        let $name = if $crate::is_made($crate::Mistake::$mistake) $(&& $condition)? { $wrong } else { $name };
+    };
+    ($mistake:ident $(if $condition:expr)? => $action:expr) => {
+        if $crate::is_made($crate::Mistake::$mistake) $(&& $condition)? {
+            $action;
+        }
+    };
 }
