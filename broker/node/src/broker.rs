@@ -15,27 +15,27 @@ use parking_lot::Mutex;
 use storage::{AppendError, FileCache, LogAccess, LogError, StorageError};
 use tokio::sync::{Notify, watch};
 
-use crate::accept::ConnectionCounts;
-use crate::authorization::AccessControl;
-use crate::client_quotas::ClientQuotas;
 use crate::config::{ListenerConfig, ListenerRole, NodeConfig, SecurityProtocol};
-use crate::cut::WaitingCuts;
-use crate::failure::Failure;
-use crate::fetch_session::{FetchSessions, TopicKey};
-use crate::flusher::Flusher;
-use crate::followers::Followers;
-use crate::groups::Groups;
-use crate::inbox::RequestMemory;
-use crate::lifecycle::ReachableBrokers;
-use crate::log_dirs::LogDirs;
-use crate::metadata_log::{Lane, METADATA_TOPIC, MetadataLog, RecordError, Recorded, Records};
+use crate::coordinators::producer_ids::ProducerIds;
+use crate::coordinators::runtime::Groups;
+use crate::handlers::authorization::AccessControl;
+use crate::logs::directories::LogDirs;
+use crate::logs::failure::Failure;
+use crate::logs::flusher::Flusher;
+use crate::logs::table::Partitions;
 use crate::metrics::{Metrics, Traffic};
-use crate::partition::Partition;
-use crate::partitions::Partitions;
-use crate::producer_ids::ProducerIds;
-use crate::publish::Unopened;
-use crate::replication_throttle::ReplicationThrottle;
-use crate::scram_credentials::ScramCredentials;
+use crate::network::acceptor::ConnectionCounts;
+use crate::network::client_quotas::ClientQuotas;
+use crate::network::inbox::RequestMemory;
+use crate::network::scram_credentials::ScramCredentials;
+use crate::raft::active_controller::liveness::ReachableBrokers;
+use crate::raft::log::{Lane, METADATA_TOPIC, MetadataLog, RecordError, Recorded, Records};
+use crate::replicas::assignment::Unopened;
+use crate::replicas::fetch_session::{FetchSessions, TopicKey};
+use crate::replicas::fetcher::Followers;
+use crate::replicas::partition::Partition;
+use crate::replicas::throttle::ReplicationThrottle;
+use crate::replicas::truncation::WaitingCuts;
 
 /// The client id with which Kafka's own admin code may write to internal topics.
 const ADMIN_CLIENT_ID: &str = "__admin_client";
@@ -97,7 +97,7 @@ pub(crate) struct Broker<E: Env> {
     pub(crate) waiting_cuts: WaitingCuts<E>,
     /// An ISR should change at once.
     pub(crate) isr_due: Notify,
-    /// A partition waits for its [longest log](crate::longest_log).
+    /// A partition waits for its [longest log](crate::replicas::longest_log).
     pub(crate) comparison_due: Notify,
     pub(crate) leader_throttle: ReplicationThrottle,
     pub(crate) metrics: Arc<Metrics>,

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use model::NodeId;
 
-use crate::metadata_log::ControllerAddress;
+use crate::raft::log::ControllerAddress;
 
 pub use self::security::{ListenerSecurity, QuotaWindows, SecurityConfig};
 

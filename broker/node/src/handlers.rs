@@ -2,6 +2,7 @@
 //! crate could hold.
 
 pub(crate) mod api_versions;
+pub(crate) mod authorization;
 pub(crate) mod brokers;
 pub(crate) mod cluster;
 pub(crate) mod configs;
@@ -10,6 +11,7 @@ pub(crate) mod describe_topic_partitions;
 pub(crate) mod envelope;
 pub(crate) mod fetch;
 pub(crate) mod find_coordinator;
+pub(crate) mod forwarding;
 pub(crate) mod groups;
 pub(crate) mod init_producer_id;
 pub(crate) mod list_offsets;
@@ -24,6 +26,7 @@ pub(crate) mod offset_for_leader_epoch;
 pub(crate) mod produce;
 pub(crate) mod quorum;
 pub(crate) mod reassignments;
+pub(crate) mod reply;
 pub(crate) mod security;
 pub(crate) mod topics;
 pub(crate) mod voters;

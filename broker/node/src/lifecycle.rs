@@ -8,11 +8,7 @@
 //! alone follows the quorum without a vote, and never decides for the cluster.
 
 mod bootstrap;
-mod cleaner;
-mod control;
-mod directories;
-mod housekeeping;
-mod liveness;
+pub(crate) mod observe;
 mod registration;
 
 use std::io;
@@ -27,16 +23,14 @@ use storage::{
     FileCache, FileError, LogAccess, LogConfig, LogDirError, PartitionDirState, metadata_partition_dir,
 };
 
-use crate::accept::{ListenerOf, accept};
-use crate::boot::Boot;
 use crate::broker::{BoundListener, Broker};
 use crate::config::{ListenerRole, NodeConfig};
-use crate::cut::Cut;
-use crate::log_dirs::{self, Directory, LogDirs};
-use crate::metadata_log::{MetadataLogError, OpenMetadataLog, RecordError};
-use crate::publish::{publish, remove_later};
-
-pub(crate) use liveness::ReachableBrokers;
+use crate::logs::boot::Boot;
+use crate::logs::directories::{self as log_dirs, Directory, LogDirs};
+use crate::network::acceptor::{ListenerOf, accept};
+use crate::raft::log::{MetadataLogError, OpenMetadataLog, RecordError};
+use crate::replicas::assignment::{publish, remove_later};
+use crate::replicas::truncation::Cut;
 
 /// Why a node did not start. Each is one line for people.
 #[derive(Debug, thiserror::Error)]

@@ -9,8 +9,8 @@ use image::{LEADER_RECOVERING, MetadataImage, PartitionRegistration};
 use model::{Instant, NodeId, PartitionIndex};
 use wire::{ApiKey, MetadataRecord};
 
-use crate::connection::LaterAnswer;
-use crate::dispatch::Outcome;
+use crate::network::connection::LaterAnswer;
+use crate::network::dispatch::Outcome;
 
 /// Versions of one API that are counted apart; all of Kafka's are below.
 const VERSION_COUNT_MAX: usize = 20;

@@ -6,7 +6,7 @@ use model::ErrorCode;
 use wire::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse, frame};
 
-use crate::dispatch::{Call, is_served};
+use crate::network::dispatch::{Call, is_served};
 
 /// The first version that carries the client's software.
 const SOFTWARE_VERSION: i16 = 3;

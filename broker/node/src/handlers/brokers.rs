@@ -15,7 +15,7 @@ use wire::{
     UnregisterBrokerResponse,
 };
 
-use crate::dispatch::Call;
+use crate::network::dispatch::Call;
 
 pub(crate) async fn register<E: Env>(
     call: Call<E>,

@@ -14,8 +14,8 @@ use wire::{
 
 use super::metadata::{CLUSTER_OPERATIONS, NO_OPERATIONS, controller_id};
 use crate::config::ListenerRole;
-use crate::dispatch::Call;
-use crate::metadata_log::METADATA_TOPIC;
+use crate::network::dispatch::Call;
+use crate::raft::log::METADATA_TOPIC;
 
 /// Endpoint types (KIP-919).
 const BROKERS: i8 = 1;

@@ -18,7 +18,7 @@ use wire::{alter_configs_response, incremental_alter_configs_response};
 
 use crate::broker::Broker;
 use crate::config::ListenerRole;
-use crate::dispatch::Call;
+use crate::network::dispatch::Call;
 
 /// The first ListConfigResources that asks for other kinds than client metrics.
 const LIST_BY_TYPE_VERSION: i16 = 1;

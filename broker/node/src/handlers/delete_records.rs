@@ -11,8 +11,8 @@ use wire::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsT
 use wire::{DeleteRecordsRequest, DeleteRecordsResponse};
 
 use crate::broker::Broker;
-use crate::dispatch::Call;
-use crate::partition::Partition;
+use crate::network::dispatch::Call;
+use crate::replicas::partition::Partition;
 
 /// Stands for the high watermark.
 const HIGH_WATERMARK: i64 = -1;

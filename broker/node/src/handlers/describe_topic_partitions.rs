@@ -12,7 +12,7 @@ use wire::describe_topic_partitions_response::{
 use wire::{DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
 
 use super::metadata::TOPIC_OPERATIONS;
-use crate::dispatch::Call;
+use crate::network::dispatch::Call;
 
 /// `max.request.partition.size.limit`: the most partitions of one answer.
 const PARTITION_COUNT_MAX: usize = 2000;

@@ -6,9 +6,9 @@ use model::ErrorCode;
 use wire::frame::{self, SIZE_PREFIX_BYTES};
 use wire::{ApiKey, EnvelopeRequest, EnvelopeResponse};
 
-use crate::connection::Answer;
-use crate::dispatch::{Call, Outcome, is_routed, route};
-use crate::forwarding::requester_of;
+use crate::handlers::forwarding::requester_of;
+use crate::network::connection::Answer;
+use crate::network::dispatch::{Call, Outcome, is_routed, route};
 
 /// What may be wrapped: what brokers cannot answer themselves.
 const FORWARDABLE: &[ApiKey] = &[

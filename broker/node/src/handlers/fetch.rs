@@ -2,8 +2,6 @@
 //!
 //! The answer holds file ranges, which go from the page cache to the socket without passing through here.
 
-mod read;
-
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -14,13 +12,15 @@ use security::quota::QuotaKind;
 use wire::fetch_response::{AbortedTransaction, FetchableTopicResponse, PartitionData};
 use wire::{FetchRequest, FetchResponse, Records};
 
-use crate::authorization::Access;
 use crate::broker::Broker;
-use crate::connection::Answer;
-use crate::dispatch::{self, Call, Outcome, Reply};
-use crate::fetch_session::{FetchContext, PartitionAnswer, PartitionFetch, SessionRequest, TopicKey};
+use crate::handlers::authorization::Access;
 use crate::metrics::Traffic;
-use read::{Limits, PartitionRead, read_allowed};
+use crate::network::connection::Answer;
+use crate::network::dispatch::{self, Call, Outcome, Reply};
+use crate::replicas::fetch_session::{
+    FetchContext, PartitionAnswer, PartitionFetch, SessionRequest, TopicKey,
+};
+use crate::replicas::read::{Limits, PartitionRead, read_allowed};
 
 /// The first version that names topics by id.
 const TOPIC_ID_VERSION: i16 = 13;

@@ -8,8 +8,8 @@ use wire::{FindCoordinatorRequest, FindCoordinatorResponse};
 
 use super::topics::create_implicitly;
 use crate::broker::Broker;
-use crate::dispatch::Call;
-use crate::groups::OFFSETS_TOPIC;
+use crate::coordinators::runtime::OFFSETS_TOPIC;
+use crate::network::dispatch::Call;
 
 /// The first version with several keys.
 const BATCHED_VERSION: i16 = 4;

@@ -12,9 +12,9 @@ use wire::{
 };
 
 use super::metadata::NO_OPERATIONS;
-use crate::dispatch::Call;
-use crate::groups::Caller;
-use crate::inbox::RequestMemoryShare;
+use crate::coordinators::runtime::Caller;
+use crate::network::dispatch::Call;
+use crate::network::inbox::RequestMemoryShare;
 
 /// The operations on a group (KIP-430), as bits: read, delete, describe, describe configs, alter configs.
 const GROUP_OPERATIONS: i32 = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;

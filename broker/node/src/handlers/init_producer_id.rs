@@ -7,7 +7,7 @@ use model::ErrorCode;
 use wire::{AllocateProducerIdsRequest, InitProducerIdRequest, InitProducerIdResponse};
 
 use crate::broker::Broker;
-use crate::dispatch::Call;
+use crate::network::dispatch::Call;
 
 pub(crate) async fn handle<E: Env>(call: Call<E>, request: InitProducerIdRequest) -> InitProducerIdResponse {
     let refused = |error: ErrorCode| InitProducerIdResponse {

@@ -11,8 +11,8 @@ use wire::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopic
 use wire::{ListOffsetsRequest, ListOffsetsResponse};
 
 use crate::broker::Broker;
-use crate::dispatch::Call;
-use crate::partition::Partition;
+use crate::network::dispatch::Call;
+use crate::replicas::partition::Partition;
 
 /// Special timestamps.
 pub(crate) const LATEST: i64 = -1;

@@ -16,9 +16,9 @@ use wire::{
 };
 
 use crate::broker::Broker;
-use crate::dispatch::Call;
-use crate::log_dirs::Directory;
-use crate::partition::Partition;
+use crate::logs::directories::Directory;
+use crate::network::dispatch::Call;
+use crate::replicas::partition::Partition;
 
 /// The logs of one directory, by topic and partition.
 type Described = BTreeMap<String, BTreeMap<i32, DescribeLogDirsPartition>>;

@@ -11,7 +11,7 @@ use wire::{MetadataRequest, MetadataResponse};
 
 use super::topics::create_implicitly;
 use crate::broker::Broker;
-use crate::dispatch::Call;
+use crate::network::dispatch::Call;
 
 /// From this version on a null list asks for all topics; before, an empty one does.
 const NULL_IS_ALL_VERSION: i16 = 1;
@@ -127,7 +127,7 @@ pub(super) fn implicit_topic<E: Env>(
     broker: &Broker<E>,
     name: &str,
 ) -> wire::create_topics_request::CreatableTopic {
-    if name == crate::groups::OFFSETS_TOPIC {
+    if name == crate::coordinators::runtime::OFFSETS_TOPIC {
         return super::find_coordinator::offsets_topic(broker);
     }
     wire::create_topics_request::CreatableTopic {

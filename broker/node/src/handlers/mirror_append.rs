@@ -16,10 +16,10 @@ use wire::mirror_append_response::{MirrorAppendPartitionResult, MirrorAppendTopi
 use wire::{MirrorAppendRequest, MirrorAppendResponse};
 
 use crate::broker::Broker;
-use crate::dispatch::{self, Call, Outcome, Reply};
-use crate::fetch_session::TopicKey;
 use crate::metrics::Traffic;
-use crate::partition::{Partition, PartitionError};
+use crate::network::dispatch::{self, Call, Outcome, Reply};
+use crate::replicas::fetch_session::TopicKey;
+use crate::replicas::partition::{Partition, PartitionError};
 
 /// An offset field that is not set.
 const UNSET: i64 = -1;

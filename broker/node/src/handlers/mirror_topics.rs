@@ -10,8 +10,8 @@ use wire::{
 };
 
 use super::mutation_quota::decide_within_quota;
-use crate::dispatch::Call;
-use crate::metadata_log::RecordError;
+use crate::network::dispatch::Call;
+use crate::raft::log::RecordError;
 
 pub(crate) async fn describe<E: Env>(
     call: Call<E>,

@@ -14,7 +14,7 @@ use wire::{
     CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, Message, MetadataRecord, Request,
 };
 
-use crate::dispatch::{Call, set_throttle_time};
+use crate::network::dispatch::{Call, set_throttle_time};
 
 const EXCEEDED: ErrorCode = ErrorCode::ThrottlingQuotaExceeded;
 const MESSAGE: &str = "the quota controller_mutation_rate is exceeded; retry after the throttle time";

@@ -5,7 +5,7 @@ use env::Env;
 use wire::{OffsetCommitRequest, OffsetCommitResponse};
 
 use super::groups::ask;
-use crate::dispatch::Call;
+use crate::network::dispatch::Call;
 
 pub(crate) async fn handle<E: Env>(call: Call<E>, request: OffsetCommitRequest) -> OffsetCommitResponse {
     let group_id = request.group_id.clone();

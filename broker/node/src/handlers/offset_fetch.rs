@@ -4,8 +4,8 @@ use coordinator::offset_fetch;
 use env::Env;
 use wire::{OffsetFetchRequest, OffsetFetchResponse};
 
-use crate::dispatch::Call;
-use crate::groups::ImageTopics;
+use crate::coordinators::runtime::ImageTopics;
+use crate::network::dispatch::Call;
 
 pub(crate) async fn handle<E: Env>(call: Call<E>, request: OffsetFetchRequest) -> OffsetFetchResponse {
     let version = call.version();

@@ -7,7 +7,7 @@ use wire::offset_for_leader_epoch_request::OffsetForLeaderPartition;
 use wire::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};
 use wire::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 
-use crate::dispatch::Call;
+use crate::network::dispatch::Call;
 
 pub(crate) async fn handle<E: Env>(
     call: Call<E>,

@@ -18,10 +18,10 @@ use wire::produce_response::{BatchIndexAndErrorMessage, PartitionProduceResponse
 use wire::{ProduceRequest, ProduceResponse};
 
 use crate::broker::Broker;
-use crate::dispatch::{self, Call, Outcome, Reply};
-use crate::fetch_session::TopicKey;
 use crate::metrics::Traffic;
-use crate::partition::{Partition, PartitionError, Written};
+use crate::network::dispatch::{self, Call, Outcome, Reply};
+use crate::replicas::fetch_session::TopicKey;
+use crate::replicas::partition::{Partition, PartitionError, Written};
 
 /// The first version that says what is wrong beside the code.
 const ERROR_MESSAGE_VERSION: i16 = 8;
@@ -139,7 +139,7 @@ fn respond<E: Env>(
     reply: Reply<ProduceRequest, E>,
     acks: i16,
     responses: Vec<TopicProduceResponse>,
-) -> Option<crate::connection::Answer<E>> {
+) -> Option<crate::network::connection::Answer<E>> {
     if acks == 0 {
         let mut partitions = responses.iter().flat_map(|topic| &topic.partition_responses);
         return partitions.all(|partition| partition.error_code == 0).then(Vec::new);

@@ -14,9 +14,9 @@ use wire::{
     fetch_snapshot_request, fetch_snapshot_response, vote_response,
 };
 
-use crate::connection::Answer;
-use crate::dispatch::{self, Call, Outcome};
-use crate::metadata_log::{ControllerAddress, Leader, METADATA_TOPIC};
+use crate::network::connection::Answer;
+use crate::network::dispatch::{self, Call, Outcome};
+use crate::raft::log::{ControllerAddress, Leader, METADATA_TOPIC};
 
 /// The most of a snapshot that is sent at once.
 const SNAPSHOT_PART_BYTES_MAX: i32 = 1 << 20;

@@ -10,8 +10,8 @@ use wire::{
     DescribeClientQuotasResponse, DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,
 };
 
-use crate::dispatch::Call;
-use crate::metadata_log::RecordError;
+use crate::network::dispatch::Call;
+use crate::raft::log::RecordError;
 
 fn api_error(error: RecordError) -> ApiError {
     ApiError { code: error.code(), message: error.to_string() }

@@ -11,7 +11,7 @@ use wire::{
 };
 
 use super::mutation_quota::decide_within_quota;
-use crate::dispatch::Call;
+use crate::network::dispatch::Call;
 
 pub(crate) async fn create<E: Env>(call: Call<E>, request: CreateTopicsRequest) -> CreateTopicsResponse {
     let broker = &call.broker;

@@ -14,7 +14,7 @@ use wire::{
 
 use super::quorum::ask;
 use crate::config::ListenerRole;
-use crate::dispatch::Call;
+use crate::network::dispatch::Call;
 
 /// A leader that has removed itself answers and resigns at once: how much later than the resignation its answer may arrive.
 const RESIGNATION_GRACE: Duration = Duration::from_secs(2);

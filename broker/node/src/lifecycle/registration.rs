@@ -16,7 +16,7 @@ use wire::{broker_registration_request, controller_registration_request};
 use super::StartError;
 use crate::broker::Broker;
 use crate::config::ListenerRole;
-use crate::metadata_log::RecordError;
+use crate::raft::log::RecordError;
 
 /// What a controller says that has much to do, or no room: it may take the node later. Other errors stay.
 const PASSING: [ErrorCode; 2] = [ErrorCode::RequestTimedOut, ErrorCode::KafkaStorageError];
@@ -25,7 +25,7 @@ const RETRY: Duration = Duration::from_millis(50);
 
 impl<E: Env> Broker<E> {
     /// Where this controller listens, and what it supports.
-    pub(super) fn controller_registration(&self) -> ControllerRegistrationRequest {
+    pub(crate) fn controller_registration(&self) -> ControllerRegistrationRequest {
         ControllerRegistrationRequest {
             controller_id: self.config.node_id.0,
             incarnation_id: self.incarnation_id,
@@ -47,7 +47,7 @@ impl<E: Env> Broker<E> {
     }
 
     /// Registers this controller with the active one, which registers itself. Does nothing for a node that is none.
-    pub(super) async fn register_controller(&self) -> Result<(), StartError> {
+    pub(crate) async fn register_controller(&self) -> Result<(), StartError> {
         if self.metadata.is_active() || !self.config.has_role(ListenerRole::Controller) {
             return Ok(());
         }
@@ -58,7 +58,7 @@ impl<E: Env> Broker<E> {
     }
 
     /// Registers this incarnation, with whoever is the active controller, and waits until it is unfenced.
-    pub(super) async fn register_broker(
+    pub(crate) async fn register_broker(
         &self,
         previous_epoch: Option<BrokerEpoch>,
     ) -> Result<(), StartError> {
@@ -140,7 +140,7 @@ impl<E: Env> Broker<E> {
 
     /// Tells the active controller again and again that this broker is there, and the log when that changes. At once when
     /// another begins to leave, which waits until all know that it leads nothing any more.
-    pub(super) async fn keep_in_touch(self: Arc<Self>) {
+    pub(crate) async fn keep_in_touch(self: Arc<Self>) {
         let interval = self.config.cluster.broker_heartbeat_interval;
         let mut commits = self.metadata.commits();
         let leaving_count = || {
@@ -178,7 +178,7 @@ impl<E: Env> Broker<E> {
 
     /// Leaves the cluster: after this nobody is told that this node leads anything. Where nobody lets it go, it asks as long
     /// as a controller would wait for a silent broker.
-    pub(super) async fn leave(&self) -> Result<(), RecordError> {
+    pub(crate) async fn leave(&self) -> Result<(), RecordError> {
         self.is_leaving.store(true, Ordering::Release);
         if !self.config.has_role(ListenerRole::Broker) {
             return Ok(());
@@ -195,7 +195,7 @@ impl<E: Env> Broker<E> {
     }
 
     /// Tells the active controller that this broker is there, or that it wants to leave.
-    pub(super) async fn heartbeat(&self) -> Result<wire::BrokerHeartbeatResponse, RecordError> {
+    pub(crate) async fn heartbeat(&self) -> Result<wire::BrokerHeartbeatResponse, RecordError> {
         let request = BrokerHeartbeatRequest {
             broker_id: self.config.node_id.0,
             broker_epoch: self.epoch().0,

@@ -1,0 +1,3 @@
+pub(crate) mod producer_ids;
+pub(crate) mod runtime;
+pub(crate) mod transactions;

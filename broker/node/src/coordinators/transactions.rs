@@ -1,0 +1,66 @@
+//! Transactions: this version coordinates none. It refuses a volume of Apache Kafka that has open ones, and the lead of a
+//! partition that it has copied them to: nobody could end them.
+
+use std::collections::BTreeSet;
+
+use env::Env;
+use records::{DECOMPRESSED_BYTES_MAX, RecordIter};
+use storage::{LogAccess, ReadError};
+use wire::{TransactionRecordKey, TransactionRecordValue};
+
+use crate::broker::Broker;
+use crate::replicas::partition::Partition;
+
+/// The topic whose partitions' leaders coordinate transactions.
+pub(crate) const TRANSACTIONS_TOPIC: &str = "__transaction_state";
+
+/// Ongoing, PrepareCommit, PrepareAbort and PrepareEpochFence, by Kafka's numbers.
+const OPEN: [i8; 4] = [1, 2, 3, 7];
+
+/// Stops following a partition of [`TRANSACTIONS_TOPIC`], and says whether this node may lead it. One that may not goes on
+/// with all else: were it to stop, so would each next leader of its kind.
+pub(crate) async fn may_coordinate<E: Env>(broker: &Broker<E>, partition: &Partition<E>) -> bool {
+    partition.resign();
+    match open_transactions(partition).await {
+        Ok(None) => {}
+        Ok(Some(transactional_ids)) => {
+            tracing::error!(
+                partition = %partition.at,
+                transactional_ids,
+                "refuse to lead open transactions, which this version cannot coordinate: reassign the partition with a \
+                 node of Apache Kafka first, elect that, and end them there before this node restarts"
+            );
+            return false;
+        }
+        // Nobody would look again, and the partition would stay without a leader for nothing.
+        Err(error) => broker.failure.read_failed(partition, &error),
+    }
+    true
+}
+
+/// The ids of the open transactions in a partition of [`TRANSACTIONS_TOPIC`], as one text; `None` when there are none.
+pub(crate) async fn open_transactions<E: Env>(partition: &Partition<E>) -> Result<Option<String>, ReadError> {
+    let mut open = BTreeSet::new();
+    let end = partition.with(|log| log.log_end_offset());
+    partition
+        .visit(end, |batch| {
+            let records = RecordIter::new(batch, DECOMPRESSED_BYTES_MAX).into_iter().flatten();
+            for record in records.filter_map(Result::ok) {
+                let key = record.key.map(TransactionRecordKey::decode);
+                let Some(Ok(key @ TransactionRecordKey::TransactionLog(_))) = &key else { continue };
+                let TransactionRecordKey::TransactionLog(named) = key;
+                let value = record.value.map(|value| TransactionRecordValue::decode(key.key_type(), value));
+                match value {
+                    Some(Ok(TransactionRecordValue::TransactionLog(value)))
+                        if OPEN.contains(&value.transaction_status) =>
+                    {
+                        open.insert(named.transactional_id.clone());
+                    }
+                    _ => drop(open.remove(&named.transactional_id)),
+                }
+            }
+        })
+        .await?;
+    let ids: Vec<&str> = open.iter().map(String::as_str).collect();
+    Ok((!ids.is_empty()).then(|| ids.join(", ")))
+}

@@ -1,0 +1,126 @@
+//! The Envelope in which a broker forwards a client's request to the controller, with the client's identity (KIP-590).
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use bytes::{Bytes, BytesMut};
+use env::Env;
+use model::ErrorCode;
+use security::{Principal, Requester};
+use wire::frame::{self, SIZE_PREFIX_BYTES};
+use wire::{
+    Chunk, DecodeError, Decoder, EncodeError, Encoder, EnvelopeRequest, EnvelopeResponse, Limits, Request,
+};
+
+use crate::config::ListenerRole;
+use crate::network::dispatch::Call;
+use crate::raft::log::RecordError;
+
+/// The version of Kafka's `DefaultPrincipalData`.
+const PRINCIPAL_VERSION: i16 = 0;
+
+impl<E: Env> Call<E> {
+    /// What the active controller decides about a request. A broker forwards it; a controller responds only for itself.
+    pub(crate) async fn decide<R: Request>(
+        &self,
+        request: &R,
+        decide: impl FnOnce(&controller::Context<'_>) -> controller::Decision<R::Response>,
+    ) -> Result<R::Response, RecordError> {
+        match self.peer.listener.role == ListenerRole::Controller || self.broker.metadata.is_active() {
+            true => self.broker.decide(decide).await,
+            false => self.forward(request, Duration::ZERO).await,
+        }
+    }
+
+    /// Forwards a request to the active controller, which authorizes it as the client's. The controller may respond for
+    /// `grace` after it is known to be active no more.
+    pub(crate) async fn forward<R: Request>(
+        &self,
+        request: &R,
+        grace: Duration,
+    ) -> Result<R::Response, RecordError> {
+        let exchange = |connection: client::Connection<E>| async move {
+            let version = connection.version_of::<R>(self.version())?;
+            let frame =
+                concatenate(frame::encode_request(version, 0, self.head.client_id.as_deref(), request)?);
+            let envelope = envelope(frame.slice(SIZE_PREFIX_BYTES..), &self.requester)?;
+            unwrap::<R>(connection.request(&envelope, self.broker.config.request_timeout).await?, version)
+        };
+        self.broker.with_controller(grace, exchange).await
+    }
+}
+
+fn envelope(request_data: Bytes, requester: &Requester) -> Result<EnvelopeRequest, EncodeError> {
+    let mut principal = Encoder::new();
+    principal.i16(PRINCIPAL_VERSION);
+    principal.string(requester.principal().principal_type(), true)?;
+    principal.string(requester.principal().name(), true)?;
+    // Not authenticated by a delegation token, and no tagged fields.
+    principal.bool(false);
+    principal.i8(0);
+    let client_host_address = match requester.address() {
+        IpAddr::V4(address) => Bytes::copy_from_slice(&address.octets()),
+        IpAddr::V6(address) => Bytes::copy_from_slice(&address.octets()),
+    };
+    Ok(EnvelopeRequest {
+        request_data,
+        request_principal: Some(concatenate(principal.into_chunks())),
+        client_host_address,
+    })
+}
+
+fn unwrap<R: Request>(response: EnvelopeResponse, version: i16) -> Result<R::Response, RecordError> {
+    match (ErrorCode::from_code(response.error_code), response.response_data) {
+        (ErrorCode::None, Some(data)) => frame::decode_response::<R>(data, version)
+            .map(|(_, response)| response)
+            .map_err(|_| RecordError::Envelope(ErrorCode::CorruptMessage)),
+        (ErrorCode::NotController, _) => Err(RecordError::NotLeader),
+        (error, _) => Err(RecordError::Envelope(error)),
+    }
+}
+
+/// The client that an Envelope was sent for.
+pub(crate) fn requester_of(envelope: &EnvelopeRequest) -> Result<Requester, ErrorCode> {
+    let principal = envelope.request_principal.clone().and_then(|bytes| decode_principal(bytes).ok()?);
+    let principal = principal.ok_or(ErrorCode::PrincipalDeserializationFailure)?;
+    let octets = &envelope.client_host_address[..];
+    let address = <[u8; 4]>::try_from(octets)
+        .map(IpAddr::from)
+        .or_else(|_| <[u8; 16]>::try_from(octets).map(IpAddr::from));
+    Ok(Requester::new(principal, address.map_err(|_| ErrorCode::InvalidRequest)?))
+}
+
+fn decode_principal(bytes: Bytes) -> Result<Option<Principal>, DecodeError> {
+    let mut decoder = Decoder::new(bytes, Limits::REQUEST);
+    if decoder.i16()? != PRINCIPAL_VERSION {
+        return Ok(None);
+    }
+    Ok(Some(Principal::new(&decoder.string(true)?, &decoder.string(true)?)))
+}
+
+/// Forwarded requests have no parts in files.
+fn concatenate(chunks: Vec<Chunk>) -> Bytes {
+    let mut bytes = BytesMut::new();
+    for chunk in chunks {
+        if let Chunk::Bytes(chunk) = chunk {
+            bytes.extend_from_slice(&chunk);
+        }
+    }
+    bytes.freeze()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_principal_has_kafkas_encoding() {
+        let alice = Requester::new(Principal::user("alice"), [10, 0, 0, 7].into());
+        let envelope = envelope(Bytes::new(), &alice).unwrap();
+        assert_eq!(envelope.request_principal.as_deref(), Some(&b"\0\0\x05User\x06alice\0\0"[..]));
+        assert_eq!(requester_of(&envelope), Ok(alice));
+        let truncated =
+            EnvelopeRequest { request_principal: Some(Bytes::from_static(b"\0\0\x05Us")), ..envelope };
+        assert_eq!(requester_of(&truncated), Err(ErrorCode::PrincipalDeserializationFailure));
+    }
+}

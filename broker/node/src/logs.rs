@@ -1,0 +1,11 @@
+pub(crate) mod boot;
+pub(crate) mod checkpoints;
+pub(crate) mod cleaner;
+pub(crate) mod directories;
+pub(crate) mod directory_report;
+pub(crate) mod failure;
+pub(crate) mod flusher;
+pub(crate) mod housekeeping;
+pub(crate) mod relocation;
+pub(crate) mod table;
+pub(crate) mod topic_config;

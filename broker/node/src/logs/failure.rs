@@ -1,0 +1,154 @@
+//! Disk errors. A failed write or fsync stops the node, even if it has other log directories; a full disk or a lack of file
+//! handles is waited out. A segment that is corrupt or unreadable is queued for [repair](crate::replicas::repair).
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use env::Env;
+use model::{Offset, TopicPartition};
+use parking_lot::Mutex;
+use storage::{LogAccess, LogError, ReadError, StorageError};
+use tokio::sync::{Notify, watch};
+
+use crate::metrics::Metrics;
+use crate::replicas::partition::Partition;
+
+/// Collects the disk errors of a node, and decides which of them stop it.
+pub(crate) struct Failure {
+    log_dirs: Vec<PathBuf>,
+    metrics: Arc<Metrics>,
+    /// How often the disk refused what it may take later.
+    transient_count: AtomicU64,
+    /// The first reason why the node must stop.
+    reason: watch::Sender<Option<String>>,
+    damaged: Mutex<BTreeSet<DamagedLog>>,
+    /// There is another damaged log.
+    pub(crate) damage: Notify,
+    /// Whether failed repairs are to be retried without waiting for their backoff.
+    pub(crate) retries_repairs: AtomicBool,
+}
+
+/// A damaged segment of a partition.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct DamagedLog {
+    pub(crate) at: TopicPartition,
+    /// The segment's base offset.
+    pub(crate) segment: Offset,
+}
+
+impl Failure {
+    pub(crate) fn new(log_dirs: Vec<PathBuf>, metrics: Arc<Metrics>) -> Self {
+        let (damaged, damage, retries_repairs) = Default::default();
+        let reason = watch::Sender::new(None);
+        Self {
+            log_dirs,
+            metrics,
+            transient_count: AtomicU64::new(0),
+            reason,
+            damaged,
+            damage,
+            retries_repairs,
+        }
+    }
+
+    /// The one place that turns a failed disk into an offline log directory.
+    pub(crate) fn storage_failed(&self, at: &TopicPartition, error: &StorageError) {
+        if let Some(segment) = error.unreadable_segment() {
+            return self.segment_failed(at, segment, error);
+        }
+        if error.is_unreadable() {
+            return tracing::error!(partition = %at, %error, "failed to read a file of a partition; check the disk");
+        }
+        if error.is_transient() {
+            let count = self.transient_count.fetch_add(1, Ordering::Relaxed) + 1;
+            // Clients try again and again; ever fewer lines say so.
+            if count.is_power_of_two() {
+                tracing::warn!(partition = %at, %error, count, "failed to write to the log directory, which may be full; clients get a retriable error");
+            }
+            return;
+        }
+        tracing::error!(partition = %at, %error, "log directory failed");
+        self.metrics.offline_log_dirs.set(1);
+        let dir = self.log_dirs.iter().find(|dir| error.path.starts_with(dir)).unwrap_or(&self.log_dirs[0]);
+        self.fail(format!("log directory {} failed: {error}", dir.display()));
+    }
+
+    /// Takes note of why a log was not flushed; one whose topic is gone failed nobody.
+    pub(crate) fn log_failed(&self, at: &TopicPartition, error: &LogError) {
+        if let LogError::Storage(error) = error {
+            self.storage_failed(at, error);
+        }
+    }
+
+    /// Takes note of why a log could not be read.
+    pub(crate) fn read_failed<E: Env>(&self, partition: &Partition<E>, error: &ReadError) {
+        match error {
+            ReadError::Storage(error) => self.storage_failed(&partition.at, error),
+            ReadError::Corrupt { segment, .. } => self.segment_failed(&partition.at, *segment, error),
+            _ => {}
+        }
+    }
+
+    /// Queues the segments in which recovery or a truncation kept corrupt batches.
+    pub(crate) fn queue_corrupt_segments<E: Env>(&self, partition: &Partition<E>) {
+        for segment in partition.with(|log| log.corrupt_segments().clone()) {
+            let reason =
+                "the segment has corrupt records, and the partition rejects produce requests meanwhile";
+            self.segment_failed(&partition.at, segment, &reason);
+        }
+    }
+
+    fn segment_failed(&self, at: &TopicPartition, segment: Offset, error: &dyn std::fmt::Display) {
+        let mut damaged = self.damaged.lock();
+        // Clients retry, and one line is enough.
+        if damaged.insert(DamagedLog { at: at.clone(), segment }) {
+            self.metrics.corrupt_segments.set(damaged.len() as i64);
+            tracing::error!(partition = %at, segment = segment.0, %error, "failed to read segment; repairing it");
+            self.damage.notify_one();
+        }
+    }
+
+    /// Makes failed repairs run again at once.
+    pub(crate) fn retry_repairs(&self) {
+        if !self.damaged.lock().is_empty() {
+            self.retries_repairs.store(true, Ordering::Relaxed);
+            self.damage.notify_one();
+        }
+    }
+
+    /// Some damaged log that `is_wanted`.
+    pub(crate) fn damaged_log(&self, is_wanted: impl Fn(&DamagedLog) -> bool) -> Option<DamagedLog> {
+        self.damaged.lock().iter().find(|log| is_wanted(log)).cloned()
+    }
+
+    /// A log is not damaged any more, or gone.
+    pub(crate) fn mended(&self, log: &DamagedLog) {
+        let mut damaged = self.damaged.lock();
+        damaged.remove(log);
+        self.metrics.corrupt_segments.set(damaged.len() as i64);
+    }
+
+    /// Makes the node stop.
+    pub(crate) fn fail(&self, reason: String) {
+        self.reason.send_if_modified(|known| {
+            let is_first = known.is_none();
+            if is_first {
+                *known = Some(reason);
+            }
+            is_first
+        });
+    }
+
+    /// Ends with the reason once the node must stop.
+    pub(crate) async fn failed(&self) -> String {
+        let mut reason = self.reason.subscribe();
+        // The guard must be gone before anything else is awaited: futures are to be `Send`.
+        let reason = reason.wait_for(Option::is_some).await.ok().and_then(|reason| reason.clone());
+        match reason {
+            Some(reason) => reason,
+            None => std::future::pending().await,
+        }
+    }
+}

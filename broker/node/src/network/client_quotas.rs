@@ -1,0 +1,119 @@
+//! Applies client quotas: charges what a request uses, and stops reading from a connection while it is throttled.
+
+use std::net::IpAddr;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use arc_swap::ArcSwapOption;
+use env::Env;
+use image::MetadataImage;
+use parking_lot::Mutex;
+use security::quota::{Quota, QuotaKind, QuotaTable, Usage};
+
+use crate::config::{ListenerRole, QuotaWindows};
+use crate::network::dispatch::Call;
+
+/// The quotas of the cluster, and their usage on this node.
+pub(crate) struct ClientQuotas {
+    /// `None` while the cluster has no quota.
+    table: ArcSwapOption<QuotaTable>,
+    usage: Mutex<Usage>,
+    /// Controller mutations have windows of their own.
+    mutation_usage: Mutex<Usage>,
+    /// The longest delay for request time or for a new connection.
+    window: Duration,
+}
+
+impl ClientQuotas {
+    pub(crate) fn new(env: &impl Env, windows: &QuotaWindows, seed: u64) -> Self {
+        let usage = |burst| Mutex::new(Usage::new(burst, seed, env.now()));
+        Self {
+            table: ArcSwapOption::empty(),
+            usage: usage(windows.burst),
+            mutation_usage: usage(windows.mutation_burst),
+            window: windows.window,
+        }
+    }
+
+    pub(crate) fn update(&self, before: &MetadataImage, image: &MetadataImage) {
+        if before.client_quotas.diff(&image.client_quotas).next().is_none() {
+            return;
+        }
+        let mut table = QuotaTable::default();
+        for (entity, quotas) in &image.client_quotas {
+            quotas.iter().for_each(|(key, rate)| table.set(&entity.0, key, *rate));
+        }
+        self.table.store((!image.client_quotas.is_empty()).then(|| table.into()));
+    }
+
+    /// Whether any quota is set.
+    pub(crate) fn is_active(&self) -> bool {
+        self.table.load().is_some()
+    }
+
+    /// Whether a new connection from `address` may be served. One beyond its quota first waits, for at most one window.
+    pub(crate) async fn admit_connection(&self, env: &impl Env, address: IpAddr) -> bool {
+        let Some(table) = self.table.load_full() else { return true };
+        let address = address.to_canonical().to_string();
+        let Some(quota) = table.connection_quota(&address) else { return true };
+        let delay = self.usage.lock().record(&quota, 1.0, env.now());
+        if delay > self.window {
+            self.usage.lock().record(&quota, -1.0, env.now());
+        }
+        env.sleep(delay.min(self.window)).await;
+        delay <= self.window
+    }
+
+    /// How long to wait before accepting the next connection, for a broker-wide limit of `rate` per second.
+    pub(crate) fn accept_delay(&self, env: &impl Env, rate: f64) -> Duration {
+        let quota = Quota { kind: QuotaKind::Connections, rate, user: None, client: None };
+        self.usage.lock().record(&quota, 1.0, env.now()).min(self.window)
+    }
+}
+
+impl<E: Env> Call<E> {
+    fn with_quota<T>(&self, kind: QuotaKind, apply: impl FnOnce(&mut Usage, &Quota<'_>) -> T) -> Option<T> {
+        let quotas = &self.broker.client_quotas;
+        let table = quotas.table.load();
+        let principal = Some(self.requester.principal()).filter(|principal| !principal.is_node())?;
+        let quota = table.as_ref()?.client_quota(kind, principal.name(), self.client_id())?;
+        let usage =
+            if kind == QuotaKind::ControllerMutations { &quotas.mutation_usage } else { &quotas.usage };
+        Some(apply(&mut usage.lock(), &quota))
+    }
+
+    /// How much of a quota is left, negative if it is exceeded; `None` if the client has no such quota.
+    pub(crate) fn remaining_quota(&self, kind: QuotaKind) -> Option<f64> {
+        self.with_quota(kind, |usage, quota| usage.remaining(quota, self.broker.env.now()))
+    }
+
+    /// Charges the time for which a request occupied a thread. Requests between nodes are free, as in Kafka.
+    pub(crate) fn charge_request_time(&self, time: Duration) -> Duration {
+        let is_between_nodes = self.peer.listener.role == ListenerRole::Controller
+            || self.peer.is_replica.load(Ordering::Relaxed);
+        if is_between_nodes {
+            Duration::ZERO
+        } else {
+            self.charge(QuotaKind::RequestTime, time.as_secs_f64() * 100.0)
+        }
+    }
+
+    /// Charges `amount` to the client's quota and returns its throttle time, during which its connection is not read.
+    pub(crate) fn charge(&self, kind: QuotaKind, amount: f64) -> Duration {
+        let charged =
+            self.with_quota(kind, |usage, quota| usage.record(quota, amount, self.broker.env.now()));
+        let throttle = match (kind, charged) {
+            (_, None | Some(Duration::ZERO)) => return Duration::ZERO,
+            (QuotaKind::RequestTime, Some(throttle)) => throttle.min(self.broker.client_quotas.window),
+            (_, Some(throttle)) => throttle,
+        };
+        self.broker.metrics.throttled_requests.add(u64::from(amount > 0.0));
+        // A forwarded request shares its connection with those of other clients.
+        if !self.is_forwarded {
+            let until = self.broker.env.now() + throttle;
+            let mut muted_until = self.peer.muted_until.lock();
+            *muted_until = Some(muted_until.map_or(until, |earlier| earlier.max(until)));
+        }
+        throttle
+    }
+}

@@ -1,0 +1,230 @@
+//! The SASL handshake and token exchange of a connection, for its first login and for re-authentication (KIP-368).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use env::{Env, Part};
+use model::ErrorCode;
+use security::sasl::{Failure, Login, Mechanism, ServerContext, ServerExchange, ServerStep};
+use security::{Principal, Requester};
+use wire::frame::{self, Listener, RequestHead};
+use wire::{
+    ApiKey, Decoder, Message, Request, SaslAuthenticateRequest, SaslAuthenticateResponse,
+    SaslHandshakeRequest, SaslHandshakeResponse,
+};
+
+use super::Answer;
+use super::session::{ActiveLogin, Admission, Session};
+use crate::broker::Broker;
+use crate::config::ListenerSecurity;
+use crate::network::dispatch;
+
+/// How far a login has come.
+pub(super) enum Stage {
+    AwaitsHandshake {
+        has_api_versions: bool,
+    },
+    /// After handshake version 0 the tokens are bare frames, without a request header.
+    AwaitsToken {
+        exchange: ServerExchange,
+        is_bare: bool,
+    },
+    Failed,
+}
+
+fn decode<R: Request>(head: &RequestHead, mut body: Decoder) -> Result<R, String> {
+    R::decode(&mut body, head.api_version).map_err(|error| error.to_string())
+}
+
+fn encode<R: Request, E: Env>(head: &RequestHead, response: &R::Response) -> Answer<E> {
+    dispatch::encode::<R, E>(head.api_version, head.correlation_id, response, &[]).unwrap_or_default()
+}
+
+impl Session {
+    pub(super) fn advance_login<E: Env>(
+        &mut self,
+        broker: &Broker<E>,
+        stage: Stage,
+        frame: Bytes,
+    ) -> Admission<E> {
+        // Every step that succeeds replaces it.
+        self.stage = Some(Stage::Failed);
+        if matches!(stage, Stage::AwaitsHandshake { .. }) {
+            self.credentials_version = broker.credentials.version();
+        }
+        self.next_step(broker, stage, frame).unwrap_or_else(Admission::Close)
+    }
+
+    fn next_step<E: Env>(
+        &mut self,
+        broker: &Broker<E>,
+        stage: Stage,
+        frame: Bytes,
+    ) -> Result<Admission<E>, String> {
+        let security = self.security.clone().unwrap_or_default();
+        if let Stage::AwaitsToken { exchange, is_bare: true } = stage {
+            return Ok(match self.evaluate(broker, &security, exchange, true, &frame) {
+                Ok((token, _)) => Admission::Respond(vec![Part::Bytes(
+                    [&(token.len() as u32).to_be_bytes(), &token[..]].concat().into(),
+                )]),
+                Err(failure) => Admission::Fail(Vec::new(), failure.reason),
+            });
+        }
+        let (head, body) = frame::decode_request(frame.clone())
+            .map_err(|error| format!("before the SASL login: {error}"))?;
+        match (stage, head.api_key) {
+            (Stage::AwaitsHandshake { has_api_versions: false }, ApiKey::ApiVersions) => {
+                self.stage = Some(Stage::AwaitsHandshake {
+                    has_api_versions: !head.is_unsupported_api_versions(Listener::Broker),
+                });
+                Ok(Admission::Dispatch(frame))
+            }
+            (Stage::AwaitsHandshake { .. }, ApiKey::SaslHandshake) => {
+                Ok(self.handshake(&security, &head, &decode(&head, body)?))
+            }
+            (Stage::AwaitsToken { exchange, .. }, ApiKey::SaslAuthenticate) => {
+                let request: SaslAuthenticateRequest = decode(&head, body)?;
+                let respond = |response| encode::<SaslAuthenticateRequest, E>(&head, &response);
+                Ok(match self.evaluate(broker, &security, exchange, false, &request.auth_bytes) {
+                    Ok((token, lifetime)) => {
+                        let lifetime = lifetime
+                            .filter(|_| head.api_version > *SaslAuthenticateRequest::VERSIONS.start());
+                        let session_lifetime_ms = lifetime
+                            .map_or(0, |lifetime| i64::try_from(lifetime.as_millis()).unwrap_or(i64::MAX));
+                        Admission::Respond(respond(SaslAuthenticateResponse {
+                            auth_bytes: token.into(),
+                            session_lifetime_ms,
+                            ..Default::default()
+                        }))
+                    }
+                    Err(Failure { message, reason }) => {
+                        let error_code = ErrorCode::SaslAuthenticationFailed.code();
+                        Admission::Fail(
+                            respond(SaslAuthenticateResponse {
+                                error_code,
+                                error_message: Some(message),
+                                ..Default::default()
+                            }),
+                            reason,
+                        )
+                    }
+                })
+            }
+            (Stage::AwaitsToken { .. }, ApiKey::SaslHandshake) => {
+                let response = SaslHandshakeResponse {
+                    error_code: ErrorCode::IllegalSaslState.code(),
+                    mechanisms: Vec::new(),
+                };
+                Ok(Admission::Fail(
+                    encode::<SaslHandshakeRequest, E>(&head, &response),
+                    "the client repeated SaslHandshake".to_owned(),
+                ))
+            }
+            (_, api) => {
+                Err(format!("the client sent {api} before its SASL login; check its security.protocol"))
+            }
+        }
+    }
+
+    fn handshake<E: Env>(
+        &mut self,
+        security: &ListenerSecurity,
+        head: &RequestHead,
+        request: &SaslHandshakeRequest,
+    ) -> Admission<E> {
+        let enabled = &security.sasl.mechanisms;
+        let respond = |error: ErrorCode| {
+            let mechanisms = enabled.iter().map(Mechanism::to_string).collect();
+            encode::<SaslHandshakeRequest, E>(
+                head,
+                &SaslHandshakeResponse { error_code: error.code(), mechanisms },
+            )
+        };
+        let Some(mechanism) = enabled.iter().find(|mechanism| mechanism.name() == request.mechanism) else {
+            let name: String = request.mechanism.chars().take(64).collect();
+            return Admission::Fail(
+                respond(ErrorCode::UnsupportedSaslMechanism),
+                format!("the SASL mechanism {name:?} is not enabled"),
+            );
+        };
+        self.stage = Some(Stage::AwaitsToken {
+            exchange: ServerExchange::new(*mechanism),
+            is_bare: head.api_version == 0,
+        });
+        Admission::Respond(respond(ErrorCode::None))
+    }
+
+    /// Returns the next token and, after the last one, the session's lifetime if it has one.
+    fn evaluate<E: Env>(
+        &mut self,
+        broker: &Broker<E>,
+        security: &ListenerSecurity,
+        mut exchange: ServerExchange,
+        is_bare: bool,
+        token: &[u8],
+    ) -> Result<(Vec<u8>, Option<Duration>), Failure> {
+        let step = exchange.step(
+            token,
+            &mut ServerContext {
+                config: &security.sasl,
+                credential: &|mechanism, user| broker.credentials.get(mechanism, user),
+                keys: &security.signing_keys.borrow(),
+                now: broker.env.wall_clock(),
+                random: &mut || broker.env.random_u64(),
+                nearest_credential: &|mechanism, user| broker.credentials.nearest(mechanism, user),
+            },
+        );
+        if matches!(step, ServerStep::UnknownKey(_)) {
+            security.unknown_signing_key.notify_one();
+        }
+        match step {
+            ServerStep::Challenge(token) | ServerStep::UnknownKey(token) => {
+                self.stage = Some(Stage::AwaitsToken { exchange, is_bare });
+                Ok((token, None))
+            }
+            ServerStep::Success(token, login) => {
+                Ok((token, self.start(broker, security, exchange.mechanism(), login)?))
+            }
+            ServerStep::Failure(failure) => Err(failure),
+        }
+    }
+
+    fn start<E: Env>(
+        &mut self,
+        broker: &Broker<E>,
+        security: &ListenerSecurity,
+        mechanism: Mechanism,
+        login: Login,
+    ) -> Result<Option<Duration>, Failure> {
+        let principal = Principal::user(&login.user);
+        if self
+            .login
+            .as_ref()
+            .is_some_and(|earlier| earlier.mechanism != mechanism || *self.requester.principal() != principal)
+        {
+            let message =
+                "Authentication failed: re-authentication cannot change the mechanism or the principal"
+                    .to_owned();
+            return Err(Failure { reason: message.clone(), message });
+        }
+        // 0 would tell the client that the session never expires.
+        let remaining_ms = login.expires_at.map(|at| at.0.saturating_sub(broker.env.wall_clock().0).max(1));
+        let limits = [
+            remaining_ms.map(|ms| Duration::from_millis(ms as u64)),
+            security.session_lifetimes.get(&mechanism).copied(),
+        ];
+        let lifetime = limits.into_iter().flatten().min();
+        let now = broker.env.now();
+        self.login = Some(ActiveLogin {
+            mechanism,
+            expires_at: lifetime.map(|lifetime| now + lifetime),
+            renewed_at: self.login.is_some().then_some(now),
+            credential: login.credential.map(|mechanism| (mechanism, self.credentials_version)),
+        });
+        self.requester = Arc::new(Requester::new(principal, self.requester.address()));
+        self.stage = None;
+        broker.metrics.successful_authentications.add(1);
+        Ok(lifetime)
+    }
+}

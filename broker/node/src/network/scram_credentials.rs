@@ -1,0 +1,99 @@
+//! The SCRAM credentials that logins are verified against, and since when each has existed.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use image::{MetadataImage, ScramCredential};
+use imbl::OrdMap;
+use imbl::ordmap::DiffItem;
+use parking_lot::Mutex;
+use security::scram::{Credential, ScramMechanism};
+use wire::MetadataRecord;
+
+use crate::raft::log::Records;
+
+/// A mechanism's code and a user.
+type Key = (i8, String);
+
+#[derive(Default)]
+pub(crate) struct ScramCredentials {
+    state: Mutex<State>,
+    /// Counts the images that changed a credential.
+    version: AtomicU64,
+}
+
+#[derive(Default)]
+struct State {
+    stored: OrdMap<Key, ScramCredential>,
+    /// The version that created each credential. A new password keeps it.
+    created_in: BTreeMap<Key, u64>,
+}
+
+fn key(mechanism: ScramMechanism, user: &str) -> Key {
+    (mechanism.code(), user.to_owned())
+}
+
+fn credential(stored: &ScramCredential) -> Credential {
+    let ScramCredential { salt, stored_key, server_key, iterations } = stored;
+    Credential {
+        salt: salt.to_vec(),
+        iterations: *iterations,
+        stored_key: stored_key.to_vec(),
+        server_key: server_key.to_vec(),
+    }
+}
+
+impl ScramCredentials {
+    /// Until there is metadata, the credentials of `storage format --add-scram` count: controllers log in to each other with
+    /// them to elect the first leader.
+    pub(crate) fn set_formatted(&self, bootstrap: &Records) {
+        let mut formatted = MetadataImage::default();
+        let records =
+            bootstrap.iter().filter(|(record, _)| matches!(record, MetadataRecord::UserScramCredential(_)));
+        records.for_each(|(record, _)| formatted.apply(record));
+        self.update(&formatted);
+    }
+
+    pub(crate) fn update(&self, image: &MetadataImage) {
+        let State { stored, created_in } = &mut *self.state.lock();
+        let (version, mut has_changed) = (self.version() + 1, false);
+        for change in stored.diff(&image.scram) {
+            has_changed = true;
+            match change {
+                DiffItem::Add(key, _) => drop(created_in.insert(key.clone(), version)),
+                DiffItem::Remove(key, _) => drop(created_in.remove(key)),
+                DiffItem::Update { .. } => {}
+            }
+        }
+        *stored = image.scram.clone();
+        self.version.fetch_add(u64::from(has_changed), Ordering::Release);
+    }
+
+    pub(crate) fn version(&self) -> u64 {
+        self.version.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn get(&self, mechanism: ScramMechanism, user: &str) -> Option<Credential> {
+        self.state.lock().stored.get(&key(mechanism, user)).map(credential)
+    }
+
+    /// The credential of `user` or of the next one in order, or else the last one.
+    pub(crate) fn nearest(&self, mechanism: ScramMechanism, user: &str) -> Option<Credential> {
+        let stored = &self.state.lock().stored;
+        stored
+            .range(key(mechanism, user)..)
+            .next()
+            .map(|(_, next)| next)
+            .or_else(|| stored.get_max().map(|(_, last)| last))
+            .map(credential)
+    }
+
+    /// Whether the credential exists, and has not been deleted since `version`.
+    pub(crate) fn exists_since(&self, mechanism: ScramMechanism, user: &str, version: u64) -> bool {
+        self.state
+            .lock()
+            .created_in
+            .get(&key(mechanism, user))
+            .is_some_and(|created_in| *created_in <= version)
+    }
+}

@@ -1,0 +1,12 @@
+pub(crate) mod assignment;
+pub(crate) mod fetch_session;
+pub(crate) mod fetcher;
+pub(crate) mod isr;
+pub(crate) mod longest_log;
+pub(crate) mod partition;
+pub(crate) mod purgatory;
+pub(crate) mod read;
+pub(crate) mod read_positions;
+pub(crate) mod repair;
+pub(crate) mod throttle;
+pub(crate) mod truncation;

@@ -1,0 +1,343 @@
+//! What a fetch reads of each partition, and how long it waits for more.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::{Env, FileOf, Part};
+use mistakes::Mistake;
+use model::{BrokerEpoch, ErrorCode, NodeId, Offset};
+use storage::{AbortedTransaction, LogAccess, ReadError, ReadRequest};
+
+use crate::broker::Broker;
+use crate::network::inbox::RequestMemoryShare;
+use crate::replicas::fetch_session::PartitionFetch;
+use crate::replicas::isr::may_join;
+use crate::replicas::partition::Partition;
+use crate::replicas::purgatory::FetchWaiter;
+
+/// How much a fetch wants, and how long it waits for it.
+pub(crate) struct Limits {
+    pub(crate) bytes_max: u64,
+    pub(crate) bytes_min: i64,
+    pub(crate) wait_max: Duration,
+    pub(crate) reads_committed: bool,
+    /// The replica that fetches, if it is none of a client. It may read what is not committed.
+    pub(crate) follower: Option<(NodeId, BrokerEpoch)>,
+    /// Whether a replica will do that follows.
+    pub(crate) reads_followers: bool,
+    /// Whom the client would rather read from, where they have what it wants (KIP-392).
+    pub(crate) nearer_brokers: Vec<NodeId>,
+}
+
+/// What was read of one partition.
+pub(crate) struct PartitionRead<E: Env> {
+    /// `None` when it is not here.
+    pub(crate) partition: Option<Arc<Partition<E>>>,
+    pub(crate) error: ErrorCode,
+    pub(crate) high_watermark: i64,
+    pub(crate) last_stable_offset: i64,
+    pub(crate) log_start_offset: i64,
+    /// The epoch at which the client's log and ours part, and where it ends (KIP-320).
+    pub(crate) diverging: Option<(i32, i64)>,
+    /// Whom the client is to read from instead, if it is told.
+    pub(crate) preferred_replica: NodeId,
+    /// The aborted transactions among the records: for who reads what is committed, and, as in Kafka, none of a partition
+    /// that is not here.
+    pub(crate) aborted: Option<Vec<AbortedTransaction>>,
+    pub(crate) parts: Vec<Part<FileOf<E>>>,
+    pub(crate) size_bytes: u64,
+    /// How much it counts when it is asked whether there is enough. What ends early at a limit, since batches are whole here,
+    /// counts as Apache Kafka's answer that cuts the last batch.
+    pub(crate) filled_bytes: u64,
+    pub(crate) ends_wait: bool,
+    /// Where the next fetch continues; `None` if the log had nothing for this one.
+    end_offset: Option<Offset>,
+}
+
+impl<E: Env> PartitionRead<E> {
+    fn failed(error: ErrorCode) -> Self {
+        Self {
+            partition: None,
+            error,
+            high_watermark: -1,
+            last_stable_offset: -1,
+            log_start_offset: -1,
+            diverging: None,
+            preferred_replica: NodeId::NONE,
+            aborted: None,
+            parts: Vec::new(),
+            size_bytes: 0,
+            filled_bytes: 0,
+            ends_wait: true,
+            end_offset: None,
+        }
+    }
+}
+
+/// Reads the partitions without a denial. `denials` may be empty.
+pub(crate) async fn read_allowed<E: Env>(
+    broker: &Arc<Broker<E>>,
+    memory: &RequestMemoryShare,
+    partitions: &[PartitionFetch],
+    denials: &[Option<ErrorCode>],
+    limits: &Limits,
+) -> Vec<PartitionRead<E>> {
+    if denials.iter().all(Option::is_none) {
+        return read_enough(broker, memory, partitions, limits).await;
+    }
+    let allowed = partitions.iter().zip(denials).filter(|(_, denial)| denial.is_none());
+    let allowed: Vec<_> = allowed.map(|(partition, _)| partition.clone()).collect();
+    let mut reads = read_enough(broker, memory, &allowed, limits).await.into_iter();
+    let denied = |error| PartitionRead { aborted: Some(Vec::new()), ..PartitionRead::failed(error) };
+    denials.iter().filter_map(|denial| denial.map(denied).or_else(|| reads.next())).collect()
+}
+
+/// Reads all partitions, and [verifies](crate::replicas::read_positions) the batches for clients that seek or retry.
+async fn read_enough<E: Env>(
+    broker: &Arc<Broker<E>>,
+    memory: &RequestMemoryShare,
+    partitions: &[PartitionFetch],
+    limits: &Limits,
+) -> Vec<PartitionRead<E>> {
+    let mut reads = wait_for_enough(broker, memory, partitions, limits).await;
+    for (fetch, read) in partitions.iter().zip(&mut reads) {
+        let (Some(partition), Some(end)) = (&read.partition, read.end_offset) else { continue };
+        let offset = Offset(fetch.fetch_offset);
+        let must_verify =
+            partition.read_positions.lock().record(offset, end, read.size_bytes, broker.env.now());
+        if must_verify && let Err(error) = storage::verify_again(&**partition, offset, read.size_bytes).await
+        {
+            *read = PartitionRead {
+                partition: Some(Arc::clone(partition)),
+                ..failed_read(broker, partition, &error)
+            };
+        }
+    }
+    reads
+}
+
+/// Reads all partitions, again and again until there is enough, an error, or no time left. A fetch that holds memory
+/// has no time left when others wait for it: how long it waits is its client's choice, and what they wait is not.
+async fn wait_for_enough<E: Env>(
+    broker: &Arc<Broker<E>>,
+    memory: &RequestMemoryShare,
+    partitions: &[PartitionFetch],
+    limits: &Limits,
+) -> Vec<PartitionRead<E>> {
+    let reads = read_all(broker, partitions, limits).await;
+    if limits.wait_max.is_zero() || is_enough(&reads, limits) {
+        return reads;
+    }
+    drop(reads);
+    let mut deadline = broker.env.now() + limits.wait_max;
+    let _waiting = WaitingFetch::count(broker);
+    loop {
+        // Listed before the next look, so that nothing that comes after it is missed.
+        let waiter = FetchWaiter::new(limits.bytes_min);
+        for partition in partitions {
+            if let Some(partition) = broker.partitions.by_key(&partition.topic, partition.partition) {
+                let waiters = match limits.follower {
+                    Some(_) => &partition.followers,
+                    None => &partition.waiters,
+                };
+                waiters.add(&waiter);
+            }
+        }
+        let reads = read_all(broker, partitions, limits).await;
+        if broker.env.now() >= deadline || is_enough(&reads, limits) {
+            return reads;
+        }
+        // What came between listing and reading counts twice: better one look too many than bytes that wait.
+        waiter.add(size_of_all(&reads));
+        drop(reads);
+        let left = deadline.saturating_since(broker.env.now());
+        tokio::select! {
+            biased;
+            _ = env::timeout(&broker.env, left, waiter.woken()) => {}
+            () = memory.wanted() => deadline = broker.env.now(),
+        }
+    }
+}
+
+fn size_of_all<E: Env>(reads: &[PartitionRead<E>]) -> i64 {
+    reads.iter().map(|read| read.size_bytes as i64).sum()
+}
+
+fn is_enough<E: Env>(reads: &[PartitionRead<E>], limits: &Limits) -> bool {
+    let filled = || reads.iter().map(|read| read.filled_bytes as i64).sum::<i64>();
+    reads.is_empty() || reads.iter().any(|read| read.ends_wait) || filled() >= limits.bytes_min
+}
+
+async fn read_all<E: Env>(
+    broker: &Broker<E>,
+    partitions: &[PartitionFetch],
+    limits: &Limits,
+) -> Vec<PartitionRead<E>> {
+    let mut reads = Vec::with_capacity(partitions.len());
+    let mut bytes_left = limits.bytes_max;
+    let mut has_records = false;
+    for fetch in partitions {
+        let read = read_one(broker, fetch, limits, bytes_left, !has_records).await;
+        bytes_left = bytes_left.saturating_sub(read.size_bytes);
+        has_records |= read.size_bytes > 0;
+        reads.push(read);
+    }
+    reads
+}
+
+async fn read_one<E: Env>(
+    broker: &Broker<E>,
+    fetch: &PartitionFetch,
+    limits: &Limits,
+    bytes_left: u64,
+    at_least_one: bool,
+) -> PartitionRead<E> {
+    let Some(partition) = broker.partitions.by_key(&fetch.topic, fetch.partition) else {
+        let unknown = PartitionRead::failed(broker.unknown_partition(&fetch.topic, fetch.partition));
+        return PartitionRead { aborted: Some(Vec::new()), ..unknown };
+    };
+    let read = read_partition(broker, &partition, fetch, limits, bytes_left, at_least_one).await;
+    PartitionRead { partition: Some(partition), ..read }
+}
+
+async fn read_partition<E: Env>(
+    broker: &Broker<E>,
+    partition: &Partition<E>,
+    fetch: &PartitionFetch,
+    limits: &Limits,
+    bytes_left: u64,
+    at_least_one: bool,
+) -> PartitionRead<E> {
+    let checked = match limits.reads_followers {
+        true => partition.check_replica(fetch.current_leader_epoch),
+        false => partition.check_leader(fetch.current_leader_epoch),
+    };
+    if let Err(error) = checked {
+        return PartitionRead::failed(error);
+    }
+    let (upper_bound, diverging, log_start_offset, high_watermark) = partition.with(|log| {
+        let upper = match limits.follower {
+            Some(_) => log.log_end_offset(),
+            None if mistakes::is_made(Mistake::ConsumersSeeWhatIsNotCommitted) => log.log_end_offset(),
+            None if limits.reads_committed => log.last_stable_offset(),
+            None => log.high_watermark(),
+        };
+        let diverging = diverging_epoch(fetch, |epoch| log.epoch_end_offset(epoch));
+        (upper, diverging, log.log_start_offset(), log.high_watermark())
+    });
+    let nothing = || PartitionRead {
+        error: ErrorCode::None,
+        high_watermark: high_watermark.0,
+        last_stable_offset: upper_bound.0,
+        log_start_offset: log_start_offset.0,
+        aborted: limits.reads_committed.then(Vec::new),
+        ..PartitionRead::failed(ErrorCode::None)
+    };
+    if !limits.nearer_brokers.is_empty()
+        && let Some(preferred_replica) =
+            partition.readable_follower(Offset(fetch.fetch_offset), &limits.nearer_brokers)
+    {
+        return PartitionRead { preferred_replica, ..nothing() };
+    }
+    let Ok(diverging) = diverging else {
+        return PartitionRead::failed(ErrorCode::OffsetOutOfRange);
+    };
+    if let Some(diverging) = diverging {
+        return PartitionRead { diverging: Some(diverging), ..nothing() };
+    }
+    // One that asks for what this log does not have is told so, and has nothing that counts.
+    if let Some(follower) = limits.follower
+        && (log_start_offset..=upper_bound).contains(&Offset(fetch.fetch_offset))
+    {
+        let log = Offset(fetch.log_start_offset)..Offset(fetch.fetch_offset);
+        let may_join = || may_join(&broker.image(), follower.0, follower.1);
+        match partition.fetched(follower, log, broker.env.now(), may_join) {
+            Some(true) => broker.isr_due.notify_one(),
+            Some(false) => {}
+            None => return PartitionRead::failed(ErrorCode::NotLeaderOrFollower),
+        }
+        let throttle = &broker.leader_throttle;
+        if throttle.spent_until(broker).is_some() && throttle.holds_for(broker, partition, follower.0) {
+            return PartitionRead { ends_wait: false, ..nothing() };
+        }
+    }
+    let request = ReadRequest {
+        offset: Offset(fetch.fetch_offset),
+        bytes_max: bytes_left.min(fetch.max_bytes.max(0) as u64),
+        upper_bound,
+        at_least_one,
+    };
+    let read = match limits.reads_committed {
+        true => storage::read_committed(partition, &request).await.map(|(slice, all)| (slice, Some(all))),
+        false => partition.read(&request).await.map(|slice| (slice, None)),
+    };
+    match read {
+        // Empty where the client waits for records that are not committed, or not flushed again after a crash.
+        Ok((slice, aborted)) => PartitionRead {
+            partition: None,
+            error: ErrorCode::None,
+            high_watermark: slice.high_watermark.0,
+            last_stable_offset: slice.last_stable_offset.0,
+            log_start_offset: slice.log_start_offset.0,
+            diverging: None,
+            preferred_replica: NodeId::NONE,
+            aborted,
+            parts: slice.parts,
+            size_bytes: slice.size_bytes,
+            filled_bytes: match slice.size_bytes > 0 && slice.end_offset < upper_bound {
+                true => slice.size_bytes.max(request.bytes_max),
+                false => slice.size_bytes,
+            },
+            ends_wait: slice.is_from_older_segment,
+            // A corrupt header can also hide records.
+            end_offset: (slice.size_bytes > 0 || at_least_one && request.offset < upper_bound)
+                .then_some(slice.end_offset),
+        },
+        Err(error) => failed_read(broker, partition, &error),
+    }
+}
+
+fn failed_read<E: Env>(broker: &Broker<E>, partition: &Partition<E>, error: &ReadError) -> PartitionRead<E> {
+    broker.failure.read_failed(partition, error);
+    PartitionRead::failed(match error {
+        // Clients retry this error, and the segment may be repaired soon.
+        ReadError::Corrupt { .. } if !broker.others_in_sync(partition).is_empty() => {
+            ErrorCode::KafkaStorageError
+        }
+        error => error.code(),
+    })
+}
+
+/// An epoch that the log knows nothing of, nor of any after it.
+struct UnknownEpoch;
+
+/// Where a client that fetched from another leader must go back to, if it has records that are not ours.
+fn diverging_epoch(
+    fetch: &PartitionFetch,
+    end_of: impl FnOnce(model::LeaderEpoch) -> Option<(model::LeaderEpoch, Offset)>,
+) -> Result<Option<(i32, i64)>, UnknownEpoch> {
+    if fetch.last_fetched_epoch < 0 {
+        return Ok(None);
+    }
+    let (epoch, end) = end_of(model::LeaderEpoch(fetch.last_fetched_epoch)).ok_or(UnknownEpoch)?;
+    let is_longer = end.0 < fetch.fetch_offset && !mistakes::is_made(Mistake::LongerTailIsOverlooked);
+    let is_other = epoch.0 < fetch.last_fetched_epoch && !mistakes::is_made(Mistake::OtherEpochIsOverlooked);
+    let diverges = is_other || is_longer;
+    Ok(diverges.then_some((epoch.0, end.0)))
+}
+
+/// Counts a fetch as waiting until dropped.
+struct WaitingFetch<E: Env>(Arc<Broker<E>>);
+
+impl<E: Env> WaitingFetch<E> {
+    fn count(broker: &Arc<Broker<E>>) -> Self {
+        broker.metrics.waiting_fetches.add(1);
+        Self(Arc::clone(broker))
+    }
+}
+
+impl<E: Env> Drop for WaitingFetch<E> {
+    fn drop(&mut self) {
+        self.0.metrics.waiting_fetches.add(-1);
+    }
+}
