@@ -1,6 +1,6 @@
-//! How long it takes to plan the moves of a large cluster: `cargo run --release -p ottla-plan --example balance`.
+//! Measures the time to plan a rebalance of a large cluster: `cargo run --release -p ottla-plan --example balance`.
 
-#![expect(clippy::print_stdout, reason = "it is there to print")]
+#![expect(clippy::print_stdout, reason = "the benchmark prints its results")]
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -26,19 +26,19 @@ fn main() {
             (TopicPartition::new("orders", PartitionIndex(index)), placed)
         })
         .collect();
-    let first = balance(&partitions, &brokers(0..BROKERS)).expect("brokers enough");
+    let first = balance(&partitions, &brokers(0..BROKERS)).expect("enough brokers");
     for (at, replicas) in first.targets {
         partitions.entry(at).and_modify(|placed| placed.replicas = replicas);
     }
-    for (what, brokers) in [
-        ("10 brokers come", brokers(0..BROKERS + 10)),
-        ("10 brokers go", brokers(10..BROKERS)),
+    for (scenario, brokers) in [
+        ("10 brokers added", brokers(0..BROKERS + 10)),
+        ("10 brokers removed", brokers(10..BROKERS)),
         ("nothing changes", brokers(0..BROKERS)),
     ] {
         let started = Instant::now();
-        let moves = balance(&partitions, &brokers).expect("brokers enough");
+        let moves = balance(&partitions, &brokers).expect("enough brokers");
         println!(
-            "{what}: {} of {PARTITIONS} partitions move, {:.1} GB, planned in {:.2} s",
+            "{scenario}: {} of {PARTITIONS} partitions move, {:.1} GB, planned in {:.2} s",
             moves.targets.len(),
             moves.bytes as f64 / 1e9,
             started.elapsed().as_secs_f64()

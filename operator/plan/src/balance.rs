@@ -1,12 +1,17 @@
-//! Where replicas shall be, so that brokers have equal shares of bytes, replicas and leaders, and little is copied.
+//! Plans replica placement so that brokers hold equal shares of bytes, replicas and leaders, copying as little as
+//! possible.
 //!
-//! Promises: every partition has the replicas that it shall have, each on another one of the brokers that stay, in as many
-//! racks as there can be; a replica is copied only where one of these needs it, or where a broker has more or less than
-//! its share by more than [`TOLERANCE_PERCENT`]; and where a plan was carried out, the next one moves nothing.
+//! Guarantees:
+//! - Every partition gets its replication factor, on distinct remaining brokers, in as many racks as possible.
+//! - A replica is copied only if that rule requires it, or if a broker is more than [`TOLERANCE_PERCENT`] off its share.
+//! - Once a plan has been executed, the next plan moves nothing.
 //!
-//! The steps: what has no place yet goes to the emptiest broker. Partitions with needlessly many replicas in one rack are
-//! spread. The fullest brokers give to the emptiest, first by bytes, then small replicas by their number. In the end
-//! preferred leaders are shared out, which copies nothing. Then brokers with several log directories share out among those.
+//! Steps:
+//! 1. Assign unplaced replicas to the emptiest broker.
+//! 2. Spread partitions that have more replicas in one rack than necessary.
+//! 3. Move replicas from the fullest brokers to the emptiest: first by bytes, then small replicas by count.
+//! 4. Balance preferred leaders, which copies nothing.
+//! 5. On brokers with several log directories, balance the replicas across those.
 
 mod log_dirs;
 
@@ -16,79 +21,79 @@ use model::{NodeId, TopicPartition};
 
 pub use self::log_dirs::{Destinations, LogDirs};
 
-/// How much more or less than its share a broker may have before something is moved.
+/// How far a broker may be above or below its share before replicas are moved.
 pub const TOLERANCE_PERCENT: u64 = 10;
 
-/// A partition as it is.
+/// A partition's current assignment, desired replication factor and size.
 #[derive(Clone, Debug)]
 pub struct Placed {
     /// Its replicas, the preferred leader first.
     pub replicas: Vec<NodeId>,
-    /// How many it shall have.
+    /// The desired replication factor.
     pub replication_factor: usize,
-    /// The size of each.
+    /// The size of one replica.
     pub bytes: u64,
 }
 
-/// A partition shall have more replicas than there are brokers for them.
+/// A partition's replication factor exceeds the number of brokers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TooFewBrokers {
-    /// Which one.
+    /// The partition.
     pub at: TopicPartition,
-    /// How many replicas it shall have.
+    /// The desired replication factor.
     pub replication_factor: usize,
-    /// How many brokers stay.
+    /// The number of remaining brokers.
     pub brokers: usize,
 }
 
-/// What shall be moved.
+/// The planned reassignments, between brokers and between log directories.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Moves {
-    /// The replicas of each partition that changes, the preferred leader first.
+    /// The target replicas of each reassigned partition, the preferred leader first.
     pub targets: BTreeMap<TopicPartition, Vec<NodeId>>,
-    /// The log directories of replicas that brokers get, once they are [chosen](Moves::choose_log_dirs).
+    /// The log directories of new replicas, set by [`Self::choose_log_dirs`].
     pub arrivals: Destinations,
-    /// The same of replicas that they have in another one.
+    /// The target log directories of existing replicas that move within their broker.
     pub relocations: Destinations,
-    /// What is to be copied.
+    /// The total number of bytes to copy.
     pub bytes: u64,
 }
 
-/// Balances `partitions` over `brokers`, each given with its rack; replicas on any other broker leave it.
+/// Balances `partitions` over `brokers`, which maps each broker to its rack. Replicas on other brokers are moved off.
 pub fn balance(
     partitions: &BTreeMap<TopicPartition, Placed>,
     brokers: &BTreeMap<NodeId, Option<String>>,
 ) -> Result<Moves, TooFewBrokers> {
     let ids: Vec<NodeId> = brokers.keys().copied().collect();
-    check(partitions, ids.len(), |_| true)?;
+    check_replication_factors(partitions, ids.len(), |_| true)?;
     let mut draft = Draft::new(partitions.values(), &ids, brokers);
     draft.resize();
-    draft.spread();
-    draft.level(Measure::Bytes);
-    draft.level(Measure::Replicas);
-    draft.level_leaders();
+    draft.spread_over_racks();
+    draft.balance(Measure::Bytes);
+    draft.balance(Measure::Replicas);
+    draft.balance_leaders();
     Ok(draft.moves(partitions, &ids, |_| true))
 }
 
-/// Gives each partition as many replicas as it shall have, on these brokers; those that have as many stay where they are.
+/// Adds or removes replicas until each partition has its replication factor. Partitions that have it already do not move.
 pub fn resize(
     partitions: &BTreeMap<TopicPartition, Placed>,
     brokers: &BTreeMap<NodeId, Option<String>>,
 ) -> Result<Moves, TooFewBrokers> {
     let ids: Vec<NodeId> = brokers.keys().copied().collect();
-    let has_others = |placed: &Placed| placed.replicas.len() != placed.replication_factor;
-    check(partitions, ids.len(), has_others)?;
+    let needs_resize = |placed: &Placed| placed.replicas.len() != placed.replication_factor;
+    check_replication_factors(partitions, ids.len(), needs_resize)?;
     let mut draft = Draft::new(partitions.values(), &ids, brokers);
     draft.resize();
-    Ok(draft.moves(partitions, &ids, has_others))
+    Ok(draft.moves(partitions, &ids, needs_resize))
 }
 
-fn check(
+fn check_replication_factors(
     partitions: &BTreeMap<TopicPartition, Placed>,
     brokers: usize,
-    counts: impl Fn(&Placed) -> bool,
+    is_included: impl Fn(&Placed) -> bool,
 ) -> Result<(), TooFewBrokers> {
-    let is_impossible = |placed: &Placed| placed.replication_factor > brokers && counts(placed);
+    let is_impossible = |placed: &Placed| placed.replication_factor > brokers && is_included(placed);
     match partitions.iter().find(|(_, placed)| is_impossible(placed)) {
         None => Ok(()),
         Some((at, Placed { replication_factor, .. })) => {
@@ -97,14 +102,15 @@ fn check(
     }
 }
 
-/// What is shared out.
+/// The quantity to balance.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Measure {
     Bytes,
     Replicas,
 }
 
-/// Brokers are positions in the order of their ids, partitions in the order of their names.
+/// The assignment being planned. Brokers are identified by their index in ID order, partitions by their index in name
+/// order.
 struct Draft {
     partitions: Vec<Partition>,
     brokers: Vec<Broker>,
@@ -117,10 +123,10 @@ struct Partition {
 }
 
 struct Broker {
-    /// As a number; a broker without a rack is one of its own.
+    /// The rack's index. A broker without a rack counts as a rack of its own.
     rack: usize,
     bytes: u64,
-    /// The size and position of each partition that it has, so that one that fits is found.
+    /// The size and index of each hosted partition, sorted so that a replica can be found by size.
     replicas: BTreeSet<(u64, usize)>,
 }
 
@@ -149,22 +155,22 @@ impl Draft {
         for (partition, placed) in placed.enumerate() {
             let Placed { replication_factor, bytes, .. } = *placed;
             draft.partitions.push(Partition { replicas: Vec::new(), replication_factor, bytes });
-            let staying = placed.replicas.iter().filter_map(|id| ids.binary_search(id).ok());
-            staying.for_each(|broker| draft.add(partition, broker));
+            let remaining = placed.replicas.iter().filter_map(|id| ids.binary_search(id).ok());
+            remaining.for_each(|broker| draft.add(partition, broker));
         }
         draft
     }
 
-    /// What makes `partitions` as they are drafted, as far as they count.
+    /// The reassignments that turn `partitions` into this draft, limited to those that `is_included` accepts.
     fn moves(
         &self,
         partitions: &BTreeMap<TopicPartition, Placed>,
         ids: &[NodeId],
-        counts: impl Fn(&Placed) -> bool,
+        is_included: impl Fn(&Placed) -> bool,
     ) -> Moves {
         let mut moves = Moves::default();
         let drafted = partitions.iter().zip(&self.partitions);
-        for ((at, placed), partition) in drafted.filter(|((_, placed), _)| counts(placed)) {
+        for ((at, placed), partition) in drafted.filter(|((_, placed), _)| is_included(placed)) {
             let target: Vec<NodeId> = partition.replicas.iter().map(|broker| ids[*broker]).collect();
             if target != placed.replicas {
                 let copied = target.iter().filter(|id| !placed.replicas.contains(id)).count();
@@ -189,14 +195,14 @@ impl Draft {
         self.brokers[broker].bytes -= bytes;
     }
 
-    /// In its old place among the replicas: the preferred leader may move too.
+    /// Keeps the position in the replica list, so the preferred leader may move too.
     fn move_replica(&mut self, partition: usize, from: usize, to: usize) {
-        let place = self.partitions[partition].replicas.iter().position(|broker| *broker == from);
+        let position = self.partitions[partition].replicas.iter().position(|broker| *broker == from);
         self.remove(partition, from);
         self.add(partition, to);
         let replicas = &mut self.partitions[partition].replicas;
-        if let (Some(place), Some(last)) = (place, replicas.pop()) {
-            replicas.insert(place, last);
+        if let (Some(position), Some(last)) = (position, replicas.pop()) {
+            replicas.insert(position, last);
         }
     }
 
@@ -205,7 +211,7 @@ impl Draft {
         replicas.iter().filter(|broker| self.brokers[**broker].rack == rack).count()
     }
 
-    /// Gives every partition as many replicas as it shall have, the largest first: the others fill the gaps.
+    /// Gives every partition its replication factor. The largest are placed first, so that smaller ones fill the gaps.
     fn resize(&mut self) {
         let bounds = self.bounds(Measure::Bytes);
         let mut order: Vec<usize> = (0..self.partitions.len()).collect();
@@ -213,11 +219,11 @@ impl Draft {
         for partition in order {
             let replication_factor = self.partitions[partition].replication_factor;
             while self.partitions[partition].replicas.len() > replication_factor {
-                // The preferred leader last of all; before it who is alone in its rack.
+                // Keep the preferred leader above all, and then replicas that are alone in their rack.
                 let replicas = self.partitions[partition].replicas.iter().enumerate();
-                let dropped = replicas.max_by_key(|(place, broker)| {
+                let dropped = replicas.max_by_key(|(position, broker)| {
                     let in_rack = self.count_in_rack(partition, self.brokers[**broker].rack);
-                    (*place > 0, in_rack, self.surplus(Measure::Bytes, &bounds, **broker))
+                    (*position > 0, in_rack, self.surplus(Measure::Bytes, &bounds, **broker))
                 });
                 let Some((_, broker)) = dropped else { break };
                 self.remove(partition, *broker);
@@ -236,14 +242,15 @@ impl Draft {
         }
     }
 
-    /// Twice what a broker has beyond the middle of its bounds.
+    /// Twice the amount by which a broker's load exceeds the middle of its bounds.
     fn surplus(&self, measure: Measure, bounds: &[(u64, u64)], broker: usize) -> i128 {
         let (below, above) = bounds[broker];
         i128::from(self.brokers[broker].load(measure)) * 2 - i128::from(below) - i128::from(above)
     }
 
-    /// Moves replicas out of racks that have two more of their partition than another could have.
-    fn spread(&mut self) {
+    /// Moves replicas out of racks that hold at least two more replicas of the partition than another rack with a free
+    /// broker.
+    fn spread_over_racks(&mut self) {
         for partition in 0..self.partitions.len() {
             loop {
                 let replicas = &self.partitions[partition].replicas;
@@ -254,8 +261,8 @@ impl Draft {
                     break;
                 }
                 let others = (0..self.brokers.len()).filter(|broker| !replicas.contains(broker));
-                let lonely = others.min_by_key(|broker| (in_rack(*broker), self.brokers[*broker].bytes));
-                match (crowded, lonely) {
+                let sparse = others.min_by_key(|broker| (in_rack(*broker), self.brokers[*broker].bytes));
+                match (crowded, sparse) {
                     (Some(from), Some(to)) if in_rack(from) >= in_rack(to) + 2 => {
                         self.move_replica(partition, from, to);
                     }
@@ -265,13 +272,13 @@ impl Draft {
         }
     }
 
-    /// The least and the most that each broker shall have. Shares are equal as far as racks allow: where each partition has
-    /// a replica in every rack, brokers of a small rack have more than others.
+    /// The minimum and maximum load of each broker. Shares are as equal as racks allow: if every partition has a replica
+    /// in every rack, the brokers of a small rack carry more than the others.
     fn bounds(&self, measure: Measure) -> Vec<(u64, u64)> {
         let racks: BTreeSet<usize> = self.brokers.iter().map(|broker| broker.rack).collect();
         let size = |rack: usize| self.brokers.iter().filter(|broker| broker.rack == rack).count();
         let sizes: BTreeMap<usize, usize> = racks.into_iter().map(|rack| (rack, size(rack))).collect();
-        // What partitions with equally many replicas have together.
+        // The total weight of the partitions, by replication factor.
         let mut weights: BTreeMap<usize, u64> = BTreeMap::new();
         for partition in &self.partitions {
             let weight = if measure == Measure::Bytes { partition.bytes } else { 1 };
@@ -291,12 +298,12 @@ impl Draft {
             let (least, most) = ranges[rack];
             (share * sizes[rack] as u64).clamp(least, most)
         };
-        // The share with which all is given away.
+        // Binary search for the smallest share that distributes the whole load.
         let (mut low, mut high) = (0, total);
         while low < high {
             let share = low + (high - low) / 2;
-            let given: u64 = sizes.keys().map(|rack| in_rack(rack, share)).sum();
-            if given < total { low = share + 1 } else { high = share }
+            let assigned: u64 = sizes.keys().map(|rack| in_rack(rack, share)).sum();
+            if assigned < total { low = share + 1 } else { high = share }
         }
         let bounds = self.brokers.iter().map(|broker| {
             let share = in_rack(&broker.rack, low) / sizes[&broker.rack] as u64;
@@ -306,9 +313,9 @@ impl Draft {
         bounds.collect()
     }
 
-    /// Moves replicas from brokers with more than their share to brokers with less. Ends because every move makes the two
-    /// more equal.
-    fn level(&mut self, measure: Measure) {
+    /// Moves replicas from brokers above their share to brokers below it. Terminates because every move narrows the gap
+    /// between the two.
+    fn balance(&mut self, measure: Measure) {
         let bounds = self.bounds(measure);
         let byte_bounds = self.bounds(Measure::Bytes);
         let mut order: Vec<usize> = (0..self.brokers.len()).collect();
@@ -318,9 +325,10 @@ impl Draft {
             let pairs = order.iter().rev().flat_map(|from| order.iter().map(move |to| (*from, *to)));
             let found = pairs.into_iter().find_map(|(from, to)| {
                 let excess = self.brokers[from].load(measure).saturating_sub(bounds[from].1);
-                let lack = bounds[to].0.saturating_sub(self.brokers[to].load(measure));
-                // What serves both is moved once.
-                let wanted = if excess > 0 && lack > 0 { excess.min(lack) } else { excess.max(lack) };
+                let deficit = bounds[to].0.saturating_sub(self.brokers[to].load(measure));
+                // Prefer a move that corrects both brokers at once.
+                let wanted =
+                    if excess > 0 && deficit > 0 { excess.min(deficit) } else { excess.max(deficit) };
                 let difference = u64::try_from((surplus(from) - surplus(to)) / 2).ok()?;
                 let keeps_bytes = |bytes: u64| {
                     let is_kept = self.brokers[to].bytes + bytes <= byte_bounds[to].1
@@ -329,7 +337,7 @@ impl Draft {
                 };
                 let partition = match measure {
                     _ if wanted == 0 => None,
-                    Measure::Bytes => self.fitting(from, to, wanted, difference),
+                    Measure::Bytes => self.best_fit(from, to, wanted, difference),
                     Measure::Replicas if difference < 2 => None,
                     Measure::Replicas => self.smallest(from, to, keeps_bytes),
                 }?;
@@ -340,9 +348,9 @@ impl Draft {
         }
     }
 
-    /// A replica whose move from one broker to another brings no more than `wanted` bytes to the other side, or as little
-    /// more as can be, but less than their `difference`. One of middle size leaves the numbers of replicas in proportion.
-    fn fitting(&self, from: usize, to: usize, wanted: u64, difference: u64) -> Option<usize> {
+    /// Finds a replica to move that is at most `wanted` bytes, or else exceeds that as little as possible, and is smaller
+    /// than the `difference` between the brokers. An average size is preferred, which keeps replica counts proportional.
+    fn best_fit(&self, from: usize, to: usize, wanted: u64, difference: u64) -> Option<usize> {
         let Broker { bytes, replicas, .. } = &self.brokers[from];
         let middle = wanted.min(bytes / replicas.len().max(1) as u64).min(difference.checked_sub(1)?);
         let mut smaller = replicas.range((1, 0)..(middle + 1, 0)).rev().peekable();
@@ -359,8 +367,8 @@ impl Draft {
     }
 
     /// The smallest replica that can move from one broker to another.
-    fn smallest(&self, from: usize, to: usize, may: impl Fn(u64) -> bool) -> Option<usize> {
-        let mut smallest = self.brokers[from].replicas.iter().take_while(|(bytes, _)| may(*bytes));
+    fn smallest(&self, from: usize, to: usize, is_allowed: impl Fn(u64) -> bool) -> Option<usize> {
+        let mut smallest = self.brokers[from].replicas.iter().take_while(|(bytes, _)| is_allowed(*bytes));
         smallest.find(|(_, partition)| self.may_move(*partition, from, to)).map(|(_, partition)| *partition)
     }
 
@@ -372,24 +380,26 @@ impl Draft {
                 || self.count_in_rack(partition, to_rack) < self.count_in_rack(partition, from))
     }
 
-    /// Makes another replica the first where its broker is that of clearly fewer first ones.
-    fn level_leaders(&mut self) {
-        let mut leads = vec![0usize; self.brokers.len()];
-        let firsts = self.partitions.iter().filter_map(|partition| partition.replicas.first());
-        firsts.for_each(|broker| leads[*broker] += 1);
-        let slack = leads.iter().sum::<usize>() / leads.len().max(1) * TOLERANCE_PERCENT as usize / 100;
+    /// Changes a partition's preferred leader if another replica's broker leads clearly fewer partitions.
+    fn balance_leaders(&mut self) {
+        let mut leader_counts = vec![0usize; self.brokers.len()];
+        let leaders = self.partitions.iter().filter_map(|partition| partition.replicas.first());
+        leaders.for_each(|broker| leader_counts[*broker] += 1);
+        let slack = leader_counts.iter().sum::<usize>() / leader_counts.len().max(1)
+            * TOLERANCE_PERCENT as usize
+            / 100;
         let mut is_done = false;
         while !is_done {
             is_done = true;
             for Partition { replicas, .. } in &mut self.partitions {
-                let least = (0..replicas.len()).min_by_key(|place| leads[replicas[*place]]);
-                let Some(least) =
-                    least.filter(|least| leads[replicas[0]] >= leads[replicas[*least]] + 2 + slack)
-                else {
+                let least = (0..replicas.len()).min_by_key(|position| leader_counts[replicas[*position]]);
+                let Some(least) = least.filter(|least| {
+                    leader_counts[replicas[0]] >= leader_counts[replicas[*least]] + 2 + slack
+                }) else {
                     continue;
                 };
-                leads[replicas[0]] -= 1;
-                leads[replicas[least]] += 1;
+                leader_counts[replicas[0]] -= 1;
+                leader_counts[replicas[least]] += 1;
                 replicas.swap(0, least);
                 is_done = false;
             }
@@ -397,8 +407,8 @@ impl Draft {
     }
 }
 
-/// The least and the most replicas of a partition with `count` of them in a rack of this size, when they are spread as far
-/// as there are racks.
+/// The minimum and maximum number of a partition's `count` replicas in a rack of `size` brokers, when they are spread
+/// over as many racks as possible.
 fn replicas_in_rack(count: usize, size: usize, sizes: &BTreeMap<usize, usize>) -> (usize, usize) {
     let held = |level: usize| sizes.values().map(|size| level.min(*size)).sum::<usize>();
     let level = (0..count).take_while(|level| held(level + 1) <= count).count();

@@ -1,4 +1,4 @@
-//! The life of a long-lived certificate authority (CA): the listener CA or the clients CA.
+//! The lifecycle of a long-lived certificate authority (CA): the listener CA or the clients CA.
 //!
 //! A CA is replaced in three steps, so that a peer which updates its trust store once is never refused:
 //!

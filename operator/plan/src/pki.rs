@@ -190,7 +190,7 @@ pub fn random_password() -> Result<String, PkiError> {
     Ok(password)
 }
 
-/// The facts of a certificate.
+/// The parsed fields of a certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CertificateInfo {
     /// The subject's common name; empty if it has none.

@@ -1,46 +1,46 @@
-//! How fast partitions are copied while they move.
+//! The replication throttle for partition reassignments.
 //!
-//! Kafka's throttle (KIP-73) counts all that a new replica gets, also what clients write meanwhile: under a fixed rate a busy
-//! partition never arrives. So the rate is what clients write to the partitions that move, and on top of that a share of the
-//! limit that the resource names. The share halves while replicas of other partitions are not in sync, and grows back step
-//! by step once they are.
+//! Kafka's throttle (KIP-73) counts everything that a new replica fetches, including what clients produce meanwhile, so
+//! under a fixed rate a busy partition never catches up. The rate here is therefore the produce rate of the reassigned
+//! partitions plus a share of the limit in the resource's spec. The share halves while replicas of other partitions are
+//! out of sync, and grows back step by step once they are in sync.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use model::{Instant, NodeId, TopicPartition};
 
-/// How long a rate holds before its effect is looked at.
+/// How long a rate stays in effect before it is adjusted.
 const INTERVAL: Duration = Duration::from_secs(10);
-/// Into how many steps the limit is divided. One is always left, so that every move ends.
+/// The number of steps into which the limit is divided. At least one is always used, so that every reassignment finishes.
 const STEPS: u64 = 8;
 
-/// What is to be copied of a partition.
+/// The copying that one partition's reassignment requires.
 #[derive(Clone, Debug)]
 pub struct Transfer {
-    /// Its leader.
+    /// The partition's leader.
     pub from: NodeId,
-    /// The replicas that do not have it yet.
+    /// The replicas that have yet to catch up.
     pub to: Vec<NodeId>,
     /// The size of the leader's log.
     pub bytes: u64,
-    /// What these lack together, once it is under way.
+    /// The total lag of those replicas; `None` until the reassignment has started.
     pub left_bytes: Option<u64>,
 }
 
-/// The transfers of a cluster, under way or to come.
+/// A cluster's running and pending transfers.
 pub type Transfers = BTreeMap<TopicPartition, Transfer>;
 
-/// What is known of a cluster's load. It may be forgotten at any time.
+/// The measured load of a cluster. This state can safely be lost at any time.
 #[derive(Debug)]
 pub struct Throttle {
     /// How many of [`STEPS`] may be used.
     steps: u64,
-    /// What the busiest broker sends or receives of the clients' writes.
+    /// The produce traffic that the busiest broker sends to new replicas or receives as one.
     written_bytes_per_second: u64,
-    /// The partitions that are under way, or have been.
+    /// The partitions whose reassignment is running or has run.
     throttled: BTreeSet<TopicPartition>,
-    /// The sizes of logs when they were last looked at.
+    /// The time of the last measurement, and the log sizes then.
     measured: Option<(Instant, BTreeMap<TopicPartition, u64>)>,
 }
 
@@ -51,41 +51,41 @@ impl Default for Throttle {
 }
 
 impl Throttle {
-    /// Takes note of the load; `is_strained` says that replicas lag behind which the rate does not hold for.
-    pub fn adapt(&mut self, now: Instant, transfers: &Transfers, is_strained: bool) {
-        let under_way = transfers.iter().filter(|(_, transfer)| transfer.left_bytes.is_some());
-        self.throttled.extend(under_way.clone().map(|(at, _)| at.clone()));
+    /// Measures the load and adjusts the rate. `others_lag` means that unthrottled replicas are out of sync.
+    pub fn adapt(&mut self, now: Instant, transfers: &Transfers, others_lag: bool) {
+        let running = transfers.iter().filter(|(_, transfer)| transfer.left_bytes.is_some());
+        self.throttled.extend(running.clone().map(|(at, _)| at.clone()));
         if let Some((then, sizes)) = &self.measured {
-            let passed = now.saturating_since(*then);
-            if passed < INTERVAL {
+            let elapsed = now.saturating_since(*then);
+            if elapsed < INTERVAL {
                 return;
             }
-            let grown = under_way
+            let grown = running
                 .filter_map(|(at, transfer)| Some((transfer, transfer.bytes.checked_sub(*sizes.get(at)?)?)));
-            self.written_bytes_per_second = of_busiest(grown) / passed.as_secs();
-            self.steps = if is_strained { self.steps / 2 } else { self.steps + 1 }.clamp(1, STEPS);
+            self.written_bytes_per_second = busiest_broker_bytes(grown) / elapsed.as_secs();
+            self.steps = if others_lag { self.steps / 2 } else { self.steps + 1 }.clamp(1, STEPS);
         }
         self.measured =
             Some((now, transfers.iter().map(|(at, transfer)| (at.clone(), transfer.bytes)).collect()));
     }
 
-    /// Whether the rate holds for any replica of a partition that lags: it does until the last of all moves has ended.
+    /// Whether the throttle applies to a partition's lagging replicas. It does until the last reassignment has finished.
     pub fn holds_for(&self, at: &TopicPartition) -> bool {
         self.throttled.contains(at)
     }
 
-    /// The rate of every broker, where the resource allows `limit` bytes a second.
+    /// The throttle rate for every broker, given the spec's `limit` in bytes per second.
     pub fn bytes_per_second(&self, limit: u64) -> u64 {
         self.share(limit).saturating_add(self.written_bytes_per_second)
     }
 
-    /// How long the busiest broker needs at that rate.
+    /// The time that the busiest broker needs to finish at that rate.
     pub fn seconds_left(&self, limit: u64, transfers: &Transfers) -> u64 {
         let left = transfers.values().map(|transfer| {
-            let of_each = |left: u64| left / transfer.to.len().max(1) as u64;
-            (transfer, transfer.left_bytes.map_or(transfer.bytes, of_each))
+            let per_replica = |left: u64| left / transfer.to.len().max(1) as u64;
+            (transfer, transfer.left_bytes.map_or(transfer.bytes, per_replica))
         });
-        of_busiest(left).div_ceil(self.share(limit))
+        busiest_broker_bytes(left).div_ceil(self.share(limit))
     }
 
     fn share(&self, limit: u64) -> u64 {
@@ -93,8 +93,8 @@ impl Throttle {
     }
 }
 
-/// The most that one broker sends, or receives, where each new replica of a transfer gets so many bytes.
-fn of_busiest<'a>(transfers: impl Iterator<Item = (&'a Transfer, u64)>) -> u64 {
+/// The most bytes that any broker sends or receives, given the bytes for each new replica of each transfer.
+fn busiest_broker_bytes<'a>(transfers: impl Iterator<Item = (&'a Transfer, u64)>) -> u64 {
     let (mut sent, mut received) = (BTreeMap::<NodeId, u64>::new(), BTreeMap::new());
     for (transfer, bytes) in transfers {
         for to in &transfer.to {
@@ -125,12 +125,12 @@ mod tests {
     }
 
     #[test]
-    fn the_rate_falls_fast_under_strain_and_comes_back_slowly() {
+    fn the_rate_drops_fast_while_others_lag_and_recovers_slowly() {
         let mut throttle = Throttle::default();
         let rates =
             [(0, true), (5, true), (10, true), (20, true), (30, true), (40, true), (50, false), (60, false)];
-        let rates = rates.map(|(second, is_strained)| {
-            throttle.adapt(at(second), &one(&[1], 9_000, Some(9_000)), is_strained);
+        let rates = rates.map(|(second, others_lag)| {
+            throttle.adapt(at(second), &one(&[1], 9_000, Some(9_000)), others_lag);
             throttle.bytes_per_second(LIMIT)
         });
         assert_eq!(rates, [800, 800, 400, 200, 100, 100, 200, 300]);
@@ -143,13 +143,14 @@ mod tests {
     }
 
     proptest! {
-        /// However much clients write and whenever others lag, a copy catches up, and never faster than the limit.
+        /// Whatever the produce rate and whenever other replicas lag, a new replica catches up, never faster than the
+        /// limit.
         #[test]
-        fn every_move_ends(written in 0..10 * LIMIT, mut bytes in 1..100 * LIMIT, strains: u64) {
+        fn every_reassignment_finishes(written in 0..10 * LIMIT, mut bytes in 1..100 * LIMIT, lag_pattern: u64) {
             let (mut throttle, mut copied, mut second) = (Throttle::default(), 0, 0);
             while copied < bytes {
-                let is_strained = strains >> (second / 10 % 64) & 1 == 1;
-                throttle.adapt(at(second), &one(&[1], bytes, Some(bytes - copied)), is_strained);
+                let others_lag = lag_pattern >> (second / 10 % 64) & 1 == 1;
+                throttle.adapt(at(second), &one(&[1], bytes, Some(bytes - copied)), others_lag);
                 let rate = throttle.bytes_per_second(LIMIT);
                 prop_assert!(rate <= LIMIT + written && second < 2_000);
                 (bytes, copied, second) = (bytes + written, copied + rate, second + 1);

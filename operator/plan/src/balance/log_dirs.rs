@@ -1,5 +1,5 @@
-//! In which of a broker's log directories its replicas shall be. They are shared out as partitions of one replica are among
-//! brokers, with the same promises; what a broker gets goes to the right one at once, and is not copied twice.
+//! Assigns a broker's replicas to its log directories. They are balanced like single-replica partitions over brokers,
+//! with the same guarantees. A new replica goes straight to its final directory, so it is not copied twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,38 +7,38 @@ use model::{NodeId, TopicPartition};
 
 use super::{Moves, Placed, balance, resize};
 
-/// The brokers that have several log directories: the path of each, with the replicas that are in it or on their way there.
+/// For each broker with several log directories: the path of each, with the replicas that are in it or moving to it.
 pub type LogDirs = BTreeMap<NodeId, BTreeMap<String, BTreeSet<TopicPartition>>>;
 
-/// Of each broker, replicas with the paths of the log directories that they shall be in.
+/// For each broker, the target log directory of each replica.
 pub type Destinations = BTreeMap<NodeId, BTreeMap<TopicPartition, String>>;
 
 impl Moves {
-    /// Adds directories for what brokers have of `partitions` after these moves. Unless it `levels`, replicas that they have
-    /// already stay where they are.
+    /// Chooses a log directory for each replica of `partitions` as assigned after these reassignments. Existing replicas
+    /// move between directories only if `rebalance` is set.
     pub fn choose_log_dirs(
         &mut self,
         partitions: &BTreeMap<TopicPartition, Placed>,
         log_dirs: &LogDirs,
-        levels: bool,
+        rebalance: bool,
     ) {
-        let mut held: BTreeMap<NodeId, BTreeMap<TopicPartition, Placed>> = BTreeMap::new();
+        let mut hosted: BTreeMap<NodeId, BTreeMap<TopicPartition, Placed>> = BTreeMap::new();
         for (at, placed) in partitions {
             for broker in self.targets.get(at).unwrap_or(&placed.replicas) {
                 let Some(dirs) = log_dirs.get(broker) else { continue };
-                let home = (0..).zip(dirs.values()).find(|(_, replicas)| replicas.contains(at));
-                let replicas = home.map(|(dir, _)| NodeId(dir)).into_iter().collect();
+                let current_dir = (0..).zip(dirs.values()).find(|(_, replicas)| replicas.contains(at));
+                let replicas = current_dir.map(|(dir, _)| NodeId(dir)).into_iter().collect();
                 let replica = Placed { replicas, replication_factor: 1, bytes: placed.bytes };
-                held.entry(*broker).or_default().insert(at.clone(), replica);
+                hosted.entry(*broker).or_default().insert(at.clone(), replica);
             }
         }
-        for (broker, replicas) in held {
+        for (broker, replicas) in hosted {
             let paths: BTreeMap<NodeId, &String> = (0..).map(NodeId).zip(log_dirs[&broker].keys()).collect();
-            let place = if levels { balance } else { resize };
+            let place = if rebalance { balance } else { resize };
             let moves = place(&replicas, &paths.keys().map(|dir| (*dir, None)).collect());
             for (at, dirs) in moves.unwrap_or_default().targets {
-                let Placed { replicas: home, bytes, .. } = &replicas[&at];
-                let destinations = if home.is_empty() {
+                let Placed { replicas: current_dir, bytes, .. } = &replicas[&at];
+                let destinations = if current_dir.is_empty() {
                     &mut self.arrivals
                 } else {
                     self.bytes += bytes;
@@ -49,7 +49,7 @@ impl Moves {
         }
     }
 
-    /// The partitions of which something moves, between brokers or within one.
+    /// The partitions that have a replica moving between brokers or between log directories.
     pub fn partitions(&self) -> BTreeSet<&TopicPartition> {
         self.targets.keys().chain(self.relocations.values().flat_map(BTreeMap::keys)).collect()
     }

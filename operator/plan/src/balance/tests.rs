@@ -1,4 +1,4 @@
-//! Clusters before and after they were balanced.
+//! Tests of the balancer's guarantees.
 
 mod bound;
 
@@ -17,7 +17,7 @@ fn brokers(ids: std::ops::Range<i32>, racks: i32) -> Brokers {
     ids.map(|id| (NodeId(id), Some(format!("rack-{}", id % racks)))).collect()
 }
 
-/// Partitions of these sizes over the brokers in turn, with another distance between replicas in each round, as Kafka does.
+/// Assigns partitions of these sizes round-robin, changing the distance between replicas in each round, as Kafka does.
 fn place(sizes: &[u64], brokers: &Brokers, replication_factor: usize) -> Partitions {
     let ids: Vec<NodeId> = brokers.keys().copied().collect();
     let placed = sizes.iter().enumerate().map(|(index, bytes)| {
@@ -31,7 +31,7 @@ fn place(sizes: &[u64], brokers: &Brokers, replication_factor: usize) -> Partiti
     placed.collect()
 }
 
-fn carry_out(partitions: &mut Partitions, moves: &Moves) {
+fn execute(partitions: &mut Partitions, moves: &Moves) {
     for (at, replicas) in &moves.targets {
         partitions.get_mut(at).unwrap().replicas.clone_from(replicas);
     }
@@ -46,26 +46,26 @@ fn loads(partitions: &Partitions) -> BTreeMap<NodeId, u64> {
 }
 
 #[test]
-fn a_new_broker_gets_its_share_and_one_that_goes_keeps_nothing() {
+fn a_new_broker_gets_its_share_and_a_removed_broker_is_drained() {
     let before = brokers(0..3, 3);
     let mut partitions = place(&[10; 90], &before, 3);
     let moves = balance(&partitions, &before).unwrap();
     assert_eq!(moves, Moves::default());
 
     let moves = balance(&partitions, &brokers(0..4, 4)).unwrap();
-    carry_out(&mut partitions, &moves);
-    // A quarter of 2,700 bytes, but for the tolerance.
+    execute(&mut partitions, &moves);
+    // A quarter of 2,700 bytes, within the tolerance.
     let loads_now = loads(&partitions);
     assert!(loads_now.values().all(|load| (607..=743).contains(load)), "{loads_now:?}");
     assert_eq!(moves.bytes, loads_now[&NodeId(3)]);
 
     let moves = balance(&partitions, &brokers(1..4, 3)).unwrap();
-    carry_out(&mut partitions, &moves);
+    execute(&mut partitions, &moves);
     assert_eq!(loads(&partitions).len(), 3);
     assert_eq!(balance(&partitions, &brokers(1..4, 3)).unwrap(), Moves::default());
 
-    let refused = balance(&partitions, &brokers(1..3, 3)).unwrap_err();
-    assert_eq!((refused.replication_factor, refused.brokers), (3, 2));
+    let error = balance(&partitions, &brokers(1..3, 3)).unwrap_err();
+    assert_eq!((error.replication_factor, error.brokers), (3, 2));
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn a_replication_factor_grows_into_other_racks_and_shrinks_without_a_copy() {
     partitions.values_mut().for_each(|placed| placed.replication_factor = 3);
     let moves = balance(&partitions, &all).unwrap();
     assert_eq!(moves.bytes, 60 * 2 * 10);
-    carry_out(&mut partitions, &moves);
+    execute(&mut partitions, &moves);
     for placed in partitions.values() {
         let racks: BTreeSet<i32> = placed.replicas.iter().map(|id| id.0 % 3).collect();
         assert_eq!(racks.len(), 3);
@@ -96,7 +96,7 @@ fn partitions_with_enough_replicas_stay_when_others_get_more() {
     let [(at, replicas)] = &moves.targets.iter().collect::<Vec<_>>()[..] else { panic!("{moves:?}") };
     assert_eq!((*at, replicas[..2].to_vec(), moves.bytes), (&last, partitions[&last].replicas.clone(), 10));
     assert!(replicas[2] >= NodeId(3), "{moves:?}");
-    // More than there are brokers, which counts only where something changes.
+    // Too few brokers is an error only for partitions whose replication factor changes.
     partitions.get_mut(&last).unwrap().replication_factor = 6;
     assert_eq!(resize(&partitions, &all).unwrap_err().at, last);
     partitions.get_mut(&last).unwrap().replication_factor = 2;
@@ -106,17 +106,17 @@ fn partitions_with_enough_replicas_stay_when_others_get_more() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 60, max_shrink_iters: 0, ..ProptestConfig::default() })]
 
-    /// A few partitions, some of them empty, on clusters that lose and get brokers.
+    /// A few partitions, some of them empty, on clusters that scale up and down.
     #[test]
-    fn small_clusters_come_to_rest(
+    fn small_clusters_converge(
         sizes in vec(0..4u64, 1..12),
         (racks, replication_factor) in (1..=3i32, 1..=3usize),
-        (going, coming) in (0..2i32, 0..3i32),
+        (removed, added) in (0..2i32, 0..3i32),
     ) {
         let mut partitions = place(&sizes, &brokers(0..4, racks), replication_factor);
-        let brokers = brokers(going..4 + coming, racks);
+        let brokers = brokers(removed..4 + added, racks);
         let moves = balance(&partitions, &brokers).unwrap();
-        carry_out(&mut partitions, &moves);
+        execute(&mut partitions, &moves);
         for placed in partitions.values() {
             let distinct: BTreeSet<&NodeId> = placed.replicas.iter().collect();
             prop_assert!(distinct.len() == replication_factor && distinct.iter().all(|id| brokers.contains_key(id)));
@@ -126,28 +126,28 @@ proptest! {
 }
 
 proptest! {
-    // The balancer is greedy: 5 % is what was seen of it, not what is proven of every cluster.
+    // The balancer is greedy: the 5 % bound is observed, not proven for every cluster.
     #![proptest_config(ProptestConfig {
         cases: 300, max_shrink_iters: 0, rng_seed: RngSeed::Fixed(0), ..ProptestConfig::default()
     })]
 
-    /// Random clusters that lose and get brokers.
+    /// Random clusters that scale up and down.
     #[test]
-    fn everything_has_its_place_and_little_is_copied(
+    fn plans_are_balanced_and_copy_close_to_the_minimum(
         sizes in vec(1..1_000u64, 600..1_500),
         (racks, replication_factor) in (1..=4i32, 1..=3usize),
-        (count, going, coming) in (5..12i32, 0..3i32, 0..4i32),
+        (count, removed, added) in (5..12i32, 0..3i32, 0..4i32),
     ) {
         let before = brokers(0..count, racks);
         let mut partitions = place(&sizes, &before, replication_factor);
         let first = balance(&partitions, &before).unwrap();
-        carry_out(&mut partitions, &first);
-        let brokers = brokers(going..count + coming, racks);
+        execute(&mut partitions, &first);
+        let brokers = brokers(removed..count + added, racks);
         let ids: Vec<NodeId> = brokers.keys().copied().collect();
         let shares = Draft::new(partitions.values(), &ids, &brokers).bounds(Measure::Bytes);
         let needed = bound::bytes_min(&partitions, &brokers, &shares);
         let moves = balance(&partitions, &brokers).unwrap();
-        carry_out(&mut partitions, &moves);
+        execute(&mut partitions, &moves);
         for placed in partitions.values() {
             let distinct: BTreeSet<&NodeId> = placed.replicas.iter().collect();
             prop_assert_eq!(distinct.len(), replication_factor);
@@ -172,15 +172,15 @@ proptest! {
         cases: 100, max_shrink_iters: 0, rng_seed: RngSeed::Fixed(0), ..ProptestConfig::default()
     })]
 
-    /// Brokers whose log directories are filled unevenly, of which one may go and one may come.
+    /// Unevenly filled log directories, with up to one broker removed and one added.
     #[test]
     fn log_directories_get_their_shares_and_nothing_is_copied_twice(
         sizes in vec((1..1_000u64, 0..16usize), 600..1_000),
-        (dir_count, going, coming, levels) in (2..=4usize, 0..2i32, 0..2i32, any::<bool>()),
+        (dir_count, removed, added, rebalance) in (2..=4usize, 0..2i32, 0..2i32, any::<bool>()),
     ) {
         let (bytes, draws): (Vec<u64>, Vec<usize>) = sizes.into_iter().unzip();
         let mut partitions = place(&bytes, &brokers(0..4, 1), 2);
-        let brokers = brokers(going..4 + coming, 1);
+        let brokers = brokers(removed..4 + added, 1);
         let empty = || (0..dir_count).map(|dir| (format!("/{dir}"), BTreeSet::new())).collect();
         let mut log_dirs: LogDirs = brokers.keys().map(|id| (*id, empty())).collect();
         for ((at, placed), draw) in partitions.iter().zip(draws) {
@@ -190,8 +190,8 @@ proptest! {
         }
         let mut moves = balance(&partitions, &brokers).unwrap();
         let between_brokers = moves.bytes;
-        moves.choose_log_dirs(&partitions, &log_dirs, levels);
-        carry_out(&mut partitions, &moves);
+        moves.choose_log_dirs(&partitions, &log_dirs, rebalance);
+        execute(&mut partitions, &moves);
 
         let mut needed = 0;
         for (id, dirs) in &mut log_dirs {
@@ -201,20 +201,20 @@ proptest! {
             let (least, most) = (share - share / 10, share + share / 10);
             let arriving = loads(&partitions)[id] - dirs.values().map(size).sum::<u64>();
             let excess: u64 = dirs.values().map(|held| size(held).saturating_sub(most)).sum();
-            let lack: u64 = dirs.values().map(|held| least.saturating_sub(size(held))).sum();
-            needed += excess.max(lack.saturating_sub(arriving));
+            let deficit: u64 = dirs.values().map(|held| least.saturating_sub(size(held))).sum();
+            needed += excess.max(deficit.saturating_sub(arriving));
             for (at, path) in [&moves.arrivals, &moves.relocations].iter().filter_map(|of| of.get(id)).flatten() {
                 dirs.values_mut().for_each(|held| held.retain(|other| other != at));
                 dirs.get_mut(path).unwrap().insert(at.clone());
             }
             prop_assert_eq!(dirs.values().map(size).sum::<u64>(), loads(&partitions)[id]);
-            prop_assert!(!levels || dirs.values().all(|held| (least..=most).contains(&size(held))));
+            prop_assert!(!rebalance || dirs.values().all(|held| (least..=most).contains(&size(held))));
         }
         let within = moves.bytes - between_brokers;
-        let needed = if levels { needed } else { 0 };
+        let needed = if rebalance { needed } else { 0 };
         prop_assert!((needed..=needed + needed / 20).contains(&within), "{} for {}", within, needed);
         let mut again = Moves::default();
-        again.choose_log_dirs(&partitions, &log_dirs, levels);
+        again.choose_log_dirs(&partitions, &log_dirs, rebalance);
         prop_assert_eq!(again, Moves::default());
     }
 }

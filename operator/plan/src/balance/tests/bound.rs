@@ -1,5 +1,5 @@
-//! What must be copied at least. If replicas could be cut into bytes, the best plan would be a flow of minimum cost: from the
-//! partitions through the racks to the brokers, where a byte costs one on a broker that does not have it.
+//! A lower bound on the bytes to copy. If replicas were divisible, the best plan would be a minimum-cost flow from
+//! partitions through racks to brokers, where a byte costs one on a broker that does not have it yet.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -9,12 +9,12 @@ use super::{Brokers, Partitions};
 
 const SOURCE: usize = 0;
 const SINK: usize = 1;
-/// What is gained by a byte that a broker must have: more than any way to it costs.
+/// The reward for a byte that counts towards a broker's minimum. It exceeds the cost of any path.
 const GAIN: i64 = 1_000;
 
-/// The fewest bytes that give each broker between the least and the most of `shares`, with partitions spread over racks.
+/// The fewest bytes to copy so that each broker is within its `shares` and partitions are spread over racks.
 pub(super) fn bytes_min(partitions: &Partitions, brokers: &Brokers, shares: &[(u64, u64)]) -> u64 {
-    // Partitions on the same brokers are one.
+    // Partitions with the same replica set are merged.
     let mut sizes: BTreeMap<BTreeSet<NodeId>, u64> = BTreeMap::new();
     for placed in partitions.values() {
         *sizes.entry(placed.replicas.iter().copied().collect()).or_default() += placed.bytes;
@@ -27,9 +27,10 @@ pub(super) fn bytes_min(partitions: &Partitions, brokers: &Brokers, shares: &[(u
         network.connect(broker, SINK, most - least, 0);
     }
     for (replicas, bytes) in sizes {
-        let partition = network.follow(SOURCE, bytes * replicas.len() as u64);
+        let partition = network.add_successor(SOURCE, bytes * replicas.len() as u64);
         for rack in &racks {
-            let in_rack = network.follow(partition, bytes * replicas.len().div_ceil(racks.len()) as u64);
+            let in_rack =
+                network.add_successor(partition, bytes * replicas.len().div_ceil(racks.len()) as u64);
             for (broker, (id, _)) in (2..).zip(brokers).filter(|(_, (_, own))| own == rack) {
                 let is_copy = !replicas.contains(id);
                 copies.extend(is_copy.then_some(network.arcs.len()));
@@ -38,12 +39,15 @@ pub(super) fn bytes_min(partitions: &Partitions, brokers: &Brokers, shares: &[(u
         }
     }
     while network.augment() {}
-    assert!(network.from[SOURCE].iter().all(|arc| network.arcs[*arc].room == 0), "the shares are too small");
-    copies.into_iter().map(|arc| network.arcs[arc ^ 1].room).sum()
+    assert!(
+        network.from[SOURCE].iter().all(|arc| network.arcs[*arc].capacity == 0),
+        "the shares are too small"
+    );
+    copies.into_iter().map(|arc| network.arcs[arc ^ 1].capacity).sum()
 }
 
 struct Network {
-    /// Each is followed by the one that takes its flow back.
+    /// Each arc is followed by its residual arc.
     arcs: Vec<Arc>,
     /// The arcs that begin at each vertex.
     from: Vec<Vec<usize>>,
@@ -51,44 +55,44 @@ struct Network {
 
 struct Arc {
     to: usize,
-    room: u64,
+    capacity: u64,
     cost: i64,
 }
 
 impl Network {
-    fn connect(&mut self, from: usize, to: usize, room: u64, cost: i64) {
-        for (from, to, room, cost) in [(from, to, room, cost), (to, from, 0, -cost)] {
+    fn connect(&mut self, from: usize, to: usize, capacity: u64, cost: i64) {
+        for (from, to, capacity, cost) in [(from, to, capacity, cost), (to, from, 0, -cost)] {
             self.from[from].push(self.arcs.len());
-            self.arcs.push(Arc { to, room, cost });
+            self.arcs.push(Arc { to, capacity, cost });
         }
     }
 
-    /// A new vertex that so much can get to for nothing.
-    fn follow(&mut self, from: usize, room: u64) -> usize {
+    /// Adds a vertex that is reachable from `from` with this capacity at no cost.
+    fn add_successor(&mut self, from: usize, capacity: u64) -> usize {
         self.from.push(Vec::new());
-        self.connect(from, self.from.len() - 1, room, 0);
+        self.connect(from, self.from.len() - 1, capacity, 0);
         self.from.len() - 1
     }
 
-    /// Fills the cheapest way that has room, if there is one.
+    /// Saturates the cheapest augmenting path. Returns whether there was one.
     fn augment(&mut self) -> bool {
         let (mut costs, mut by) = (vec![i64::MAX; self.from.len()], vec![None; self.from.len()]);
         costs[SOURCE] = 0;
         let mut open = VecDeque::from([SOURCE]);
         while let Some(vertex) = open.pop_front() {
             for arc in &self.from[vertex] {
-                let Arc { to, room, cost } = self.arcs[*arc];
-                if room > 0 && costs[vertex] + cost < costs[to] {
+                let Arc { to, capacity, cost } = self.arcs[*arc];
+                if capacity > 0 && costs[vertex] + cost < costs[to] {
                     (costs[to], by[to]) = (costs[vertex] + cost, Some(*arc));
                     open.push_back(to);
                 }
             }
         }
-        let way: Vec<usize> = std::iter::successors(by[SINK], |arc| by[self.arcs[arc ^ 1].to]).collect();
-        let Some(flow) = way.iter().map(|arc| self.arcs[*arc].room).min() else { return false };
-        for arc in way {
-            self.arcs[arc].room -= flow;
-            self.arcs[arc ^ 1].room += flow;
+        let path: Vec<usize> = std::iter::successors(by[SINK], |arc| by[self.arcs[arc ^ 1].to]).collect();
+        let Some(flow) = path.iter().map(|arc| self.arcs[*arc].capacity).min() else { return false };
+        for arc in path {
+            self.arcs[arc].capacity -= flow;
+            self.arcs[arc ^ 1].capacity += flow;
         }
         true
     }
