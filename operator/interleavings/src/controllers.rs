@@ -6,7 +6,7 @@ use env::Env;
 use serde_json::{Value, json};
 
 use crate::call::{ACCOUNT, BUDGET, CLAIM, Kind, POD, SET, Verb};
-use crate::lab::Lab;
+use crate::harness::Lab;
 use crate::object::{fields, is_going, is_ready, list, name, number, ordinal, ordinals, selects, text, uid};
 use crate::pod;
 

@@ -4,8 +4,8 @@
 mod api_server;
 mod call;
 mod controllers;
-mod judge;
-mod lab;
+mod invariants;
+mod harness;
 mod object;
 mod operator;
 mod pod;
@@ -13,7 +13,7 @@ mod replay;
 mod run;
 #[cfg(test)]
 mod tests;
-mod wish;
+mod desired;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
@@ -24,7 +24,7 @@ use clap::Parser;
 use parking_lot::Mutex;
 use serde_json::json;
 
-use crate::lab::{Counts, Lab};
+use crate::harness::{Counts, Lab};
 use crate::operator::INTERLEAVINGS;
 
 /// Without optimisation the futures of operator and nodes are large.

@@ -19,10 +19,10 @@ use tokio::sync::{Notify, oneshot};
 
 use crate::api_server::{Answer, CONFLICT, GONE, NAMESPACE, NOT_FOUND};
 use crate::call::{Call, LEASE, Verb};
-use crate::judge;
-use crate::lab::Lab;
+use crate::invariants;
+use crate::harness::Lab;
 use crate::object::{has_label, ordinal};
-use crate::wish::RACK_LABEL;
+use crate::desired::RACK_LABEL;
 
 type Response = hyper::Response<StreamBody<BoxStream<'static, Result<Frame<Bytes>, Infallible>>>>;
 
@@ -167,7 +167,7 @@ impl Line {
         let answer = self.lab.answer(&call);
         match &answer {
             Ok(after) if call.is_write() && call.kind != LEASE => {
-                judge::write(&self.lab, &call, before.as_deref(), after);
+                invariants::write(&self.lab, &call, before.as_deref(), after);
                 if before.as_ref() != Some(after) {
                     self.spend(&self.writes_left);
                 }

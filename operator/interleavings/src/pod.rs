@@ -16,7 +16,7 @@ use sim::SimEnv;
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
 
 use crate::call::{POD, Verb};
-use crate::lab::{self, Lab};
+use crate::harness::{self, Lab};
 use crate::object::{is_going, name, number, text};
 
 /// An image that cannot be pulled.
@@ -133,7 +133,7 @@ impl Pod {
     /// The broker's process.
     async fn serve(self: Arc<Self>, env: SimEnv) {
         let id = self.config.node_id;
-        let client = lab::client(&env, vec![format!("127.0.0.1:{}", self.placement.replication_port)]);
+        let client = harness::client(&env, vec![format!("127.0.0.1:{}", self.placement.replication_port)]);
         let works = async {
             let node = Node::start(env.clone(), self.config.clone()).await;
             let node = match node {

@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 
 use crate::api_server::{Answer, ApiServer, GONE, NAMESPACE};
 use crate::call::{CLAIM, CLUSTER, Call, KINDS, Kind, LEASE, POD, SECRET, SET, TOPIC, Verb};
-use crate::lab::Lab;
+use crate::harness::Lab;
 use crate::object::{fields, is_going, list, name, text};
 
 /// How long a watch may take to tell the next change.

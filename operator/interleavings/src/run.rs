@@ -16,10 +16,10 @@ use sim::SimEnv;
 
 use crate::api_server::NAMESPACE;
 use crate::call::{CLAIM, Call, POD, SERVICE, Verb};
-use crate::judge::{self, Round};
-use crate::lab::{self, Lab};
+use crate::invariants::{self, Round};
+use crate::harness::{self, Lab};
 use crate::object::name;
-use crate::wish::{BOOTSTRAP, NAME, ORDERS, ORDERS_PARTITION_COUNT, Wish};
+use crate::desired::{BOOTSTRAP, NAME, ORDERS, ORDERS_PARTITION_COUNT, Wish};
 use crate::{controllers, operator};
 
 const ROUND_COUNT: usize = 3;
@@ -54,7 +54,7 @@ pub async fn operated(lab: &Arc<Lab>, work: impl Future<Output = ()>) {
 /// A client of the cluster.
 pub fn client(lab: &Lab) -> Client<SimEnv> {
     let bootstrap = (0..3).map(|id| format!("{NAME}-nodes-{id}.{NAME}-pods.{NAMESPACE}.svc:9092"));
-    lab::client(&lab.env, bootstrap.collect())
+    harness::client(&lab.env, bootstrap.collect())
 }
 
 async fn live(lab: &Arc<Lab>) {
@@ -138,7 +138,7 @@ pub async fn settle(lab: &Lab, wish: &mut Wish, client: &Client<SimEnv>) {
     wish.relent();
     wish.apply(lab);
     for _ in 0..lab.draw(0..60) {
-        if judge::is_as_wanted(lab, wish, client).await.is_ok() {
+        if invariants::is_as_wanted(lab, wish, client).await.is_ok() {
             break;
         }
         lab.pause(1000..3000).await;
@@ -149,7 +149,7 @@ pub async fn settle(lab: &Lab, wish: &mut Wish, client: &Client<SimEnv>) {
     while lab.world.now() < good_since + QUIET {
         lab.pause(1000..3000).await;
         wish.apply(lab);
-        let unmet = judge::is_as_wanted(lab, wish, client).await.err().map(|error| error.to_string());
+        let unmet = invariants::is_as_wanted(lab, wish, client).await.err().map(|error| error.to_string());
         let written = lab.judge.lock().round.written.take();
         if let Some(what) = unmet.or(written) {
             good_since = lab.world.now();

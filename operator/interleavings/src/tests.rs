@@ -1,10 +1,10 @@
 //! What no seed draws, staged on a calm cluster with the real operator.
 
-mod moves;
+mod reassignments;
 mod racks;
 mod retention;
-mod votes;
-mod wedges;
+mod voters;
+mod stalls;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -13,11 +13,11 @@ use model::NodeId;
 use serde_json::{Value, json};
 
 use crate::call::{CLAIM, CLUSTER, Call, Kind, POD, TOPIC, Verb};
-use crate::lab::Lab;
+use crate::harness::Lab;
 use crate::object::readiness;
 use crate::run::{client, operated, settle};
-use crate::wish::{NAME, Wish};
-use crate::{STACK_BYTES, controllers, judge};
+use crate::desired::{NAME, Wish};
+use crate::{STACK_BYTES, controllers, invariants};
 
 /// Plays a scene with a cluster that is as wanted and has `more_brokers` than three. No operator runs when it begins.
 fn stage(more_brokers: i32, scene: impl AsyncFnOnce(&Arc<Lab>, Wish) + Send + 'static) {
@@ -76,7 +76,7 @@ fn a_watch_that_fails_is_tried_later_and_later() {
 /// Has the judge see what an operator would do that asks nobody.
 fn delete(lab: &Lab, kind: Kind, name: &str) {
     let (call, before) = (Call::new(Verb::Delete, kind, name, json!({})), lab.get(kind, name));
-    judge::write(lab, &call, before.as_deref(), &lab.answer(&call).unwrap());
+    invariants::write(lab, &call, before.as_deref(), &lab.answer(&call).unwrap());
 }
 
 #[test]

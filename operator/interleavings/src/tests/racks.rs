@@ -8,10 +8,10 @@ use serde_json::json;
 
 use super::{has_replicas, stage_with, status};
 use crate::call::{POD, Verb};
-use crate::lab::Lab;
+use crate::harness::Lab;
 use crate::object::{is_ready, name, ordinal, text};
 use crate::run::{client, operated, settle};
-use crate::wish::Wish;
+use crate::desired::Wish;
 
 fn in_racks(count: i32, rack_count: i32) -> impl FnOnce(&Lab, &mut Wish) {
     move |lab, wish| {

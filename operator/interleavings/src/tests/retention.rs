@@ -4,10 +4,10 @@ use serde_json::json;
 
 use super::{change, said_after_a_minute, stage};
 use crate::call::{CLAIM, CLUSTER, Verb};
-use crate::lab::Lab;
+use crate::harness::Lab;
 use crate::object::list;
 use crate::run::operated;
-use crate::wish::NAME;
+use crate::desired::NAME;
 
 fn owned_count(lab: &Lab) -> usize {
     lab.all(CLAIM).iter().filter(|claim| !list(&claim["metadata"]["ownerReferences"]).is_empty()).count()

@@ -7,7 +7,7 @@ use model::NodeId;
 use serde_json::{Value, json};
 
 use crate::call::{CLUSTER, Kind, TOPIC, Verb};
-use crate::lab::Lab;
+use crate::harness::Lab;
 use crate::object::is_going;
 use crate::pod::BROKEN_IMAGE;
 

@@ -13,10 +13,10 @@ use sim::SimEnv;
 use storage::{Format, InitialControllers};
 
 use crate::call::{CLAIM, CLUSTER, Call, POD, SERVICE, SET, TOPIC, Verb};
-use crate::lab::Lab;
+use crate::harness::Lab;
 use crate::object::{is_going, is_ready, name, ordinal, ordinals, readiness, text};
 use crate::pod;
-use crate::wish::{BOOTSTRAP, LIVE_KEY, NOTES, ORDERS, STATIC_KEY, Wish};
+use crate::desired::{BOOTSTRAP, LIVE_KEY, NOTES, ORDERS, STATIC_KEY, Wish};
 
 /// What verdicts have to remember.
 #[derive(Default)]

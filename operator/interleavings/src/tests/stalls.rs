@@ -8,10 +8,10 @@ use serde_json::{Value, json};
 
 use super::{stage, status};
 use crate::call::{CLAIM, CLUSTER, Call, POD, SECRET, SERVICE, TOPIC, Verb};
-use crate::lab::Lab;
+use crate::harness::Lab;
 use crate::object::{readiness, text};
 use crate::run::{client, operated, settle};
-use crate::wish::{BOOTSTRAP, LIVE_KEY, NAME, NOTES, Wish};
+use crate::desired::{BOOTSTRAP, LIVE_KEY, NAME, NOTES, Wish};
 
 const LIMIT: Duration = Duration::from_secs(180);
 const TYPO: &str = "num.partitoins";

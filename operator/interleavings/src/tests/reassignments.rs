@@ -10,10 +10,10 @@ use sim::Host;
 use super::{change, has_replicas, said_after_a_minute, stage, stage_with, status};
 use crate::api_server::NAMESPACE;
 use crate::call::{CLAIM, CLUSTER, Verb};
-use crate::lab::Lab;
+use crate::harness::Lab;
 use crate::object::text;
 use crate::run::{client, operated, settle};
-use crate::wish::{NAME, ORDERS, ORDERS_PARTITION_COUNT, Wish};
+use crate::desired::{NAME, ORDERS, ORDERS_PARTITION_COUNT, Wish};
 
 const MEBIBYTE: usize = 1 << 20;
 

@@ -7,10 +7,10 @@ use serde_json::json;
 
 use super::{change, said_after_a_minute, stage_with};
 use crate::call::{CLAIM, CLUSTER, POD, Verb};
-use crate::lab::Lab;
+use crate::harness::Lab;
 use crate::object::is_ready;
 use crate::run::client;
-use crate::wish::NAME;
+use crate::desired::NAME;
 
 async fn voters(lab: &Arc<Lab>) -> Vec<QuorumReplica> {
     client(lab).describe_quorum().await.unwrap().voters

@@ -19,7 +19,7 @@ use tokio::sync::Notify;
 
 use crate::api_server::{Answer, ApiServer};
 use crate::call::{Call, Kind, LEASE, Verb};
-use crate::judge::Judge;
+use crate::invariants::Judge;
 
 /// How often something has happened, by its name.
 pub type Counts = BTreeMap<&'static str, u64>;
