@@ -1,8 +1,8 @@
-//! A model of Kubernetes' API server, for one namespace: versions and generations, preconditions, patches, finalizers,
-//! graceful deletion, evictions within budgets, and the history that watches read. [`crate::replay`] holds it against a real
-//! one.
+//! A model of the Kubernetes API server for one namespace: resource versions, generations, preconditions, patches,
+//! finalizers, graceful deletion, evictions that respect PDBs, and the event history that watches read. [`crate::replay`]
+//! compares it with a real API server.
 //!
-//! It validates nothing, fills in defaults of custom resources alone, and knows one manager of applied fields.
+//! It validates nothing, applies defaults only to custom resources, and supports a single field manager.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
@@ -10,42 +10,42 @@ use std::sync::{Arc, LazyLock};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-use crate::call::{BUDGET, CLAIM, CLUSTER, Call, Kind, POD, SET, TOPIC, Verb};
-use crate::object::{self, fields, has_label, is_going, list, number, selects};
+use crate::call::{CLUSTER, Call, Kind, PDB, POD, PVC, STATEFUL_SET, TOPIC, Verb};
+use crate::object::{self, fields, has_label, is_terminating, list, number, selects};
 
-/// The one namespace.
+/// The only namespace.
 pub const NAMESPACE: &str = "shop";
 
-/// An object or a list, or the HTTP status of a refusal.
-pub type Answer = Result<Arc<Value>, u16>;
+/// An object or a list, or the HTTP status code of an error.
+pub type ApiResult = Result<Arc<Value>, u16>;
 
 pub const NOT_FOUND: u16 = 404;
 pub const CONFLICT: u16 = 409;
 pub const GONE: u16 = 410;
 const INVALID: u16 = 422;
-const TOO_MANY: u16 = 429;
+const TOO_MANY_REQUESTS: u16 = 429;
 
-static DEFINITIONS: LazyLock<[Value; 4]> = LazyLock::new(api::crds);
+static CRDS: LazyLock<[Value; 4]> = LazyLock::new(api::crds);
 
-/// What a watch tells.
+/// A watch event.
 #[derive(Clone)]
-pub struct Change {
+pub struct WatchEvent {
     pub kind: Kind,
     /// `ADDED`, `MODIFIED` or `DELETED`.
-    pub how: &'static str,
+    pub event_type: &'static str,
     pub object: Arc<Value>,
 }
 
-/// See the module.
+/// The stored objects and their history.
 #[derive(Default)]
 pub struct ApiServer {
     objects: BTreeMap<Kind, BTreeMap<String, Arc<Value>>>,
-    /// What was applied last, by uid.
+    /// The last applied configuration, by UID.
     applied: BTreeMap<String, Value>,
-    /// The first change has version 1.
-    pub history: Vec<Change>,
-    /// Every call with its answer, if they are kept.
-    pub record: Option<Vec<(Call, Answer)>>,
+    /// Every watch event. The first has resource version 1.
+    pub history: Vec<WatchEvent>,
+    /// Every call with its response, if recording is enabled.
+    pub record: Option<Vec<(Call, ApiResult)>>,
 }
 
 impl ApiServer {
@@ -57,16 +57,16 @@ impl ApiServer {
         self.objects.get(&kind).into_iter().flat_map(BTreeMap::values).cloned().collect()
     }
 
-    /// Does what is asked, all at once.
-    pub fn answer(&mut self, call: &Call, now: Timestamp) -> Answer {
-        let answer = self.carry_out(call, now);
+    /// Handles a call atomically.
+    pub fn handle(&mut self, call: &Call, now: Timestamp) -> ApiResult {
+        let result = self.execute(call, now);
         if let Some(record) = &mut self.record {
-            record.push((call.clone(), answer.clone()));
+            record.push((call.clone(), result.clone()));
         }
-        answer
+        result
     }
 
-    fn carry_out(&mut self, call: &Call, now: Timestamp) -> Answer {
+    fn execute(&mut self, call: &Call, now: Timestamp) -> ApiResult {
         let (kind, body) = (call.kind, &call.body);
         let object = match (call.verb, self.get(kind, &call.name)) {
             (Verb::Watch(_), _) => unreachable!("watches read the history"),
@@ -77,7 +77,7 @@ impl ApiServer {
             (_, None) => return Err(NOT_FOUND),
             (Verb::Get, Some(live)) => live,
             (Verb::Delete, Some(live)) => self.remove(kind, live, body, now)?,
-            (Verb::Evict, Some(live)) => self.disrupt(live, &body["deleteOptions"], now)?,
+            (Verb::Evict, Some(live)) => self.evict(live, &body["deleteOptions"], now)?,
             (Verb::Replace | Verb::Apply | Verb::Merge | Verb::MergeStatus, Some(live)) => {
                 self.update(call, live)?
             }
@@ -102,15 +102,15 @@ impl ApiServer {
         metadata["uid"] = json!(format!("uid-{}", self.history.len()));
         metadata["creationTimestamp"] = json!(now.to_string());
         match call.kind {
-            CLUSTER | TOPIC | SET | BUDGET => metadata["generation"] = json!(1),
-            CLAIM => metadata["finalizers"] = json!(["kubernetes.io/pvc-protection"]),
+            CLUSTER | TOPIC | STATEFUL_SET | PDB => metadata["generation"] = json!(1),
+            PVC => metadata["finalizers"] = json!(["kubernetes.io/pvc-protection"]),
             POD => object["status"] = json!({"phase": "Pending"}),
             _ => {}
         }
         self.store(call.kind, "ADDED", defaulted(call.kind, object))
     }
 
-    fn update(&mut self, call: &Call, live: Arc<Value>) -> Answer {
+    fn update(&mut self, call: &Call, live: Arc<Value>) -> ApiResult {
         let Call { verb, kind, body, .. } = call;
         if differs(&body["metadata"], &live, "resourceVersion") {
             return Err(CONFLICT);
@@ -126,47 +126,49 @@ impl ApiServer {
             _ => json_patch::merge(&mut object, body),
         }
         if let Some(before) = self.applied.get(object::uid(&live)).filter(|_| *verb == Verb::Apply) {
-            give_up(&mut object, before, body);
+            prune_unapplied(&mut object, before, body);
         }
         for own in ["uid", "resourceVersion"] {
             object["metadata"][own] = live["metadata"][own].clone();
         }
         let mut object = defaulted(*kind, object);
-        // The default of a custom resource's status is stored only by its second write.
-        let is_as_made =
-            self.history.iter().any(|change| change.how == "ADDED" && Arc::ptr_eq(&change.object, &live));
-        if object == *live && !(is_as_made && [CLUSTER, TOPIC].contains(kind)) {
+        // A custom resource's default status is stored only by its second write.
+        let is_as_created = self
+            .history
+            .iter()
+            .any(|change| change.event_type == "ADDED" && Arc::ptr_eq(&change.object, &live));
+        if object == *live && !(is_as_created && [CLUSTER, TOPIC].contains(kind)) {
             return Ok(live);
         }
         if object["spec"] != live["spec"] {
-            count_generation(&mut object);
+            bump_generation(&mut object);
         }
         let is_released =
-            *kind != POD && is_going(&object) && list(&object["metadata"]["finalizers"]).is_empty();
+            *kind != POD && is_terminating(&object) && list(&object["metadata"]["finalizers"]).is_empty();
         Ok(self.store(*kind, if is_released { "DELETED" } else { "MODIFIED" }, object))
     }
 
-    fn remove(&mut self, kind: Kind, live: Arc<Value>, options: &Value, now: Timestamp) -> Answer {
-        is_meant(&live, options)?;
+    fn remove(&mut self, kind: Kind, live: Arc<Value>, options: &Value, now: Timestamp) -> ApiResult {
+        check_preconditions(&live, options)?;
         let own_grace = number(&live["spec"]["terminationGracePeriodSeconds"]);
         let grace_seconds = options["gracePeriodSeconds"].as_i64().unwrap_or(own_grace);
         let mut object = Value::clone(&live);
         if grace_seconds == 0 && list(&live["metadata"]["finalizers"]).is_empty() {
             return Ok(self.store(kind, "DELETED", object));
         }
-        if is_going(&live) {
+        if is_terminating(&live) {
             return Ok(live);
         }
         let due = now + SignedDuration::from_secs(grace_seconds);
         object["metadata"]["deletionTimestamp"] = json!(due.to_string());
-        count_generation(&mut object);
+        bump_generation(&mut object);
         Ok(self.store(kind, "MODIFIED", object))
     }
 
-    /// An eviction. It takes from the budget before it looks whether the pod is the one that is meant.
-    fn disrupt(&mut self, pod: Arc<Value>, options: &Value, now: Timestamp) -> Answer {
-        let counts = !is_going(&pod) && pod["status"]["phase"] == "Running";
-        if let Some(budget) = self.all(BUDGET).into_iter().find(|budget| counts && selects(budget, &pod)) {
+    /// Evicts a pod. The PDB is charged before the preconditions are checked.
+    fn evict(&mut self, pod: Arc<Value>, options: &Value, now: Timestamp) -> ApiResult {
+        let counts = !is_terminating(&pod) && pod["status"]["phase"] == "Running";
+        if let Some(budget) = self.all(PDB).into_iter().find(|budget| counts && selects(budget, &pod)) {
             let status = &budget["status"];
             let is_healthy =
                 (1..=number(&status["currentHealthy"])).contains(&number(&status["desiredHealthy"]));
@@ -174,14 +176,14 @@ impl ApiServer {
             if object::is_ready(&pod) || !spares_unready {
                 let allowed = number(&status["disruptionsAllowed"]);
                 if allowed == 0 || status["observedGeneration"] != budget["metadata"]["generation"] {
-                    return Err(TOO_MANY);
+                    return Err(TOO_MANY_REQUESTS);
                 }
                 let mut budget = Value::clone(&budget);
                 budget["status"]["disruptionsAllowed"] = json!(allowed - 1);
-                self.store(BUDGET, "MODIFIED", budget);
+                self.store(PDB, "MODIFIED", budget);
             }
         }
-        is_meant(&pod, options)?;
+        check_preconditions(&pod, options)?;
         let mut conditions = list(&pod["status"]["conditions"]).to_vec();
         let mark = json!({"type": "DisruptionTarget", "status": "True"});
         if conditions.contains(&mark) {
@@ -194,49 +196,49 @@ impl ApiServer {
         self.remove(POD, pod, &Value::Null, now)
     }
 
-    fn store(&mut self, kind: Kind, how: &'static str, mut object: Value) -> Arc<Value> {
+    fn store(&mut self, kind: Kind, event_type: &'static str, mut object: Value) -> Arc<Value> {
         object["metadata"]["resourceVersion"] = json!((self.history.len() + 1).to_string());
         let (name, object) = (object::name(&object).to_owned(), Arc::new(object));
         let objects = self.objects.entry(kind).or_default();
-        match how {
+        match event_type {
             "DELETED" => objects.remove(&name),
             _ => objects.insert(name, Arc::clone(&object)),
         };
-        self.history.push(Change { kind, how, object: Arc::clone(&object) });
+        self.history.push(WatchEvent { kind, event_type, object: Arc::clone(&object) });
         object
     }
 }
 
-/// Whether a field of the metadata is named, and is another one.
-fn differs(named: &Value, live: &Value, field: &str) -> bool {
-    !named[field].is_null() && named[field] != live["metadata"][field]
+/// Whether a metadata field is specified and differs from the live object's.
+fn differs(specified: &Value, live: &Value, field: &str) -> bool {
+    !specified[field].is_null() && specified[field] != live["metadata"][field]
 }
 
 /// Whether the preconditions of a deletion hold.
-fn is_meant(live: &Value, options: &Value) -> Result<(), u16> {
+fn check_preconditions(live: &Value, options: &Value) -> Result<(), u16> {
     let is_other =
         ["uid", "resourceVersion"].iter().any(|field| differs(&options["preconditions"], live, field));
     if is_other { Err(CONFLICT) } else { Ok(()) }
 }
 
-fn count_generation(object: &mut Value) {
+fn bump_generation(object: &mut Value) {
     if let Some(generation) = object["metadata"].get_mut("generation") {
         *generation = json!(number(generation) + 1);
     }
 }
 
-/// Removes the fields that were applied before and are not now.
-fn give_up(object: &mut Value, before: &Value, now: &Value) {
+/// Removes the fields that the previous apply set and this one does not.
+fn prune_unapplied(object: &mut Value, before: &Value, now: &Value) {
     let Some(object) = object.as_object_mut() else { return };
     for (field, before) in fields(before) {
         match (object.get_mut(field), now.get(field)) {
-            (Some(part), Some(now)) => give_up(part, before, now),
+            (Some(part), Some(now)) => prune_unapplied(part, before, now),
             _ => drop(object.remove(field)),
         }
     }
 }
 
-/// A custom resource with the defaults of its definition.
+/// Applies the defaults of a custom resource's CRD.
 fn defaulted(kind: Kind, mut object: Value) -> Value {
     fn fill(value: &mut Value, schema: &Value) {
         for item in value.as_array_mut().into_iter().flatten() {
@@ -251,8 +253,8 @@ fn defaulted(kind: Kind, mut object: Value) -> Value {
             }
         }
     }
-    if let Some(definition) = DEFINITIONS.iter().find(|one| one["spec"]["names"]["kind"] == kind.name) {
-        fill(&mut object, &definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]);
+    if let Some(crd) = CRDS.iter().find(|one| one["spec"]["names"]["kind"] == kind.name) {
+        fill(&mut object, &crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]);
     }
     object
 }

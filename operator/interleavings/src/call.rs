@@ -1,4 +1,4 @@
-//! What an API server is asked, and how that is said in HTTP.
+//! API server requests and their HTTP encoding.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,7 +8,7 @@ use hyper::http::request::Parts;
 use hyper::{Method, Request};
 use serde_json::Value;
 
-/// A kind of objects.
+/// A Kubernetes object kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Kind {
     pub plural: &'static str,
@@ -25,27 +25,40 @@ pub const TOPIC: Kind = kind(api::API_VERSION, "KafkaTopic", "kafkatopics");
 const USER: Kind = kind(api::API_VERSION, "KafkaUser", "kafkausers");
 const LINK: Kind = kind(api::API_VERSION, "KafkaMirrorLink", "kafkamirrorlinks");
 pub const POD: Kind = kind("v1", "Pod", "pods");
-pub const CLAIM: Kind = kind("v1", "PersistentVolumeClaim", "persistentvolumeclaims");
+pub const PVC: Kind = kind("v1", "PersistentVolumeClaim", "persistentvolumeclaims");
 pub const SECRET: Kind = kind("v1", "Secret", "secrets");
 pub const SERVICE: Kind = kind("v1", "Service", "services");
-pub const SET: Kind = kind("apps/v1", "StatefulSet", "statefulsets");
-pub const BUDGET: Kind = kind("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
+pub const STATEFUL_SET: Kind = kind("apps/v1", "StatefulSet", "statefulsets");
+pub const PDB: Kind = kind("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
 pub const LEASE: Kind = kind("coordination.k8s.io/v1", "Lease", "leases");
-pub const ACCOUNT: Kind = kind("v1", "ServiceAccount", "serviceaccounts");
+pub const SERVICE_ACCOUNT: Kind = kind("v1", "ServiceAccount", "serviceaccounts");
 const POLICY: Kind = kind("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies");
-pub const KINDS: [Kind; 13] =
-    [CLUSTER, TOPIC, USER, LINK, POD, CLAIM, SECRET, SERVICE, SET, BUDGET, LEASE, ACCOUNT, POLICY];
+pub const KINDS: [Kind; 13] = [
+    CLUSTER,
+    TOPIC,
+    USER,
+    LINK,
+    POD,
+    PVC,
+    SECRET,
+    SERVICE,
+    STATEFUL_SET,
+    PDB,
+    LEASE,
+    SERVICE_ACCOUNT,
+    POLICY,
+];
 
 const APPLY: &str = "application/apply-patch+yaml";
 const MERGE: &str = "application/merge-patch+json";
 const JSON: &str = "application/json";
 
-/// What is to be done.
+/// The operation of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verb {
     Get,
     List,
-    /// The changes after this version.
+    /// Watches for changes after this resource version.
     Watch(u64),
     Create,
     Replace,
@@ -61,7 +74,7 @@ pub enum Verb {
 pub struct Call {
     pub verb: Verb,
     pub kind: Kind,
-    /// Of the object; for lists and watches a label selector, `key=value`, `key` or nothing.
+    /// The object's name. For lists and watches, a label selector: `key=value`, `key` or empty.
     pub name: String,
     pub body: Value,
 }
@@ -75,16 +88,16 @@ impl Call {
         !matches!(self.verb, Verb::Get | Verb::List | Verb::Watch(_))
     }
 
-    /// What a request asks for; `None` when it is about none of [`KINDS`].
+    /// Parses an HTTP request. Returns `None` if it concerns none of [`KINDS`].
     pub fn from_http(head: &Parts, body: &[u8]) -> Option<Call> {
         let mut path = head.uri.path().split('/').skip_while(|part| *part != "namespaces").skip(2);
-        let (plural, name, below) = (path.next()?, path.next(), path.next());
+        let (plural, name, subresource) = (path.next()?, path.next(), path.next());
         let kind = KINDS.into_iter().find(|kind| kind.plural == plural)?;
         let query: BTreeMap<_, _> =
             form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).collect();
         let body: Value = serde_json::from_slice(body).unwrap_or_default();
         let content = head.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
-        let verb = match (head.method.as_str(), below, content) {
+        let verb = match (head.method.as_str(), subresource, content) {
             ("GET", None, _) if name.is_some() => Verb::Get,
             ("GET", None, _) if query.contains_key("watch") => {
                 Verb::Watch(query["resourceVersion"].parse().ok()?)
@@ -97,14 +110,14 @@ impl Call {
             ("PATCH", None, Some(MERGE)) => Verb::Merge,
             ("PATCH", Some("status"), Some(MERGE)) => Verb::MergeStatus,
             ("DELETE", None, _) => Verb::Delete,
-            _ => panic!("the model cannot do {} {}", head.method, head.uri),
+            _ => panic!("the model does not support {} {}", head.method, head.uri),
         };
         let selector = query.get("labelSelector").map(AsRef::as_ref);
         let name = name.or(selector).or(body["metadata"]["name"].as_str()).unwrap_or_default().to_owned();
         Some(Call { verb, kind, name, body })
     }
 
-    /// The request that asks for this.
+    /// Encodes the call as an HTTP request.
     pub fn to_http(&self, namespace: &str) -> Request<Vec<u8>> {
         let Call { verb, kind: Kind { plural, api_version, .. }, name, body } = self;
         let (method, rest, content) = match verb {

@@ -1,51 +1,54 @@
-//! Kubernetes' own controllers: of StatefulSets, of disruption budgets, and the one that keeps claims while pods use them.
+//! Models of the built-in Kubernetes controllers: StatefulSet, disruption (PDB) and PVC protection.
 
 use std::sync::Arc;
 
 use env::Env;
 use serde_json::{Value, json};
 
-use crate::call::{ACCOUNT, BUDGET, CLAIM, Kind, POD, SET, Verb};
-use crate::harness::Lab;
-use crate::object::{fields, is_going, is_ready, list, name, number, ordinal, ordinals, selects, text, uid};
+use crate::call::{Kind, PDB, POD, PVC, SERVICE_ACCOUNT, STATEFUL_SET, Verb};
+use crate::harness::Harness;
+use crate::object::{
+    fields, is_ready, is_terminating, list, name, number, ordinal, ordinals, selects, text, uid,
+};
 use crate::pod;
 
-/// Starts them. Each follows changes with a delay of its own.
-pub fn start(lab: &Arc<Lab>) {
-    follow(lab, SET, stateful_set);
-    follow(lab, BUDGET, budget);
-    follow(lab, CLAIM, claim);
+/// Starts the controllers. Each reacts to changes after its own random delay.
+pub fn start(harness: &Arc<Harness>) {
+    spawn_controller(harness, STATEFUL_SET, stateful_set);
+    spawn_controller(harness, PDB, pdb);
+    spawn_controller(harness, PVC, pvc);
 }
 
-fn follow(lab: &Arc<Lab>, kind: Kind, look: fn(&Arc<Lab>, &Value)) {
-    let (env, lab) = (&lab.env, Arc::clone(lab));
+fn spawn_controller(harness: &Arc<Harness>, kind: Kind, reconcile: fn(&Arc<Harness>, &Value)) {
+    let (env, harness) = (&harness.env, Arc::clone(harness));
     env.spawn(kind.plural, async move {
         loop {
-            lab.pause(if lab.one_in(20) { 500..3000 } else { 10..300 }).await;
-            let change = lab.change();
-            lab.all(kind).iter().for_each(|object| look(&lab, object));
+            harness.pause(if harness.one_in(20) { 500..3000 } else { 10..300 }).await;
+            let change = harness.change();
+            harness.all(kind).iter().for_each(|object| reconcile(&harness, object));
             change.await;
         }
     });
 }
 
-/// One with the policies `Parallel` and `OnDelete`, which retains claims.
-fn stateful_set(lab: &Arc<Lab>, set: &Value) {
+/// Reconciles a StatefulSet with the policies `Parallel` and `OnDelete` that retains its PVCs.
+fn stateful_set(harness: &Arc<Harness>, set: &Value) {
     for pod_name in ordinals(set).map(|id| format!("{}-{id}", name(set))) {
         let templates = list(&set["spec"]["volumeClaimTemplates"]).iter();
-        let claims = templates.map(|template| (format!("{}-{pod_name}", name(template)), template));
-        let waits = claims.clone().any(|(name, _)| lab.get(CLAIM, &name).as_deref().is_some_and(is_going));
-        if lab.get(POD, &pod_name).is_some() || waits {
+        let pvcs = templates.map(|template| (format!("{}-{pod_name}", name(template)), template));
+        let waits =
+            pvcs.clone().any(|(name, _)| harness.get(PVC, &name).as_deref().is_some_and(is_terminating));
+        if harness.get(POD, &pod_name).is_some() || waits {
             continue;
         }
-        let claims = claims.map(|(name, template)| {
-            lab.get(CLAIM, &name).unwrap_or_else(|| lab.create(CLAIM, &name, template.clone()))
+        let pvcs = pvcs.map(|(name, template)| {
+            harness.get(PVC, &name).unwrap_or_else(|| harness.create(PVC, &name, template.clone()))
         });
-        let log_dirs = claims.map(|claim| format!("/{}", uid(&claim))).collect();
+        let log_dirs = pvcs.map(|pvc| format!("/{}", uid(&pvc))).collect();
         let template = &set["spec"]["template"];
         let mut pod = json!({
             "metadata": template["metadata"],
-            // No more of the spec than anybody looks at.
+            // Only the fields that are read somewhere.
             "spec": {
                 "nodeName": format!("node-{}", ordinal(&pod_name)),
                 "serviceAccountName": template["spec"]["serviceAccountName"],
@@ -53,48 +56,48 @@ fn stateful_set(lab: &Arc<Lab>, set: &Value) {
                 "containers": [{"name": "broker", "image": template["spec"]["containers"][0]["image"]}],
             },
         });
-        pod["metadata"]["ownerReferences"] =
-            json!([{"apiVersion": SET.api_version, "kind": SET.name, "name": name(set), "uid": uid(set)}]);
-        if lab.get(ACCOUNT, text(&pod["spec"]["serviceAccountName"])).is_some() {
-            let pod = lab.create(POD, &pod_name, pod);
-            lab.env.spawn("pod", pod::run(Arc::clone(lab), pod, log_dirs));
+        pod["metadata"]["ownerReferences"] = json!([{"apiVersion": STATEFUL_SET.api_version, "kind": STATEFUL_SET.name, "name": name(set), "uid": uid(set)}]);
+        if harness.get(SERVICE_ACCOUNT, text(&pod["spec"]["serviceAccountName"])).is_some() {
+            let pod = harness.create(POD, &pod_name, pod);
+            harness.env.spawn("pod", pod::run(Arc::clone(harness), pod, log_dirs));
         }
     }
-    let pods = pods_of(lab, set);
-    for pod in pods.iter().filter(|pod| !is_going(pod) && !ordinals(set).contains(&ordinal(name(pod)))) {
-        lab.write(Verb::Delete, POD, name(pod), json!({}));
+    let pods = pods_of(harness, set);
+    for pod in pods.iter().filter(|pod| !is_terminating(pod) && !ordinals(set).contains(&ordinal(name(pod))))
+    {
+        harness.write(Verb::Delete, POD, name(pod), json!({}));
     }
     let ready_count = pods.iter().filter(|pod| is_ready(pod)).count();
-    report(lab, SET, set, json!({"replicas": pods.len(), "readyReplicas": ready_count}));
+    update_status(harness, STATEFUL_SET, set, json!({"replicas": pods.len(), "readyReplicas": ready_count}));
 }
 
-/// One with `maxUnavailable`.
-fn budget(lab: &Arc<Lab>, budget: &Value) {
-    let pods = pods_of(lab, budget);
-    let sets = lab.all(SET).into_iter().filter(|set| pods.iter().any(|pod| selects(set, pod)));
+/// Reconciles a PDB with `maxUnavailable`.
+fn pdb(harness: &Arc<Harness>, pdb: &Value) {
+    let pods = pods_of(harness, pdb);
+    let sets = harness.all(STATEFUL_SET).into_iter().filter(|set| pods.iter().any(|pod| selects(set, pod)));
     let expected: usize = sets.map(|set| ordinals(&set).len()).sum();
-    let desired = expected.saturating_sub(number(&budget["spec"]["maxUnavailable"]) as usize);
+    let desired = expected.saturating_sub(number(&pdb["spec"]["maxUnavailable"]) as usize);
     let healthy = pods.iter().filter(|pod| is_ready(pod)).count();
     let allowed = if expected == 0 { 0 } else { healthy.saturating_sub(desired) };
     let status = json!({"currentHealthy": healthy, "desiredHealthy": desired, "disruptionsAllowed": allowed});
-    report(lab, BUDGET, budget, status);
+    update_status(harness, PDB, pdb, status);
 }
 
-fn claim(lab: &Arc<Lab>, claim: &Value) {
-    let (_, pod) = name(claim).split_once('-').expect("of a StatefulSet");
-    if is_going(claim) && lab.get(POD, pod).is_none() {
-        lab.write(Verb::Merge, CLAIM, name(claim), json!({"metadata": {"finalizers": null}}));
+fn pvc(harness: &Arc<Harness>, pvc: &Value) {
+    let (_, pod) = name(pvc).split_once('-').expect("the name of a StatefulSet's PVC");
+    if is_terminating(pvc) && harness.get(POD, pod).is_none() {
+        harness.write(Verb::Merge, PVC, name(pvc), json!({"metadata": {"finalizers": null}}));
     }
 }
 
-fn pods_of(lab: &Lab, owner: &Value) -> Vec<Arc<Value>> {
-    lab.all(POD).into_iter().filter(|pod| selects(owner, pod)).collect()
+fn pods_of(harness: &Harness, owner: &Value) -> Vec<Arc<Value>> {
+    harness.all(POD).into_iter().filter(|pod| selects(owner, pod)).collect()
 }
 
-/// Writes a status that says something new.
-fn report(lab: &Lab, kind: Kind, object: &Value, mut status: Value) {
+/// Writes the status if it has changed.
+fn update_status(harness: &Harness, kind: Kind, object: &Value, mut status: Value) {
     status["observedGeneration"] = object["metadata"]["generation"].clone();
     if fields(&status).any(|(field, value)| object["status"][field] != *value) {
-        lab.write(Verb::MergeStatus, kind, name(object), json!({"status": status}));
+        harness.write(Verb::MergeStatus, kind, name(object), json!({"status": status}));
     }
 }

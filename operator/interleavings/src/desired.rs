@@ -1,4 +1,4 @@
-//! What somebody wants of a cluster, and how that changes.
+//! The spec that the simulated user wants, and random changes to it.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -7,47 +7,47 @@ use model::NodeId;
 use serde_json::{Value, json};
 
 use crate::call::{CLUSTER, Kind, TOPIC, Verb};
-use crate::harness::Lab;
-use crate::object::is_going;
+use crate::harness::Harness;
+use crate::object::is_terminating;
 use crate::pod::BROKEN_IMAGE;
 
 /// The cluster's name.
 pub const NAME: &str = "demo";
 /// One of its Services.
 pub const BOOTSTRAP: &str = "demo-bootstrap";
-/// The topic that is written to all the time, and one that comes, changes and goes.
+/// The topic that is produced to continuously, and one that is created, changed and deleted.
 pub const ORDERS: &str = "orders";
 pub const NOTES: &str = "notes";
 pub const ORDERS_PARTITION_COUNT: i32 = 4;
-/// A key that brokers read when they start, and one that they take while they run.
+/// A static and a dynamic broker config key.
 pub const STATIC_KEY: &str = "num.partitions";
-pub const LIVE_KEY: &str = "log.retention.ms";
+pub const DYNAMIC_KEY: &str = "log.retention.ms";
 
 /// The label of Kubernetes nodes that names their rack.
 pub const RACK_LABEL: &str = "topology.kubernetes.io/zone";
 
-/// See the module.
+/// The desired state of the cluster and its topics.
 #[derive(Clone, Debug, Default)]
-pub struct Wish {
-    /// Of the first pool. They are the controllers too, unless there is a pool of those.
+pub struct DesiredSpec {
+    /// The size of the first pool. Its nodes are also the controllers, unless there is a controller pool.
     brokers: i32,
     pub controllers: i32,
-    /// Of a pool that comes and goes.
+    /// The size of a second broker pool, which is added and removed.
     pub more_brokers: i32,
     pub has_racks: bool,
-    /// Of [`ORDERS`], beside those that are written to.
+    /// The partitions of [`ORDERS`] in addition to those that are produced to.
     pub more_partitions: usize,
-    /// Of each node.
+    /// Volumes per node.
     pub volume_count: u8,
-    /// Of each volume.
+    /// The size of each volume.
     pub size_gib: u64,
     pub image: String,
     pub static_value: u64,
-    pub live_value: u64,
-    /// The annotations that ask for a restart and for new certificates.
+    pub dynamic_value: u64,
+    /// The values of the annotations that request a restart and new certificates.
     pub restart: u64,
     pub renewal: u64,
-    /// The partitions and replicas of [`NOTES`].
+    /// The partition count and replication factor of [`NOTES`].
     pub notes: Option<(usize, usize)>,
     is_broken: bool,
     pub is_paused: bool,
@@ -55,9 +55,9 @@ pub struct Wish {
     fenced: Option<u64>,
 }
 
-impl Wish {
-    pub fn draw(lab: &Lab) -> Self {
-        let controllers = lab.choose(&[0, 0, 1, 3]);
+impl DesiredSpec {
+    pub fn draw(harness: &Harness) -> Self {
+        let controllers = harness.choose(&[0, 0, 1, 3]);
         Self {
             brokers: 3,
             controllers,
@@ -65,44 +65,44 @@ impl Wish {
             volume_count: 1,
             size_gib: 1,
             static_value: 1,
-            live_value: 1 << 30,
+            dynamic_value: 1 << 30,
             ..Self::default()
         }
     }
 
-    /// Changes one thing.
-    pub fn change(&mut self, lab: &Lab) {
-        match lab.draw(0..16) {
-            0 => self.image = format!("ottla:{}", lab.draw(1..4)),
-            1 => self.static_value = lab.draw(1..4),
-            2 => self.live_value += 1,
+    /// Makes one random change.
+    pub fn change(&mut self, harness: &Harness) {
+        match harness.draw(0..16) {
+            0 => self.image = format!("ottla:{}", harness.draw(1..4)),
+            1 => self.static_value = harness.draw(1..4),
+            2 => self.dynamic_value += 1,
             3 => self.restart += 1,
             4 => self.renewal += 1,
-            5 | 6 if self.controllers > 0 => self.controllers = lab.choose(&[1, 3, 5]),
+            5 | 6 if self.controllers > 0 => self.controllers = harness.choose(&[1, 3, 5]),
             5..=7 => self.brokers = 8 - self.brokers,
-            8 | 9 => self.more_brokers = lab.choose(&[0, 0, 1, 2]),
+            8 | 9 => self.more_brokers = harness.choose(&[0, 0, 1, 2]),
             10 if self.notes.is_some() => self.notes = None,
             10 | 11 => {
-                let partitions = self.notes.map_or(1, |(partitions, _)| partitions + lab.choose(&[0, 1]));
-                self.notes = Some((partitions, lab.choose(&[2, 3])));
+                let partitions = self.notes.map_or(1, |(partitions, _)| partitions + harness.choose(&[0, 1]));
+                self.notes = Some((partitions, harness.choose(&[2, 3])));
             }
             12 => self.is_broken ^= true,
             13 => self.is_paused ^= true,
             14 => self.is_stopped ^= true,
-            _ => self.fenced = self.fenced.xor(Some(lab.draw(0..3))),
+            _ => self.fenced = self.fenced.xor(Some(harness.draw(0..3))),
         }
     }
 
-    /// Takes back whatever keeps the cluster from serving.
-    pub fn relent(&mut self) {
+    /// Reverts every setting that keeps the cluster from becoming ready.
+    pub fn unblock(&mut self) {
         (self.is_broken, self.is_paused, self.is_stopped, self.fenced) = (false, false, false, None);
     }
 
-    /// Has the resources say it. One that is being deleted is made again by a later call.
-    pub fn apply(&self, lab: &Lab) {
+    /// Writes this state to the resources. A resource that is being deleted is recreated by a later call.
+    pub fn apply(&self, harness: &Harness) {
         let image = if self.is_broken { BROKEN_IMAGE } else { &self.image };
-        let of_pods = json!([image, self.static_value, self.has_racks, self.restart, self.fenced]);
-        lab.judge.lock().wishes(of_pods, self.live_value, self.is_stopped);
+        let pod_inputs = json!([image, self.static_value, self.has_racks, self.restart, self.fenced]);
+        harness.checker.lock().set_desired(pod_inputs, self.dynamic_value, self.is_stopped);
         let storage = json!({"size": format!("{}Gi", self.size_gib), "volumes": self.volume_count});
         let pools = self.pools().map(|(name, roles, ids)| {
             json!({"name": name, "roles": roles, "firstNodeId": ids.start, "replicas": ids.len(), "storage": storage})
@@ -117,19 +117,24 @@ impl Wish {
                 "listeners": [{"name": "internal", "port": 9092, "type": "internal"}],
                 "rack": self.has_racks.then(|| json!({"topologyKey": RACK_LABEL})),
                 "image": image,
-                "config": {STATIC_KEY: self.static_value, LIVE_KEY: self.live_value},
+                "config": {STATIC_KEY: self.static_value, DYNAMIC_KEY: self.dynamic_value},
                 "paused": self.is_paused,
                 "state": if self.is_stopped { "Stopped" } else { "Running" },
                 "fencedBroker": self.fenced,
             },
         });
-        put(lab, CLUSTER, NAME, Some(cluster));
+        put(harness, CLUSTER, NAME, Some(cluster));
         let topic = |partitions: usize, replicas: usize, in_sync: usize| {
             let config = json!({"min.insync.replicas": in_sync});
             json!({"spec": {"cluster": NAME, "partitions": partitions, "replicas": replicas, "config": config}})
         };
-        put(lab, TOPIC, ORDERS, Some(topic(ORDERS_PARTITION_COUNT as usize + self.more_partitions, 3, 2)));
-        put(lab, TOPIC, NOTES, self.notes.map(|(partitions, replicas)| topic(partitions, replicas, 1)));
+        put(
+            harness,
+            TOPIC,
+            ORDERS,
+            Some(topic(ORDERS_PARTITION_COUNT as usize + self.more_partitions, 3, 2)),
+        );
+        put(harness, TOPIC, NOTES, self.notes.map(|(partitions, replicas)| topic(partitions, replicas, 1)));
     }
 
     /// The nodes that have one of these roles.
@@ -138,7 +143,7 @@ impl Wish {
         pools.flat_map(|(_, _, ids)| ids).map(NodeId).collect()
     }
 
-    /// Name, roles and node ids of each.
+    /// The name, roles and node IDs of each pool.
     fn pools(&self) -> impl Iterator<Item = (&'static str, &'static [&'static str], Range<i32>)> {
         let first: &[&str] = if self.controllers == 0 { &["broker", "controller"] } else { &["broker"] };
         let pools = [
@@ -150,15 +155,15 @@ impl Wish {
     }
 }
 
-fn put(lab: &Lab, kind: Kind, name: &str, wanted: Option<Value>) {
-    match (lab.get(kind, name), wanted) {
-        (Some(live), _) if is_going(&live) => {}
-        (Some(_), Some(wanted)) => drop(lab.write(Verb::Merge, kind, name, wanted)),
-        (Some(_), None) => drop(lab.write(Verb::Delete, kind, name, json!({}))),
+fn put(harness: &Harness, kind: Kind, name: &str, wanted: Option<Value>) {
+    match (harness.get(kind, name), wanted) {
+        (Some(live), _) if is_terminating(&live) => {}
+        (Some(_), Some(wanted)) => drop(harness.write(Verb::Merge, kind, name, wanted)),
+        (Some(_), None) => drop(harness.write(Verb::Delete, kind, name, json!({}))),
         (None, Some(wanted)) => {
             let mut without_nulls = Value::Null;
             json_patch::merge(&mut without_nulls, &wanted);
-            lab.create(kind, name, without_nulls);
+            harness.create(kind, name, without_nulls);
         }
         (None, None) => {}
     }

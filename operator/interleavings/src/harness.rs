@@ -1,4 +1,4 @@
-//! What all parts of one run share.
+//! The state that all parts of one run share.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -17,38 +17,39 @@ use serde_json::Value;
 use sim::{SimEnv, World};
 use tokio::sync::Notify;
 
-use crate::api_server::{Answer, ApiServer};
+use crate::api_server::{ApiResult, ApiServer};
 use crate::call::{Call, Kind, LEASE, Verb};
-use crate::invariants::Judge;
+use crate::invariants::InvariantChecker;
 
-/// How often something has happened, by its name.
+/// Event counts, by name.
 pub type Counts = BTreeMap<&'static str, u64>;
 
-/// A Kubernetes in a simulated world.
-pub struct Lab {
+/// A model of Kubernetes in a simulated world.
+pub struct Harness {
     pub world: World,
-    /// Of a host that never fails.
+    /// The environment of a host that never fails.
     pub env: SimEnv,
     pub api: Mutex<ApiServer>,
-    /// Tells of each change of an object. A `watch` would wake in an order that no seed decides.
+    /// Notified on every change of an object. A `watch` channel would wake tasks in an order that the seed does not
+    /// determine.
     changed: Notify,
-    /// The nodes that have started, and have not been told to stop.
+    /// The nodes that have started and are not shutting down.
     pub nodes: Mutex<BTreeMap<NodeId, Node<SimEnv>>>,
-    /// The newest metadata that one of them was seen with, and where it ends.
+    /// The newest metadata image seen on any node, and its end offset.
     metadata: Mutex<(Offset, Arc<MetadataImage>)>,
-    /// Whether operators die, and their calls fail.
-    pub is_rough: AtomicBool,
-    /// Whether the next change that a watch would tell ends it instead.
-    pub expires: AtomicBool,
-    /// Each pod has a Kubernetes node of its own, and these are in so many racks, in turn.
+    /// Whether the operator is killed and its calls fail.
+    pub injects_faults: AtomicBool,
+    /// Whether the next watch event is replaced by `410 Gone`.
+    pub expire_next_watch: AtomicBool,
+    /// Each pod has its own Kubernetes node. The nodes are assigned to this many racks round-robin.
     pub rack_count: AtomicI32,
-    /// Which calls of operators are refused, as by an admission policy.
+    /// Selects the operator's calls to reject, as an admission policy would.
     pub forbids: Mutex<fn(&Call) -> bool>,
-    pub judge: Mutex<Judge>,
+    pub checker: Mutex<InvariantChecker>,
     pub counts: Mutex<Counts>,
 }
 
-impl Lab {
+impl Harness {
     pub fn new(seed: u64) -> Arc<Self> {
         let world = World::new(seed);
         Arc::new(Self {
@@ -58,39 +59,39 @@ impl Lab {
             changed: Notify::new(),
             nodes: Mutex::default(),
             metadata: Mutex::default(),
-            is_rough: AtomicBool::new(true),
-            expires: AtomicBool::new(false),
+            injects_faults: AtomicBool::new(true),
+            expire_next_watch: AtomicBool::new(false),
             rack_count: AtomicI32::new(1),
             forbids: Mutex::new(|_| false),
-            judge: Mutex::default(),
+            checker: Mutex::default(),
             counts: Mutex::default(),
         })
     }
 
-    pub fn answer(&self, call: &Call) -> Answer {
-        let now = Timestamp::from_second(self.env.wall_clock().0 / 1000).expect("of this age");
+    pub fn handle(&self, call: &Call) -> ApiResult {
+        let now = Timestamp::from_second(self.env.wall_clock().0 / 1000).expect("a valid timestamp");
         let mut api = self.api.lock();
         let before = api.history.len();
-        let answer = api.answer(call, now);
+        let result = api.handle(call, now);
         if api.history.len() > before && call.kind != LEASE {
             tracing::debug!(at = ?self.world.now().since_origin(), "{call}");
             self.changed.notify_waiters();
         }
-        answer
+        result
     }
 
-    /// Ends with the first change of an object after this call.
+    /// Completes at the first change of an object after this call.
     pub fn change(&self) -> impl Future<Output = ()> {
         self.changed.notified()
     }
 
-    /// A write of somebody who knows that it will be taken.
+    /// Makes a write that is expected to succeed.
     pub fn write(&self, verb: Verb, kind: Kind, name: &str, body: Value) -> Arc<Value> {
         let call = Call::new(verb, kind, name, body);
-        self.answer(&call).unwrap_or_else(|status| panic!("{call} is refused with {status}"))
+        self.handle(&call).unwrap_or_else(|status| panic!("{call} was rejected with {status}"))
     }
 
-    /// Makes an object of what it has besides its kind and name.
+    /// Creates `object` with this kind and name.
     pub fn create(&self, kind: Kind, name: &str, mut object: Value) -> Arc<Value> {
         object["apiVersion"] = kind.api_version.into();
         object["kind"] = kind.name.into();
@@ -109,9 +110,9 @@ impl Lab {
     /// The newest metadata that a node knows to be committed.
     pub fn metadata(&self) -> Arc<MetadataImage> {
         let mut newest = self.metadata.lock();
-        for belief in self.nodes.lock().values().map(Node::belief) {
-            if belief.metadata_end > newest.0 {
-                *newest = (belief.metadata_end, belief.metadata);
+        for view in self.nodes.lock().values().map(Node::belief) {
+            if view.metadata_end > newest.0 {
+                *newest = (view.metadata_end, view.metadata);
             }
         }
         Arc::clone(&newest.1)
@@ -138,7 +139,7 @@ impl Lab {
     }
 }
 
-/// A client that gives up after a few seconds, as an agent's does.
+/// A client that times out after a few seconds, like the agent's.
 pub fn client(env: &SimEnv, bootstrap: Vec<String>) -> Client<SimEnv> {
     let limit = Duration::from_secs(5);
     let config =

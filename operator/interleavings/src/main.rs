@@ -1,11 +1,12 @@
-//! `ottla-interleavings`: the real operator and real nodes on a model of Kubernetes, in virtual time, from a seed. See
-//! `docs/interleavings.md`.
+//! `ottla-interleavings` runs the real operator and real nodes on a model of Kubernetes, in virtual time, from a seed.
+//! See `docs/interleavings.md`.
 
 mod api_server;
 mod call;
 mod controllers;
-mod invariants;
+mod desired;
 mod harness;
+mod invariants;
 mod object;
 mod operator;
 mod pod;
@@ -13,7 +14,6 @@ mod replay;
 mod run;
 #[cfg(test)]
 mod tests;
-mod desired;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
@@ -24,36 +24,36 @@ use clap::Parser;
 use parking_lot::Mutex;
 use serde_json::json;
 
-use crate::harness::{Counts, Lab};
+use crate::harness::{Counts, Harness};
 use crate::operator::INTERLEAVINGS;
 
-/// Without optimisation the futures of operator and nodes are large.
+/// In unoptimised builds the futures of the operator and the nodes are large.
 const STACK_BYTES: usize = 64 << 20;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Runs the operator and its brokers on a model of Kubernetes, kills it between any two calls, and checks what becomes of the
-/// cluster. The last line is a summary as JSON.
+/// Runs the operator and its brokers on a model of Kubernetes, kills the operator between any two calls, and checks the
+/// cluster's invariants. The last line of output is a JSON summary.
 #[derive(Parser)]
 #[command(version)]
 struct Arguments {
     /// How many seeds to run.
     #[arg(long, default_value_t = 100)]
     seeds: u64,
-    /// The first of them; the others follow.
+    /// The first seed; the others are consecutive.
     #[arg(long, default_value_t = 0)]
     first_seed: u64,
-    /// Ask the API server of KUBECONFIG all that the model was asked, and compare. It needs Ottla's definitions and must have no
-    /// controllers; a namespace for each seed is left there.
+    /// Replay every request against the API server in KUBECONFIG and compare the responses. That server needs Ottla's
+    /// CRDs and must run no controllers. One namespace per seed is left behind.
     #[arg(long)]
     replay: bool,
-    /// Show the logs of operator, nodes and Kubernetes on stderr, from this level on.
+    /// Print the logs of the operator, the nodes and Kubernetes to stderr, at this level and above.
     #[arg(long, value_name = "LEVEL")]
     log: Option<tracing::Level>,
 }
 
-#[expect(clippy::print_stdout, reason = "a program for people and for the verify command")]
+#[expect(clippy::print_stdout, reason = "users and the verify command read the output")]
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
     if let Some(level) = arguments.log {
@@ -68,16 +68,16 @@ fn main() -> ExitCode {
     let (sums, failed) = (Mutex::new(Counts::new()), Mutex::new(Vec::new()));
     let work = || {
         for seed in std::iter::from_fn(|| seeds.lock().next()) {
-            let lab = Lab::new(seed);
-            if let Err(error) = check(&lab, arguments.replay) {
+            let harness = Harness::new(seed);
+            if let Err(error) = check(&harness, arguments.replay) {
                 println!("seed {seed} FAILED: {error:#}");
                 println!("  repeat it: ottla-interleavings --seeds 1 --first-seed {seed} --log info");
                 failed.lock().push(seed);
                 continue;
             }
-            let counts = lab.counts.lock();
+            let counts = harness.counts.lock();
             let count = counts.get(INTERLEAVINGS).unwrap_or(&0);
-            println!("seed {seed} hash {}: {count} {INTERLEAVINGS}", lab.world.trace_hash());
+            println!("seed {seed} hash {}: {count} {INTERLEAVINGS}", harness.world.trace_hash());
             counts.iter().for_each(|(what, count)| *sums.lock().entry(what).or_default() += count);
         }
     };
@@ -92,20 +92,23 @@ fn main() -> ExitCode {
     if failed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-fn check(lab: &Arc<Lab>, replays: bool) -> Result<()> {
-    lab.api.lock().record = replays.then(Vec::new);
-    let ended = catch_unwind(AssertUnwindSafe(|| run::run(lab)));
-    lab.world.end();
-    ended.map_err(|panic| {
-        let words = panic.downcast_ref::<String>().map(String::as_str);
-        anyhow!("{}", words.or(panic.downcast_ref::<&str>().copied()).unwrap_or("a panic"))
+fn check(harness: &Arc<Harness>, replays: bool) -> Result<()> {
+    harness.api.lock().record = replays.then(Vec::new);
+    let outcome = catch_unwind(AssertUnwindSafe(|| run::run(harness)));
+    harness.world.end();
+    outcome.map_err(|panic| {
+        let message = panic.downcast_ref::<String>().map(String::as_str);
+        anyhow!("{}", message.or(panic.downcast_ref::<&str>().copied()).unwrap_or("a panic"))
     })?;
     if replays {
-        replay::ask_the_rare(lab);
+        replay::send_rare_requests(harness);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let replayed =
-            runtime.block_on(replay::replay(&lab.api.lock(), &format!("seed-{}", lab.world.seed())));
-        lab.counts.lock().insert("replayed calls", replayed.context("a real API server differs")? as u64);
+            runtime.block_on(replay::replay(&harness.api.lock(), &format!("seed-{}", harness.world.seed())));
+        harness
+            .counts
+            .lock()
+            .insert("replayed calls", replayed.context("the real API server differs from the model")? as u64);
     }
     Ok(())
 }

@@ -1,25 +1,25 @@
-//! What is often asked of Kubernetes' objects.
+//! Accessors for Kubernetes objects in JSON.
 
 use std::ops::Range;
 
 use serde_json::Value;
 
-/// A text; empty when there is none.
+/// The string, or an empty one if it is missing.
 pub fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-/// A list; empty when there is none.
+/// The array, or an empty one if it is missing.
 pub fn list(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
-/// The fields of a map; none when there is none.
+/// The entries of a JSON object, or none if it is missing.
 pub fn fields(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
     value.as_object().into_iter().flatten()
 }
 
-/// A number; 0 when there is none.
+/// The integer, or 0 if it is missing.
 pub fn number(value: &Value) -> i64 {
     value.as_i64().unwrap_or_default()
 }
@@ -32,43 +32,43 @@ pub fn uid(object: &Value) -> &str {
     text(&object["metadata"]["uid"])
 }
 
-/// The number that the name of a pod or a claim ends in.
+/// The ordinal at the end of a pod's or PVC's name.
 pub fn ordinal(name: &str) -> i32 {
-    name.rsplit('-').next().and_then(|digits| digits.parse().ok()).expect("of a StatefulSet")
+    name.rsplit('-').next().and_then(|digits| digits.parse().ok()).expect("a name that ends in an ordinal")
 }
 
-/// Those of a StatefulSet's pods.
+/// The ordinals of a StatefulSet's pods.
 pub fn ordinals(set: &Value) -> Range<i32> {
     let first = number(&set["spec"]["ordinals"]["start"]) as i32;
     first..first + number(&set["spec"]["replicas"]) as i32
 }
 
-/// Whether it is being deleted.
-pub fn is_going(object: &Value) -> bool {
+/// Whether the object is being deleted.
+pub fn is_terminating(object: &Value) -> bool {
     !object["metadata"]["deletionTimestamp"].is_null()
 }
 
-/// The condition `Ready`.
+/// The `Ready` condition.
 pub fn readiness(object: &Value) -> &Value {
     list(&object["status"]["conditions"]).iter().find(|one| one["type"] == "Ready").unwrap_or(&Value::Null)
 }
 
 pub fn is_ready(object: &Value) -> bool {
-    readiness(object)["status"] == "True" && !is_going(object)
+    readiness(object)["status"] == "True" && !is_terminating(object)
 }
 
-/// Whether the selector of a StatefulSet or a budget means an object.
+/// Whether the selector of a StatefulSet or PDB matches an object.
 pub fn selects(owner: &Value, object: &Value) -> bool {
     let (selector, labels) = (&owner["spec"]["selector"], &object["metadata"]["labels"]);
     let holds = |term: &Value| {
-        assert_eq!(term["operator"], "DoesNotExist", "the model knows no other");
+        assert_eq!(term["operator"], "DoesNotExist", "the model supports no other selector operator");
         labels[text(&term["key"])].is_null()
     };
     fields(&selector["matchLabels"]).all(|(key, value)| labels[key] == *value)
         && list(&selector["matchExpressions"]).iter().all(holds)
 }
 
-/// Whether the selector of a list or a watch means it.
+/// Whether the label selector of a list or watch matches an object.
 pub fn has_label(object: &Value, selector: &str) -> bool {
     let labels = &object["metadata"]["labels"];
     match selector.split_once('=') {

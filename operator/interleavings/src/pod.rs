@@ -1,4 +1,4 @@
-//! A pod: what kubelet and agent do, around a real node with the configuration that the operator has had rendered.
+//! A model of the kubelet and the agent, around a real node that runs with the configuration that the operator rendered.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
@@ -16,15 +16,15 @@ use sim::SimEnv;
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
 
 use crate::call::{POD, Verb};
-use crate::harness::{self, Lab};
-use crate::object::{is_going, name, number, text};
+use crate::harness::{self, Harness};
+use crate::object::{is_terminating, name, number, text};
 
 /// An image that cannot be pulled.
 pub const BROKEN_IMAGE: &str = "ottla:broken";
-/// How long a stop waits for others to catch up, as `ottla-agent pre-stop` does.
+/// How long a stopping pod waits for other replicas to catch up, as in `ottla-agent pre-stop`.
 const PRE_STOP_LIMIT: Duration = Duration::from_secs(20);
 
-/// What a pod was told to be.
+/// The node spec in a pod's annotations.
 pub fn node_spec(pod: &Value) -> NodeSpec {
     NodeSpec::from_json(text(&pod["metadata"]["annotations"]["ottla.dev/node-spec"])).expect("a node spec")
 }
@@ -34,7 +34,7 @@ pub fn image(pod: &Value) -> &str {
 }
 
 struct Pod {
-    lab: Arc<Lab>,
+    harness: Arc<Harness>,
     object: Arc<Value>,
     placement: Placement,
     config: NodeConfig,
@@ -42,40 +42,40 @@ struct Pod {
     address: IpAddr,
 }
 
-/// A pod's whole life, with a log directory on each of its volumes.
-pub async fn run(lab: Arc<Lab>, object: Arc<Value>, log_dirs: Vec<String>) {
+/// Runs a pod from creation to deletion, with one log directory per volume.
+pub async fn run(harness: Arc<Harness>, object: Arc<Value>, log_dirs: Vec<String>) {
     let placement = text(&object["metadata"]["annotations"]["ottla.dev/placement"]);
     let (spec, placement) = (node_spec(&object), Placement::from_json(placement).expect("a placement"));
-    let host = lab.world.host(&format!("{}.{}", name(&object), placement.domain));
+    let host = harness.world.host(&format!("{}.{}", name(&object), placement.domain));
     let agent = host.boot();
     let address = agent.net().listen("", 0).await.and_then(|any| any.local_addr()).expect("a free port").ip();
     let log_dirs: Vec<&str> = log_dirs.iter().map(String::as_str).collect();
-    let rack = if spec.rack.is_some() { rack(&lab, name(&object)).await } else { None };
+    let rack = if spec.rack.is_some() { rack(&harness, name(&object)).await } else { None };
     let config = configure(name(&object), &spec, &placement, &log_dirs, rack);
     let is_broker = spec.roles.contains(&NodeRole::Broker);
-    let pod = Arc::new(Pod { lab: Arc::clone(&lab), object, placement, config, is_broker, address });
-    lab.pause(100..2000).await;
+    let pod = Arc::new(Pod { harness: Arc::clone(&harness), object, placement, config, is_broker, address });
+    harness.pause(100..2000).await;
     if let Err(reason) = pod.prepare(&agent, &log_dirs).await {
         pod.report("Pending", json!({"waiting": {"reason": reason}}), false);
         pod.deleted().await;
     }
     while !pod.is_deleted() {
         pod.report_running(false);
-        host.start(|env| Arc::clone(&pod).serve(env)).ended().await;
+        host.start(|env| Arc::clone(&pod).run_node(env)).ended().await;
         pod.report("Running", json!({"terminated": {"exitCode": 0}}), false);
-        lab.pause(500..1500).await;
+        harness.pause(500..1500).await;
     }
-    lab.write(Verb::Delete, POD, name(&pod.object), json!({"gracePeriodSeconds": 0}));
+    harness.write(Verb::Delete, POD, name(&pod.object), json!({"gracePeriodSeconds": 0}));
 }
 
-/// Waits until the operator has told a pod its rack, or the pod is to go.
-async fn rack(lab: &Lab, name: &str) -> Option<String> {
+/// Waits until the operator has annotated the pod with its rack, or the pod is deleted.
+async fn rack(harness: &Harness, name: &str) -> Option<String> {
     loop {
-        let pod = lab.get(POD, name).filter(|pod| !is_going(pod))?;
+        let pod = harness.get(POD, name).filter(|pod| !is_terminating(pod))?;
         if let Some(rack) = pod["metadata"]["annotations"]["ottla.dev/rack"].as_str() {
             return Some(rack.to_owned());
         }
-        lab.change().await;
+        harness.change().await;
     }
 }
 
@@ -88,14 +88,14 @@ fn configure(
 ) -> NodeConfig {
     let certificates = CertificateFiles::of_dir("/certificates");
     let pod = render::Pod { name, host_ip: Ipv4Addr::LOCALHOST.into(), log_dirs, certificates };
-    let facts = LocalFacts { rack, ..placement.local_facts(&pod).expect("a placement that fits") };
-    let text = render::server_properties(spec, &facts).expect("a spec that fits");
+    let facts = LocalFacts { rack, ..placement.local_facts(&pod).expect("a valid placement") };
+    let text = render::server_properties(spec, &facts).expect("a valid spec");
     let properties = server::properties::parse(text.as_bytes()).expect("properties");
-    Settings::from_properties(&properties).expect("a configuration that brokers take").node
+    Settings::from_properties(&properties).expect("a valid broker configuration").node
 }
 
 impl Pod {
-    /// Formats new volumes. The error is what a kubelet says of a broker that will not start.
+    /// Formats new volumes. The error is the reason that a kubelet reports for a container that does not start.
     async fn prepare(&self, agent: &SimEnv, log_dirs: &[&str]) -> Result<(), &'static str> {
         let (node_id, placement) = (self.config.node_id, &self.placement);
         if image(&self.object) == BROKEN_IMAGE {
@@ -107,65 +107,65 @@ impl Pod {
         let voters = placement.initial_controllers.iter().map(|text| voter(text).expect("a voter"));
         let voters: Vec<InitialController> = voters.collect();
         let levels = [("metadata.version", 30), ("eligible.leader.replicas.version", 1)];
-        for log_dir in log_dirs.iter().filter(|log_dir| !self.lab.judge.lock().is_formatted(log_dir)) {
+        for log_dir in log_dirs.iter().filter(|log_dir| !self.harness.checker.lock().is_formatted(log_dir)) {
             if placement.formed_nodes.contains(&node_id.0) {
                 return Err("CrashLoopBackOff");
             }
-            let votes = *log_dir == log_dirs[0] && voters.iter().any(|voter| voter.node_id == node_id);
+            let is_voter = *log_dir == log_dirs[0] && voters.iter().any(|voter| voter.node_id == node_id);
             let format = Format {
                 cluster_id: placement.cluster_id.clone(),
                 node_id,
                 log_dirs: vec![log_dir.into()],
                 metadata_log_dir: log_dir.into(),
                 feature_levels: levels.map(|(name, level)| (name.to_owned(), level)).into(),
-                controllers: match votes {
+                controllers: match is_voter {
                     true => InitialControllers::Listed(voters.clone()),
                     false => InitialControllers::Elsewhere,
                 },
                 ignore_formatted: false,
             };
-            self.lab.judge.lock().formats(log_dir, &format);
+            self.harness.checker.lock().check_format(log_dir, &format);
             format.run(agent).await.expect("an empty volume");
         }
         Ok(())
     }
 
     /// The broker's process.
-    async fn serve(self: Arc<Self>, env: SimEnv) {
+    async fn run_node(self: Arc<Self>, env: SimEnv) {
         let id = self.config.node_id;
         let client = harness::client(&env, vec![format!("127.0.0.1:{}", self.placement.replication_port)]);
-        let works = async {
+        let running = async {
             let node = Node::start(env.clone(), self.config.clone()).await;
             let node = match node {
                 Ok(node) => node,
                 Err(error) => return error.to_string(),
             };
-            self.lab.nodes.lock().insert(id, node);
+            self.harness.nodes.lock().insert(id, node);
             self.probe(&client).await
         };
         tokio::select! {
             biased;
             () = self.deleted() => drop(env::timeout(&env, PRE_STOP_LIMIT, self.pre_stop(&client)).await),
-            reason = works => tracing::info!(%id, reason, "a node gives up"),
+            reason = running => tracing::info!(%id, reason, "node failed"),
         }
-        let Some(node) = self.lab.nodes.lock().remove(&id) else { return };
+        let Some(node) = self.harness.nodes.lock().remove(&id) else { return };
         let grace = Duration::from_secs(number(&self.object["spec"]["terminationGracePeriodSeconds"]) as u64);
         env::timeout(&env, grace, node.stop()).await;
     }
 
-    /// Says whether the pod is ready, until the node fails; then why.
+    /// Reports the pod's readiness until the node fails, and returns the reason.
     async fn probe(&self, client: &Client<SimEnv>) -> String {
         let id = self.config.node_id;
         let (mut has_caught_up, mut is_ready, mut has_passed) = (!self.is_broker, false, false);
         loop {
-            self.lab.pause(1500..2500).await;
-            if let Some(reason) = self.lab.nodes.lock()[&id].failed().now_or_never() {
+            self.harness.pause(1500..2500).await;
+            if let Some(reason) = self.harness.nodes.lock()[&id].failed().now_or_never() {
                 return reason;
             }
-            let serves = self.lab.nodes.lock()[&id].unready_because().is_none();
-            has_caught_up = has_caught_up || (serves && gate::lagging(client, id).await == Ok(None));
-            // It takes two failures in a row.
-            let had_passed = std::mem::replace(&mut has_passed, serves && has_caught_up);
+            let is_node_ready = self.harness.nodes.lock()[&id].unready_because().is_none();
+            has_caught_up = has_caught_up || (is_node_ready && gate::lagging(client, id).await == Ok(None));
+            // A pod becomes unready after two consecutive failures.
+            let had_passed = std::mem::replace(&mut has_passed, is_node_ready && has_caught_up);
             if is_ready != (has_passed || had_passed) {
                 is_ready = !is_ready;
                 self.report_running(is_ready);
@@ -180,20 +180,20 @@ impl Pod {
         while self.is_broker
             && matches!(gate::may_stop(Some(client), &stop).await, Err(gate::Refusal::Obstacle(_)))
         {
-            self.lab.pause(200..300).await;
+            self.harness.pause(200..300).await;
         }
     }
 
     fn is_deleted(&self) -> bool {
-        self.lab.get(POD, name(&self.object)).is_none_or(|pod| is_going(&pod))
+        self.harness.get(POD, name(&self.object)).is_none_or(|pod| is_terminating(&pod))
     }
 
-    /// Ends when the kubelet has heard that the pod is to go.
+    /// Completes when the kubelet has noticed the pod's deletion.
     async fn deleted(&self) {
         while !self.is_deleted() {
-            self.lab.change().await;
+            self.harness.change().await;
         }
-        self.lab.pause(10..300).await;
+        self.harness.pause(10..300).await;
     }
 
     fn report_running(&self, is_ready: bool) {
@@ -209,11 +209,11 @@ impl Pod {
             "conditions": [{"type": "Ready", "status": if is_ready { "True" } else { "False" }}],
             "containerStatuses": [{"name": "broker", "state": state}],
         });
-        self.lab.write(Verb::MergeStatus, POD, pod, json!({"status": status}));
+        self.harness.write(Verb::MergeStatus, POD, pod, json!({"status": status}));
     }
 }
 
-/// Reads `id@host:port:directory-id`.
+/// Parses `id@host:port:directory-id`.
 fn voter(text: &str) -> Option<InitialController> {
     let (id, rest) = text.split_once('@')?;
     let (address, directory_id) = rest.rsplit_once(':')?;

@@ -1,5 +1,5 @@
-//! One seed: a cluster's life in rounds. In each, people change their minds and drain nodes while operators die; then all is
-//! calm, and the cluster has to become what is wanted.
+//! One seed: the life of a cluster, in rounds. In each round users change the spec and drain nodes while the operator is
+//! killed repeatedly. Then the faults stop, and the cluster must converge.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,154 +15,158 @@ use serde_json::json;
 use sim::SimEnv;
 
 use crate::api_server::NAMESPACE;
-use crate::call::{CLAIM, Call, POD, SERVICE, Verb};
+use crate::call::{Call, POD, PVC, SERVICE, Verb};
+use crate::desired::{BOOTSTRAP, DesiredSpec, NAME, ORDERS, ORDERS_PARTITION_COUNT};
+use crate::harness::{self, Harness};
 use crate::invariants::{self, Round};
-use crate::harness::{self, Lab};
 use crate::object::name;
-use crate::desired::{BOOTSTRAP, NAME, ORDERS, ORDERS_PARTITION_COUNT, Wish};
 use crate::{controllers, operator};
 
 const ROUND_COUNT: usize = 3;
-/// How long a cluster may take to become what is wanted.
+/// How long a cluster may take to converge.
 const SETTLE_LIMIT: Duration = Duration::from_secs(240);
-/// How long it has to stay so without a write; longer than any call is late.
+/// How long it must stay converged without a write. This is longer than any call is delayed.
 const QUIET: Duration = Duration::from_secs(16);
-/// How long an operator may take to notice something; it may have to wait for the lease first.
+/// How long the operator may take to notice a change, including the wait for the lease.
 const NOTICE_LIMIT: Duration = Duration::from_secs(30);
 
 /// The records that were acknowledged.
 type Acknowledged = Arc<Mutex<BTreeMap<(TopicPartition, Offset), Bytes>>>;
 
-/// Runs a lab to its end.
+/// Runs one seed to completion.
 ///
 /// # Panics
-/// With the first verdict.
-pub fn run(lab: &Arc<Lab>) {
-    controllers::start(lab);
-    lab.world.block_on(operated(lab, live(lab)));
+/// At the first invariant violation.
+pub fn run(harness: &Arc<Harness>) {
+    controllers::start(harness);
+    harness.world.block_on(with_operator(harness, run_rounds(harness)));
 }
 
-/// Does something while operators run; the last of them is killed then.
-pub async fn operated(lab: &Arc<Lab>, work: impl Future<Output = ()>) {
+/// Runs `work` while the operator runs, and then kills the operator.
+pub async fn with_operator(harness: &Arc<Harness>, work: impl Future<Output = ()>) {
     tokio::select! {
         biased;
-        () = work => lab.world.host(operator::HOST).kill(),
-        never = operator::run(lab) => match never {},
+        () = work => harness.world.host(operator::HOST).kill(),
+        never = operator::run(harness) => match never {},
     }
 }
 
 /// A client of the cluster.
-pub fn client(lab: &Lab) -> Client<SimEnv> {
+pub fn client(harness: &Harness) -> Client<SimEnv> {
     let bootstrap = (0..3).map(|id| format!("{NAME}-nodes-{id}.{NAME}-pods.{NAMESPACE}.svc:9092"));
-    harness::client(&lab.env, bootstrap.collect())
+    harness::client(&harness.env, bootstrap.collect())
 }
 
-async fn live(lab: &Arc<Lab>) {
-    let client = client(lab);
-    let (mut wish, acknowledged) = (Wish::draw(lab), Acknowledged::default());
-    wish.volume_count = lab.choose(&[1, 1, 2]);
-    wish.apply(lab);
-    if lab.one_in(3) {
+async fn run_rounds(harness: &Arc<Harness>) {
+    let client = client(harness);
+    let (mut desired, acknowledged) = (DesiredSpec::draw(harness), Acknowledged::default());
+    desired.volume_count = harness.choose(&[1, 1, 2]);
+    desired.apply(harness);
+    if harness.one_in(3) {
         // Before the cluster has formed.
-        lab.pause(0..10_000).await;
-        disturb(lab, &mut wish);
-        lab.pause(0..10_000).await;
+        harness.pause(0..10_000).await;
+        disturb(harness, &mut desired);
+        harness.pause(0..10_000).await;
     }
-    settle(lab, &mut wish, &client).await;
-    lab.env.spawn("writer", write(Arc::clone(lab), client.clone(), Arc::clone(&acknowledged)));
+    settle(harness, &mut desired, &client).await;
+    harness.env.spawn("writer", write(Arc::clone(harness), client.clone(), Arc::clone(&acknowledged)));
     for _ in 0..ROUND_COUNT {
-        lab.is_rough.store(true, Ordering::Relaxed);
-        if lab.one_in(10) {
-            lose_volume(lab, &wish);
+        harness.injects_faults.store(true, Ordering::Relaxed);
+        if harness.one_in(10) {
+            lose_volume(harness, &desired);
         } else {
-            for _ in 0..lab.draw(1..6) {
-                disturb(lab, &mut wish);
-                lab.pause(0..lab.choose(&[2_000, 20_000, 40_000])).await;
+            for _ in 0..harness.draw(1..6) {
+                disturb(harness, &mut desired);
+                harness.pause(0..harness.choose(&[2_000, 20_000, 40_000])).await;
             }
         }
-        settle(lab, &mut wish, &client).await;
+        settle(harness, &mut desired, &client).await;
     }
-    read(lab, client, &acknowledged).await;
-    a_change_that_a_watch_has_missed_is_found(lab).await;
-    writes_that_come_late_change_nothing(lab);
+    read(harness, client, &acknowledged).await;
+    check_missed_event_is_noticed(harness).await;
+    check_late_writes_are_rejected(harness);
 }
 
-/// Of the objects that there are: one that is gone would be made again.
-fn writes_that_come_late_change_nothing(lab: &Lab) {
-    let sent = std::mem::take(&mut lab.judge.lock().sent);
-    for call in sent.iter().filter(|call| lab.get(call.kind, &call.name).is_some()) {
-        assert!(lab.answer(call).is_err(), "late: {call} is taken a second time");
-    }
-}
-
-async fn a_change_that_a_watch_has_missed_is_found(lab: &Lab) {
-    lab.expires.store(true, Ordering::Relaxed);
-    lab.write(Verb::Delete, SERVICE, BOOTSTRAP, json!({}));
-    let deadline = lab.world.now() + NOTICE_LIMIT;
-    while lab.get(SERVICE, BOOTSTRAP).is_none() {
-        assert!(lab.world.now() < deadline, "missed: Service {BOOTSTRAP} was deleted");
-        lab.pause(500..1000).await;
+/// Checks only objects that still exist: a deleted one would be created again.
+fn check_late_writes_are_rejected(harness: &Harness) {
+    let sent = std::mem::take(&mut harness.checker.lock().sent);
+    for call in sent.iter().filter(|call| harness.get(call.kind, &call.name).is_some()) {
+        assert!(harness.handle(call).is_err(), "late write: {call} was accepted a second time");
     }
 }
 
-fn disturb(lab: &Lab, wish: &mut Wish) {
-    let (pods, at) = (lab.all(POD), lab.world.now().since_origin());
-    let call = match lab.draw(0..10) {
+async fn check_missed_event_is_noticed(harness: &Harness) {
+    harness.expire_next_watch.store(true, Ordering::Relaxed);
+    harness.write(Verb::Delete, SERVICE, BOOTSTRAP, json!({}));
+    let deadline = harness.world.now() + NOTICE_LIMIT;
+    while harness.get(SERVICE, BOOTSTRAP).is_none() {
+        assert!(
+            harness.world.now() < deadline,
+            "missed event: the deleted Service {BOOTSTRAP} was not recreated"
+        );
+        harness.pause(500..1000).await;
+    }
+}
+
+fn disturb(harness: &Harness, desired: &mut DesiredSpec) {
+    let (pods, at) = (harness.all(POD), harness.world.now().since_origin());
+    let call = match harness.draw(0..10) {
         0 if !pods.is_empty() => {
-            let pod = lab.choose(&pods);
+            let pod = harness.choose(&pods);
             Call::new(Verb::Evict, POD, name(&pod), json!({"metadata": {"name": name(&pod)}}))
         }
         1 => Call::new(Verb::Delete, SERVICE, BOOTSTRAP, json!({})),
         _ => {
-            wish.change(lab);
-            tracing::info!(?at, ?wish);
-            return wish.apply(lab);
+            desired.change(harness);
+            tracing::info!(?at, ?desired);
+            return desired.apply(harness);
         }
     };
-    let is_done = lab.answer(&call).is_ok();
-    tracing::info!(?at, is_done, "somebody asks for {call}");
+    let is_done = harness.handle(&call).is_ok();
+    tracing::info!(?at, is_done, "a user requested {call}");
 }
 
-/// As `docs/operations/replace-a-volume.md` says.
-fn lose_volume(lab: &Lab, wish: &Wish) {
-    let pod = format!("{NAME}-nodes-{}", lab.draw(0..3));
-    let volume = render::volume_name(lab.draw(0..wish.volume_count.into()) as u8);
-    tracing::info!(at = ?lab.world.now().since_origin(), pod, volume, "a volume is lost");
-    lab.judge.lock().round.reason_count += 1;
-    lab.write(Verb::Delete, CLAIM, &format!("{volume}-{pod}"), json!({}));
-    lab.write(Verb::Delete, POD, &pod, json!({}));
+/// Follows `docs/operations/replace-a-volume.md`.
+fn lose_volume(harness: &Harness, desired: &DesiredSpec) {
+    let pod = format!("{NAME}-nodes-{}", harness.draw(0..3));
+    let volume = render::volume_name(harness.draw(0..desired.volume_count.into()) as u8);
+    tracing::info!(at = ?harness.world.now().since_origin(), pod, volume, "a volume is lost");
+    harness.checker.lock().round.reason_count += 1;
+    harness.write(Verb::Delete, PVC, &format!("{volume}-{pod}"), json!({}));
+    harness.write(Verb::Delete, POD, &pod, json!({}));
 }
 
-/// Ends the faults sooner or later, and waits until the cluster is as wanted and the operator has nothing more to write.
-pub async fn settle(lab: &Lab, wish: &mut Wish, client: &Client<SimEnv>) {
-    wish.relent();
-    wish.apply(lab);
-    for _ in 0..lab.draw(0..60) {
-        if invariants::is_as_wanted(lab, wish, client).await.is_ok() {
+/// Stops the faults after a random time, and waits until the cluster has converged and the operator has stopped writing.
+pub async fn settle(harness: &Harness, desired: &mut DesiredSpec, client: &Client<SimEnv>) {
+    desired.unblock();
+    desired.apply(harness);
+    for _ in 0..harness.draw(0..60) {
+        if invariants::check_converged(harness, desired, client).await.is_ok() {
             break;
         }
-        lab.pause(1000..3000).await;
+        harness.pause(1000..3000).await;
     }
-    lab.is_rough.store(false, Ordering::Relaxed);
-    let (began, mut good_since) = (lab.world.now(), lab.world.now());
-    tracing::info!(at = ?began.since_origin(), "all is calm");
-    while lab.world.now() < good_since + QUIET {
-        lab.pause(1000..3000).await;
-        wish.apply(lab);
-        let unmet = invariants::is_as_wanted(lab, wish, client).await.err().map(|error| error.to_string());
-        let written = lab.judge.lock().round.written.take();
+    harness.injects_faults.store(false, Ordering::Relaxed);
+    let (began, mut good_since) = (harness.world.now(), harness.world.now());
+    tracing::info!(at = ?began.since_origin(), "stopped injecting faults");
+    while harness.world.now() < good_since + QUIET {
+        harness.pause(1000..3000).await;
+        desired.apply(harness);
+        let unmet =
+            invariants::check_converged(harness, desired, client).await.err().map(|error| error.to_string());
+        let written = harness.checker.lock().round.written.take();
         if let Some(what) = unmet.or(written) {
-            good_since = lab.world.now();
-            assert!(good_since < began + SETTLE_LIMIT, "no end: {what}");
+            good_since = harness.world.now();
+            assert!(good_since < began + SETTLE_LIMIT, "the cluster did not converge: {what}");
         }
     }
-    lab.judge.lock().round = Round::default();
+    harness.checker.lock().round = Round::default();
 }
 
-async fn write(lab: Arc<Lab>, client: Client<SimEnv>, acknowledged: Acknowledged) {
+async fn write(harness: Arc<Harness>, client: Client<SimEnv>, acknowledged: Acknowledged) {
     let producer = Producer::new(client, ProducerConfig::default());
     for number in 0.. {
-        lab.pause(100..2000).await;
+        harness.pause(100..2000).await;
         let value = Bytes::from(number.to_string());
         let record = ProducerRecord {
             topic: ORDERS.to_owned(),
@@ -175,26 +179,26 @@ async fn write(lab: Arc<Lab>, client: Client<SimEnv>, acknowledged: Acknowledged
         {
             let Some(offset) = delivered.offset else { continue };
             let before = acknowledged.lock().insert((delivered.partition, offset), value);
-            assert!(before.is_none(), "lost: record {before:?}, whose offset is given again");
-            lab.count("records");
+            assert!(before.is_none(), "lost record {before:?}: its offset was assigned again");
+            harness.count("records");
         }
     }
 }
 
-/// Goal: every record that was acknowledged is at its offset.
-async fn read(lab: &Lab, client: Client<SimEnv>, acknowledged: &Acknowledged) {
+/// Invariant: every acknowledged record is at its offset.
+async fn read(harness: &Harness, client: Client<SimEnv>, acknowledged: &Acknowledged) {
     let mut missing = acknowledged.lock().clone();
     assert!(!missing.is_empty(), "no record was acknowledged");
     let start = |index| (TopicPartition::new(ORDERS, PartitionIndex(index)), StartAt::Offset(Offset(0)));
     let mut consumer =
         Consumer::of_partitions(client, ConsumerConfig::default(), (0..ORDERS_PARTITION_COUNT).map(start));
-    let deadline = lab.world.now() + QUIET;
+    let deadline = harness.world.now() + QUIET;
     while let Some(first) = missing.first_key_value() {
-        assert!(lab.world.now() < deadline, "lost: {first:?}");
-        for fetched in consumer.poll(Duration::from_secs(1)).await.expect("brokers that serve").partitions {
-            for record in fetched.records().map(|record| record.expect("a sound batch")) {
+        assert!(harness.world.now() < deadline, "lost record: {first:?}");
+        for fetched in consumer.poll(Duration::from_secs(1)).await.expect("ready brokers").partitions {
+            for record in fetched.records().map(|record| record.expect("a valid batch")) {
                 let written = missing.remove(&(fetched.partition.clone(), record.offset));
-                assert!(written.is_none() || written == record.value, "changed: record {written:?}");
+                assert!(written.is_none() || written == record.value, "changed record: {written:?}");
             }
         }
     }

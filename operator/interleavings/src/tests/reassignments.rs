@@ -1,4 +1,4 @@
-//! Partitions that move between brokers, or between the volumes of one, while people hold them back or change their minds.
+//! Reassignments between brokers or volumes that users pause, hold for approval or reverse.
 
 use std::sync::Arc;
 
@@ -7,26 +7,26 @@ use model::{NodeId, PartitionIndex, TopicPartition};
 use serde_json::json;
 use sim::Host;
 
-use super::{change, has_replicas, said_after_a_minute, stage, stage_with, status};
+use super::{change, has_replicas, readiness_after_a_minute, scenario, scenario_with, status};
 use crate::api_server::NAMESPACE;
-use crate::call::{CLAIM, CLUSTER, Verb};
-use crate::harness::Lab;
+use crate::call::{CLUSTER, PVC, Verb};
+use crate::desired::{DesiredSpec, NAME, ORDERS, ORDERS_PARTITION_COUNT};
+use crate::harness::Harness;
 use crate::object::text;
-use crate::run::{client, operated, settle};
-use crate::desired::{NAME, ORDERS, ORDERS_PARTITION_COUNT, Wish};
+use crate::run::{client, settle, with_operator};
 
 const MEBIBYTE: usize = 1 << 20;
 
-async fn moves_are_told(lab: &Lab) {
-    while status(lab)["plan"]["moves"]["partitions"].as_u64() < Some(1) {
-        lab.change().await;
+async fn wait_for_planned_reassignments(harness: &Harness) {
+    while status(harness)["plan"]["moves"]["partitions"].as_u64() < Some(1) {
+        harness.change().await;
     }
 }
 
-/// Writes so much to each partition.
-async fn fill(lab: &Lab, size_bytes: usize) {
+/// Produces `size_bytes` to each partition.
+async fn fill(harness: &Harness, size_bytes: usize) {
     const RECORD_BYTES: usize = 256 << 10;
-    let producer = Producer::new(client(lab), ProducerConfig::default());
+    let producer = Producer::new(client(harness), ProducerConfig::default());
     for partition in (0..ORDERS_PARTITION_COUNT).flat_map(|index| vec![index; size_bytes / RECORD_BYTES]) {
         let record = ProducerRecord {
             topic: ORDERS.to_owned(),
@@ -38,191 +38,198 @@ async fn fill(lab: &Lab, size_bytes: usize) {
     }
 }
 
-/// Plays a scene that begins while broker 10 copies the first of three partitions, each of which takes it half a minute.
-fn while_copying(scene: impl AsyncFnOnce(&Arc<Lab>, Wish) + Send + 'static) {
-    stage(0, async |lab, mut wish| {
-        fill(lab, 32 * MEBIBYTE).await;
-        change(lab, json!({"rebalance": {"bytesPerSecond": "1Mi"}}));
-        wish.more_brokers = 1;
-        wish.apply(lab);
-        operated(lab, async {
-            while !has_replicas(lab, 10) {
-                lab.pause(100..200).await;
+/// Runs a scenario that starts while broker 10 copies the first of three partitions, each of which takes half a minute.
+fn while_copying(body: impl AsyncFnOnce(&Arc<Harness>, DesiredSpec) + Send + 'static) {
+    scenario(0, async |harness, mut desired| {
+        fill(harness, 32 * MEBIBYTE).await;
+        change(harness, json!({"rebalance": {"bytesPerSecond": "1Mi"}}));
+        desired.more_brokers = 1;
+        desired.apply(harness);
+        with_operator(harness, async {
+            while !has_replicas(harness, 10) {
+                harness.pause(100..200).await;
             }
-            scene(lab, wish).await;
+            body(harness, desired).await;
         })
         .await;
     });
 }
 
-/// How many partitions have arrived at broker 10.
-fn arrived_count(lab: &Lab) -> usize {
-    lab.metadata().topics.partitions().filter(|(.., partition)| partition.isr.contains(&NodeId(10))).count()
+/// The number of partitions that have broker 10 in their ISR.
+fn in_sync_count(harness: &Harness) -> usize {
+    harness
+        .metadata()
+        .topics
+        .partitions()
+        .filter(|(.., partition)| partition.isr.contains(&NodeId(10)))
+        .count()
 }
 
-/// Plays a scene in which all partitions of broker 0 are on the first of its two volumes.
-fn lopsided(scene: impl AsyncFnOnce(&Arc<Lab>, Wish) + Send + 'static) {
-    stage_with(
-        |_, wish| wish.volume_count = 2,
-        async |lab, wish| {
-            let (client, ids) = (client(lab), [NodeId(0)]);
+/// Runs a scenario in which all replicas of broker 0 are on the first of its two volumes.
+fn with_unbalanced_volumes(body: impl AsyncFnOnce(&Arc<Harness>, DesiredSpec) + Send + 'static) {
+    scenario_with(
+        |_, desired| desired.volume_count = 2,
+        async |harness, desired| {
+            let (client, ids) = (client(harness), [NodeId(0)]);
             let first = client.describe_log_dirs(&ids).await.remove(0).1.unwrap().remove(0).path;
             let all = (0..ORDERS_PARTITION_COUNT).map(|at| TopicPartition::new(ORDERS, PartitionIndex(at)));
             client
                 .alter_replica_log_dirs(ids[0], &all.map(|at| (at, first.clone())).collect())
                 .await
                 .unwrap();
-            fill(lab, 2 * MEBIBYTE).await;
-            lab.pause(5_000..5_001).await;
-            assert_eq!(shares(lab).await, [4, 0]);
-            scene(lab, wish).await;
+            fill(harness, 2 * MEBIBYTE).await;
+            harness.pause(5_000..5_001).await;
+            assert_eq!(replicas_per_volume(harness).await, [4, 0]);
+            body(harness, desired).await;
         },
     );
 }
 
 /// How many replicas each volume of broker 0 has.
-async fn shares(lab: &Lab) -> Vec<usize> {
-    let dirs = client(lab).describe_log_dirs(&[NodeId(0)]).await.remove(0).1.unwrap();
+async fn replicas_per_volume(harness: &Harness) -> Vec<usize> {
+    let dirs = client(harness).describe_log_dirs(&[NodeId(0)]).await.remove(0).1.unwrap();
     dirs.iter().map(|dir| dir.replicas.len()).collect()
 }
 
 #[test]
-fn moves_wait_while_the_cluster_is_paused_and_are_given_up_with_their_reason() {
-    stage(1, async |lab, mut wish| {
-        wish.more_brokers = 0;
-        wish.apply(lab);
-        operated(lab, moves_are_told(lab)).await;
-        let places =
-            || lab.metadata().topics.partitions().map(|(.., one)| one.replicas.clone()).collect::<Vec<_>>();
-        let before = places();
-        wish.is_paused = true;
-        wish.apply(lab);
-        operated(lab, lab.pause(60_000..60_001)).await;
-        let moves = &status(lab)["plan"]["moves"];
-        assert!(places() == before && text(&moves["names"][0]).starts_with("orders-"), "{moves}");
-        wish.more_brokers = 1;
-        operated(lab, settle(lab, &mut wish, &client(lab))).await;
-        assert_eq!(places(), before);
+fn reassignments_wait_while_paused_and_are_dropped_when_no_longer_needed() {
+    scenario(1, async |harness, mut desired| {
+        desired.more_brokers = 0;
+        desired.apply(harness);
+        with_operator(harness, wait_for_planned_reassignments(harness)).await;
+        let assignments = || {
+            harness.metadata().topics.partitions().map(|(.., one)| one.replicas.clone()).collect::<Vec<_>>()
+        };
+        let before = assignments();
+        desired.is_paused = true;
+        desired.apply(harness);
+        with_operator(harness, harness.pause(60_000..60_001)).await;
+        let moves = &status(harness)["plan"]["moves"];
+        assert!(assignments() == before && text(&moves["names"][0]).starts_with("orders-"), "{moves}");
+        desired.more_brokers = 1;
+        with_operator(harness, settle(harness, &mut desired, &client(harness))).await;
+        assert_eq!(assignments(), before);
     });
 }
 
-/// The last status of a dead operator, which said that nothing moves any more, arrived when the next one had begun to move
-/// partitions. That one died too, and nobody removed its throttle.
+/// Regression: a killed operator's last status write, which reported no reassignments, arrived after its successor had
+/// started some. The successor was killed too, and its throttle was never removed.
 #[test]
-fn an_operator_moves_nothing_before_a_status_of_its_own() {
-    stage(0, async |lab, mut wish| {
-        wish.more_brokers = 1;
-        wish.apply(lab);
-        operated(lab, moves_are_told(lab)).await;
-        *lab.forbids.lock() = |call| call.verb == Verb::MergeStatus;
-        operated(lab, lab.pause(20_000..20_001)).await;
-        assert!(!has_replicas(lab, 10));
-        *lab.forbids.lock() = |_| false;
-        operated(lab, settle(lab, &mut wish, &client(lab))).await;
-    });
-}
-
-#[test]
-fn a_partition_on_its_way_arrives_during_a_pause_and_no_other_sets_out() {
-    while_copying(async |lab, mut wish| {
-        wish.is_paused = true;
-        wish.apply(lab);
-        assert_eq!(arrived_count(lab), 0);
-        lab.pause(180_000..180_001).await;
-        assert_eq!(arrived_count(lab), 1);
-        settle(lab, &mut wish, &client(lab)).await;
-        assert_eq!(arrived_count(lab), 3);
+fn an_operator_writes_a_status_before_it_reassigns() {
+    scenario(0, async |harness, mut desired| {
+        desired.more_brokers = 1;
+        desired.apply(harness);
+        with_operator(harness, wait_for_planned_reassignments(harness)).await;
+        *harness.forbids.lock() = |call| call.verb == Verb::MergeStatus;
+        with_operator(harness, harness.pause(20_000..20_001)).await;
+        assert!(!has_replicas(harness, 10));
+        *harness.forbids.lock() = |_| false;
+        with_operator(harness, settle(harness, &mut desired, &client(harness))).await;
     });
 }
 
 #[test]
-fn a_partition_on_its_way_to_a_broker_that_is_not_wanted_any_more_turns_around() {
-    while_copying(async |lab, mut wish| {
-        wish.more_brokers = 0;
-        wish.apply(lab);
-        while has_replicas(lab, 10) {
-            assert_eq!(arrived_count(lab), 0);
-            lab.pause(100..200).await;
+fn a_pause_finishes_the_running_reassignment_and_starts_no_other() {
+    while_copying(async |harness, mut desired| {
+        desired.is_paused = true;
+        desired.apply(harness);
+        assert_eq!(in_sync_count(harness), 0);
+        harness.pause(180_000..180_001).await;
+        assert_eq!(in_sync_count(harness), 1);
+        settle(harness, &mut desired, &client(harness)).await;
+        assert_eq!(in_sync_count(harness), 3);
+    });
+}
+
+#[test]
+fn a_reassignment_to_a_removed_broker_is_reverted() {
+    while_copying(async |harness, mut desired| {
+        desired.more_brokers = 0;
+        desired.apply(harness);
+        while has_replicas(harness, 10) {
+            assert_eq!(in_sync_count(harness), 0);
+            harness.pause(100..200).await;
         }
-        settle(lab, &mut wish, &client(lab)).await;
+        settle(harness, &mut desired, &client(harness)).await;
     });
 }
 
 #[test]
 fn moves_between_volumes_wait_for_the_end_of_a_pause_and_for_approval() {
-    lopsided(async |lab, mut wish| {
-        change(lab, json!({"rebalance": {"mode": "Always"}, "changes": {"mode": "Approve"}}));
+    with_unbalanced_volumes(async |harness, mut desired| {
+        change(harness, json!({"rebalance": {"mode": "Always"}, "changes": {"mode": "Approve"}}));
         for (is_paused, reason) in [(true, "Paused"), (false, "WaitingForApproval")] {
-            change(lab, json!({"paused": is_paused}));
-            assert_eq!(said_after_a_minute(lab).await["reason"], reason);
-            assert_eq!(status(lab)["plan"]["moves"]["partitions"], 2);
-            assert_eq!(shares(lab).await, [4, 0]);
+            change(harness, json!({"paused": is_paused}));
+            assert_eq!(readiness_after_a_minute(harness).await["reason"], reason);
+            assert_eq!(status(harness)["plan"]["moves"]["partitions"], 2);
+            assert_eq!(replicas_per_volume(harness).await, [4, 0]);
         }
-        let approval = json!({"ottla.dev/approved-plan": status(lab)["plan"]["hash"]});
-        lab.write(Verb::Merge, CLUSTER, NAME, json!({"metadata": {"annotations": approval}}));
-        operated(lab, settle(lab, &mut wish, &client(lab))).await;
-        assert_eq!(shares(lab).await, [2, 2]);
+        let approval = json!({"ottla.dev/approved-plan": status(harness)["plan"]["hash"]});
+        harness.write(Verb::Merge, CLUSTER, NAME, json!({"metadata": {"annotations": approval}}));
+        with_operator(harness, settle(harness, &mut desired, &client(harness))).await;
+        assert_eq!(replicas_per_volume(harness).await, [2, 2]);
     });
 }
 
-/// An ended node was found by its first claim alone: the second one stayed for ever, and so did its pool's StatefulSet.
+/// Regression: a removed node was found only by its first PVC, so its second PVC and its StatefulSet were never deleted.
 #[test]
-fn nothing_is_left_of_a_node_whose_first_claim_has_gone_before() {
-    stage_with(
-        |_, wish| (wish.more_brokers, wish.volume_count) = (1, 2),
-        async |lab, mut wish| {
-            *lab.forbids.lock() = |call| (call.verb, call.kind) == (Verb::Delete, CLAIM);
-            wish.more_brokers = 0;
-            wish.apply(lab);
-            assert_eq!(said_after_a_minute(lab).await["reason"], "Refused");
-            lab.write(Verb::Delete, CLAIM, "data-demo-more-10", json!({}));
-            *lab.forbids.lock() = |_| false;
-            operated(lab, settle(lab, &mut wish, &client(lab))).await;
+fn a_node_is_fully_removed_after_its_first_pvc_was_deleted() {
+    scenario_with(
+        |_, desired| (desired.more_brokers, desired.volume_count) = (1, 2),
+        async |harness, mut desired| {
+            *harness.forbids.lock() = |call| (call.verb, call.kind) == (Verb::Delete, PVC);
+            desired.more_brokers = 0;
+            desired.apply(harness);
+            assert_eq!(readiness_after_a_minute(harness).await["reason"], "Refused");
+            harness.write(Verb::Delete, PVC, "data-demo-more-10", json!({}));
+            *harness.forbids.lock() = |_| false;
+            with_operator(harness, settle(harness, &mut desired, &client(harness))).await;
         },
     );
 }
 
-/// Leaves the disk of broker 0 no room for another partition.
-fn cramp(lab: &Lab) -> Host {
-    let host = lab.world.host(&format!("{NAME}-nodes-0.{NAME}-pods.{NAMESPACE}.svc"));
+/// Leaves broker 0 too little free disk space for another partition.
+fn limit_disk_space(harness: &Harness) -> Host {
+    let host = harness.world.host(&format!("{NAME}-nodes-0.{NAME}-pods.{NAMESPACE}.svc"));
     host.set_disk_capacity(host.disk_used_bytes() + MEBIBYTE as u64);
     host
 }
 
-/// The broker gave each such move up, and was asked again every second, while the status said that partitions move.
+/// Regression: the broker aborted each such move and the operator retried every second, while the status reported
+/// progress.
 #[test]
-fn a_volume_without_room_for_its_share_is_named() {
-    lopsided(async |lab, mut wish| {
-        let host = cramp(lab);
-        change(lab, json!({"rebalance": {"mode": "Always"}}));
-        let said = said_after_a_minute(lab).await;
-        assert!(said["reason"] == "VolumeFull" && text(&said["message"]).contains("broker 0"), "{said}");
+fn a_volume_too_full_for_its_share_is_reported() {
+    with_unbalanced_volumes(async |harness, mut desired| {
+        let host = limit_disk_space(harness);
+        change(harness, json!({"rebalance": {"mode": "Always"}}));
+        let ready = readiness_after_a_minute(harness).await;
+        assert!(ready["reason"] == "VolumeFull" && text(&ready["message"]).contains("broker 0"), "{ready}");
         host.set_disk_capacity(1 << 30);
-        operated(lab, settle(lab, &mut wish, &client(lab))).await;
-        assert_eq!(shares(lab).await, [2, 2]);
+        with_operator(harness, settle(harness, &mut desired, &client(harness))).await;
+        assert_eq!(replicas_per_volume(harness).await, [2, 2]);
     });
 }
 
 #[test]
-fn a_volume_without_room_keeps_no_throttle_and_no_broker_from_going() {
-    lopsided(async |lab, mut wish| {
-        change(lab, json!({"rebalance": {"mode": "Off"}}));
-        wish.more_brokers = 1;
-        wish.apply(lab);
-        said_after_a_minute(lab).await;
+fn a_full_volume_blocks_neither_throttle_removal_nor_scale_down() {
+    with_unbalanced_volumes(async |harness, mut desired| {
+        change(harness, json!({"rebalance": {"mode": "Off"}}));
+        desired.more_brokers = 1;
+        desired.apply(harness);
+        readiness_after_a_minute(harness).await;
         let target = [0, 1, 10].map(NodeId).to_vec();
         let targets = [(TopicPartition::new(ORDERS, PartitionIndex(0)), Some(target))].into();
-        client(lab).alter_partition_reassignments(&targets, false).await;
-        lab.pause(10_000..10_001).await;
-        assert_eq!(arrived_count(lab), 1);
+        client(harness).alter_partition_reassignments(&targets, false).await;
+        harness.pause(10_000..10_001).await;
+        assert_eq!(in_sync_count(harness), 1);
 
-        cramp(lab);
-        change(lab, json!({"rebalance": {"mode": "OnScale"}}));
-        wish.more_brokers = 0;
-        wish.apply(lab);
-        assert_eq!(said_after_a_minute(lab).await["reason"], "VolumeFull");
-        assert!(lab.get(CLAIM, "data-demo-more-10").is_none());
-        let configs = &lab.metadata().configs;
+        limit_disk_space(harness);
+        change(harness, json!({"rebalance": {"mode": "OnScale"}}));
+        desired.more_brokers = 0;
+        desired.apply(harness);
+        assert_eq!(readiness_after_a_minute(harness).await["reason"], "VolumeFull");
+        assert!(harness.get(PVC, "data-demo-more-10").is_none());
+        let configs = &harness.metadata().configs;
         assert!(!configs.values().flat_map(|config| config.keys()).any(|key| key.contains("throttled")));
     });
 }

@@ -1,103 +1,109 @@
-//! Every concern gets work at once, and one of them cannot do it. That one has to say what blocks it, the others have to get
-//! done, and so does that one when the wedge is gone.
+//! Every concern has pending work, and one of them is stalled. Its condition must name the cause, the others must finish,
+//! and it must finish too once the cause is removed.
 
 use std::time::Duration;
 
 use image::ConfigResource;
 use serde_json::{Value, json};
 
-use super::{stage, status};
-use crate::call::{CLAIM, CLUSTER, Call, POD, SECRET, SERVICE, TOPIC, Verb};
-use crate::harness::Lab;
+use super::{scenario, status};
+use crate::call::{CLUSTER, Call, POD, PVC, SECRET, SERVICE, TOPIC, Verb};
+use crate::desired::{BOOTSTRAP, DYNAMIC_KEY, DesiredSpec, NAME, NOTES};
+use crate::harness::Harness;
 use crate::object::{readiness, text};
-use crate::run::{client, operated, settle};
-use crate::desired::{BOOTSTRAP, LIVE_KEY, NAME, NOTES, Wish};
+use crate::run::{client, settle, with_operator};
 
 const LIMIT: Duration = Duration::from_secs(180);
 const TYPO: &str = "num.partitoins";
-const LEFT_CLAIM: &str = "data-demo-more-10";
+const REMOVED_PVC: &str = "data-demo-more-10";
 
-/// Of each concern, things that are all different once its work is done.
-fn marks(lab: &Lab) -> [(&'static str, Vec<Value>); 8] {
-    let of =
-        |kind, name: &str, pointer| json!(lab.get(kind, name).and_then(|one| one.pointer(pointer).cloned()));
+/// For each concern, values that have all changed once its work is done.
+fn progress_markers(harness: &Harness) -> [(&'static str, Vec<Value>); 8] {
+    let of = |kind, name: &str, pointer| {
+        json!(harness.get(kind, name).and_then(|one| one.pointer(pointer).cloned()))
+    };
     let of_nodes =
         |kind, prefix, pointer| (0..3).map(|id| of(kind, &format!("{prefix}-{id}"), pointer)).collect();
-    let metadata = lab.metadata();
+    let metadata = harness.metadata();
     [
         ("Identity", vec![of(SECRET, "demo-identity", "/data/formedNodes")]),
         ("Certificates", vec![of(SECRET, "demo-certificates", "/data/node.pem")]),
         ("Objects", vec![of(SERVICE, BOOTSTRAP, "/metadata/uid")]),
-        ("Storage", of_nodes(CLAIM, "data-demo-nodes", "/spec/resources")),
-        ("Configuration", vec![json!(metadata.config(&ConfigResource::cluster_default()).get(LIVE_KEY))]),
+        ("Storage", of_nodes(PVC, "data-demo-nodes", "/spec/resources")),
+        ("Configuration", vec![json!(metadata.config(&ConfigResource::cluster_default()).get(DYNAMIC_KEY))]),
         ("Restarts", of_nodes(POD, "demo-nodes", "/metadata/uid")),
-        ("Scale", vec![of(CLAIM, LEFT_CLAIM, "/metadata/uid")]),
+        ("Scale", vec![of(PVC, REMOVED_PVC, "/metadata/uid")]),
         ("Topics", vec![json!(metadata.topic(NOTES).is_some())]),
     ]
 }
 
-fn condition(lab: &Lab, concern: &str) -> Value {
+fn condition(harness: &Harness, concern: &str) -> Value {
     if concern == "Topics" {
-        return readiness(&lab.get(TOPIC, NOTES).unwrap()).clone();
+        return readiness(&harness.get(TOPIC, NOTES).unwrap()).clone();
     }
     let is_it = |one: &&Value| one["type"] == format!("{concern}Ready");
-    json!(status(lab)["conditions"].as_array().unwrap().iter().find(is_it))
+    json!(status(harness)["conditions"].as_array().unwrap().iter().find(is_it))
 }
 
-fn set_typo(lab: &Lab, value: Option<u32>) {
-    lab.write(Verb::Merge, CLUSTER, NAME, json!({"spec": {"config": {TYPO: value}}}));
+fn set_typo(harness: &Harness, value: Option<u32>) {
+    harness.write(Verb::Merge, CLUSTER, NAME, json!({"spec": {"config": {TYPO: value}}}));
 }
 
-/// The condition of the `stuck` concern has to name the `blocker`; `waiting` are those that may wait for it.
+/// The condition of the `stuck` concern must name the `blocker`. The concerns in `waiting` may wait for it.
 fn check(
     stuck: &'static str,
     blocker: &'static str,
     waiting: &'static [&str],
-    wedge: impl FnOnce(&Lab, &mut Wish) + Send + 'static,
+    stall: impl FnOnce(&Harness, &mut DesiredSpec) + Send + 'static,
 ) {
-    stage(1, async move |lab, mut wish| {
-        lab.write(Verb::Delete, SERVICE, BOOTSTRAP, json!({}));
-        let before = marks(lab);
-        (wish.more_brokers, wish.notes) = (0, Some((1, 2)));
-        for number in [&mut wish.renewal, &mut wish.size_gib, &mut wish.live_value, &mut wish.restart] {
+    scenario(1, async move |harness, mut desired| {
+        harness.write(Verb::Delete, SERVICE, BOOTSTRAP, json!({}));
+        let before = progress_markers(harness);
+        (desired.more_brokers, desired.notes) = (0, Some((1, 2)));
+        for number in
+            [&mut desired.renewal, &mut desired.size_gib, &mut desired.dynamic_value, &mut desired.restart]
+        {
             *number += 1;
         }
-        let mut wedged = wish.clone();
-        wedge(lab, &mut wedged);
-        wedged.apply(lab);
-        operated(lab, async {
-            let mut open: Vec<&str> = before.iter().map(|(concern, _)| *concern).collect();
-            open.retain(|concern| *concern != stuck && !waiting.contains(concern));
-            let deadline = lab.world.now() + LIMIT;
+        let mut stalled = desired.clone();
+        stall(harness, &mut stalled);
+        stalled.apply(harness);
+        with_operator(harness, async {
+            let mut pending: Vec<&str> = before.iter().map(|(concern, _)| *concern).collect();
+            pending.retain(|concern| *concern != stuck && !waiting.contains(concern));
+            let deadline = harness.world.now() + LIMIT;
             loop {
-                for ((concern, now), (_, before)) in marks(lab).iter().zip(&before) {
+                for ((concern, now), (_, before)) in progress_markers(harness).iter().zip(&before) {
                     let is_done = now.iter().zip(before).all(|(now, before)| now != before);
-                    if is_done && condition(lab, concern)["status"] == "True" {
-                        open.retain(|one| one != concern);
+                    if is_done && condition(harness, concern)["status"] == "True" {
+                        pending.retain(|one| one != concern);
                     }
                 }
-                let told = condition(lab, stuck);
-                if open.is_empty() && told["status"] == "False" && text(&told["message"]).contains(blocker) {
+                let reported = condition(harness, stuck);
+                if pending.is_empty()
+                    && reported["status"] == "False"
+                    && text(&reported["message"]).contains(blocker)
+                {
                     break;
                 }
                 assert!(
-                    lab.world.now() < deadline,
-                    "{open:?} wait; {told}; {}",
-                    status(lab)["conditions"][0]
+                    harness.world.now() < deadline,
+                    "{pending:?} wait; {reported}; {}",
+                    status(harness)["conditions"][0]
                 );
-                lab.pause(500..1000).await;
+                harness.pause(500..1000).await;
             }
-            *lab.forbids.lock() = |_| false;
-            set_typo(lab, None);
-            settle(lab, &mut wish, &client(lab)).await;
+            *harness.forbids.lock() = |_| false;
+            set_typo(harness, None);
+            settle(harness, &mut desired, &client(harness)).await;
         })
         .await;
     });
 }
 
-/// [`check`] with an API server that refuses some calls.
+/// Runs [`check`] with an API server that rejects some calls.
 fn forbid(stuck: &'static str, blocker: &'static str, forbids: fn(&Call) -> bool) {
-    check(stuck, blocker, &[], move |lab, _| *lab.forbids.lock() = forbids);
+    check(stuck, blocker, &[], move |harness, _| *harness.forbids.lock() = forbids);
 }
 
 #[test]
@@ -117,13 +123,13 @@ fn a_stuck_service_stops_nothing_else() {
 
 #[test]
 fn stuck_storage_stops_nothing_else() {
-    forbid("Storage", "data-demo-nodes-0", |call| call.kind == CLAIM && call.body["spec"].is_object());
+    forbid("Storage", "data-demo-nodes-0", |call| call.kind == PVC && call.body["spec"].is_object());
 }
 
-/// A pod would not start with it.
+/// Restarts wait because a pod would not start with this configuration.
 #[test]
-fn a_refused_configuration_stops_nothing_but_restarts() {
-    check("Configuration", TYPO, &["Restarts"], |lab, _| set_typo(lab, Some(4)));
+fn a_rejected_configuration_stops_nothing_but_restarts() {
+    check("Configuration", TYPO, &["Restarts"], |harness, _| set_typo(harness, Some(4)));
 }
 
 #[test]
@@ -133,10 +139,10 @@ fn a_stuck_roll_stops_nothing_else() {
 
 #[test]
 fn stuck_scaling_stops_nothing_else() {
-    forbid("Scale", LEFT_CLAIM, |call| (call.verb, call.kind) == (Verb::Delete, CLAIM));
+    forbid("Scale", REMOVED_PVC, |call| (call.verb, call.kind) == (Verb::Delete, PVC));
 }
 
 #[test]
 fn a_stuck_topic_stops_nothing_else() {
-    check("Topics", "replica", &[], |_, wish| wish.notes = Some((1, 9)));
+    check("Topics", "replica", &[], |_, desired| desired.notes = Some((1, 9)));
 }

@@ -1,69 +1,70 @@
-//! Votes on metadata while other changes wait.
+//! Changes to the metadata quorum's voters while other changes wait.
 
 use std::sync::Arc;
 
 use client::QuorumReplica;
 use serde_json::json;
 
-use super::{change, said_after_a_minute, stage_with};
-use crate::call::{CLAIM, CLUSTER, POD, Verb};
-use crate::harness::Lab;
+use super::{change, readiness_after_a_minute, scenario_with};
+use crate::call::{CLUSTER, POD, PVC, Verb};
+use crate::desired::NAME;
+use crate::harness::Harness;
 use crate::object::is_ready;
 use crate::run::client;
-use crate::desired::NAME;
 
-async fn voters(lab: &Arc<Lab>) -> Vec<QuorumReplica> {
-    client(lab).describe_quorum().await.unwrap().voters
+async fn voters(harness: &Arc<Harness>) -> Vec<QuorumReplica> {
+    client(harness).describe_quorum().await.unwrap().voters
 }
 
-/// The vote stayed with the lost disk until the window opened, and the status said `Ready`: one failure from losing the quorum.
+/// Regression: the lost disk stayed a voter until the window opened. The status was `Ready`, one failure away from losing
+/// the quorum.
 #[test]
-fn a_controller_with_a_new_volume_votes_again_outside_of_the_windows() {
-    stage_with(
-        |_, wish| wish.controllers = 3,
-        async |lab, _| {
-            change(lab, json!({"changes": {"windows": [{"cron": "0 2 29 2 *", "duration": "10m"}]}}));
+fn a_controller_with_a_new_volume_rejoins_the_quorum_outside_maintenance_windows() {
+    scenario_with(
+        |_, desired| desired.controllers = 3,
+        async |harness, _| {
+            change(harness, json!({"changes": {"windows": [{"cron": "0 2 29 2 *", "duration": "10m"}]}}));
             let disk =
-                async || voters(lab).await.iter().find(|one| one.id.0 == 101).map(|one| one.directory_id);
+                async || voters(harness).await.iter().find(|one| one.id.0 == 101).map(|one| one.directory_id);
             let lost = disk().await;
-            lab.judge.lock().round.reason_count += 1;
-            lab.write(Verb::Delete, CLAIM, "data-demo-quorum-101", json!({}));
-            lab.write(Verb::Delete, POD, "demo-quorum-101", json!({}));
-            said_after_a_minute(lab).await;
-            assert_eq!(said_after_a_minute(lab).await["reason"], "Ready");
+            harness.checker.lock().round.reason_count += 1;
+            harness.write(Verb::Delete, PVC, "data-demo-quorum-101", json!({}));
+            harness.write(Verb::Delete, POD, "demo-quorum-101", json!({}));
+            readiness_after_a_minute(harness).await;
+            assert_eq!(readiness_after_a_minute(harness).await["reason"], "Ready");
             assert!(disk().await.is_some_and(|now| Some(now) != lost));
         },
     );
 }
 
-/// With the vote of the new one alone there would be two, and the failure of either would stop the cluster.
+/// Adding only the new voter would make a quorum of two, which the failure of either voter stops.
 #[test]
-fn a_controller_that_takes_the_place_of_another_waits_for_approval() {
-    stage_with(
-        |_, wish| wish.controllers = 1,
-        async |lab, _| {
-            let mut pools = lab.get(CLUSTER, NAME).unwrap()["spec"]["pools"].clone();
+fn replacing_a_controller_waits_for_approval() {
+    scenario_with(
+        |_, desired| desired.controllers = 1,
+        async |harness, _| {
+            let mut pools = harness.get(CLUSTER, NAME).unwrap()["spec"]["pools"].clone();
             (pools[1]["name"], pools[1]["firstNodeId"]) = ("other".into(), 200.into());
-            change(lab, json!({"changes": {"mode": "Approve"}, "pools": pools}));
-            assert_eq!(said_after_a_minute(lab).await["reason"], "WaitingForApproval");
-            assert!(is_ready(&lab.get(POD, "demo-other-200").unwrap()));
-            assert_eq!(voters(lab).await.len(), 1);
+            change(harness, json!({"changes": {"mode": "Approve"}, "pools": pools}));
+            assert_eq!(readiness_after_a_minute(harness).await["reason"], "WaitingForApproval");
+            assert!(is_ready(&harness.get(POD, "demo-other-200").unwrap()));
+            assert_eq!(voters(harness).await.len(), 1);
         },
     );
 }
 
-/// New controllers ran without a vote, and no plan was shown that anybody could have approved.
+/// Regression: new controllers stayed observers, and the status showed no plan to approve.
 #[test]
-fn without_approval_new_controllers_get_their_votes_and_those_that_shall_go_keep_them() {
-    stage_with(
-        |_, wish| wish.controllers = 3,
-        async |lab, mut wish| {
-            change(lab, json!({"changes": {"mode": "Approve"}}));
+fn without_approval_voters_are_added_but_not_removed() {
+    scenario_with(
+        |_, desired| desired.controllers = 3,
+        async |harness, mut desired| {
+            change(harness, json!({"changes": {"mode": "Approve"}}));
             for (count, reason) in [(5, "Ready"), (3, "WaitingForApproval")] {
-                wish.controllers = count;
-                wish.apply(lab);
-                assert_eq!(said_after_a_minute(lab).await["reason"], reason);
-                assert_eq!(voters(lab).await.len(), 5);
+                desired.controllers = count;
+                desired.apply(harness);
+                assert_eq!(readiness_after_a_minute(harness).await["reason"], reason);
+                assert_eq!(voters(harness).await.len(), 5);
             }
         },
     );
