@@ -1,4 +1,4 @@
-//! One node on the real machine, used through the client crate: what it serves, and what it finds again.
+//! Tests of one node on the real machine: its wire protocol, and its state after a restart.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -139,7 +139,7 @@ async fn consume(client: &Client<Machine>, topic: &str, count: usize) -> Vec<usi
 }
 
 #[test]
-fn a_node_serves_and_finds_everything_again() {
+fn records_and_committed_offsets_survive_a_restart() {
     with_dir(|env, dir| async move {
         let node = Node::start(env.clone(), config(&dir)).await.unwrap();
         let client = client_of(&env, &node);
@@ -153,14 +153,14 @@ fn a_node_serves_and_finds_everything_again() {
         let node = Node::start(env.clone(), config(&dir)).await.unwrap();
         let client = client_of(&env, &node);
         produce(&client, "numbers", 1000..1500).await;
-        // The group's committed offsets are found again: it reads on where it was.
+        // The group resumes at its committed offsets.
         assert_eq!(consume(&client, "numbers", 500).await, (1000..1500).collect::<Vec<_>>());
         drop(client);
         assert!(node.stop().await, "a clean stop");
     });
 }
 
-/// A connection that sends requests without waiting for answers.
+/// A connection that sends requests without waiting for responses.
 struct Pipe(TcpStream);
 
 impl Pipe {
@@ -208,24 +208,24 @@ impl Pipe {
     /// The APIs that the listener advertises, by ApiVersions v4.
     fn api_versions(&mut self) -> Vec<ApiVersion> {
         self.send(ApiKey::ApiVersions, 4, 1, b"\x05pipe\x021\0");
-        let (_, response) = frame::decode_response::<ApiVersionsRequest>(self.read_answer(), 4).unwrap();
+        let (_, response) = frame::decode_response::<ApiVersionsRequest>(self.read_response(), 4).unwrap();
         assert_eq!(response.error_code, 0);
         response.api_keys
     }
 
-    fn read_answer(&mut self) -> Bytes {
+    fn read_response(&mut self) -> Bytes {
         let mut size = [0; 4];
-        self.0.read_exact(&mut size).expect("an answer in time");
-        let mut answer = vec![0; u32::from_be_bytes(size) as usize];
-        self.0.read_exact(&mut answer).unwrap();
-        answer.into()
+        self.0.read_exact(&mut size).expect("a response in time");
+        let mut response = vec![0; u32::from_be_bytes(size) as usize];
+        self.0.read_exact(&mut response).unwrap();
+        response.into()
     }
 }
 
-/// What closes a connection comes with a request before it, which is served: its client must learn that, or it sends its
-/// records again.
+/// A valid request that precedes a connection-closing one is processed, so its response must be sent. Otherwise the
+/// client would send its records again.
 #[test]
-fn a_bad_request_does_not_take_the_answer_before_it() {
+fn a_bad_request_does_not_drop_the_preceding_response() {
     const SIZE_TOO_LARGE: [u8; 4] = i32::MAX.to_be_bytes();
     const UNKNOWN_API: [u8; 14] = [0, 0, 0, 10, 0x7f, 0, 0, 0, 0, 0, 0, 1, 0xff, 0xff];
     with_dir(|env, dir| async move {
@@ -241,10 +241,10 @@ fn a_bad_request_does_not_take_the_answer_before_it() {
                 pipe.produce("numbers", &[0]);
                 pipe.0.write_all(bad).unwrap();
                 if bad.len() == 9 {
-                    // Half a frame, of which nothing more comes.
+                    // Half a frame, and then the end of the stream.
                     pipe.0.shutdown(std::net::Shutdown::Write).unwrap();
                 }
-                pipe.read_answer();
+                pipe.read_response();
                 assert_eq!(pipe.0.read(&mut [0]).unwrap_or(0), 0, "the connection is closed");
             }
         });
@@ -256,7 +256,7 @@ fn a_bad_request_does_not_take_the_answer_before_it() {
 
 /// Two connections whose requests wait for the flushes of the same partitions in opposite order.
 #[test]
-fn answers_behind_the_first_one_go_on_while_it_waits() {
+fn pipelined_requests_make_progress_while_the_first_one_waits() {
     with_dir(|env, dir| async move {
         let node = Node::start(env.clone(), config(&dir)).await.unwrap();
         let client = client_of(&env, &node);
@@ -278,13 +278,13 @@ fn answers_behind_the_first_one_go_on_while_it_waits() {
                 left.produce("numbers", &[2]);
                 right.produce("numbers", &[1]);
                 for pipe in [&mut left, &mut right] {
-                    pipe.read_answer();
-                    pipe.read_answer();
+                    pipe.read_response();
+                    pipe.read_response();
                 }
             }
             ended.send(()).unwrap();
         });
-        end.await.expect("all was answered");
+        end.await.expect("every request got a response");
         drop(client);
         assert!(node.stop().await, "a clean stop");
     });
@@ -313,7 +313,11 @@ fn api_versions_outside_the_advertised_range_returns_that_range_and_keeps_the_co
         for version in [5, 6, 127, i16::MAX, -1, i16::MIN] {
             for (id, body) in (0..).zip([VALID_V5, b"", &[0xff; 64]]) {
                 pipe.send(ApiKey::ApiVersions, version, id, body);
-                assert_eq!(pipe.read_answer(), [&id.to_be_bytes(), RESPONSE].concat(), "v{version} {body:?}");
+                assert_eq!(
+                    pipe.read_response(),
+                    [&id.to_be_bytes(), RESPONSE].concat(),
+                    "v{version} {body:?}"
+                );
             }
             assert!(pipe.api_versions().iter().any(|api| api.api_key == ApiKey::Fetch.key()));
         }

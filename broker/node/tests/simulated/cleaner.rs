@@ -1,4 +1,4 @@
-//! Compacted topics, and topics with transactions in them, on a whole node.
+//! Compacted topics and topics with transactions, on a complete node.
 
 use std::collections::BTreeMap;
 use std::io::IoSlice;
@@ -32,15 +32,15 @@ async fn put(client: &Client<SimEnv>, key: &str, timestamp: i64) -> i16 {
     let mut request = produce();
     request.topic_data[0].partition_data[0].records = Some(Records::Bytes(batch.build()));
     let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
-    let answer = connection.send(&request, 9).unwrap().wait().await.unwrap();
-    answer.responses[0].partition_responses[0].error_code
+    let response = connection.send(&request, 9).unwrap().wait().await.unwrap();
+    response.responses[0].partition_responses[0].error_code
 }
 
 async fn fetch_at(client: &Client<SimEnv>, offset: i64, isolation_level: i8) -> PartitionData {
     let connection = client.broker(NodeId(1), Lane::Fetch).await.unwrap();
     let request = wire::FetchRequest { isolation_level, ..fetch(offset) };
-    let mut answer = connection.send(&request, 11).unwrap().wait().await.unwrap();
-    answer.responses.remove(0).partitions.remove(0)
+    let mut response = connection.send(&request, 11).unwrap().wait().await.unwrap();
+    response.responses.remove(0).partitions.remove(0)
 }
 
 /// Offset and key of each record.
@@ -88,12 +88,12 @@ fn compacted_topics_keep_the_newest_record_of_each_key() {
         assert_eq!(read_all(&client).await, expected);
         delete(&client).await;
         let checkpoint = OffsetCheckpoint::Cleaner.read(&host.boot(), Path::new(DIR)).await.unwrap();
-        assert_eq!(checkpoint, BTreeMap::new(), "the next topic of the name has nothing of it");
+        assert_eq!(checkpoint, BTreeMap::new(), "a recreated topic must not inherit the checkpoint");
         assert_eq!(node.failed().now_or_never(), None);
     });
 }
 
-/// Wherever the cleaner is, a topic goes as a whole, and the next one of its name has nothing of it.
+/// Whatever the cleaner is doing, the topic is deleted completely, and a recreated topic inherits nothing.
 #[test]
 fn a_topic_may_be_deleted_while_it_is_cleaned() {
     for seed in 0..4 {
@@ -123,7 +123,7 @@ fn a_topic_may_be_deleted_while_it_is_cleaned() {
 
 /// A volume that Apache Kafka has used may have transactions in its logs.
 #[test]
-fn who_reads_committed_records_is_told_which_ones_were_taken_back() {
+fn a_read_committed_fetch_lists_aborted_transactions() {
     let world = World::new(1);
     let host = world.host(HOST);
     let client = client_of(&world);
@@ -162,7 +162,7 @@ fn who_reads_committed_records_is_told_which_ones_were_taken_back() {
         let aborted = AbortedTransaction { producer_id: 7, first_offset: 0 };
         assert_eq!(committed.aborted_transactions, Some(vec![aborted]));
         let Some(Records::Bytes(bytes)) = committed.records else { panic!("no records") };
-        assert_eq!(Batches::new(&bytes).count(), 2, "nothing of an open transaction");
+        assert_eq!(Batches::new(&bytes).count(), 2, "the open transaction must not be returned");
         let wanted = [(TopicPartition::new(TOPIC, PartitionIndex(0)), OffsetSpec::Latest)].into();
         for (isolation, end) in [(IsolationLevel::ReadUncommitted, 3), (IsolationLevel::ReadCommitted, 2)] {
             let (_, found) = client.list_offsets(&wanted, isolation).await.remove(0);

@@ -1,4 +1,4 @@
-//! Three nodes, each broker and controller, on simulated hosts.
+//! A cluster of three combined broker and controller nodes on simulated hosts.
 
 mod addresses;
 mod controller;
@@ -64,7 +64,7 @@ async fn format(host: &Host, node: i32) {
     format_with(host, node, &NODES).await;
 }
 
-/// Formats a node for a quorum of these voters, or to join one when there are none.
+/// Formats a node for a quorum of these voters. With no voters, it is formatted to join an existing quorum.
 async fn format_with(host: &Host, node: i32, voters: &[i32]) {
     format_at(&[DIR], host, node, voters).await;
 }
@@ -105,7 +105,7 @@ fn start_with(host: &Host, config: NodeConfig) {
 
 type Nodes = Arc<Mutex<Vec<Node<SimEnv>>>>;
 
-/// Starts a node, which is among `nodes` once it is up.
+/// Starts a node, and adds it to `nodes` once it is up.
 fn start_into(host: &Host, node: i32, nodes: &Nodes) {
     start_with_into(host, config(node), nodes);
 }
@@ -125,7 +125,7 @@ fn client_of(world: &World, brokers: &[i32]) -> Client<SimEnv> {
     Client::new(env, ClientConfig { bootstrap, ..ClientConfig::default() }).unwrap()
 }
 
-/// A world for three nodes that ends after so many of its seconds.
+/// A world with three hosts and a limit on simulated time.
 fn new_world(seed: u64, limit_seconds: u64) -> (World, [Host; 3]) {
     let world = World::new(seed);
     world.limit_time(Duration::from_secs(limit_seconds));
@@ -133,7 +133,7 @@ fn new_world(seed: u64, limit_seconds: u64) -> (World, [Host; 3]) {
     (world, hosts)
 }
 
-/// Starts all nodes anew, and waits until they know each other.
+/// Formats and starts all nodes, and waits until all brokers are registered.
 async fn start_all(world: &World, hosts: &[Host; 3]) -> Client<SimEnv> {
     for (host, node) in hosts.iter().zip(NODES) {
         format(host, node).await;
@@ -142,7 +142,7 @@ async fn start_all(world: &World, hosts: &[Host; 3]) -> Client<SimEnv> {
     client_of_all(world, &NODES).await
 }
 
-/// The same, with the nodes at hand, to be stopped in order.
+/// Like [`start_all`], but also returns the nodes so that they can be shut down cleanly.
 async fn start_all_into(world: &World, hosts: &[Host; 3]) -> (Nodes, Client<SimEnv>) {
     let nodes = Nodes::default();
     for (host, node) in hosts.iter().zip(NODES) {
@@ -152,7 +152,7 @@ async fn start_all_into(world: &World, hosts: &[Host; 3]) -> (Nodes, Client<SimE
     (nodes, client_of_all(world, &NODES).await)
 }
 
-/// A client, once all of these brokers are there.
+/// Returns a client once all of these brokers are in the metadata.
 async fn client_of_all(world: &World, brokers: &[i32]) -> Client<SimEnv> {
     let client = client_of(world, brokers);
     while client.refresh().await.map_or(0, |metadata| metadata.brokers.len()) < brokers.len() {
@@ -211,7 +211,7 @@ async fn read(client: &Client<SimEnv>, topic: &str, numbers: Range<u32>) {
     }
 }
 
-/// Goal: any node takes any request, partitions are spread, and the cluster outlives its active controller.
+/// Goal: any node accepts any request, leaders are spread evenly, and the cluster survives losing its active controller.
 #[test]
 fn three_nodes_are_one_cluster() {
     for seed in 0..20 {
@@ -248,9 +248,9 @@ fn three_nodes_are_one_cluster() {
     }
 }
 
-/// Goal: a controller whose disk takes long to make new logs stays the leader meanwhile.
+/// Goal: an active controller whose disk is slow to create logs keeps the quorum leadership.
 #[test]
-fn logs_that_open_slowly_cost_no_election() {
+fn logs_that_open_slowly_cause_no_election() {
     for seed in 0..5 {
         let (world, hosts) = new_world(seed, 120);
         world.block_on(async {
@@ -279,9 +279,9 @@ fn logs_that_open_slowly_cost_no_election() {
     }
 }
 
-/// Goal: what was acknowledged is there whichever node loses its power, and writes go on meanwhile.
+/// Goal: acknowledged records survive a crash or power loss of any node, and writes continue meanwhile.
 #[test]
-fn acknowledged_records_outlive_any_node() {
+fn acknowledged_records_survive_the_loss_of_any_node() {
     for seed in 0..20 {
         let (world, hosts) = new_world(seed, 300);
         world.block_on(async {
@@ -318,9 +318,9 @@ fn acknowledged_records_outlive_any_node() {
     }
 }
 
-/// Goal: a consumer that asks who leads, while it also fetches, stands in nobody's way when it is left alone.
+/// Goal: a fetcher's pending metadata refresh does not block other users of the client while the fetcher is not polled.
 #[test]
-fn a_fetch_that_nobody_polls_holds_nothing() {
+fn an_unpolled_fetcher_does_not_block_the_client() {
     for seed in 0..20 {
         let (world, hosts) = new_world(seed, 120);
         world.block_on(async {
@@ -338,7 +338,7 @@ fn a_fetch_that_nobody_polls_holds_nothing() {
             let mut fetcher = Fetcher::new(client.clone(), config);
             fetcher.assign(of(1), Offset(0));
             assert!(!fetcher.poll(Duration::from_secs(5)).await.partitions.is_empty());
-            // The cluster gives the second node up, and the client knows its partitions still.
+            // The second node is fenced, while the client still has its partitions cached.
             hosts[1].kill();
             while client.refresh().await.unwrap().brokers.contains_key(&NodeId(2)) {
                 world.sleep(Duration::from_millis(100)).await;
@@ -352,8 +352,8 @@ fn a_fetch_that_nobody_polls_holds_nothing() {
     }
 }
 
-/// Goal: followers come back to a leader that lost its power as soon as it leads again, though it never answers what they
-/// asked it before.
+/// Goal: followers resume fetching as soon as a leader that lost power leads again, although their earlier requests to it
+/// never get a response.
 #[test]
 fn a_leader_that_lost_power_is_followed_again() {
     for seed in 0..5 {
@@ -368,13 +368,13 @@ fn a_leader_that_lost_power_is_followed_again() {
                 let preferred =
                     ElectLeadersRequest { topic_partitions: None, ..ElectLeadersRequest::default() };
                 let connection = client.any_broker().await.unwrap();
-                // Refused while it is not in sync.
+                // The election fails while the node is not in the ISR.
                 let _ = connection.request(&preferred, Duration::from_secs(10)).await;
                 let leaders = client.all_topics().await.unwrap();
                 let mut partitions = leaders.topics[TOPIC].partitions.iter();
                 partitions.any(|partition| partition.leader == NodeId(NODES[0]))
             };
-            // The others elect leaders once they miss it.
+            // Wait until the node is fenced and other leaders are elected.
             world.sleep(Duration::from_secs(10)).await;
             while !first_leads().await {
                 world.sleep(Duration::from_millis(100)).await;
@@ -387,9 +387,9 @@ fn a_leader_that_lost_power_is_followed_again() {
     }
 }
 
-/// Goal: who asks for the end of a log never hears of an earlier one, whoever has come to lead it.
+/// Goal: the latest offset that ListOffsets returns never decreases, even after a leader change.
 #[test]
-fn the_end_of_a_log_never_goes_back() {
+fn the_latest_offset_never_decreases() {
     for seed in 0..5 {
         let (world, hosts) = new_world(seed, 120);
         world.block_on(async {
@@ -410,7 +410,7 @@ fn the_end_of_a_log_never_goes_back() {
     }
 }
 
-/// Commits an offset in the name of `group`.
+/// Commits an offset for the group `group`.
 async fn commit(client: &Client<SimEnv>, offset: u32) {
     let commit = OffsetCommit::from(Offset(offset.into()));
     let offsets = [(TopicPartition::new(TOPIC, PartitionIndex(0)), commit)].into();
@@ -419,7 +419,7 @@ async fn commit(client: &Client<SimEnv>, offset: u32) {
     }
 }
 
-/// Goal: a node that starts opens the logs of topics that are created meanwhile, and takes none for another's.
+/// Goal: a starting node opens the logs of topics that are created meanwhile, and treats none of them as a stray.
 #[test]
 fn a_log_that_is_being_opened_is_no_stray() {
     for seed in 0..40 {
@@ -432,17 +432,17 @@ fn a_log_that_is_being_opened_is_no_stray() {
                 create(&client, &format!("topic-{topic}"), 3).await;
             }
             client_of_all(&world, &NODES).await;
-            let kept = hosts[2].boot().disk().list(Path::new(DIR)).await.unwrap();
-            let strays: Vec<_> = kept.into_iter().filter(|entry| entry.name.ends_with("-stray")).collect();
+            let entries = hosts[2].boot().disk().list(Path::new(DIR)).await.unwrap();
+            let strays: Vec<_> = entries.into_iter().filter(|entry| entry.name.ends_with("-stray")).collect();
             assert!(strays.is_empty(), "seed {seed}: {strays:?}");
         });
     }
 }
 
-/// Goal: who comes back after a loss of power does not go on to lead in the epoch in which it led before: the others have more
-/// records of that one, and other ones.
+/// Goal: after a power loss, a node does not resume leading in its old leader epoch. The other replicas have records of
+/// that epoch which it lost.
 #[test]
-fn who_comes_back_writes_nothing_in_its_old_epoch() {
+fn a_restarted_leader_writes_nothing_in_its_old_epoch() {
     for seed in 0..10 {
         let (world, hosts) = new_world(seed, 120);
         world.block_on(async {
@@ -468,7 +468,7 @@ fn who_comes_back_writes_nothing_in_its_old_epoch() {
             commit("deleted", 1).await;
             world.sleep(Duration::from_secs(2)).await;
             commit(TOPIC, 0).await;
-            // By then it is known on disk what is committed.
+            // Wait until the high watermark is checkpointed.
             world.sleep(Duration::from_secs(10)).await;
             let metadata = client.all_topics().await.unwrap();
             let groups = &metadata.topics["__consumer_offsets"];
@@ -478,7 +478,7 @@ fn who_comes_back_writes_nothing_in_its_old_epoch() {
             let host = &hosts[coordinator.0 as usize - 1];
             host.lose_power();
             start_with(host, config(coordinator.0));
-            // It is up, and the controller still waits for its last process.
+            // The node is up, but the session of its previous process has not expired yet.
             world.sleep(Duration::from_secs(4)).await;
             for (_, deleted) in client.delete_topics(&["deleted".to_owned()]).await {
                 deleted.unwrap();
@@ -503,8 +503,8 @@ fn who_comes_back_writes_nothing_in_its_old_epoch() {
     }
 }
 
-/// Goal: who copies a compacted log learns where its epochs begin, though the records that were there are cleaned away. A replica
-/// that was away would else keep records that only it has.
+/// Goal: a new replica of a compacted log gets the start offset of each leader epoch, even if the records there were
+/// compacted away. Otherwise a returning replica would keep divergent records.
 #[test]
 fn a_copy_of_a_compacted_log_has_the_same_epochs() {
     let (world, hosts) = new_world(1, 300);
@@ -522,7 +522,7 @@ fn a_copy_of_a_compacted_log_has_the_same_epochs() {
             created.unwrap();
         }
         let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
-        // One after the other leads for a while, and gets one key again and again.
+        // The brokers take turns as leader, and each receives the same key repeatedly.
         let producer = Producer::new(client.clone(), ProducerConfig::default());
         for replicas in [[1, 2], [2, 1], [1, 2], [2, 1]] {
             reassign(&world, &client, &partition, &replicas).await;
@@ -535,7 +535,7 @@ fn a_copy_of_a_compacted_log_has_the_same_epochs() {
             }
         }
         write_key(&producer, "another").await;
-        // The cleaner comes by.
+        // Wait for the cleaner.
         world.sleep(Duration::from_secs(60)).await;
         reassign(&world, &client, &partition, &[2, 3]).await;
         world.sleep(Duration::from_secs(1)).await;
@@ -561,7 +561,7 @@ async fn write_key(producer: &Producer<SimEnv>, key: &str) {
     producer.send(record).await.unwrap().wait().await.unwrap();
 }
 
-/// Gives a partition these replicas, and waits until it has them.
+/// Reassigns a partition to these replicas, and waits for completion.
 async fn reassign(world: &World, client: &Client<SimEnv>, partition: &TopicPartition, replicas: &[i32]) {
     let replicas: Vec<NodeId> = replicas.iter().copied().map(NodeId).collect();
     let targets = [(partition.clone(), Some(replicas.clone()))].into();
@@ -580,7 +580,7 @@ async fn reassign(world: &World, client: &Client<SimEnv>, partition: &TopicParti
     }
 }
 
-/// Goal: what was deleted stays so, though the leader fails right after it has said that it is.
+/// Goal: deleted records stay deleted even if the leader fails right after it has acknowledged the deletion.
 #[test]
 fn deleted_records_do_not_come_back_with_another_leader() {
     let (world, hosts) = new_world(1, 120);
@@ -601,7 +601,7 @@ fn deleted_records_do_not_come_back_with_another_leader() {
     });
 }
 
-/// Goal: a reassigned partition is where it shall be, with its records, and nowhere else.
+/// Goal: after a reassignment, a partition and its records are on the target broker and nowhere else.
 #[test]
 fn a_reassignment_moves_the_log() {
     for seed in 0..10 {
@@ -633,7 +633,7 @@ fn a_reassignment_moves_the_log() {
                 world.sleep(Duration::from_millis(100)).await;
             }
             read(&client, TOPIC, 60..120).await;
-            // The others hear of it a moment later.
+            // The other brokers apply the change a moment later.
             world.sleep(Duration::from_secs(1)).await;
             for (node, dirs) in client.describe_log_dirs(&NODES.map(NodeId)).await {
                 let replicas = dirs.unwrap().into_iter().flat_map(|dir| dir.replicas);
@@ -644,10 +644,10 @@ fn a_reassignment_moves_the_log() {
     }
 }
 
-/// Goal: who leaves is let go without waiting for heartbeats that others send every two seconds; whoever stops last has
-/// nobody to ask, and has stopped in order all the same.
+/// Goal: a controlled shutdown does not wait for the other brokers' heartbeats, which come every two seconds. The last
+/// node has no quorum to contact, and still shuts down cleanly.
 #[test]
-fn all_nodes_stop_in_order() {
+fn all_nodes_shut_down_cleanly() {
     let (world, hosts) = new_world(1, 60);
     world.block_on(async {
         let (nodes, client) = start_all_into(&world, &hosts).await;
@@ -663,9 +663,9 @@ fn all_nodes_stop_in_order() {
     });
 }
 
-/// Goal: the lead comes back to a node that was away when that is asked for, and what happened meanwhile was counted once.
+/// Goal: a preferred election returns leadership to a restarted node, and the metrics count each event once.
 #[test]
-fn leaders_come_back_when_asked() {
+fn a_preferred_election_restores_leaders() {
     for seed in 0..10 {
         let (world, hosts) = new_world(seed, 180);
         world.block_on(async {
@@ -703,7 +703,7 @@ fn leaders_come_back_when_asked() {
                 assert_eq!(outcome.unwrap_err().code(), Some(ErrorCode::ElectionNotNeeded));
             }
 
-            // Until all nodes know of it.
+            // Wait until all nodes have applied the elections.
             world.sleep(Duration::from_secs(1)).await;
             let others = others.lock().unwrap();
             let sum = |count: fn(&Node<SimEnv>) -> u64| others.iter().map(count).sum::<u64>();
@@ -725,7 +725,7 @@ async fn leads(client: &Client<SimEnv>, node: i32) -> usize {
     partitions(client).await.iter().filter(|partition| partition.leader == NodeId(node)).count()
 }
 
-/// What some node knows of the topic, once it knows it.
+/// The topic's partitions according to any broker, once one knows the topic.
 async fn partitions(client: &Client<SimEnv>) -> Vec<client::Partition> {
     loop {
         if let Some(topic) = client.all_topics().await.unwrap().topics.get(TOPIC) {
@@ -734,9 +734,9 @@ async fn partitions(client: &Client<SimEnv>) -> Vec<client::Partition> {
     }
 }
 
-/// Goal: a reassignment to a node that does not answer is seen, and can be taken back.
+/// Goal: a reassignment to an unresponsive broker is listed, and can be cancelled.
 #[test]
-fn a_reassignment_is_taken_back() {
+fn a_reassignment_can_be_cancelled() {
     for seed in 0..10 {
         let (world, hosts) = new_world(seed, 120);
         world.block_on(async {

@@ -1,4 +1,4 @@
-//! Coordinators on a disk that fails.
+//! Group coordinators on a failing disk.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,10 +11,9 @@ use wire::{FindCoordinatorRequest, InitProducerIdRequest};
 
 use super::{HOST, TOPIC, client_of, config, create_flushed_topic, format};
 
-/// Coordinators keep their state on the same disk as everybody: when it fails for them, the node does not go on without
-/// them.
+/// Coordinators share the disk with all other partitions. A disk failure in their log stops the whole node.
 #[test]
-fn a_disk_that_fails_under_a_coordinator_ends_the_node() {
+fn a_disk_failure_in_a_coordinator_log_stops_the_node() {
     let world = World::new(1);
     let host = world.host(HOST);
     world.block_on(async {
@@ -30,7 +29,7 @@ fn a_disk_that_fails_under_a_coordinator_ends_the_node() {
         let partition = TopicPartition::new(TOPIC.to_owned(), PartitionIndex(0));
         let commit = |offset| BTreeMap::from([(partition.clone(), OffsetCommit::from(Offset(offset)))]);
         client.commit_offsets("group", &commit(1)).await.into_iter().for_each(|(_, done)| done.unwrap());
-        // New logs are on disk by then: no other fsync than that of the commit can fail.
+        // Wait until the new logs are flushed, so that only the commit's fsync can fail.
         world.sleep(Duration::from_secs(5)).await;
         host.fail_disk(DiskFault::Sync, 1);
         let second = commit(2);
@@ -39,10 +38,10 @@ fn a_disk_that_fails_under_a_coordinator_ends_the_node() {
     });
 }
 
-/// A coordinator whose log cannot be read for want of a file handle is loaded later.
+/// A coordinator that cannot read its log because file handles ran out retries the load.
 #[test]
 fn groups_are_loaded_once_there_is_a_file_handle() {
-    // Which of the opens is one of the load, and not one of the log's own opening, is not said here.
+    // Try every count, so that the test need not know which open belongs to the load and which to opening the log.
     for refused_count in 1..=24 {
         let world = World::new(1);
         let host = world.host(HOST);
@@ -67,9 +66,9 @@ fn groups_are_loaded_once_there_is_a_file_handle() {
     }
 }
 
-/// Clients ask again and again after an error that may pass: this one does not.
+/// The error must not be retriable, or clients would retry forever.
 #[test]
-fn transactions_are_refused_for_good() {
+fn transactions_are_rejected_with_a_non_retriable_error() {
     let world = World::new(1);
     let host = world.host(HOST);
     let client = client_of(&world);
@@ -96,7 +95,7 @@ fn transactions_are_refused_for_good() {
             transaction_timeout_ms: 60_000,
             ..Default::default()
         };
-        let answer = connection.send(&transactional, 4).unwrap().wait().await.unwrap();
-        assert_eq!(answer.error_code, ErrorCode::InvalidRequest.code());
+        let response = connection.send(&transactional, 4).unwrap().wait().await.unwrap();
+        assert_eq!(response.error_code, ErrorCode::InvalidRequest.code());
     });
 }

@@ -22,7 +22,7 @@ fn with_both() -> NodeConfig {
     config
 }
 
-/// Runs a test beside a node that has both.
+/// Runs a test against a node with both log directories.
 fn run<F: Future<Output = ()>>(seed: u64, test: impl FnOnce(World, Host, Client<SimEnv>) -> F) {
     let world = World::new(seed);
     world.limit_time(Duration::from_secs(600));
@@ -38,13 +38,13 @@ fn first() -> TopicPartition {
     TopicPartition::new(TOPIC, PartitionIndex(0))
 }
 
-async fn send_to(client: &Client<SimEnv>, dir: &str) -> Option<ErrorCode> {
-    let answers = client.alter_replica_log_dirs(NodeId(1), &[(first(), dir.to_owned())].into()).await;
-    answers.unwrap().remove(0).1.err().and_then(|error| error.code())
+async fn move_to(client: &Client<SimEnv>, dir: &str) -> Option<ErrorCode> {
+    let results = client.alter_replica_log_dirs(NodeId(1), &[(first(), dir.to_owned())].into()).await;
+    results.unwrap().remove(0).1.err().and_then(|error| error.code())
 }
 
-/// The partitions in each directory, those on their way there with a `>`.
-async fn places(client: &Client<SimEnv>) -> [String; 2] {
+/// The partitions in each directory. Future replicas are prefixed with `>`.
+async fn replicas_by_dir(client: &Client<SimEnv>) -> [String; 2] {
     let dirs = client.describe_log_dirs(&[NodeId(1)]).await.remove(0).1.unwrap();
     [0, 1].map(|dir| {
         let replicas = dirs[dir].replicas.iter();
@@ -55,7 +55,7 @@ async fn places(client: &Client<SimEnv>) -> [String; 2] {
 }
 
 async fn wait_for(world: &World, client: &Client<SimEnv>, wanted: [&str; 2]) {
-    while places(client).await != wanted {
+    while replicas_by_dir(client).await != wanted {
         world.sleep(Duration::from_millis(10)).await;
     }
 }
@@ -66,7 +66,7 @@ async fn set(client: &Client<SimEnv>, name: &str, value: &str) {
     client.incremental_alter_configs(&configs, false).await.remove(0).1.unwrap();
 }
 
-/// The names of the topic's directories in both, whatever they are there for.
+/// The paths of the topic's partition directories in both log directories, whatever their suffix.
 async fn on_disk(host: &Host) -> Vec<String> {
     let (env, mut names) = (host.boot(), Vec::new());
     for dir in [DIR, OTHER] {
@@ -86,14 +86,14 @@ async fn fill(client: &Client<SimEnv>, count: usize) {
     }
 }
 
-/// Writes until the node is gone; counts what was acknowledged.
+/// Produces until the node stops, and counts the acknowledged records.
 fn keep_writing(world: &World, client: &Client<SimEnv>) -> Arc<AtomicI64> {
     let (count, client) = (Arc::new(AtomicI64::new(0)), client.clone());
     let counted = Arc::clone(&count);
     world.host("client").boot().spawn("write", async move {
         let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
-        while let Ok(answer) = connection.request_at(&produce(), 9, Duration::from_secs(1)).await {
-            assert_eq!(answer.responses[0].partition_responses[0].error_code, 0, "a write is refused");
+        while let Ok(response) = connection.request_at(&produce(), 9, Duration::from_secs(1)).await {
+            assert_eq!(response.responses[0].partition_responses[0].error_code, 0, "a write was rejected");
             counted.fetch_add(1, Ordering::Relaxed);
         }
     });
@@ -101,14 +101,14 @@ fn keep_writing(world: &World, client: &Client<SimEnv>) -> Arc<AtomicI64> {
 }
 
 #[test]
-fn new_logs_are_shared_out() {
+fn new_logs_are_spread_over_the_directories() {
     run(1, |_, _, client| async move {
         create_partitions(&client, 6, &[]).await;
-        assert_eq!(places(&client).await.each_ref().map(String::len), [3, 3]);
+        assert_eq!(replicas_by_dir(&client).await.each_ref().map(String::len), [3, 3]);
     });
 }
 
-/// They have no files: only the controller knows where they are.
+/// Empty logs have no files, so only the controller knows their directory.
 #[test]
 fn logs_without_records_stay_where_they_are() {
     run(1, |world, host, client| async move {
@@ -120,7 +120,7 @@ fn logs_without_records_stay_where_they_are() {
         assert_eq!(on_disk(&host).await, [""; 0]);
         start_with(&host, with_both());
         assert_eq!(bounds(&client).await, (0, 0));
-        assert_eq!(places(&client).await, ["", "0123"]);
+        assert_eq!(replicas_by_dir(&client).await, ["", "0123"]);
     });
 }
 
@@ -129,16 +129,16 @@ fn a_cordoned_directory_gets_nothing() {
     run(1, |_, _, client| async move {
         set(&client, "cordoned.log.dirs", DIR).await;
         create_partitions(&client, 3, &[]).await;
-        assert_eq!(places(&client).await, ["", "012"]);
-        assert_eq!(send_to(&client, DIR).await, Some(ErrorCode::InvalidReplicaAssignment));
-        assert_eq!(send_to(&client, "/nowhere").await, Some(ErrorCode::LogDirNotFound));
+        assert_eq!(replicas_by_dir(&client).await, ["", "012"]);
+        assert_eq!(move_to(&client, DIR).await, Some(ErrorCode::InvalidReplicaAssignment));
+        assert_eq!(move_to(&client, "/nowhere").await, Some(ErrorCode::LogDirNotFound));
     });
 }
 
-/// Goal: no write is refused while a log moves, and none is lost, or a deleted record back, at whichever moment of the move the
-/// process or the power goes.
+/// Goal: no write is rejected while a log moves. A crash or power loss at any moment of the move loses no record and
+/// restores no deleted one.
 #[test]
-fn a_move_can_be_cut_off_at_any_moment() {
+fn a_move_survives_a_crash_at_any_moment() {
     let superseded_count = Arc::new(AtomicI64::new(0));
     for seed in 0..150 {
         let superseded_count = Arc::clone(&superseded_count);
@@ -149,13 +149,13 @@ fn a_move_can_be_cut_off_at_any_moment() {
                 connection.send(&produce_at(TimestampMs(time)), 9).unwrap().wait().await.unwrap();
             }
             client.delete_records(&[(first(), Some(Offset(1)))].into()).await.remove(0).1.unwrap();
-            // Until the checkpoint has it.
+            // Wait until the log start offset is checkpointed.
             world.sleep(with_both().log_start_checkpoint_interval).await;
             let written = keep_writing(&world, &client);
-            assert_eq!(send_to(&client, OTHER).await, None);
-            let cut = world.now() + Duration::from_micros(seed * 700);
-            // A third of them aim at the moment when there are two.
-            while world.now() < cut || seed % 3 == 0 {
+            assert_eq!(move_to(&client, OTHER).await, None);
+            let crash_at = world.now() + Duration::from_micros(seed * 700);
+            // A third of the seeds crash at the moment when both directories exist.
+            while world.now() < crash_at || seed % 3 == 0 {
                 if on_disk(&host).await.contains(&format!("{OTHER}/{TOPIC}-0")) && seed % 3 == 0 {
                     break;
                 }
@@ -173,7 +173,7 @@ fn a_move_can_be_cut_off_at_any_moment() {
                 start == 1 && end >= 3 + written.load(Ordering::Relaxed),
                 "seed {seed}: {start} to {end}"
             );
-            assert_eq!(send_to(&client, OTHER).await, None);
+            assert_eq!(move_to(&client, OTHER).await, None);
             wait_for(&world, &client, ["", "0"]).await;
             fill(&client, 1).await;
             world.sleep(Duration::from_secs(1)).await;
@@ -183,18 +183,18 @@ fn a_move_can_be_cut_off_at_any_moment() {
     assert!(superseded_count.load(Ordering::Relaxed) >= 10, "{superseded_count:?} seeds had two directories");
 }
 
-/// The process is killed before the old directory has lost its name for good. The next one took the mark from the new
-/// directory, and after a loss of power there were two of which nobody could tell.
+/// The process is killed before the rename of the old directory is durable. Regression: the next process removed the
+/// marker from the new directory, so after a power loss there were two indistinguishable directories.
 #[test]
-fn the_old_directory_does_not_come_back_with_the_power_after_a_restart() {
+fn the_old_directory_does_not_reappear_after_a_restart_and_a_power_loss() {
     for seed in 0..30 {
         run(seed, |world, host, client| async move {
             create(&client, &[("flush.messages", "1")]).await;
             fill(&client, 1).await;
-            // Out of the other one, since every start syncs that of the metadata.
-            assert_eq!(send_to(&client, OTHER).await, None);
+            // Move out of the second directory, because every start syncs the metadata directory.
+            assert_eq!(move_to(&client, OTHER).await, None);
             wait_for(&world, &client, ["", "0"]).await;
-            assert_eq!(send_to(&client, DIR).await, None);
+            assert_eq!(move_to(&client, DIR).await, None);
             let is_there = async |dir: &str, name: &str| {
                 let entries = host.boot().disk().list(Path::new(dir)).await.unwrap();
                 entries.iter().any(|entry| entry.name == name)
@@ -211,25 +211,26 @@ fn the_old_directory_does_not_come_back_with_the_power_after_a_restart() {
     }
 }
 
-/// With three times the rate written, the rounds take 10, 15 and 11 s; at one rate each would be three times the last.
+/// Clients produce three times the rate. The copy rounds take 10, 15 and 11 s; at a fixed rate each would take three
+/// times as long as the previous one.
 #[test]
-fn a_move_overtakes_who_writes_more_than_it_may_copy() {
+fn a_move_catches_up_with_a_producer_that_exceeds_its_rate() {
     run(1, |world, _, client| async move {
         create(&client, &[]).await;
         let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
         let write = async || {
             let request = produce_of(TimestampMs(1), &[0; 100_000]);
-            let answer = connection.send(&request, 9).unwrap().wait().await.unwrap();
-            assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
+            let response = connection.send(&request, 9).unwrap().wait().await.unwrap();
+            assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
         };
         for _ in 0..10 {
             write().await;
         }
         set(&client, RATE, "100000").await;
-        assert_eq!(send_to(&client, OTHER).await, None);
+        assert_eq!(move_to(&client, OTHER).await, None);
         let began = world.now();
         let seconds = || world.now().saturating_since(began).as_secs();
-        while places(&client).await != ["", "0"] && seconds() < 60 {
+        while replicas_by_dir(&client).await != ["", "0"] && seconds() < 60 {
             write().await;
             world.sleep(Duration::from_millis(333)).await;
         }
@@ -238,37 +239,37 @@ fn a_move_overtakes_who_writes_more_than_it_may_copy() {
 }
 
 #[test]
-fn a_move_keeps_to_its_rate_outlives_a_restart_and_can_be_taken_back() {
+fn a_move_respects_its_rate_survives_a_restart_and_can_be_cancelled() {
     run(1, |world, host, client| async move {
         create(&client, &[("flush.messages", "1")]).await;
         fill(&client, 100).await;
         set(&client, RATE, "100").await;
-        assert_eq!(send_to(&client, OTHER).await, None);
+        assert_eq!(move_to(&client, OTHER).await, None);
         world.sleep(Duration::from_secs(20)).await;
         host.kill();
         start_with(&host, with_both());
         world.sleep(Duration::from_secs(30)).await;
-        assert_eq!(places(&client).await, ["0", ">0"]);
+        assert_eq!(replicas_by_dir(&client).await, ["0", ">0"]);
 
-        assert_eq!(send_to(&client, DIR).await, None);
+        assert_eq!(move_to(&client, DIR).await, None);
         world.sleep(Duration::from_secs(2)).await;
         assert_eq!(on_disk(&host).await, [format!("{DIR}/{TOPIC}-0")]);
 
-        assert_eq!(send_to(&client, OTHER).await, None);
+        assert_eq!(move_to(&client, OTHER).await, None);
         set(&client, RATE, "1000000").await;
         world.sleep(Duration::from_secs(2)).await;
-        assert_eq!(places(&client).await, ["", "0"]);
+        assert_eq!(replicas_by_dir(&client).await, ["", "0"]);
         assert_eq!(bounds(&client).await, (0, 100));
     });
 }
 
 #[test]
-fn a_move_without_room_is_given_up() {
+fn a_move_to_a_full_disk_is_aborted() {
     run(1, |world, host, client| async move {
         create(&client, &[]).await;
         fill(&client, 1000).await;
         host.set_disk_capacity(host.disk_used_bytes() + (32 << 10));
-        assert_eq!(send_to(&client, OTHER).await, None);
+        assert_eq!(move_to(&client, OTHER).await, None);
         wait_for(&world, &client, ["0", ""]).await;
         world.sleep(Duration::from_secs(1)).await;
         assert_eq!(on_disk(&host).await, [format!("{DIR}/{TOPIC}-0")]);
@@ -276,16 +277,16 @@ fn a_move_without_room_is_given_up() {
     });
 }
 
-/// As when a disk is put back whose logs were copied from other replicas meanwhile.
+/// This happens when a disk is reattached after its logs were copied from other replicas.
 #[test]
-fn a_log_that_is_there_twice_is_left_to_a_person() {
+fn a_duplicate_log_prevents_the_start() {
     run(1, |_, host, client| async move {
         create(&client, &[]).await;
         fill(&client, 1).await;
         host.kill();
         let env = host.boot();
         env.disk().create_dir_all(&Path::new(OTHER).join(first().to_string())).await.unwrap();
-        let refused = Node::start(env, with_both()).await.err().unwrap();
-        assert!(matches!(refused, StartError::LogDir(LogDirError::Duplicate(..))), "{refused}");
+        let start_error = Node::start(env, with_both()).await.err().unwrap();
+        assert!(matches!(start_error, StartError::LogDir(LogDirError::Duplicate(..))), "{start_error}");
     });
 }

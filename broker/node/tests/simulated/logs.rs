@@ -1,4 +1,4 @@
-//! What becomes of logs when their topics come and go, and when the node stops.
+//! Logs across topic creation, topic deletion and node shutdown.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,7 +17,7 @@ use wire::{TransactionLogKey, TransactionLogValue, TransactionRecordKey};
 
 use super::{DIR, HOST, TOPIC, client_of, config, format, produce, produce_at, start};
 
-/// How many partitions the topic has where it has several.
+/// The partition count in tests with several partitions.
 const PARTITION_COUNT: i32 = 8;
 
 fn partition(index: i32) -> TopicPartition {
@@ -45,7 +45,7 @@ pub(super) async fn delete(client: &Client<SimEnv>) {
     deleted.unwrap();
 }
 
-/// Produces one record and answers the error.
+/// Produces one record and returns the error code.
 pub async fn produce_one(client: &Client<SimEnv>) -> ErrorCode {
     produce_to(client, 0).await
 }
@@ -54,11 +54,11 @@ async fn produce_to(client: &Client<SimEnv>, index: i32) -> ErrorCode {
     let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
     let mut request = produce();
     request.topic_data[0].partition_data[0].index = index;
-    let answer = connection.send(&request, 9).unwrap().wait().await.unwrap();
-    ErrorCode::from_code(answer.responses[0].partition_responses[0].error_code)
+    let response = connection.send(&request, 9).unwrap().wait().await.unwrap();
+    ErrorCode::from_code(response.responses[0].partition_responses[0].error_code)
 }
 
-/// The log's start and its end as a consumer sees it.
+/// The earliest and latest offsets, as a consumer sees them.
 pub(super) async fn bounds(client: &Client<SimEnv>) -> (i64, i64) {
     bounds_of(client, 0).await
 }
@@ -74,11 +74,10 @@ async fn bounds_of(client: &Client<SimEnv>, index: i32) -> (i64, i64) {
     (bounds[0], bounds[1])
 }
 
-/// The checkpoints of the log directory know a partition by its name alone. A topic that is created again under a name
-/// must not begin where the old one ended: neither at its log start, nor with a recovery point that says that records
-/// are on disk which are not.
+/// Checkpoints identify a partition only by name. A recreated topic must inherit neither the old log start offset, nor a
+/// recovery point that claims unflushed records to be on disk.
 #[test]
-fn a_topic_that_comes_again_has_nothing_of_the_old_one() {
+fn a_recreated_topic_inherits_nothing() {
     for restarts_between in [false, true] {
         let world = World::new(1);
         let host = world.host(HOST);
@@ -113,12 +112,12 @@ fn a_topic_that_comes_again_has_nothing_of_the_old_one() {
     }
 }
 
-/// Produces one record after the other, each of which begins a new segment, until one is refused.
-async fn roll_until_refused(client: Client<SimEnv>) -> ErrorCode {
+/// Produces records that each roll a new segment, until one is rejected.
+async fn roll_until_rejected(client: Client<SimEnv>) -> ErrorCode {
     let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
     for timestamp in 1.. {
-        let answer = connection.send(&produce_at(TimestampMs(timestamp * 1_000)), 9).unwrap().wait().await;
-        let error = ErrorCode::from_code(answer.unwrap().responses[0].partition_responses[0].error_code);
+        let response = connection.send(&produce_at(TimestampMs(timestamp * 1_000)), 9).unwrap().wait().await;
+        let error = ErrorCode::from_code(response.unwrap().responses[0].partition_responses[0].error_code);
         if error != ErrorCode::None {
             return error;
         }
@@ -126,8 +125,8 @@ async fn roll_until_refused(client: Client<SimEnv>) -> ErrorCode {
     unreachable!("the topic is deleted")
 }
 
-/// Flushes, retention and appends of a log may be under way, or just about to begin, when its topic is deleted. That is no
-/// failure of the disk, and the next topic of the name has nothing of it.
+/// Flushes, retention and appends may be running or about to start when a topic is deleted. That must not count as a disk
+/// failure, and a recreated topic inherits nothing.
 #[test]
 fn a_topic_may_be_deleted_while_it_is_written_to() {
     for (seed, flush_messages) in [(1, "1"), (2, "1"), (3, "9223372036854775807"), (4, "9223372036854775807")]
@@ -143,7 +142,7 @@ fn a_topic_may_be_deleted_while_it_is_written_to() {
             for round in 0..10 {
                 create(&client, &configs).await;
                 host.slow_disk(1 + round % 3 * 20);
-                let writers = (0..3).map(|_| roll_until_refused(client_of(&world)));
+                let writers = (0..3).map(|_| roll_until_rejected(client_of(&world)));
                 let deleting = async {
                     world.sleep(Duration::from_millis(20 + u64::from(round) * 17)).await;
                     delete(&client).await;
@@ -163,16 +162,16 @@ fn a_topic_may_be_deleted_while_it_is_written_to() {
     }
 }
 
-/// A partition that was created on a full disk takes records once there is room. Meanwhile the node goes on.
+/// A partition that was created on a full disk accepts records once space is freed. The node keeps running meanwhile.
 #[test]
-fn a_topic_created_on_a_full_disk_is_served_once_there_is_room() {
+fn a_topic_created_on_a_full_disk_works_once_space_is_freed() {
     let world = World::new(1);
     let host = world.host(HOST);
     let client = client_of(&world);
     world.block_on(async {
         format(&host).await;
         let node = Node::start(host.boot(), config()).await.unwrap();
-        // The metadata log has room reserved by then, the new log has none.
+        // The metadata log has preallocated space by now; the new log has none.
         host.set_disk_capacity(host.disk_used_bytes());
         create(&client, &[]).await;
         assert_eq!(produce_one(&client).await, ErrorCode::KafkaStorageError);
@@ -184,17 +183,17 @@ fn a_topic_created_on_a_full_disk_is_served_once_there_is_room() {
 }
 
 /// Leaves a log with one record, which the checkpoint says is compacted up to offset 100.
-async fn kill_after_a_cut(host: &sim::Host, client: &Client<SimEnv>) {
+async fn kill_after_a_truncation(host: &sim::Host, client: &Client<SimEnv>) {
     format(host).await;
     let _first = Node::start(host.boot(), config()).await.unwrap();
     create(client, &[]).await;
     assert_eq!(produce_one(client).await, ErrorCode::None);
     host.kill();
-    let cut = [(partition(0), Offset(100))];
-    OffsetCheckpoint::Cleaner.write(&host.boot(), Path::new(DIR), &cut.into()).await.unwrap();
+    let stale = [(partition(0), Offset(100))];
+    OffsetCheckpoint::Cleaner.write(&host.boot(), Path::new(DIR), &stale.into()).await.unwrap();
 }
 
-/// File handles run out as early as still lets the node start: the checkpoints are read, and cannot be written.
+/// Exhausts file handles as early as still lets the node start, so that the checkpoints are read but cannot be written.
 async fn start_without_checkpoints(world: &World, host: &sim::Host) -> Node<SimEnv> {
     let mut delay = Duration::ZERO;
     loop {
@@ -212,15 +211,15 @@ async fn checkpointed_as_clean(host: &sim::Host) -> Offset {
     OffsetCheckpoint::Cleaner.read(&host.boot(), Path::new(DIR)).await.unwrap()[&partition(0)]
 }
 
-/// A process was killed between a cut and its checkpoint. After one more crash, what came in the place of what was cut off counted
-/// as compacted.
+/// A process was killed between a truncation and its checkpoint. Regression: after another crash, the records that
+/// replaced the truncated ones counted as compacted.
 #[test]
-fn a_cut_of_the_last_process_is_checkpointed_before_anything_is_appended() {
+fn a_truncation_before_a_crash_is_checkpointed_before_any_append() {
     let world = World::new(1);
     let host = world.host(HOST);
     let client = client_of(&world);
     world.block_on(async {
-        kill_after_a_cut(&host, &client).await;
+        kill_after_a_truncation(&host, &client).await;
         let _second = start_without_checkpoints(&world, &host).await;
         assert_eq!(produce_one(&client).await, ErrorCode::NotLeaderOrFollower);
         host.refuse_opens("data", 0);
@@ -230,14 +229,14 @@ fn a_cut_of_the_last_process_is_checkpointed_before_anything_is_appended() {
     });
 }
 
-/// Else the log would refuse appends for ever, and nobody would lead in its place.
+/// Otherwise the log would reject appends forever, and no other replica would take over as leader.
 #[test]
-fn a_node_whose_disk_fails_the_checkpoint_of_a_cut_fails() {
+fn a_node_fails_if_it_cannot_checkpoint_a_truncation() {
     let world = World::new(1);
     let host = world.host(HOST);
     let client = client_of(&world);
     world.block_on(async {
-        kill_after_a_cut(&host, &client).await;
+        kill_after_a_truncation(&host, &client).await;
         let node = start_without_checkpoints(&world, &host).await;
         host.refuse_opens("data", 0);
         host.fail_disk(DiskFault::Sync, 1);
@@ -247,14 +246,15 @@ fn a_node_whose_disk_fails_the_checkpoint_of_a_cut_fails() {
     });
 }
 
-/// A cut of the last process, in a log that the start has not opened, and so has left in the checkpoints as it was.
+/// The previous process truncated a log that this one fails to open at startup, so its checkpoint entries are still
+/// stale.
 #[test]
-fn a_cut_of_a_log_that_is_opened_late_is_checkpointed() {
+fn a_truncation_of_a_log_that_is_opened_late_is_checkpointed() {
     let world = World::new(1);
     let host = world.host(HOST);
     let client = client_of(&world);
     world.block_on(async {
-        kill_after_a_cut(&host, &client).await;
+        kill_after_a_truncation(&host, &client).await;
         host.refuse_opens(TOPIC, u32::MAX);
         let _second = Node::start(host.boot(), config()).await.unwrap();
         assert_eq!(checkpointed_as_clean(&host).await, Offset(100));
@@ -265,10 +265,10 @@ fn a_cut_of_a_log_that_is_opened_late_is_checkpointed() {
     });
 }
 
-/// A node that starts on a disk with hardly any room serves the logs that it can open. The others are neither lost nor
-/// changed: they are opened once there is room, be it by this process or the next one.
+/// A node that starts on an almost full disk uses the logs that it can open. The others are neither lost nor changed:
+/// this process or the next opens them once space is freed.
 #[test]
-fn logs_that_there_is_no_room_to_open_are_kept() {
+fn logs_that_cannot_be_opened_on_a_full_disk_are_kept() {
     for is_killed_again in [false, true] {
         let world = World::new(1);
         let host = world.host(HOST);
@@ -287,13 +287,13 @@ fn logs_that_there_is_no_room_to_open_are_kept() {
             assert!(trimmed.into_iter().all(|(_, start)| start.unwrap() == Offset(2)));
             world.sleep(Duration::from_secs(61)).await;
             host.kill();
-            // As if the logs had been cut just before.
-            let cut = (0..PARTITION_COUNT).map(|index| (partition(index), Offset(100))).collect();
-            OffsetCheckpoint::Cleaner.write(&host.boot(), Path::new(DIR), &cut).await.unwrap();
-            // Recovery makes a time index for each log, which takes room; the start itself takes some too.
+            // As if the logs had just been truncated.
+            let stale = (0..PARTITION_COUNT).map(|index| (partition(index), Offset(100))).collect();
+            OffsetCheckpoint::Cleaner.write(&host.boot(), Path::new(DIR), &stale).await.unwrap();
+            // Recovery needs disk space for each log's time index, and the start itself needs some too.
             let mut node = None;
-            for room_bytes in (0..).map(|count| count * 4096) {
-                host.set_disk_capacity(host.disk_used_bytes() + room_bytes);
+            for free_bytes in (0..).map(|count| count * 4096) {
+                host.set_disk_capacity(host.disk_used_bytes() + free_bytes);
                 match Node::start(host.boot(), config()).await {
                     Ok(started) => {
                         node = Some(started);
@@ -308,7 +308,7 @@ fn logs_that_there_is_no_room_to_open_are_kept() {
                 let refused = produce_to(&client, index).await == ErrorCode::UnknownTopicOrPartition;
                 unopened_count += usize::from(refused);
             }
-            assert!(unopened_count > 0, "there was room for all");
+            assert!(unopened_count > 0, "there was enough space for every log");
             assert_eq!(node.as_ref().unwrap().failed().now_or_never(), None);
             host.set_disk_capacity(u64::MAX);
             if is_killed_again {
@@ -327,7 +327,7 @@ fn logs_that_there_is_no_room_to_open_are_kept() {
     }
 }
 
-/// The last segment that was rolled waits for its flush when the node is asked to stop.
+/// The last rolled segment has not been flushed yet when the shutdown begins.
 #[test]
 fn a_stop_soon_after_a_roll_is_clean() {
     let world = World::new(1);
@@ -346,8 +346,8 @@ fn a_stop_soon_after_a_roll_is_clean() {
     });
 }
 
-/// A request whose records do not fit one batch of the metadata log is refused: of several batches a crash could leave the
-/// first ones only, such as a topic without its last partitions.
+/// A request whose records do not fit one metadata batch is rejected. With several batches a crash could keep only the
+/// first ones, such as a topic without its last partitions.
 #[test]
 fn a_request_that_does_not_fit_one_metadata_batch_is_refused() {
     let world = World::new(1);
@@ -372,10 +372,10 @@ fn a_request_that_does_not_fit_one_metadata_batch_is_refused() {
     });
 }
 
-/// An fsync fails, which ends the node. The log that could not be closed keeps its place in the checkpoints: the records
-/// that were deleted from it do not come back.
+/// A failed fsync stops the node. The log that could not be closed keeps its checkpoint entries, so its deleted records
+/// do not reappear.
 #[test]
-fn deleted_records_stay_so_when_a_log_cannot_be_closed() {
+fn deleted_records_stay_deleted_when_a_log_cannot_be_closed() {
     let world = World::new(1);
     let host = world.host(HOST);
     let client = client_of(&world);
@@ -399,7 +399,7 @@ fn deleted_records_stay_so_when_a_log_cannot_be_closed() {
     });
 }
 
-/// A flush of the metadata log that finds no file handle is tried again.
+/// A flush of the metadata log is retried if file handles have run out.
 #[test]
 fn the_metadata_log_waits_for_a_file_handle() {
     let world = World::new(1);
@@ -417,16 +417,16 @@ fn the_metadata_log_waits_for_a_file_handle() {
             host.refuse_opens("__cluster_metadata", 1);
         };
         futures::join!(delete(&client), refusing);
-        assert_eq!(host.refused_opens_left(), 0, "it was the flush that found none");
+        assert_eq!(host.refused_opens_left(), 0, "the flush must have hit the failing open");
         assert_eq!(node.failed().now_or_never(), None);
         create(&client, &[]).await;
         assert_eq!(produce_one(&client).await, ErrorCode::None);
     });
 }
 
-/// The directory of a deleted topic was renamed, but not made durable for want of a file handle. It is removed all the same.
+/// The rename of a deleted topic's directory could not be synced because file handles ran out. It is still removed.
 #[test]
-fn the_space_of_a_deleted_topic_comes_back_without_a_file_handle() {
+fn a_deleted_topic_is_removed_although_file_handles_ran_out() {
     let world = World::new(1);
     let host = world.host(HOST);
     let client = client_of(&world);
@@ -436,7 +436,7 @@ fn the_space_of_a_deleted_topic_comes_back_without_a_file_handle() {
         let node = Node::start(env.clone(), config()).await.unwrap();
         create(&client, &[("file.delete.delay.ms", "1000")]).await;
         assert_eq!(produce_one(&client).await, ErrorCode::None);
-        // The second one would be for a look at what there is.
+        // The second failure would hit a listing of the directory.
         host.refuse_opens("data", 2);
         delete(&client).await;
         world.sleep(Duration::from_secs(5)).await;
@@ -446,7 +446,7 @@ fn the_space_of_a_deleted_topic_comes_back_without_a_file_handle() {
     });
 }
 
-/// A stop does not wait for ever for a metadata log that takes nothing.
+/// A shutdown does not wait forever for a metadata log that cannot be written.
 #[test]
 fn a_stop_ends_while_the_metadata_log_waits_for_a_file_handle() {
     let world = World::new(1);
@@ -463,7 +463,7 @@ fn a_stop_ends_while_the_metadata_log_waits_for_a_file_handle() {
     });
 }
 
-/// Snapshots take the place of the metadata log before them.
+/// The metadata log is deleted up to a snapshot.
 #[test]
 fn old_metadata_is_removed_behind_snapshots() {
     let world = World::new(1);
@@ -484,7 +484,7 @@ fn old_metadata_is_removed_behind_snapshots() {
             delete(&client).await;
         }
         create(&client, &[]).await;
-        // Longer than it is between two looks at what may go.
+        // Longer than the interval between retention checks.
         world.sleep(Duration::from_secs(600)).await;
         let entries = env.disk().list(&Path::new(DIR).join("__cluster_metadata-0")).await.unwrap();
         let names = |ending| entries.iter().filter(move |entry| entry.name.ends_with(ending));
@@ -505,7 +505,7 @@ fn old_metadata_is_removed_behind_snapshots() {
     });
 }
 
-/// Kafka's nodes leave behind what their transaction coordinator was at. No node of this version can end it.
+/// A volume from Apache Kafka may hold open transactions, which this version cannot complete.
 #[test]
 fn a_volume_with_open_transactions_is_refused() {
     const COMPLETED: i8 = 4;
@@ -541,9 +541,9 @@ fn a_volume_with_open_transactions_is_refused() {
             loop {
                 if let Ok(connection) = client.broker(NodeId(1), Lane::Shared).await
                     && let Ok(sent) = connection.send(&request, 9)
-                    && let Ok(answer) = sent.wait().await
+                    && let Ok(response) = sent.wait().await
                 {
-                    assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
+                    assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
                     break;
                 }
                 world.sleep(Duration::from_millis(100)).await;

@@ -1,4 +1,4 @@
-//! One node on simulated hosts: what only shows when its disk is slow, full or broken.
+//! Tests of a node on a simulated host, whose disk can be slow, full or broken.
 
 mod cleaner;
 mod cluster;
@@ -141,10 +141,10 @@ fn fetch(fetch_offset: i64) -> FetchRequest {
     }
 }
 
-/// What is appended but not flushed is not shown, and after a crash that may be what a consumer has read already. It
-/// waits: an error would make it start from the beginning.
+/// Appended but unflushed records are above the high watermark, yet after a crash a consumer may have read them already.
+/// Its fetch must not fail, or it would reset to the beginning.
 #[test]
-fn a_consumer_behind_the_high_watermark_is_within_the_log() {
+fn a_fetch_beyond_the_high_watermark_is_not_out_of_range() {
     let world = World::new(1);
     let host = world.host(HOST);
     world.block_on(async {
@@ -153,7 +153,7 @@ fn a_consumer_behind_the_high_watermark_is_within_the_log() {
         let client = client_of(&world);
         create_flushed_topic(&client).await;
         let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
-        // The first append waits for the log's files; the next one shall not.
+        // The first append waits for the log's files to be created; the next one must not.
         connection.send(&produce(), 9).unwrap().wait().await.unwrap();
         let produced = connection.send(&produce(), 9).unwrap();
         let fetched = connection.send(&fetch(2), 11).unwrap();
@@ -163,10 +163,10 @@ fn a_consumer_behind_the_high_watermark_is_within_the_log() {
     });
 }
 
-/// Batches are sent whole, so that an answer that is as long as it may be seldom is as long as the least that is wanted. Such a
-/// fetch used to wait for more, which could not come.
+/// Batches are sent whole, so a response that is capped by its size limit rarely reaches an equal `min_bytes`.
+/// Regression: such a fetch waited for more data that could not be added.
 #[test]
-fn a_fetch_does_not_wait_for_what_its_limit_keeps_out() {
+fn a_fetch_does_not_wait_for_data_beyond_its_size_limit() {
     let world = World::new(1);
     let host = world.host(HOST);
     world.block_on(async {
@@ -181,8 +181,8 @@ fn a_fetch_does_not_wait_for_what_its_limit_keeps_out() {
         let mut fetch = FetchRequest { min_bytes: 1000, max_wait_ms: 5000, ..fetch(0) };
         fetch.topics[0].partitions[0].partition_max_bytes = 1000;
         let started = world.now();
-        let answer = connection.send(&fetch, 11).unwrap().wait().await.unwrap();
-        let size_bytes = answer.responses[0].partitions[0]
+        let response = connection.send(&fetch, 11).unwrap().wait().await.unwrap();
+        let size_bytes = response.responses[0].partitions[0]
             .records
             .as_ref()
             .and_then(wire::Records::as_bytes)
@@ -193,10 +193,10 @@ fn a_fetch_does_not_wait_for_what_its_limit_keeps_out() {
     });
 }
 
-/// Records are appended while a flush of earlier ones is under way. Its end shows the earlier ones alone; who waits for the
-/// later ones hears of them when they are flushed too.
+/// Records are appended while earlier ones are being flushed. That flush exposes only the earlier records, and a waiting
+/// fetch must be woken again when the later ones are flushed.
 #[test]
-fn a_consumer_hears_of_records_that_came_during_a_flush() {
+fn a_consumer_receives_records_appended_during_a_flush() {
     let world = World::new(1);
     let host = world.host(HOST);
     world.block_on(async {

@@ -1,4 +1,4 @@
-//! Requests that wait as long as their clients like: others get their memory.
+//! Requests that can wait indefinitely must release their request memory for others.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,9 +14,9 @@ use wire::{DeleteGroupsRequest, FetchRequest, JoinGroupRequest, ProduceRequest, 
 
 use super::{HOST, TOPIC, client_of, config, create_flushed_topic, fetch, format, produce, start_with};
 
-/// Half of it is for requests of the sizes here.
+/// Half of it is available to requests of the sizes used here.
 const REQUEST_MEMORY_BYTES: usize = 2 << 20;
-/// What each request has, more or less; one that is no Produce counts five times that.
+/// The approximate size of each request. Requests other than Produce are charged five times their size.
 const FRAME_BYTES: usize = 60 << 10;
 const WAITING_COUNT: usize = 5;
 
@@ -28,7 +28,7 @@ fn large_produce() -> ProduceRequest {
     request
 }
 
-/// A fetch that waits until the world ends.
+/// A fetch that waits forever.
 fn endless_fetch(partition_count: usize) -> FetchRequest {
     let mut request = FetchRequest { max_wait_ms: i32::MAX, min_bytes: i32::MAX, ..fetch(0) };
     let partitions = &mut request.topics[0].partitions;
@@ -36,9 +36,9 @@ fn endless_fetch(partition_count: usize) -> FetchRequest {
     request
 }
 
-/// Another connection's Produce has its answer at once, though `send` makes requests wait on the first one that take
-/// more memory than there is.
-fn others_are_served(send: impl AsyncFnOnce(&Connection<SimEnv>, &World)) {
+/// Checks that a Produce on another connection completes at once, although `send` leaves requests waiting on the first
+/// connection whose sizes exceed the request memory.
+fn assert_others_are_not_blocked(send: impl AsyncFnOnce(&Connection<SimEnv>, &World)) {
     let world = World::new(1);
     let host = world.host(HOST);
     world.block_on(async {
@@ -51,7 +51,7 @@ fn others_are_served(send: impl AsyncFnOnce(&Connection<SimEnv>, &World)) {
         start_with(&host, NodeConfig { request_memory_bytes, request_bytes_max, groups, ..config() });
         let client = client_of(&world);
         create_flushed_topic(&client).await;
-        // With this there are coordinators.
+        // The first commit starts the group coordinators.
         let offset = OffsetCommit::from(Offset(0));
         let partition = TopicPartition::new(TOPIC.to_owned(), PartitionIndex(0));
         let committed = client.commit_offsets("group", &BTreeMap::from([(partition, offset)])).await;
@@ -67,14 +67,14 @@ fn others_are_served(send: impl AsyncFnOnce(&Connection<SimEnv>, &World)) {
     });
 }
 
-/// Each in its turn, so that all have been taken up, and what they hold is held, before the next is.
+/// Lets the node read a request and reserve its memory before the next one is sent.
 async fn settle(world: &World) {
     world.sleep(Duration::from_millis(100)).await;
 }
 
 #[test]
-fn a_fetch_that_waits_keeps_nobody_else_waiting() {
-    others_are_served(async |connection, world| {
+fn a_waiting_fetch_does_not_block_other_clients() {
+    assert_others_are_not_blocked(async |connection, world| {
         for _ in 0..WAITING_COUNT {
             // A partition takes 16 bytes of a request of this version.
             drop(connection.send(&endless_fetch(FRAME_BYTES / 16), 4).unwrap());
@@ -83,10 +83,10 @@ fn a_fetch_that_waits_keeps_nobody_else_waiting() {
     });
 }
 
-/// The group waits for more members as long as it was told to.
+/// The group waits for more members for the whole initial rebalance delay.
 #[test]
-fn a_member_that_waits_for_others_keeps_nobody_else_waiting() {
-    others_are_served(async |connection, world| {
+fn a_waiting_join_does_not_block_other_clients() {
+    assert_others_are_not_blocked(async |connection, world| {
         for _ in 0..WAITING_COUNT {
             let metadata = Bytes::from(vec![7; FRAME_BYTES]);
             let join = JoinGroupRequest {
@@ -97,17 +97,17 @@ fn a_member_that_waits_for_others_keeps_nobody_else_waiting() {
                 protocols: vec![JoinGroupRequestProtocol { name: "range".to_owned(), metadata }],
                 ..JoinGroupRequest::default()
             };
-            // From version 4 on a member would first be told its id.
+            // From version 4 on, the first response would be `MEMBER_ID_REQUIRED`.
             drop(connection.send(&join, 3).unwrap());
             settle(world).await;
         }
     });
 }
 
-/// Answers leave in the order of their requests: one that is known holds nothing while it waits for those before.
+/// Responses are sent in request order. A completed request holds no memory while it waits for earlier ones.
 #[test]
-fn answers_behind_a_fetch_that_waits_keep_nobody_else_waiting() {
-    others_are_served(async |connection, world| {
+fn responses_queued_behind_a_fetch_do_not_block_other_clients() {
+    assert_others_are_not_blocked(async |connection, world| {
         drop(connection.send(&endless_fetch(1), 4).unwrap());
         for _ in 1..WAITING_COUNT {
             drop(connection.send(&large_produce(), 9).unwrap());
@@ -116,9 +116,9 @@ fn answers_behind_a_fetch_that_waits_keep_nobody_else_waiting() {
     });
 }
 
-/// The first of them is decided long before the last is answered.
+/// The first group is processed long before the response is complete.
 #[test]
-fn the_names_of_groups_that_are_still_to_be_deleted_count() {
+fn delete_groups_holds_its_memory_until_it_completes() {
     let world = World::new(1);
     world.limit_time(Duration::from_secs(600));
     let host = world.host(HOST);
@@ -135,7 +135,7 @@ fn the_names_of_groups_that_are_still_to_be_deleted_count() {
         let groups_names = std::iter::once("group".to_owned()).chain(others).collect();
         let free_bytes = || node.view().request_memory_free_bytes;
         let all_free = free_bytes();
-        // What is answered about the first group takes seconds.
+        // Deleting the first group takes seconds.
         host.slow_disk(100_000);
         let deleting = connection.send(&DeleteGroupsRequest { groups_names }, 2).unwrap();
         let until = async |is_reached: &dyn Fn() -> bool| {
@@ -145,14 +145,14 @@ fn the_names_of_groups_that_are_still_to_be_deleted_count() {
         };
         until(&|| free_bytes() < all_free).await;
         until(&|| free_bytes() == all_free).await;
-        let answered = world.now();
+        let released_at = world.now();
         assert_eq!(deleting.wait().await.unwrap().results[0].error_code, 0);
-        let took = world.now().saturating_since(answered);
-        assert!(took < Duration::from_millis(500), "memory was given back {took:?} before the answer");
+        let took = world.now().saturating_since(released_at);
+        assert!(took < Duration::from_millis(500), "memory was released {took:?} before the response");
     });
 }
 
-/// Behind as many requests as may wait nothing is read, and the end of the connection is not seen.
+/// At the limit of in-flight requests the node stops reading, so it would not notice that the client has disconnected.
 #[test]
 fn a_connection_that_only_waits_is_closed_as_an_idle_one() {
     let world = World::new(1);

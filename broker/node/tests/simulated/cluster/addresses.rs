@@ -9,7 +9,7 @@ use tracing::{Dispatch, Event, Metadata, Subscriber, field::Field, span};
 use super::*;
 
 const HOST: &str = "machine";
-/// Node 4 is a broker without a vote; the others have both roles.
+/// Node 4 is only a broker; the others have both roles.
 const ALL: [i32; 4] = [1, 2, 3, 4];
 const FIRST_PORTS: [u16; 3] = [9001, 9002, 9003];
 const NEW_PORTS: [u16; 3] = [9011, 9012, 9013];
@@ -74,7 +74,7 @@ impl Cluster {
         config
     }
 
-    /// Starts `nodes` and returns a client once all of them serve.
+    /// Starts `nodes` and returns a client once all of them are ready.
     async fn start(&self, world: &World, nodes: &[i32], ports: &[u16], client_ports: u16) -> Client<SimEnv> {
         let started = Nodes::default();
         for node in nodes {
@@ -112,8 +112,8 @@ impl Cluster {
     }
 }
 
-/// Goal: the quorum forms again at new ports, and at its old ports in another order. It keeps its data, a broker without a
-/// vote finds it, and the voter set records the new endpoints.
+/// Goal: the quorum forms again at new ports, and at its old ports in another order. It keeps its data, an observer finds
+/// it, and the voter set records the new endpoints.
 #[test]
 fn a_quorum_forms_again_at_new_addresses() {
     let layouts = [NEW_PORTS, [9002, 9003, 9001], [9002, 9001, 9003], [9003, 9012, 9002]];

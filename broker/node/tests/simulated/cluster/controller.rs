@@ -1,4 +1,4 @@
-//! What the active controller does for the nodes of a cluster.
+//! The active controller's behaviour towards brokers and clients.
 
 use bytes::{Bytes, BytesMut};
 use client::{AlterConfig, AlterConfigOp, ConfigResource, Connection, ConnectionConfig, Lane, UpgradeType};
@@ -16,7 +16,7 @@ use super::*;
 
 const LIMIT: Duration = Duration::from_secs(10);
 
-fn wrapped<R: wire::Request>(request: &R, version: i16) -> EnvelopeRequest {
+fn envelope<R: wire::Request>(request: &R, version: i16) -> EnvelopeRequest {
     let mut bytes = BytesMut::new();
     for chunk in frame::encode_request(version, 7, Some("client"), request).unwrap() {
         let Chunk::Bytes(chunk) = chunk else { panic!("{chunk:?}") };
@@ -29,10 +29,10 @@ fn wrapped<R: wire::Request>(request: &R, version: i16) -> EnvelopeRequest {
     }
 }
 
-/// Apache Kafka's brokers wrap what their clients ask. Goal: the active controller answers as it would the client, and the
-/// others say that they are not it.
+/// Apache Kafka's brokers forward client requests in an Envelope. Goal: the active controller responds as it would to the
+/// client, and the other controllers return `NOT_CONTROLLER`.
 #[test]
-fn a_wrapped_request_is_answered_by_the_active_controller() {
+fn the_active_controller_handles_an_envelope() {
     let (world, hosts) = new_world(5, 60);
     world.block_on(async {
         let client = start_all(&world, &hosts).await;
@@ -47,7 +47,7 @@ fn a_wrapped_request_is_answered_by_the_active_controller() {
         for node in NODES {
             let config = ConnectionConfig::default();
             let connection = Connection::connect(client.env(), &name(node), 9093, &config).await.unwrap();
-            let response = connection.request(&wrapped(&create, 7), LIMIT).await.unwrap();
+            let response = connection.request(&envelope(&create, 7), LIMIT).await.unwrap();
             let Some(data) = response.response_data else {
                 assert_eq!(ErrorCode::from_code(response.error_code), ErrorCode::NotController);
                 continue;
@@ -56,8 +56,8 @@ fn a_wrapped_request_is_answered_by_the_active_controller() {
             assert_eq!((correlation_id, response.topics[0].error_code), (7, 0), "{response:?}");
             created_count += 1;
 
-            let not_forwarded = wrapped(&FindCoordinatorRequest::default(), 3);
-            let nonsense = EnvelopeRequest { request_data: Bytes::from_static(b"?"), ..wrapped(&create, 7) };
+            let not_forwarded = envelope(&FindCoordinatorRequest::default(), 3);
+            let nonsense = EnvelopeRequest { request_data: Bytes::from_static(b"?"), ..envelope(&create, 7) };
             for (request, expected) in
                 [(not_forwarded, ErrorCode::InvalidRequest), (nonsense, ErrorCode::UnsupportedVersion)]
             {
@@ -70,9 +70,9 @@ fn a_wrapped_request_is_answered_by_the_active_controller() {
     });
 }
 
-/// Goal: when a process ends, nobody waits until its session does: others lead within a second, with Kafka's times.
+/// Goal: when a broker is killed, new leaders are elected within a second, long before Kafka's default session timeout.
 #[test]
-fn who_was_killed_is_replaced_at_once() {
+fn a_killed_leader_is_replaced_at_once() {
     for seed in 0..20 {
         let (world, hosts) = new_world(seed, 60);
         world.block_on(async {
@@ -80,7 +80,7 @@ fn who_was_killed_is_replaced_at_once() {
             create(&client, TOPIC, 3).await;
             write(&client, TOPIC, 0..60).await;
             let active = client.describe_quorum().await.unwrap().leader;
-            // The active controller in half of the runs, with all that it leads.
+            // In half of the runs, kill the active controller, which also leads partitions.
             let killed = NODES.into_iter().find(|node| (NodeId(*node) == active) == (seed % 2 == 0)).unwrap();
             hosts[killed as usize - 1].kill();
             let killed_at = world.now();
@@ -96,9 +96,9 @@ fn who_was_killed_is_replaced_at_once() {
     }
 }
 
-/// Goal: after a node was away, it leads again what it should, without being asked.
+/// Goal: automatic leader rebalancing returns leadership to a restarted node.
 #[test]
-fn leaders_return_to_a_node_that_was_away() {
+fn leadership_returns_to_a_restarted_node() {
     let (world, hosts) = new_world(6, 120);
     let start = |index: usize| {
         let mut config = config(NODES[index]);
@@ -119,7 +119,7 @@ fn leaders_return_to_a_node_that_was_away() {
         }
         create(&client, TOPIC, 3).await;
         hosts[1].kill();
-        // Until it is missed.
+        // Wait until it is fenced.
         world.sleep(Duration::from_secs(12)).await;
         let led = async || {
             let metadata = client.all_topics().await.unwrap();
@@ -134,7 +134,7 @@ fn leaders_return_to_a_node_that_was_away() {
     });
 }
 
-/// Each broker is asked about its own configuration. Goal: that works on all of them, whichever has the active controller.
+/// Each broker receives the request for its own configuration. Goal: that works whichever node is the active controller.
 #[test]
 fn the_configuration_of_every_broker_can_be_changed() {
     let (world, hosts) = new_world(5, 60);
@@ -152,9 +152,9 @@ fn the_configuration_of_every_broker_can_be_changed() {
     });
 }
 
-/// Goal: an active controller whose disk is full keeps nobody from deciding: another one leads.
+/// Goal: an active controller whose disk is full resigns, so that metadata can still change.
 #[test]
-fn a_controller_without_room_lets_another_lead() {
+fn a_controller_with_a_full_disk_resigns() {
     for seed in 0..5 {
         let (world, hosts) = new_world(seed, 300);
         world.block_on(async {
@@ -171,10 +171,10 @@ fn a_controller_without_room_lets_another_lead() {
     }
 }
 
-/// Apache Kafka takes no note of an answer that names an older leader than it knows, and asks again for ever. Goal: what is said
-/// of a snapshot names the leader, also when there is none.
+/// Apache Kafka ignores a response that names an older leader than it knows, and retries forever. Goal: a FetchSnapshot
+/// response names the leader even if it is an error.
 #[test]
-fn answers_about_snapshots_name_the_leader() {
+fn fetch_snapshot_responses_name_the_leader() {
     let (world, hosts) = new_world(5, 60);
     world.block_on(async {
         let client = start_all(&world, &hosts).await;
@@ -189,19 +189,19 @@ fn answers_about_snapshots_name_the_leader() {
             let partition = PartitionSnapshot { current_leader_epoch: epoch, ..Default::default() };
             let topic = TopicSnapshot { name: "__cluster_metadata".to_owned(), partitions: vec![partition] };
             let request = FetchSnapshotRequest { replica_id: 9, topics: vec![topic], ..Default::default() };
-            let answer =
+            let response =
                 connection.request(&request, LIMIT).await.unwrap().topics.remove(0).partitions.remove(0);
-            assert_eq!(ErrorCode::from_code(answer.error_code), expected);
-            let told = (answer.current_leader.leader_id, answer.current_leader.leader_epoch);
-            assert_eq!(told, (quorum.leader.0, quorum.leader_epoch.0));
+            assert_eq!(ErrorCode::from_code(response.error_code), expected);
+            let reported = (response.current_leader.leader_id, response.current_leader.leader_epoch);
+            assert_eq!(reported, (quorum.leader.0, quorum.leader_epoch.0));
         }
     });
 }
 
-/// Goal: while there is no active controller, clients hear what makes each of them ask again: other errors end producers of
-/// Java's and librdkafka's.
+/// Goal: without an active controller, clients get errors that all of them retry. Other errors are fatal to the Java and
+/// librdkafka producers.
 #[test]
-fn clients_outlive_a_time_without_a_controller() {
+fn clients_get_retriable_errors_without_an_active_controller() {
     for seed in 0..5 {
         let (world, hosts) = new_world(seed, 120);
         world.block_on(async {
@@ -215,21 +215,24 @@ fn clients_outlive_a_time_without_a_controller() {
                 producer_epoch: -1,
                 ..Default::default()
             };
-            let answer = connection.send(&id, 4).unwrap().wait().await.unwrap();
-            assert_eq!(ErrorCode::from_code(answer.error_code), ErrorCode::CoordinatorLoadInProgress);
+            let response = connection.send(&id, 4).unwrap().wait().await.unwrap();
+            assert_eq!(ErrorCode::from_code(response.error_code), ErrorCode::CoordinatorLoadInProgress);
             let topic = MetadataRequestTopic { name: Some("new".to_owned()), ..Default::default() };
             let metadata = MetadataRequest {
                 topics: Some(vec![topic]),
                 allow_auto_topic_creation: true,
                 ..Default::default()
             };
-            let answer = connection.send(&metadata, 12).unwrap().wait().await.unwrap();
-            assert_eq!(ErrorCode::from_code(answer.topics[0].error_code), ErrorCode::UnknownTopicOrPartition);
+            let response = connection.send(&metadata, 12).unwrap().wait().await.unwrap();
+            assert_eq!(
+                ErrorCode::from_code(response.topics[0].error_code),
+                ErrorCode::UnknownTopicOrPartition
+            );
         });
     }
 }
 
-/// Goal: a broker gets no new partitions while `cordoned.log.dirs` names its directory, and says so.
+/// Goal: a broker gets no new partitions while `cordoned.log.dirs` names its directory, and DescribeLogDirs reports that.
 #[test]
 fn a_cordoned_broker_gets_no_new_partitions() {
     let (world, hosts) = new_world(1, 120);
@@ -240,7 +243,7 @@ fn a_cordoned_broker_gets_no_new_partitions() {
             let change = vec![AlterConfig { name, op: AlterConfigOp::Set, value }];
             let changes = [(ConfigResource::broker(Some(NodeId(3))), change)].into();
             client.incremental_alter_configs(&changes, false).await.remove(0).1.unwrap();
-            // The next heartbeat tells the controller.
+            // The next heartbeat reports it to the controller.
             world.sleep(Duration::from_secs(5)).await;
             create(&client, topic, 2).await;
             let topic = client.topic(topic).await.unwrap();
@@ -251,7 +254,7 @@ fn a_cordoned_broker_gets_no_new_partitions() {
     });
 }
 
-/// Goal: a level goes down and up again, but not down where metadata would be lost.
+/// Goal: a feature can be downgraded and upgraded, but not downgraded if that would lose metadata.
 #[test]
 fn feature_levels_change() {
     const ELR: &str = "eligible.leader.replicas.version";
@@ -261,11 +264,11 @@ fn feature_levels_change() {
         for (level, direction) in [(0, UpgradeType::SafeDowngrade), (1, UpgradeType::Upgrade)] {
             client.update_features(&[(ELR.to_owned(), (level, direction))].into()).await.unwrap();
             world.sleep(Duration::from_secs(1)).await;
-            let told = client.describe_features().await.unwrap()[ELR];
-            assert_eq!((told.finalized, told.supported_max), (level, 1));
+            let reported = client.describe_features().await.unwrap()[ELR];
+            assert_eq!((reported.finalized, reported.supported_max), (level, 1));
         }
         let lossy = [("metadata.version".to_owned(), (29, UpgradeType::SafeDowngrade))].into();
-        let refused = client.update_features(&lossy).await.unwrap_err();
-        assert_eq!(refused.code(), Some(ErrorCode::InvalidUpdateVersion));
+        let error = client.update_features(&lossy).await.unwrap_err();
+        assert_eq!(error.code(), Some(ErrorCode::InvalidUpdateVersion));
     });
 }

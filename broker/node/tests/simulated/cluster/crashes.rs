@@ -1,10 +1,10 @@
-//! All replicas of a partition crash, and one of them loses what it had not flushed.
+//! All replicas of a partition crash, and one of them loses its unflushed records.
 
 use super::*;
 
-/// Whichever that is: the last leader led again, and the others cut off what it lacked.
+/// Regression: the last leader led again although it had lost records, and the others truncated to its log.
 #[test]
-fn what_one_replica_has_left_outlives_a_crash_of_all() {
+fn records_that_any_replica_still_has_survive_a_crash_of_all() {
     for seed in 0..12 {
         let (world, hosts) = new_world(seed, 120);
         world.block_on(async {

@@ -1,4 +1,4 @@
-//! Records that a disk does not give back as they were written.
+//! Records that are corrupted on disk.
 
 use std::io::IoSlice;
 
@@ -7,28 +7,28 @@ use records::BATCH_HEADER_SIZE_BYTES;
 
 use super::*;
 
-fn are_records(dir: &str, file: &str) -> bool {
+fn is_segment(dir: &str, file: &str) -> bool {
     dir.starts_with(TOPIC) && file.ends_with(".log")
 }
 
-/// Stops all nodes in order, damages records on the first one's disk, and starts them again.
+/// Shuts all nodes down cleanly, corrupts records on the first one's disk, and restarts them.
 async fn damage(world: &World, hosts: &[Host; 3], nodes: &Nodes) {
     let running = std::mem::take(&mut *nodes.lock().unwrap());
     for node in running {
         assert!(node.stop().await);
     }
     hosts.iter().for_each(Host::kill);
-    hosts[0].damage(are_records);
-    assert!(hosts[0].is_damaged(are_records));
+    hosts[0].damage(is_segment);
+    assert!(hosts[0].is_damaged(is_segment));
     for (host, node) in hosts.iter().zip(NODES) {
         start_into(host, node, nodes);
     }
     client_of_all(world, &NODES).await;
 }
 
-/// Goal: nobody is without records that another replica has.
+/// Goal: clients can read every record that is intact on some replica.
 #[test]
-fn damaged_records_come_from_another_replica() {
+fn corrupt_records_are_repaired_from_another_replica() {
     for seed in 0..10 {
         let (world, hosts) = new_world(seed, 900);
         world.block_on(async {
@@ -38,8 +38,8 @@ fn damaged_records_come_from_another_replica() {
             damage(&world, &hosts, &nodes).await;
             read(&client, TOPIC, 0..300).await;
             write(&client, TOPIC, 300..360).await;
-            // What no client has come upon is found by and by.
-            while hosts[0].is_damaged(are_records) || !is_in_sync(&client).await {
+            // The scrub finds the corruption that no client has read.
+            while hosts[0].is_damaged(is_segment) || !is_in_sync(&client).await {
                 world.sleep(Duration::from_secs(1)).await;
             }
             read(&client, TOPIC, 0..360).await;
@@ -47,9 +47,9 @@ fn damaged_records_come_from_another_replica() {
     }
 }
 
-/// Goal: damage that is found while no other replica is there is mended soon after one is.
+/// Goal: corruption that is found while no other replica is online is repaired soon after one returns.
 #[test]
-fn damaged_records_are_mended_once_another_replica_is_back() {
+fn corrupt_records_are_repaired_once_another_replica_is_back() {
     for seed in 0..5 {
         let (world, hosts) = new_world(seed, 300);
         world.block_on(async {
@@ -65,7 +65,7 @@ fn damaged_records_are_mended_once_another_replica_is_back() {
                 created.unwrap();
             }
             write(&client, TOPIC, 0..300).await;
-            // What is not known to be on disk would be taken for the end of a write that the crash has cut short.
+            // Beyond the recovery point, corruption would be treated as a write that the crash tore.
             world.sleep(config(1).recovery_point_checkpoint_interval * 2).await;
             hosts[2].kill();
             let alone = |metadata: &client::Metadata| {
@@ -84,18 +84,18 @@ fn damaged_records_are_mended_once_another_replica_is_back() {
             start(&hosts[0], 1);
             let early =
                 env::timeout(client.env(), Duration::from_secs(10), read(&client, TOPIC, 0..300)).await;
-            assert!(early.is_none(), "seed {seed}: somebody got damaged records");
+            assert!(early.is_none(), "seed {seed}: the consumer received corrupt records");
             start(&hosts[2], 3);
             let late =
                 env::timeout(client.env(), Duration::from_secs(30), read(&client, TOPIC, 0..300)).await;
-            assert!(late.is_some(), "seed {seed}: nobody has mended them");
+            assert!(late.is_some(), "seed {seed}: the records were not repaired");
         });
     }
 }
 
-/// Goal: who has no other replica does not get what is damaged, and can go on behind it.
+/// Goal: without another replica, corrupt records are never returned, and the partition is usable once they are deleted.
 #[test]
-fn what_nobody_else_has_is_refused_until_it_is_deleted() {
+fn corrupt_records_without_another_replica_are_withheld_until_deleted() {
     let (world, hosts) = new_world(1, 300);
     world.block_on(async {
         let (nodes, client) = start_all_into(&world, &hosts).await;
@@ -103,7 +103,7 @@ fn what_nobody_else_has_is_refused_until_it_is_deleted() {
         write(&client, TOPIC, 0..60).await;
         damage(&world, &hosts, &nodes).await;
         let all = env::timeout(client.env(), Duration::from_secs(30), read(&client, TOPIC, 0..60)).await;
-        assert!(all.is_none(), "somebody got damaged records");
+        assert!(all.is_none(), "the consumer received corrupt records");
 
         let partitions = (0..PARTITION_COUNT).map(|index| TopicPartition::new(TOPIC, PartitionIndex(index)));
         for (_, deleted) in

@@ -1,12 +1,12 @@
-//! Brokers that come back with another disk, or have several.
+//! Brokers that restart with a replaced disk, or have several disks.
 
 use ::quorum::{RetentionPolicy, SnapshotPolicy};
 
 use super::quorum::config_with;
 use super::*;
 
-/// Goal: a broker leads again when its disk was replaced: the controller lets nobody lead from a directory that is gone, and so
-/// has to hear of the new one.
+/// Goal: a broker leads again after its disk was replaced. The controller elects no replica in a missing directory, so
+/// the broker must report the new one.
 #[test]
 fn a_broker_leads_again_with_another_disk() {
     const ROLES: [ListenerRole; 1] = [ListenerRole::Broker];
@@ -32,8 +32,8 @@ fn a_broker_leads_again_with_another_disk() {
     }
 }
 
-/// Goal: a replica begins in the directory that was asked for before it came. When that one is replaced, the replica is copied
-/// again, and may lead.
+/// Goal: a new replica is created in the directory that was requested before the reassignment. When that directory is
+/// replaced, the replica is copied again and can lead.
 #[test]
 fn one_of_two_disks_is_replaced() {
     let with = |other: &str| NodeConfig { log_dirs: vec![DIR.into(), other.into()], ..config(3) };
@@ -53,10 +53,10 @@ fn one_of_two_disks_is_replaced() {
             }
             write(&client, TOPIC, 0..60).await;
             let paths = all.clone().map(|at| (at, "/second".to_owned())).collect();
-            for (_, asked) in client.alter_replica_log_dirs(NodeId(3), &paths).await.unwrap() {
-                assert_eq!(asked.unwrap_err().code(), Some(ErrorCode::ReplicaNotAvailable));
+            for (_, result) in client.alter_replica_log_dirs(NodeId(3), &paths).await.unwrap() {
+                assert_eq!(result.unwrap_err().code(), Some(ErrorCode::ReplicaNotAvailable));
             }
-            // Nothing gets from one directory to the other at this rate.
+            // This rate effectively stops moves between the directories.
             let (name, value) =
                 ("replica.alter.log.dirs.io.max.bytes.per.second".to_owned(), Some("1".to_owned()));
             let rate = vec![client::AlterConfig { name, op: client::AlterConfigOp::Set, value }];
@@ -79,7 +79,8 @@ fn one_of_two_disks_is_replaced() {
     }
 }
 
-/// Goal: a broker that has stopped in order stays eligible to lead (KIP-966) only with all directories that it had.
+/// Goal: after a clean shutdown, a broker stays an eligible leader (KIP-966) only if it restarts with all its
+/// directories.
 #[test]
 fn a_start_without_a_directory_is_not_a_clean_one() {
     let with = |node, dirs: &[&str]| NodeConfig {
@@ -114,8 +115,8 @@ fn a_start_without_a_directory_is_not_a_clean_one() {
     }
 }
 
-/// A broker has lost the disk with its metadata, and begins with a snapshot that is older than its logs on the other one. They
-/// were opened as if nothing were known of them, and had their deleted records again.
+/// A broker has lost its metadata disk, and starts from a snapshot that is older than the logs on its other disk.
+/// Regression: those logs were opened without their checkpoints, and their deleted records reappeared.
 #[test]
 fn logs_wait_until_new_metadata_has_caught_up() {
     let with = |first: &str| NodeConfig {
@@ -141,7 +142,7 @@ fn logs_wait_until_new_metadata_has_caught_up() {
             format_at(&[DIR, "/second"], &broker, 4, &[]).await;
             start_with(&broker, with(DIR));
             let client = client_of_all(&world, &[4]).await;
-            // Snapshots, at other distances from what follows.
+            // Cause snapshots, at a different distance from the following records for each seed.
             for _ in 0..20 + seed {
                 create(&client, "earlier", 1).await;
                 client.delete_topics(&["earlier".to_owned()]).await.remove(0).1.unwrap();
@@ -159,8 +160,8 @@ fn logs_wait_until_new_metadata_has_caught_up() {
             format_at(&["/new"], &broker, 4, &[]).await;
             start_with(&broker, with("/new"));
             world.sleep(Duration::from_secs(20)).await;
-            let asked = [(at, OffsetSpec::Earliest)].into();
-            let start = client.list_offsets(&asked, IsolationLevel::ReadUncommitted).await.remove(0).1;
+            let wanted = [(at, OffsetSpec::Earliest)].into();
+            let start = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await.remove(0).1;
             assert_eq!(start.unwrap().offset, Some(Offset(1)), "seed {seed}");
         });
     }

@@ -17,7 +17,7 @@ async fn start_in_racks(world: &World, hosts: &[Host; 3]) -> Client<SimEnv> {
     client_of_all(world, &NODES).await
 }
 
-/// What a node answers a consumer in this rack about the first partition.
+/// Fetches the first partition from `node` as a consumer in this rack.
 async fn fetch(client: &Client<SimEnv>, node: NodeId, rack: i32, offset: i64) -> PartitionData {
     let topic = client.topic(TOPIC).await.unwrap();
     let partition = FetchPartition {
@@ -40,11 +40,11 @@ async fn fetch(client: &Client<SimEnv>, node: NodeId, rack: i32, offset: i64) ->
     response.responses.remove(0).partitions.remove(0)
 }
 
-fn has_records(answer: &PartitionData) -> bool {
-    matches!(&answer.records, Some(Records::Bytes(bytes)) if !bytes.is_empty())
+fn has_records(response: &PartitionData) -> bool {
+    matches!(&response.records, Some(Records::Bytes(bytes)) if !bytes.is_empty())
 }
 
-/// Goal: the leader sends a consumer to the follower beside it while that is in sync, which serves what is committed.
+/// Goal: the leader redirects a consumer to an in-sync follower in its rack, which returns committed records.
 #[test]
 fn a_consumer_reads_in_its_rack() {
     let (world, hosts) = new_world(1, 120);
@@ -55,20 +55,20 @@ fn a_consumer_reads_in_its_rack() {
         let leader = client.topic(TOPIC).await.unwrap().partitions[0].leader;
         let near = NODES.into_iter().find(|node| NodeId(*node) != leader).unwrap();
 
-        let asked = world.now();
-        let sent_away = fetch(&client, leader, near, 0).await;
-        assert_eq!((sent_away.error_code, sent_away.preferred_read_replica), (0, near));
-        assert!(!has_records(&sent_away));
-        assert!(world.now().saturating_since(asked) < Duration::from_secs(1), "it need not wait");
-        let served = fetch(&client, NodeId(near), near, 0).await;
-        assert_eq!((served.error_code, served.preferred_read_replica), (0, -1));
-        assert!(has_records(&served));
-        // In the leader's rack, and where there is nobody, the leader serves.
+        let sent_at = world.now();
+        let redirected = fetch(&client, leader, near, 0).await;
+        assert_eq!((redirected.error_code, redirected.preferred_read_replica), (0, near));
+        assert!(!has_records(&redirected));
+        assert!(world.now().saturating_since(sent_at) < Duration::from_secs(1), "the redirect must not wait");
+        let fetched = fetch(&client, NodeId(near), near, 0).await;
+        assert_eq!((fetched.error_code, fetched.preferred_read_replica), (0, -1));
+        assert!(has_records(&fetched));
+        // The leader returns records itself for its own rack, and for a rack without a replica.
         for rack in [leader.0, 9] {
-            let served = fetch(&client, leader, rack, 0).await;
-            assert_eq!((served.preferred_read_replica, has_records(&served)), (-1, true));
+            let fetched = fetch(&client, leader, rack, 0).await;
+            assert_eq!((fetched.preferred_read_replica, has_records(&fetched)), (-1, true));
         }
-        // A follower that has stopped is not in sync for long.
+        // A stopped follower soon leaves the ISR.
         hosts[near as usize - 1].kill();
         while !has_records(&fetch(&client, leader, near, 0).await) {
             world.sleep(Duration::from_millis(500)).await;
@@ -76,7 +76,7 @@ fn a_consumer_reads_in_its_rack() {
     });
 }
 
-/// Goal: who waits at a follower hears of new records once they are committed.
+/// Goal: a fetch that waits at a follower returns new records once they are committed.
 #[test]
 fn a_consumer_waits_at_a_follower() {
     let (world, hosts) = new_world(2, 120);
@@ -91,7 +91,7 @@ fn a_consumer_waits_at_a_follower() {
             world.sleep(Duration::from_secs(1)).await;
             write(&client, TOPIC, 60..120).await;
         };
-        let (served, ()) = futures::join!(fetch(&client, NodeId(near), near, end), writing);
-        assert!(has_records(&served), "{served:?}");
+        let (fetched, ()) = futures::join!(fetch(&client, NodeId(near), near, end), writing);
+        assert!(has_records(&fetched), "{fetched:?}");
     });
 }

@@ -1,4 +1,4 @@
-//! Committed offsets, where the coordinator does not hear from all others.
+//! Committed offsets when the group coordinator is partitioned from other nodes.
 
 use client::Lane;
 use wire::create_topics_request::CreatableTopic;
@@ -9,7 +9,7 @@ use super::*;
 
 const LIMIT: Duration = Duration::from_secs(10);
 
-/// Which node coordinates `group`, counted from zero; it is there once the group has committed something.
+/// The zero-based index of the node that coordinates `group`. Requires an earlier offset commit.
 async fn coordinator_of(client: &Client<SimEnv>, group: &str) -> usize {
     let metadata = client.all_topics().await.unwrap();
     let partitions = &metadata.topics["__consumer_offsets"].partitions;
@@ -17,40 +17,40 @@ async fn coordinator_of(client: &Client<SimEnv>, group: &str) -> usize {
     partitions[at.0 as usize].leader.0 as usize - 1
 }
 
-/// Goal: a coordinator that the others cannot reach says nothing of what only it knows: the next one would take it back.
+/// Goal: a partitioned coordinator does not return unreplicated offsets, which its successor would not have.
 #[test]
-fn offsets_are_told_once_the_replicas_have_them() {
+fn offsets_are_returned_only_once_replicated() {
     let (world, hosts) = new_world(0, 120);
     world.block_on(async {
         let client = start_all(&world, &hosts).await;
         create(&client, TOPIC, 3).await;
         commit(&client, 1).await;
         let coordinator = coordinator_of(&client, "group").await;
-        // Replicas that lag behind stay in sync for a while, and leave the answer open.
+        // The lagging replicas stay in the ISR for a while, so the commit stays pending.
         for other in (0..hosts.len()).filter(|other| *other != coordinator) {
             world.partition(&hosts[coordinator], &hosts[other]);
         }
-        let patience = Duration::from_millis(200);
+        let timeout = Duration::from_millis(200);
         let config = ClientConfig {
             bootstrap: vec![format!("{}:9092", hosts[coordinator].name())],
-            deadline: patience,
-            request_timeout: patience,
-            retry_backoff_min: patience,
+            deadline: timeout,
+            request_timeout: timeout,
+            retry_backoff_min: timeout,
             ..ClientConfig::default()
         };
-        let hasty = Client::new(world.host("client").boot(), config).unwrap();
+        let impatient = Client::new(world.host("client").boot(), config).unwrap();
         let offsets = [(TopicPartition::new(TOPIC, PartitionIndex(0)), OffsetCommit::from(Offset(2)))].into();
-        let committed = hasty.commit_offsets("group", &offsets).await;
+        let committed = impatient.commit_offsets("group", &offsets).await;
         assert!(committed.into_iter().all(|(_, committed)| committed.is_err()));
         let fetched = client.fetch_offsets("group", None).await.unwrap();
         assert_eq!(fetched.into_values().map(|commit| commit.offset).collect::<Vec<_>>(), [Offset(1)]);
     });
 }
 
-/// Goal: a commit for a topic whose name was another's a moment ago stays, also where the coordinator has not heard of
-/// the change: it would take the commit for one of the old topic.
+/// Goal: a commit for a just recreated topic is kept, even if the coordinator's metadata still has the deleted topic of
+/// that name.
 #[test]
-fn a_commit_is_not_taken_for_one_of_a_deleted_topic() {
+fn a_commit_for_a_recreated_topic_is_kept() {
     let (world, hosts) = new_world(0, 120);
     world.block_on(async {
         let client = start_all(&world, &hosts).await;
@@ -73,7 +73,7 @@ fn a_commit_is_not_taken_for_one_of_a_deleted_topic() {
         };
         commit(Uuid::ZERO).await;
 
-        // Asked itself: another node might pass the deletion on again, later.
+        // Send directly to the active controller: another node might forward the deletion a second time later.
         let active = client.broker(NodeId(controller as i32 + 1), Lane::Shared).await.unwrap();
         world.partition(&hosts[coordinator], &hosts[controller]);
         let topics = vec![DeleteTopicState { name: Some(TOPIC.to_owned()), ..Default::default() }];

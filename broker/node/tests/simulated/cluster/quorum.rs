@@ -8,7 +8,7 @@ use wire::RemoveRaftVoterRequest;
 
 use super::*;
 
-/// A node with some of the roles that finds the quorum by its first nodes.
+/// A node with these roles that uses the first three nodes as bootstrap controllers.
 pub fn config_with(node: i32, roles: &[ListenerRole]) -> NodeConfig {
     let mut config = config(node);
     config.listeners.retain(|listener| roles.contains(&listener.role));
@@ -22,8 +22,12 @@ fn ids(replicas: &[client::QuorumReplica]) -> Vec<i32> {
     replicas.iter().map(|replica| replica.id.0).collect()
 }
 
-/// The quorum, once it is as wanted.
-async fn quorum_that(world: &World, client: &Client<SimEnv>, is_wanted: impl Fn(&Quorum) -> bool) -> Quorum {
+/// Waits until the quorum satisfies `is_wanted`.
+async fn wait_for_quorum(
+    world: &World,
+    client: &Client<SimEnv>,
+    is_wanted: impl Fn(&Quorum) -> bool,
+) -> Quorum {
     loop {
         match client.describe_quorum().await {
             Ok(quorum) if is_wanted(&quorum) => return quorum,
@@ -32,8 +36,8 @@ async fn quorum_that(world: &World, client: &Client<SimEnv>, is_wanted: impl Fn(
     }
 }
 
-/// Goal: brokers follow a quorum that they have no vote in, find it by its bootstrap servers alone, and get on when the
-/// active controller dies.
+/// Goal: brokers find the quorum through its bootstrap servers alone, follow it as observers, and survive the loss of the
+/// active controller.
 #[test]
 fn brokers_and_controllers_can_be_nodes_of_their_own() {
     const BROKERS: [i32; 2] = [4, 5];
@@ -52,7 +56,7 @@ fn brokers_and_controllers_can_be_nodes_of_their_own() {
             let client = client_of_all(&world, &BROKERS).await;
             create(&client, TOPIC, 2).await;
             write(&client, TOPIC, 0..60).await;
-            let quorum = quorum_that(&world, &client, |quorum| quorum.observers.len() == 2).await;
+            let quorum = wait_for_quorum(&world, &client, |quorum| quorum.observers.len() == 2).await;
             assert_eq!((ids(&quorum.voters), ids(&quorum.observers)), (NODES.to_vec(), BROKERS.to_vec()));
 
             let leader = quorum.leader.0;
@@ -71,8 +75,8 @@ fn brokers_and_controllers_can_be_nodes_of_their_own() {
     }
 }
 
-/// Goal: a quorum of one becomes one of three, and then one of another node, while records are written; each time its
-/// leader is the one that goes.
+/// Goal: under produce load, a quorum grows from one voter to three and shrinks back to one, removing the leader each
+/// time.
 #[test]
 fn a_quorum_grows_and_shrinks_under_load() {
     const ROLES: [ListenerRole; 2] = [ListenerRole::Broker, ListenerRole::Controller];
@@ -97,26 +101,26 @@ fn a_quorum_grows_and_shrinks_under_load() {
                     let knows = |quorum: &Quorum| {
                         quorum.observers.iter().any(|observer| quorum.listeners.contains_key(&observer.id))
                     };
-                    let quorum = quorum_that(&world, &client, knows).await;
+                    let quorum = wait_for_quorum(&world, &client, knows).await;
                     let new = &quorum.observers[0];
                     client.add_voter(new.id, new.directory_id, &quorum.listeners[&new.id]).await.unwrap();
-                    quorum_that(&world, &client, |quorum| quorum.voters.len() == count).await;
+                    wait_for_quorum(&world, &client, |quorum| quorum.voters.len() == count).await;
                 }
                 for count in (1..=2).rev() {
-                    let quorum = quorum_that(&world, &client, |_| true).await;
+                    let quorum = wait_for_quorum(&world, &client, |_| true).await;
                     let leader = quorum.voters.iter().find(|voter| voter.id == quorum.leader).unwrap();
                     client.remove_voter(leader.id, leader.directory_id).await.unwrap();
                     let has_next =
                         |quorum: &Quorum| quorum.voters.len() == count && quorum.leader != leader.id;
-                    quorum_that(&world, &client, has_next).await;
+                    wait_for_quorum(&world, &client, has_next).await;
                 }
                 is_done.set(true);
             };
             futures::join!(writing, changing);
-            let quorum = quorum_that(&world, &client, |quorum| quorum.observers.len() == 2).await;
+            let quorum = wait_for_quorum(&world, &client, |quorum| quorum.observers.len() == 2).await;
             assert_eq!(ids(&quorum.voters), [quorum.leader.0], "seed {seed}");
 
-            // The others are not needed any more, also not to start again.
+            // The former voters are no longer needed, not even for a restart.
             let gone = ids(&quorum.observers)[0];
             hosts[gone as usize - 1].kill();
             let host = &hosts[quorum.leader.0 as usize - 1];
@@ -129,10 +133,10 @@ fn a_quorum_grows_and_shrinks_under_load() {
     }
 }
 
-/// Goal: who takes the active controller's vote hears that it was done, whichever broker it asks. That broker may hear of the
-/// resignation first, and Apache Kafka's tool takes the answer to a second try for a failure.
+/// Goal: a client that removes the active controller from the quorum gets a success through any broker. The broker may
+/// learn of the resignation first, and Apache Kafka's tool treats the response to a retry as a failure.
 #[test]
-fn the_answer_of_a_leader_that_removes_itself_is_passed_on() {
+fn the_response_of_a_leader_that_removes_itself_is_forwarded() {
     for seed in 0..30 {
         let (world, hosts) = new_world(seed, 120);
         world.set_latency(Duration::from_micros(20), Duration::from_millis(40));
@@ -156,9 +160,9 @@ fn the_answer_of_a_leader_that_removes_itself_is_passed_on() {
     }
 }
 
-/// Goal: who follows the metadata log sees that it can be written, also while nothing happens (KIP-835).
+/// Goal: an idle quorum keeps committing records, which shows that the metadata log is writable (KIP-835).
 #[test]
-fn an_idle_quorum_commits_records_that_say_nothing() {
+fn an_idle_quorum_commits_no_op_records() {
     let (world, hosts) = new_world(1, 120);
     world.block_on(async {
         let client = start_all(&world, &hosts).await;
@@ -170,7 +174,7 @@ fn an_idle_quorum_commits_records_that_say_nothing() {
     });
 }
 
-/// Goal: a controller that is cut off costs no election: the others are a majority.
+/// Goal: a partitioned follower causes no election, because the other voters are a majority.
 #[test]
 fn a_lost_follower_does_not_disturb_the_quorum() {
     for seed in 0..40 {
@@ -201,7 +205,7 @@ fn a_lost_follower_does_not_disturb_the_quorum() {
     }
 }
 
-/// Goal: a voter that was away while another became one, and then the leader, finds that leader.
+/// Goal: a voter finds a leader that joined the quorum while the voter was down.
 #[test]
 fn a_voter_finds_a_leader_that_is_new_to_it() {
     const ROLES: [ListenerRole; 2] = [ListenerRole::Broker, ListenerRole::Controller];
@@ -222,12 +226,12 @@ fn a_voter_finds_a_leader_that_is_new_to_it() {
                 quorum.listeners.contains_key(&NodeId(NEW))
                     && quorum.observers.iter().any(|observer| observer.id.0 == NEW)
             };
-            let quorum = quorum_that(&world, &client, knows).await;
+            let quorum = wait_for_quorum(&world, &client, knows).await;
             let observer = quorum.observers.iter().find(|observer| observer.id.0 == NEW).unwrap();
             let listeners = &quorum.listeners[&observer.id];
             client.add_voter(observer.id, observer.directory_id, listeners).await.unwrap();
             loop {
-                let leader = quorum_that(&world, &client, |_| true).await.leader.0;
+                let leader = wait_for_quorum(&world, &client, |_| true).await.leader.0;
                 if leader == NEW {
                     break;
                 }
@@ -242,15 +246,15 @@ fn a_voter_finds_a_leader_that_is_new_to_it() {
                 quorum.leader.0 == NEW
                     && third.is_some_and(|third| third.log_end_offset >= quorum.high_watermark)
             };
-            quorum_that(&world, &client, follows).await;
+            wait_for_quorum(&world, &client, follows).await;
         });
     }
 }
 
-/// Goal: brokers that wait for news of a controller that lost its power, and so never says that it has gone, hear of the next
-/// one before they are given up. Nobody tells them: they have no vote.
+/// Goal: when the active controller loses power and leaves fetches pending, brokers find the new one before they are
+/// fenced. As observers they get no BeginQuorumEpoch.
 #[test]
-fn a_controller_that_vanished_takes_no_broker_along() {
+fn a_controller_power_loss_gets_no_broker_fenced() {
     const BROKERS: [i32; 2] = [4, 5];
     for seed in 0..10 {
         let (world, controllers) = new_world(seed, 120);
@@ -289,7 +293,7 @@ fn a_controller_that_vanished_takes_no_broker_along() {
             host.lose_power();
             start_with(host, config(active.0, ListenerRole::Controller));
             world.sleep(Duration::from_secs(10)).await;
-            // Whoever is given up leads nothing any more, and then in another epoch.
+            // Fencing a broker would bump the leader epochs of its partitions.
             assert_eq!(epochs().await, before, "seed {seed}");
         });
     }

@@ -1,4 +1,4 @@
-//! What followers say of themselves, and what leaders make of it.
+//! Followers' fetch offsets, truncation and flushing, and how leaders use them.
 
 use client::{Acks, AlterConfig, AlterConfigOp, ConfigResource, Lane};
 use storage::OffsetCheckpoint;
@@ -7,8 +7,8 @@ use wire::{FetchRequest, ProduceRequest};
 
 use super::*;
 
-/// A follower that asks for what comes behind the leader's end has another log, whose end says nothing of this one. Goal: no
-/// record is taken for committed because of it.
+/// A follower that fetches beyond the leader's log end offset has a divergent log. Goal: its fetch offset does not
+/// advance the high watermark.
 #[test]
 fn a_follower_ahead_of_its_leader_commits_nothing() {
     let (world, hosts) = new_world(3, 60);
@@ -18,7 +18,7 @@ fn a_follower_ahead_of_its_leader_commits_nothing() {
         let topic = client.topic(TOPIC).await.unwrap();
         let leader = topic.partitions[0].leader;
         let followers: Vec<NodeId> = NODES.map(NodeId).into_iter().filter(|id| *id != leader).collect();
-        // The leader may hear of the topic later than the node that was asked, and only while there is a quorum.
+        // The leader may learn of the topic later than the broker that responded, and needs a quorum for that.
         world.sleep(Duration::from_secs(1)).await;
         followers.iter().for_each(|id| hosts[id.0 as usize - 1].kill());
 
@@ -57,10 +57,10 @@ fn a_follower_ahead_of_its_leader_commits_nothing() {
     });
 }
 
-/// Goal: after a crash, what took the place of records that were cut off is looked at again: it was not flushed yet. The next start
-/// takes from the checkpoint how far that is so.
+/// Goal: truncation lowers the checkpointed recovery point, so that recovery after a crash checks the unflushed records
+/// that replaced the truncated ones.
 #[test]
-fn what_was_cut_off_does_not_count_as_flushed() {
+fn truncation_lowers_the_recovery_point() {
     for seed in 0..5 {
         let (world, hosts) = new_world(seed, 300);
         world.block_on(async {
@@ -91,7 +91,7 @@ fn what_was_cut_off_does_not_count_as_flushed() {
                 producer.send(record).await.unwrap();
             }
             producer.flush().await;
-            // How far a log is flushed is written down once a minute.
+            // The recovery point is checkpointed once a minute.
             world.sleep(Duration::from_secs(70)).await;
             let flushed = async || {
                 let checkpoint =
@@ -106,10 +106,10 @@ fn what_was_cut_off_does_not_count_as_flushed() {
     }
 }
 
-/// A leader that has deleted the begin of a batch does not know any more where older epochs ended before that. Goal: a replica
-/// whose log went another way there gets in sync again.
+/// A leader whose log starts inside a batch no longer knows where earlier epochs ended. Goal: a replica that diverged
+/// before that offset rejoins the ISR.
 #[test]
-fn who_is_cut_within_a_batch_of_the_leader_gets_in_sync() {
+fn a_follower_truncated_inside_a_batch_of_the_leader_rejoins_the_isr() {
     let (world, hosts) = new_world(1, 300);
     world.block_on(async {
         let client = start_all(&world, &hosts).await;
@@ -134,7 +134,7 @@ fn who_is_cut_within_a_batch_of_the_leader_gets_in_sync() {
             delivery.wait().await.unwrap();
         }
 
-        // Another one leads by then.
+        // Wait until another broker is the leader.
         world.sleep(Duration::from_secs(20)).await;
         let others = NODES.into_iter().filter(|node| *node != leader).collect::<Vec<_>>();
         let others = client_of(&world, &others);
@@ -154,9 +154,9 @@ fn who_is_cut_within_a_batch_of_the_leader_gets_in_sync() {
     });
 }
 
-/// Goal: a follower does not take the lead of transactions that are open, but of those that have ended.
+/// Goal: a follower becomes the leader of a transaction state partition only if it holds no open transactions.
 #[test]
-fn open_transactions_that_were_copied_are_not_led() {
+fn a_replica_with_open_transactions_does_not_become_leader() {
     const TRANSACTIONS: &str = "__transaction_state";
     const ONGOING: i8 = 1;
     const COMPLETED: i8 = 4;
@@ -181,16 +181,17 @@ fn open_transactions_that_were_copied_are_not_led() {
             let producer = Producer::new(client.clone(), ProducerConfig::default());
             producer.send(record).await.unwrap().wait().await.unwrap();
             reassign(&world, &client, &at, &[2]).await;
-            let asked = [(at, OffsetSpec::Latest)].into();
-            let end = client.list_offsets(&asked, IsolationLevel::ReadUncommitted).await.remove(0).1;
+            let wanted = [(at, OffsetSpec::Latest)].into();
+            let end = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await.remove(0).1;
             assert_eq!(end.is_ok(), transaction_status == COMPLETED, "{end:?}");
         });
     }
 }
 
-/// A follower that heard of a leader before that one did was refused and rested for a second, and so did all writes.
+/// Regression: a follower that learned of a new leader before the leader did backed off for a second, stalling all
+/// writes.
 #[test]
-fn a_follower_that_comes_too_early_asks_again_soon() {
+fn a_follower_that_fetches_too_early_retries_soon() {
     for seed in 0..10 {
         let (world, hosts) = new_world(seed, 120);
         world.block_on(async {
@@ -205,9 +206,9 @@ fn a_follower_that_comes_too_early_asks_again_soon() {
     }
 }
 
-/// Followers flushed only what they had just fetched. What they had from before counted as flushed all the same.
+/// Regression: followers flushed only newly fetched records, but their earlier records counted as flushed too.
 #[test]
-fn a_follower_flushes_all_that_it_tells_of() {
+fn a_follower_flushes_everything_below_its_fetch_offset() {
     let (world, hosts) = new_world(1, 300);
     world.block_on(async {
         let client = start_all(&world, &hosts).await;
@@ -217,7 +218,7 @@ fn a_follower_flushes_all_that_it_tells_of() {
         let changes =
             [(ConfigResource::topic(TOPIC), vec![AlterConfig { name, op: AlterConfigOp::Set, value }])];
         client.incremental_alter_configs(&changes.into(), false).await;
-        // How far a log is flushed is written down once a minute.
+        // The recovery point is checkpointed once a minute.
         world.sleep(Duration::from_secs(70)).await;
         let follower = &hosts[partitions(&client).await[0].leader.0 as usize % hosts.len()];
         let flushed = OffsetCheckpoint::RecoveryPoint.read(&follower.boot(), Path::new(DIR)).await.unwrap();

@@ -1,10 +1,11 @@
-//! Limits for what replicas copy while they catch up.
+//! Replication throttles for replicas that are catching up.
 
 use client::{AlterConfig, AlterConfigOp, ConfigResource};
 
 use super::*;
 
-/// Moves a topic to node 3, partition by partition, with a limit on one side (`leader` or `follower`), and says how long it took.
+/// Reassigns a topic to node 3, one partition at a time, throttled on the `leader` or `follower` side. Returns the
+/// duration.
 fn move_topic(side: &str, bytes_per_second: &str) -> Duration {
     let (world, hosts) = new_world(1, 600);
     world.block_on(async {
@@ -35,9 +36,9 @@ fn move_topic(side: &str, bytes_per_second: &str) -> Duration {
     })
 }
 
-/// Goal: a reassignment copies as fast as it may, and ends.
+/// Goal: a reassignment respects its throttle, and finishes.
 #[test]
-fn a_reassignment_keeps_to_its_rate() {
+fn a_reassignment_respects_its_throttle() {
     for side in ["leader", "follower"] {
         let (fast, slow) = (move_topic(side, "1000000000"), move_topic(side, "200"));
         assert!(slow > fast + Duration::from_secs(4), "{side}: {fast:?} {slow:?}");

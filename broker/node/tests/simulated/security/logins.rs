@@ -9,7 +9,7 @@ use super::*;
 
 type SimConn = env::ConnOf<SimEnv>;
 
-/// A connection that sends whatever it is told to.
+/// A connection that sends arbitrary requests.
 struct Socket {
     reader: <SimConn as Conn<env::FileOf<SimEnv>>>::Reader,
     writer: <SimConn as Conn<env::FileOf<SimEnv>>>::Writer,
@@ -217,7 +217,7 @@ fn a_session_ends_unless_the_same_principal_renews_it() {
 }
 
 #[test]
-fn a_token_ends_its_session_even_for_a_client_that_was_never_told() {
+fn a_token_ends_its_session_even_if_the_client_got_no_session_lifetime() {
     with_cluster(
         |_| {},
         async |cluster| {

@@ -1,4 +1,4 @@
-//! The rights and the quota of the mirror APIs, which Apache Kafka does not have to compare with.
+//! The ACLs and the quota of the mirror APIs, which have no counterpart in Apache Kafka.
 
 use client::{MirrorChange, MirrorMark, QuotaEntity};
 use model::{PartitionIndex, TimestampMs, TopicPartition};

@@ -1,4 +1,4 @@
-//! Quotas slow a client down, and tell it so.
+//! Quotas throttle a client, and report the throttle time to it.
 
 use client::QuotaEntity;
 use env::Env;
