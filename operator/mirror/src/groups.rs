@@ -49,7 +49,7 @@ impl Translated {
         self.previous.is_some_and(|(source, _)| self.source_offset < source)
     }
 
-    /// An offset on the target goes back only with the source's, and only if no consumer there has moved it further.
+    /// An offset on the target is rewound only with the source's, and only if no consumer there has moved it further.
     fn replaces(&self, current: Option<i64>) -> bool {
         let Some(current) = current else { return true };
         let is_own = self.previous.is_some_and(|(_, target)| current <= target);
@@ -170,7 +170,8 @@ async fn copy<E: Env>(
             .await
             .map_err(|error| failure(Side::Target, "confirm the worker's partitions", &error))?;
     }
-    // What goes forward is noted before it is committed and a rewind after, so that the note is never the lower one.
+    // An advance is recorded before it is committed and a rewind after, so that the recorded offset is never the lower
+    // one.
     let all =
         || translated.iter().flat_map(|(group, offsets)| offsets.iter().map(move |offset| (*group, offset)));
     note(session, all().filter(|(_, offset)| !offset.is_rewind()).collect(), started).await?;

@@ -18,13 +18,13 @@ use crate::link::{Link, Route, Routes, Session};
 use crate::mark::{Ends, FENCE_SUFFIX, Info, Stage};
 use crate::problem::{Side, is_denied, is_unsupported, of_link};
 use crate::switch::{change, final_ends, wait_until_writable};
-use crate::topics::Cluster;
+use crate::topics::ClusterSnapshot;
 
 /// Takes the topics that are to be promoted as far as they can go now, and returns what holds them up.
 pub(crate) async fn advance<E: Env>(
     session: &Session<'_, E>,
-    source: &Cluster,
-    target: &Cluster,
+    source: &ClusterSnapshot,
+    target: &ClusterSnapshot,
     routes: &Routes,
 ) -> Vec<Problem> {
     let link = session.link;
@@ -77,7 +77,11 @@ pub(crate) async fn advance<E: Env>(
 }
 
 /// Makes the source topic read-only, and returns the link of its mark; `None` if the user has stopped the writers.
-async fn fence<E: Env>(link: &Link<E>, source: &Cluster, route: &Route) -> Result<Option<String>, Problem> {
+async fn fence<E: Env>(
+    link: &Link<E>,
+    source: &ClusterSnapshot,
+    route: &Route,
+) -> Result<Option<String>, Problem> {
     let marked = source.metadata.topics.get(&route.source).map(|topic| source.marked(topic));
     let obstacle = match marked.filter(|_| source.marks.is_some()) {
         None => "it is not an Ottla cluster with mirror links".to_owned(),
@@ -120,7 +124,11 @@ async fn fence<E: Env>(link: &Link<E>, source: &Cluster, route: &Route) -> Resul
 }
 
 /// The log ends of a topic once the source takes no more writes and the copy has everything.
-async fn drained<E: Env>(link: &Link<E>, source: &Cluster, route: &Route) -> Result<Option<Ends>, Problem> {
+async fn drained<E: Env>(
+    link: &Link<E>,
+    source: &ClusterSnapshot,
+    route: &Route,
+) -> Result<Option<Ends>, Problem> {
     let failed = |error: ClientError| Side::Source.failed("find the final offsets", &error);
     let partitions: Vec<TopicPartition> = route.source_partitions().collect();
     let ends: Vec<i64> = match fence(link, source, route).await? {

@@ -17,7 +17,7 @@ use crate::link::{Route, Session};
 use crate::mark::{Info, Stage};
 use crate::problem::{Side, is_unsupported, of_link, of_topic, some_of};
 use crate::promotion;
-pub(crate) use decide::Cluster;
+pub(crate) use decide::ClusterSnapshot;
 use decide::{Decision, Facts};
 
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -27,7 +27,7 @@ const BUSY_INTERVAL: Duration = Duration::from_millis(200);
 const INITIALIZED: &str = "initialized";
 
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
-    let (mut source, mut target) = (Cluster::default(), Cluster::default());
+    let (mut source, mut target) = (ClusterSnapshot::default(), ClusterSnapshot::default());
     let (mut was_failing, mut busy_rounds) = (false, 0);
     loop {
         let outcome = round(session, &mut source, &mut target).await;
@@ -46,7 +46,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
 /// Reads marks and origins after the topics, so that no copy is taken for a local topic.
 async fn observe<E: Env>(
     client: &Client<E>,
-    cluster: &mut Cluster,
+    cluster: &mut ClusterSnapshot,
 ) -> Result<(), (&'static str, ClientError)> {
     cluster.metadata = client.all_topics().await.map_err(|error| ("list the topics", error))?;
     cluster.id = cluster.metadata.cluster_id.clone().unwrap_or_default();
@@ -65,8 +65,8 @@ async fn observe<E: Env>(
 /// One round of discovery. It returns whether the next should follow soon.
 async fn round<E: Env>(
     session: &Session<'_, E>,
-    source: &mut Cluster,
-    target: &mut Cluster,
+    source: &mut ClusterSnapshot,
+    target: &mut ClusterSnapshot,
 ) -> Result<bool, Problem> {
     let link = session.link;
     observe(&link.source, source).await.map_err(|(action, error)| Side::Source.failed(action, &error))?;
@@ -199,7 +199,7 @@ fn warnings(facts: &Facts<'_>, routes: &BTreeMap<String, Arc<Route>>, is_empty: 
         let message = "no topic of the source matches topics.include; check the expressions, and that the link may describe the topics";
         warnings.push(of_link(Reason::NoTopics, message.to_owned()));
     }
-    let replicas = |cluster: &Cluster, name: &String| {
+    let replicas = |cluster: &ClusterSnapshot, name: &String| {
         cluster.metadata.topics.get(name).map_or(0, |topic| prepare::replicas(topic))
     };
     let counts = routes.values().map(|route| {

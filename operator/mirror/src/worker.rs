@@ -65,7 +65,7 @@ pub async fn run<E: Env>(
     }
 }
 
-/// Fails over what the file asks for, whatever the state of the group and the source.
+/// Performs the failovers that the file requests, whatever the state of the group and the source.
 async fn fail_over<E: Env>(link: &Link<E>) {
     let settings = &link.config.settings;
     while settings.wants(LinkState::FailedOver) {

@@ -215,11 +215,11 @@ impl Encoder {
         let headers: usize = record.headers().map(|(key, value)| key.len() + length(value) + 10).sum();
         let size_bytes = OVERHEAD + length(record.key) + length(record.value) + headers;
         // Compression can add a little.
-        let room = MERGED_BYTES.min((self.limit - self.limit / 8).saturating_sub(64));
+        let capacity = MERGED_BYTES.min((self.limit - self.limit / 8).saturating_sub(64));
         if self
             .open
             .as_ref()
-            .is_some_and(|(open, builder, _)| *open != codec || builder.size_bytes() + size_bytes > room)
+            .is_some_and(|(open, builder, _)| *open != codec || builder.size_bytes() + size_bytes > capacity)
         {
             self.close()?;
         }

@@ -1,4 +1,4 @@
-//! Finds where the copy of a partition goes on, and checks that the source still has that position.
+//! Finds where the copy of a partition resumes, and checks that the source still has that position.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -78,7 +78,7 @@ async fn try_start<E: Env>(
     let (mut producer, mut target_configs, mut taken_over) = (None, Configs::new(), None);
     let target_ends: Offsets = if link.keeps_offsets() {
         let ends = link.target.mirror_end_offsets(link.id(), &targets).await;
-        // Whoever appended has stored the epoch before.
+        // The worker that appended stored the epoch first.
         session
             .store
             .catch_up()

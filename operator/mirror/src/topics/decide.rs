@@ -1,4 +1,4 @@
-//! Decides what becomes of each source topic, from what both clusters say. It calls neither.
+//! Decides what to do with each source topic, from snapshots of both clusters. It makes no requests.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,9 +18,9 @@ use crate::problem::of_topic;
 
 const TOPIC_NAME_BYTES_MAX: usize = 249;
 
-/// One cluster, as it was last read.
+/// The state of one Kafka cluster, as it was last read.
 #[derive(Default)]
-pub(crate) struct Cluster {
+pub(crate) struct ClusterSnapshot {
     pub(crate) id: String,
     pub(crate) metadata: Arc<Metadata>,
     /// `None` if the cluster has no mirror marks.
@@ -28,7 +28,7 @@ pub(crate) struct Cluster {
     pub(super) origins: Origins,
 }
 
-impl Cluster {
+impl ClusterSnapshot {
     /// A topic with its mark, which may be empty.
     pub(crate) fn marked(&self, topic: &Topic) -> MirrorTopic {
         let known = self
@@ -86,8 +86,8 @@ pub(super) struct Facts<'a> {
     pub(super) config: &'a WorkerConfig,
     pub(super) filters: &'a Filters,
     pub(super) mm2: Option<&'a MirrorMaker2Names>,
-    pub(super) source: &'a Cluster,
-    pub(super) target: &'a Cluster,
+    pub(super) source: &'a ClusterSnapshot,
+    pub(super) target: &'a ClusterSnapshot,
     /// Whether new copies start at the source's end.
     pub(super) starts_at_end: bool,
 }
