@@ -18,10 +18,9 @@ use indicatif::{ProgressBar, ProgressStyle};
 use model::TopicPartition;
 use rustix::process::Signal;
 
-use crate::context::Context;
-use crate::tally::{Checks, Tally};
-use crate::up::Up;
-use crate::{process, usage};
+use crate::harness::context::Context;
+use crate::harness::up::Up;
+use crate::harness::{process, usage};
 
 const RECORDS: u64 = 1_000_000;
 /// Bytes of a record's value: its number, filled up.
@@ -72,21 +71,6 @@ pub fn run(context: &Context, keep: bool) -> Result<()> {
         bail!("ottla up has exited:\n{}", up.wait()?);
     }
     up.end(Signal::TERM)
-}
-
-/// The stage `quickstart`: the demo without Kubernetes.
-pub fn local_stage(context: &Context) -> Result<Tally> {
-    let mut checks = Checks::new();
-    checks.check("the quickstart runs, a million records go in and come out again", run(context, false));
-    Ok(checks.tally())
-}
-
-/// Both demos as checks.
-pub fn stage(context: &Context) -> Result<Tally> {
-    let mut checks = Checks::new();
-    checks.add(local_stage(context)?);
-    checks.check("it does on a Kubernetes too", kubernetes::run_on_own(context, false));
-    Ok(checks.tally())
 }
 
 /// What writing and reading took.

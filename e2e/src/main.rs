@@ -2,58 +2,14 @@
 //!
 //! Everything a check needs is started by the check, on free ports and in a scratch directory, and ends with it; what
 //! is slow to build is kept in `$HOME/.cache/ottla`.
+//!
+//! [`stages`] and [`demo`] use [`benchmarks`], [`packaging`] and [`harness`]; the harness uses none of the others.
 
-mod agent;
-mod batch;
-mod bench;
-mod broker;
-mod cache;
-mod certificates;
-mod cli;
-mod cluster;
-mod compat;
-mod context;
-mod crds;
+mod benchmarks;
 mod demo;
-mod dist;
-mod fleet;
-mod fuzz;
-mod hostile;
-mod image;
-mod install;
-mod interleavings;
-mod kafka;
-mod kubernetes;
-mod layering;
-mod listeners;
-mod mirror;
-mod need;
-mod node;
-mod operator;
-mod operator_fixture;
-mod operator_topics;
-mod operator_users;
-mod oracle_acls;
-mod oracle_answers;
-mod oracle_codec;
-mod oracle_storage;
-mod oracle_tools;
-mod port;
-mod probe;
-mod process;
-mod programs;
-mod reconciler;
-mod released_data;
-mod require;
-mod rust;
-mod security;
-mod simulation;
-mod stage;
-mod steps;
-mod tally;
-mod timing;
-mod up;
-mod usage;
+mod harness;
+mod packaging;
+mod stages;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -61,9 +17,12 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::{Parser, Subcommand};
 
-use crate::broker::Kind;
-use crate::context::{Context, Depth};
-use crate::programs::Build;
+use crate::benchmarks::fleet;
+use crate::harness::broker::Kind;
+use crate::harness::context::{Context, Depth};
+use crate::harness::programs::Build;
+use crate::harness::{compat, kubernetes, process, timing};
+use crate::packaging::{dist, image};
 
 #[derive(Debug, Parser)]
 #[command(name = "ottla-e2e", about = "End-to-end checks of Ottla", version)]
@@ -117,10 +76,10 @@ enum Command {
         /// Numbers of the cases; all when none is named
         cases: Vec<String>,
         /// How often each case runs on each broker
-        #[arg(long, default_value_t = bench::FULL.rounds)]
+        #[arg(long, default_value_t = benchmarks::FULL.rounds)]
         rounds: usize,
         /// Divide the load by this, for a first look
-        #[arg(long, default_value_t = bench::FULL.divisor)]
+        #[arg(long, default_value_t = benchmarks::FULL.divisor)]
         divisor: u64,
         /// Write what was measured to `docs/benchmarks.md`
         #[arg(long)]
@@ -191,11 +150,11 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             Ok(true)
         }
         Command::Verify { list: true, .. } => {
-            stage::list();
+            stages::list();
             Ok(true)
         }
         Command::Verify { stages, all, full, soak, release, broker, .. } => {
-            let stages = stage::select(&stages, all || full || soak)?;
+            let stages = stages::select(&stages, all || full || soak)?;
             let depth = match (soak, full) {
                 (true, _) => Depth::Soak,
                 (false, true) => Depth::Full,
@@ -204,7 +163,7 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             let build = if release { Build::Release } else { Build::Verify };
             let context = Context::new(build, programs)?.with_depth(depth).with_broker(broker);
             context.hold_target_directory()?;
-            Ok(stage::verify(&context, &stages))
+            Ok(stages::verify(&context, &stages))
         }
         Command::Demo { keep, kubernetes, image } => {
             // An image needs static programs. The tests' build has them, so `cargo verify` need not build them again.
@@ -216,15 +175,15 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             Ok(true)
         }
         Command::Bench { stage, .. } if !stage.is_empty() => {
-            let stages = stage::select(&stage, false)?;
+            let stages = stages::select(&stage, false)?;
             let passed =
-                stage::verify(&Context::new(Build::Release, programs)?.with_depth(Depth::Full), &stages);
+                stages::verify(&Context::new(Build::Release, programs)?.with_depth(Depth::Full), &stages);
             println!("\n{}", timing::table());
             Ok(passed)
         }
         Command::Bench { cases, rounds, divisor, write, .. } => {
-            let scale = bench::Scale { rounds: rounds.max(1), divisor: divisor.max(1) };
-            bench::run(
+            let scale = benchmarks::Scale { rounds: rounds.max(1), divisor: divisor.max(1) };
+            benchmarks::run(
                 &Context::new(Build::Release, programs)?.with_depth(Depth::Full),
                 &cases,
                 scale,
@@ -237,7 +196,7 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             Ok(true)
         }
         Command::Image { output, reference } => {
-            image::ottla::command(&Context::new(Build::Release, programs)?, reference, &output)?;
+            image::command(&Context::new(Build::Release, programs)?, reference, &output)?;
             Ok(true)
         }
         Command::Dist { output } => {

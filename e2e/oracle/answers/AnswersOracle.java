@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
  * Sends the same requests to two brokers, Apache Kafka's and another, and tells where their answers differ.
  *
  * <p>Arguments: for each broker, its addresses by listener as a JSON object. Every line of standard input is one request
- * as JSON, with the fields that e2e/src/oracle_answers.rs describes. In a body "{id:topic}" stands for a topic's id,
+ * as JSON, with the fields that e2e/src/stages/answers_oracle.rs describes. In a body "{id:topic}" stands for a topic's id,
  * "{dir}" for the log directory, "{member}" for the member id that a broker gave last, "{epoch}" and "{quorumEpoch}" for
  * the epochs of a broker and of the quorum that its controller told last; records are written as a batch's values
  * and what else is not as usual, see {@link Messages#batch}.

@@ -7,11 +7,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
 
-use crate::context::Context;
-use crate::kubernetes::{self, Kubernetes, Options};
-use crate::need::Need;
-use crate::process::{self, Output};
-use crate::{image, require};
+use crate::harness::context::Context;
+use crate::harness::kubernetes::{self, Kubernetes, Options};
+use crate::harness::need::Need;
+use crate::harness::process::{self, Output};
+use crate::harness::require;
+use crate::packaging::image;
 
 const NAMESPACE: &str = "ottla-demo";
 /// The definitions of our resources.
@@ -76,8 +77,8 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
 /// Runs the demo on a Kubernetes that it boots and removes; with `keep` it serves until it is interrupted.
 pub fn run_on_own(context: &Context, keep: bool) -> Result<()> {
     let tar = context.scratch("demo")?.join("ottla.tar");
-    let reference = image::ottla::reference();
-    image::ottla::write(context, &reference, &tar)?;
+    let reference = image::reference();
+    image::write(context, &reference, &tar)?;
     let kubernetes = Kubernetes::up(context, Options { nodes: 1, ..Options::default() })?;
     kubernetes.load_image(&tar)?;
     let cluster = Cluster {

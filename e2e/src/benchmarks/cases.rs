@@ -1,0 +1,352 @@
+//! The cases: what load, and which figures it gives.
+
+use std::fs::File;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+
+use super::load::{self, Load};
+use super::report::Metric;
+use super::{Reading, Scale, cluster, mirror, offsets, security, validation, warm_broker};
+use crate::harness::batch;
+use crate::harness::broker::{Broker, Kind, Volume};
+use crate::harness::cluster::SETTINGS;
+use crate::harness::context::Context;
+use crate::harness::probe::Probe;
+use crate::harness::process::{self, Process};
+use crate::harness::usage::{self, Cpu};
+
+/// One case of the suite.
+pub struct Case {
+    pub number: &'static str,
+    pub about: &'static str,
+    pub run: fn(&Context, Kind, Scale) -> Result<Vec<Reading>>,
+}
+
+/// All cases.
+pub const CASES: &[Case] = &[
+    Case {
+        number: "1",
+        about: "One broker, bulk produce: 1 partition, `acks=1`, 1 MB batches of 1,024-byte records.",
+        run: |context, kind, scale| produce(context, kind, scale, 1, &["-a", "1"], 50, 1_000_000),
+    },
+    Case {
+        number: "2",
+        about: "One broker, bulk produce: 16 partitions, `acks=all`, idempotent producer, 128 KiB batches of 1,024-byte records.",
+        run: |context, kind, scale| {
+            let options = ["-a", "-1", "-X", "enable.idempotence=true"];
+            produce(context, kind, scale, 16, &options, 10, 131_072)
+        },
+    },
+    Case {
+        number: "4",
+        about: "One broker, record validation: uncompressed 100-byte records in batches of 16 KiB.",
+        run: |context, kind, scale| validation::produce(context, kind, scale, "none"),
+    },
+    Case {
+        number: "5",
+        about: "One broker, no batching: one 1,024-byte record per request, `acks=1`.",
+        run: one_record_requests,
+    },
+    Case {
+        number: "8",
+        about: "Case 4 with LZ4.",
+        run: |context, kind, scale| validation::produce(context, kind, scale, "lz4"),
+    },
+    Case {
+        number: "8a",
+        about: "Case 4 with zstd.",
+        run: |context, kind, scale| validation::produce(context, kind, scale, "zstd"),
+    },
+    Case {
+        number: "11",
+        about: "One broker, catch-up read: one consumer reads 4 GB in 1 MiB fetches.",
+        run: catch_up,
+    },
+    Case {
+        number: "17",
+        about: "Three brokers, bulk produce: 16 partitions, replication factor 3, `acks=all`.",
+        run: |context, kind, scale| cluster::produce(context, kind, scale, false),
+    },
+    Case {
+        number: "17a",
+        about: "Case 17 with mutual TLS between the nodes. Clients use plaintext in both cases.",
+        run: |context, kind, scale| cluster::produce(context, kind, scale, true),
+    },
+    Case {
+        number: "18",
+        about: "Three brokers, failover with Kafka's default timeouts: 1,000 partitions that hold 1 GB in total, replication factor 3, 5,000 records per second.",
+        run: |context, kind, scale| cluster::failover(context, kind, scale, cluster::KAFKA_TIMES),
+    },
+    Case {
+        number: "18a",
+        about: "Case 18 with the timeouts that `ottla up` and the operator configure: broker session 2 s, quorum fetch 1 s, quorum election 0.5 s.",
+        run: |context, kind, scale| cluster::failover(context, kind, scale, SETTINGS),
+    },
+    Case {
+        number: "19",
+        about: "One broker: startup time, idle CPU and memory, and memory after 5 GB produced and 5 GB fetched.",
+        run: start_and_idle,
+    },
+    Case {
+        number: "20",
+        about: "Three brokers: 10,000 partitions in ten topics, replication factor 3. 1,000 of the partitions hold records.",
+        run: cluster::many_partitions,
+    },
+    Case {
+        number: "21",
+        about: "One broker: the group coordinator starts with three million uncompacted offset commits in its log.",
+        run: offsets::load,
+    },
+    Case {
+        number: "22",
+        about: "Three brokers with the timeouts of case 18a and 200,000 partitions, replication factor 3: the active controller is killed. Only Ottla runs at full load, because Apache Kafka would keep 600,000 files open.",
+        run: |context, kind, scale| match kind {
+            Kind::Kafka if scale.divisor == 1 => Ok(Vec::new()),
+            _ => cluster::large_failover(context, kind, scale, SETTINGS),
+        },
+    },
+    Case {
+        number: "26",
+        about: "One broker, bulk produce over TLS: the settings of case 2, 1 GB.",
+        run: security::tls,
+    },
+    Case {
+        number: "27",
+        about: "One broker, authorization: the requests of case 5 with 50,000 ACLs and without an authorizer. Only Ottla runs at full load.",
+        run: |context, kind, scale| match kind {
+            Kind::Kafka if scale.divisor == 1 => Ok(Vec::new()),
+            _ => security::acls(context, kind, scale),
+        },
+    },
+    Case {
+        number: "28",
+        about: "A mirror link in each mode, and MirrorMaker 2 in the column of Apache Kafka, between the same two Ottla brokers. CPU and throughput: backlogs of 2 GB in total, 16 partitions, 128 KiB batches of uncompressed 1,024-byte records. Delay: 1,000 records per second.",
+        run: mirror::run,
+    },
+];
+
+pub const RECORD_BYTES: u64 = 1024;
+pub const TOPIC: &str = "bench";
+
+fn produce(
+    context: &Context,
+    kind: Kind,
+    scale: Scale,
+    partitions: i32,
+    options: &[&str],
+    linger_ms: u32,
+    batch_bytes: u32,
+) -> Result<Vec<Reading>> {
+    let broker = warm_broker(context, kind, scale)?;
+    broker.create_topic(TOPIC, partitions, &[])?;
+    let records = 2_000_000 / scale.divisor;
+    load::touch_memory(scale)?;
+    let (linger, batch) = (format!("linger.ms={linger_ms}"), format!("batch.size={batch_bytes}"));
+    let mut load = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
+    load.options(options).options(&["-X", &linger, "-X", &batch]);
+    if partitions == 1 {
+        load.options(&["-p", "0"]);
+    }
+    let measured = measure(&broker, load)?;
+    let (volume, ..) = broker.stop(&[])?;
+    let mut readings = measured.per_gigabyte(records * RECORD_BYTES, "produced");
+    readings.push(reading("mean batch size", "KiB", mean_batch_bytes(&volume, partitions)? / 1024.0));
+    volume.remove()?;
+    Ok(readings)
+}
+
+/// The mean size of the batches in the topic's logs: what the client really made of its settings.
+fn mean_batch_bytes(volume: &Volume, partitions: i32) -> Result<f64> {
+    let (mut bytes, mut batches) = (0, 0u64);
+    for partition in 0..partitions {
+        let dir = volume.partition(TOPIC, partition);
+        // A partition without records has none.
+        if !dir.exists() {
+            continue;
+        }
+        for entry in std::fs::read_dir(dir)? {
+            let path = entry?.path();
+            if path.extension().is_some_and(|extension| extension == "log") {
+                let log = File::open(&path)?;
+                let end = log.metadata()?.len();
+                let mut position = 0;
+                while position < end {
+                    position += batch::size_bytes_at(&log, position)?;
+                    batches += 1;
+                }
+                bytes += end;
+            }
+        }
+    }
+    ensure!(batches > 0, "the logs hold no batches");
+    Ok(bytes as f64 / batches as f64)
+}
+
+fn one_record_requests(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
+    let broker = warm_broker(context, kind, scale)?;
+    broker.create_topic(TOPIC, 1, &[])?;
+    let records = 300_000 / scale.divisor;
+    load::touch_memory(scale)?;
+    let mut load = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
+    load.options(&["-p", "0", "-a", "1", "-X", "linger.ms=0", "-X", "batch.num.messages=1"]);
+    load.options(&["-X", "max.in.flight=5"]);
+    let measured = measure(&broker, load)?;
+    broker.stop(&[])?.0.remove()?;
+    let micros = |time: Duration| time.as_secs_f64() * 1e6 / records as f64;
+    Ok(vec![
+        reading("broker CPU per request", "µs", micros(measured.broker.total())),
+        reading("broker user CPU per request", "µs", micros(measured.broker.user)),
+        reading("client CPU per request", "µs", micros(measured.client.total())),
+        reading("request rate", "1/s", records as f64 / measured.took.as_secs_f64()),
+    ])
+}
+
+fn catch_up(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
+    let broker = warm_broker(context, kind, scale)?;
+    broker.create_topic(TOPIC, 1, &[])?;
+    let records = 4_000_000 / scale.divisor;
+    load::touch_memory(scale)?;
+    let mut fill = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
+    fill.options(&["-p", "0", "-a", "1", "-X", "linger.ms=50", "-X", "batch.size=1000000"]);
+    measure(&broker, fill)?;
+    let mut load = Load::consume(&broker, TOPIC, records);
+    load.options(&["-p", "0", "-o", "beginning", "-X", "fetch.message.max.bytes=1048576"]);
+    load.options(&["-X", "queued.max.messages.kbytes=262144"]);
+    let measured = measure(&broker, load)?;
+    broker.stop(&[])?.0.remove()?;
+    Ok(measured.per_gigabyte(records * RECORD_BYTES, "fetched"))
+}
+
+fn start_and_idle(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
+    // A used volume with a topic to write to.
+    let broker = Broker::start(context, kind, &[])?;
+    broker.create_topic(TOPIC, 1, &[])?;
+    // Apache Kafka may tell of a leader before it leads.
+    let mut probe = broker.probe()?;
+    process::wait_for("the first record", Duration::from_secs(30), || {
+        Ok(probe.produce(TOPIC, 0, &batch::batch(0, &[b"first"])).ok())
+    })?;
+    let (volume, ..) = broker.stop(&[])?;
+
+    let (broker, metadata, ack) = timed_start(context, kind, volume)?;
+    let mut readings = vec![
+        reading("start to first Metadata response", "ms", metadata.as_secs_f64() * 1e3),
+        reading("start to first ack", "ms", ack.as_secs_f64() * 1e3),
+    ];
+
+    let idle = Duration::from_secs(60 / scale.divisor.min(60));
+    let before = broker.cpu()?;
+    let started = Instant::now();
+    std::thread::sleep(idle);
+    let used = broker.cpu()?.since(before).total();
+    let memory = broker.memory()?;
+    readings.push(reading(
+        "idle CPU",
+        "% of a core",
+        used.as_secs_f64() / started.elapsed().as_secs_f64() * 100.0,
+    ));
+    readings.push(reading("idle RssAnon", "MiB", mebibytes(memory.anonymous)));
+    readings.push(reading("idle VmRSS", "MiB", mebibytes(memory.resident)));
+
+    // 5 GB in and out again is 10 GB through the broker.
+    let records = 5_000_000 / scale.divisor;
+    let mut fill = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
+    fill.options(&["-p", "0", "-a", "1", "-X", "linger.ms=10", "-X", "batch.size=131072"]);
+    measure(&broker, fill)?;
+    let mut drain = Load::consume(&broker, TOPIC, records);
+    drain.options(&["-p", "0", "-o", "beginning", "-X", "fetch.message.max.bytes=1048576"]);
+    measure(&broker, drain)?;
+    let memory = broker.memory()?;
+    readings.push(reading("VmRSS after 10 GB", "MiB", mebibytes(memory.resident)));
+    readings.push(reading("peak VmRSS", "MiB", mebibytes(memory.resident_peak)));
+    broker.stop(&[])?.0.remove()?;
+    Ok(readings)
+}
+
+/// Starts a broker and measures from the start of its process to its first answered Metadata and to its first
+/// acknowledged record.
+fn timed_start(context: &Context, kind: Kind, volume: Volume) -> Result<(Broker, Duration, Duration)> {
+    const STEP: Duration = Duration::from_micros(200);
+    let record = batch::batch(0, &[b"ack"]);
+    let address = volume.address();
+    let started = Instant::now();
+    let mut running = volume.launch(context, kind)?;
+    let mut metadata = None;
+    let ack = loop {
+        ensure!(started.elapsed() < Duration::from_secs(60), "it does not start");
+        running.alive()?;
+        if let Ok(mut probe) = Probe::connect(address, Duration::from_secs(10)) {
+            if metadata.is_none() && probe.metadata(Some(&[])).is_ok_and(|answer| !answer.brokers.is_empty())
+            {
+                metadata = Some(started.elapsed());
+            }
+            if metadata.is_some() && probe.produce(TOPIC, 0, &record).is_ok() {
+                break started.elapsed();
+            }
+        }
+        std::thread::sleep(STEP);
+    };
+    Ok((running, metadata.context("no metadata")?, ack))
+}
+
+/// What one load cost.
+pub struct Measured {
+    took: Duration,
+    /// Of all brokers.
+    pub broker: Cpu,
+    client: Cpu,
+}
+
+impl Measured {
+    pub fn per_gigabyte(&self, bytes: u64, verb: &'static str) -> Vec<Reading> {
+        let gigabytes = bytes as f64 / 1e9;
+        let seconds = |time: Duration| time.as_secs_f64() / gigabytes;
+        let (user, system) = match verb {
+            "produced" => ("broker user CPU per GB produced", "broker system CPU per GB produced"),
+            _ => ("broker user CPU per GB fetched", "broker system CPU per GB fetched"),
+        };
+        vec![
+            reading(user, "s", seconds(self.broker.user)),
+            reading(system, "s", seconds(self.broker.system)),
+            reading("client CPU per GB", "s", seconds(self.client.total())),
+            reading("throughput", "MB/s", bytes as f64 / 1e6 / self.took.as_secs_f64()),
+        ]
+    }
+}
+
+/// Runs a load to its end and reads what broker and client used meanwhile.
+pub fn measure(broker: &Broker, load: Load) -> Result<Measured> {
+    measure_by(|| broker.cpu(), &load, || load.start())
+}
+
+/// [`measure`] for what `broker_cpu` is read of, and a load that `start` starts.
+pub fn measure_by(
+    broker_cpu: impl Fn() -> Result<Cpu>,
+    load: &Load,
+    start: impl FnOnce() -> Result<Process>,
+) -> Result<Measured> {
+    let before = broker_cpu()?;
+    let started = Instant::now();
+    let mut client = start()?;
+    let mut client_cpu = Cpu::default();
+    process::wait_for("the load to end", Duration::from_secs(600), || {
+        // The reading right before it ends is the one that counts.
+        if let Ok(cpu) = usage::cpu(client.id()) {
+            client_cpu = cpu;
+        }
+        client.status()
+    })?;
+    let took = started.elapsed();
+    let broker = broker_cpu()?.since(before);
+    load.check(&mut client)?;
+    Ok(Measured { took, broker, client: client_cpu })
+}
+
+pub fn reading(name: &'static str, unit: &'static str, value: f64) -> Reading {
+    Reading { metric: Metric { name, unit }, value, kind: None }
+}
+
+pub fn mebibytes(bytes: u64) -> f64 {
+    bytes as f64 / f64::from(1 << 20)
+}

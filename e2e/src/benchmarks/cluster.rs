@@ -1,0 +1,268 @@
+//! The cases of a cluster: three nodes, each broker and controller, on hosts of their own, with a replica of each partition.
+
+use std::net::SocketAddr;
+use std::ops::Range;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use client::{CreateTopic, ProducerConfig, ProducerRecord};
+use model::{NodeId, PartitionIndex};
+use records::Batches;
+
+use super::cases::{self, RECORD_BYTES, TOPIC, mebibytes, reading};
+use super::load::{self, Load};
+use super::{Reading, Scale};
+use crate::harness::broker::Kind;
+use crate::harness::cluster::nodes::{COUNT, Cluster, Plan, Voters};
+use crate::harness::cluster::now_ms;
+use crate::harness::cluster::workload::{self, Producer};
+use crate::harness::compat::librdkafka::Librdkafka;
+use crate::harness::context::Context;
+use crate::harness::probe::Probe;
+use crate::harness::usage::{self, Cpu};
+use crate::harness::{batch, process};
+
+/// Of each host; only what is used takes room.
+const DISK_BYTES: u64 = 16 << 30;
+/// What a cluster needs of its own that begins with Kafka's times.
+pub const KAFKA_TIMES: &str = "min.insync.replicas=2\noffsets.topic.replication.factor=3\n";
+
+fn start(context: &Context, kind: Kind, settings: &str) -> Result<Cluster> {
+    start_guarded(context, kind, settings, false)
+}
+
+fn start_guarded(context: &Context, kind: Kind, settings: &str, is_guarded: bool) -> Result<Cluster> {
+    // Not while something is measured.
+    Librdkafka::prepare()?;
+    let voters = Voters::Recorded;
+    Cluster::start(context, &Plan { kind, settings, voters, is_guarded, disk_bytes: DISK_BYTES })
+}
+
+/// Bulk produce to 16 partitions, among nodes that know each other by certificates if they are `guarded`.
+pub fn produce(context: &Context, kind: Kind, scale: Scale, is_guarded: bool) -> Result<Vec<Reading>> {
+    let mut cluster = start_guarded(context, kind, KAFKA_TIMES, is_guarded)?;
+    let records = 1_000_000 / scale.divisor;
+    if kind == Kind::Kafka {
+        // For the JVMs to compile on.
+        cluster.create_topic("warm-up", 16)?;
+        fill(context, &cluster, "warm-up", records)?;
+    }
+    cluster.create_topic(TOPIC, 16)?;
+    cluster.wait_until_in_sync()?;
+    load::touch_memory(scale)?;
+    let (measured, load) = fill(context, &cluster, TOPIC, records)?;
+    let mut readings = measured.per_gigabyte(records * RECORD_BYTES, "produced");
+    let gigabytes = (records * RECORD_BYTES) as f64 / 1e9;
+    readings.push(reading(
+        "CPU of all brokers per GB",
+        "s",
+        measured.broker.total().as_secs_f64() / gigabytes,
+    ));
+    let round_trip_ms = load.round_trip_p99()?.as_secs_f64() * 1e3;
+    readings.push(reading("p99 request round trip, worst interval", "ms", round_trip_ms));
+    Ok(readings)
+}
+
+/// Writes records, acknowledged by all in-sync replicas.
+fn fill(context: &Context, cluster: &Cluster, topic: &str, records: u64) -> Result<(cases::Measured, Load)> {
+    let log = context.scratch("load")?.join("log");
+    let mut load = Load::produce_to(&cluster.bootstrap(), topic, records, RECORD_BYTES, log);
+    load.options(&["-a", "-1", "-X", "linger.ms=10"]);
+    // Statistics each half second for a million records: a small load ends sooner.
+    load.options(&["-T", &(records / 2000).max(1).to_string()]);
+    let cpu = || {
+        cluster.members.iter().try_fold(Cpu::default(), |sum, member| Ok(sum.plus(usage::cpu(member.id()?)?)))
+    };
+    let measured =
+        cases::measure_by(cpu, &load, || load.start_by(|program| cluster.network.command(program)))?;
+    Ok((measured, load))
+}
+
+/// A leader, the active controller and a node that stops in order, under a steady load on many partitions. An error
+/// when a record is lost or repeated.
+pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> Result<Vec<Reading>> {
+    let observed = Duration::from_secs(20) / scale.divisor.min(10) as u32;
+    let mut cluster = start(context, kind, settings)?;
+    let partition_count = (1000 / scale.divisor).max(3) as i32;
+    cluster.create_topic(TOPIC, partition_count)?;
+    fill(context, &cluster, TOPIC, 1_000_000 / scale.divisor)?;
+    cluster.wait_until_in_sync()?;
+    cluster.elect_preferred_leaders(TOPIC)?;
+    let (bootstrap, keys) = (cluster.bootstrap(), ["--repeating-keys", "5000"]);
+    let producer = Producer::start(context, &cluster.network, &bootstrap, TOPIC, 5000, &keys)?;
+    producer.wait_for_progress()?;
+    // The producer's own start is not counted.
+    std::thread::sleep(observed / 2);
+    let since = now_ms()?;
+    std::thread::sleep(observed / 2);
+    let undisturbed = since..now_ms()?;
+
+    let mut readings = Vec::new();
+    let restart = |cluster: &mut Cluster, number: u8| -> Result<Duration> {
+        let started = Instant::now();
+        cluster.member(number).start(context)?;
+        cluster.wait_until_in_sync()?;
+        let took = started.elapsed();
+        // A node that was away for a moment may not have been missed yet.
+        process::wait_for_slowly("the leaders to return", Duration::from_secs(60), || {
+            Ok(cluster.elect_preferred_leaders(TOPIC).ok())
+        })?;
+        Ok(took)
+    };
+    // From before a fault on: most of the waiting is over when a process has ended.
+    let observe = |since: i64| -> Result<Range<i64>> {
+        std::thread::sleep(observed);
+        Ok(since..now_ms()?)
+    };
+
+    let active = cluster.active_controller()?;
+    let leader = (1..=COUNT).find(|number| *number != active).context("there is one node")?;
+    let since = now_ms()?;
+    cluster.member(leader).kill()?;
+    let after_leader = observe(since)?;
+    let in_sync_after = restart(&mut cluster, leader)?;
+
+    let active = cluster.active_controller()?;
+    let since = now_ms()?;
+    let controller_after = kill_controller(&mut cluster, active)?;
+    let after_controller = observe(since)?;
+    restart(&mut cluster, active)?;
+
+    let since = now_ms()?;
+    let stopped_after = cluster.member(leader).stop()?;
+    let after_stop = observe(since)?;
+
+    let acknowledged = producer.finish()?;
+    let survivor = cluster.member(leader % COUNT + 1);
+    for partition in 0..partition_count {
+        let log = survivor.partition_log(TOPIC, partition)?;
+        // What the topic was filled with has no producer id.
+        let filling =
+            Batches::new(&log).map_while(Result::ok).take_while(|batch| batch.header.producer_id.0 < 0);
+        let filled_bytes: usize = filling.map(|batch| batch.bytes.len()).sum();
+        workload::check_log(&acknowledged, partition, &log[filled_bytes..])?;
+    }
+    let waits = [
+        ("max ack latency after kill -9 of a leader", after_leader),
+        ("max ack latency after kill -9 of the active controller", after_controller),
+        ("max ack latency after SIGTERM of a leader", after_stop),
+        ("max ack latency before any fault", undisturbed),
+    ];
+    for (name, when) in waits {
+        readings.push(reading(name, "s", acknowledged.longest_wait(when).as_secs_f64()));
+    }
+    readings.push(reading("controller failover", "s", controller_after.as_secs_f64()));
+    readings.push(reading("SIGTERM to process exit", "ms", stopped_after.as_secs_f64() * 1e3));
+    readings.push(reading("restart to full ISR", "s", in_sync_after.as_secs_f64()));
+    Ok(readings)
+}
+
+/// Thousands of partitions, in several topics: one request makes fewer than ten thousand. A tenth of them have records.
+pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
+    const LONE: &str = "lone";
+    const TOPICS: u64 = 10;
+    let mut cluster = start(context, kind, KAFKA_TIMES)?;
+    // Its only replica is on the first node, whose return it so shows.
+    let lone = CreateTopic {
+        name: LONE.to_owned(),
+        assignments: vec![vec![NodeId(1)]],
+        configs: [("min.insync.replicas".to_owned(), "1".to_owned())].into(),
+        ..CreateTopic::default()
+    };
+    cluster.ask(|client| async move {
+        for (_, created) in client.create_topics(&[lone], false).await {
+            created?;
+        }
+        Ok(())
+    })?;
+
+    let count = 10_000 / scale.divisor;
+    let before = resident(&cluster)?;
+    let started = Instant::now();
+    for number in 0..TOPICS {
+        cluster.create_topic(&format!("{TOPIC}-{number}"), (count / TOPICS) as i32)?;
+    }
+    cluster.wait_until_in_sync()?;
+    let created_after = started.elapsed();
+    write_to_each(&cluster, format!("{TOPIC}-0"), (count / TOPICS) as i32)?;
+    let grown = mebibytes(resident(&cluster)?.saturating_sub(before)) * 1024.0;
+
+    cluster.member(1).stop()?;
+    let address = SocketAddr::from((cluster.members[0].host.address(), 9092));
+    let started = Instant::now();
+    cluster.member(1).start(context)?;
+    let record = batch::batch(0, &[b"ack"]);
+    cluster.network.inside(|| {
+        loop {
+            let acknowledged = Probe::connect(address, Duration::from_secs(10))
+                .and_then(|mut probe| probe.produce(LONE, 0, &record));
+            if acknowledged.is_ok() {
+                return Ok(());
+            }
+            ensure!(started.elapsed() < Duration::from_secs(120), "it does not come back: {acknowledged:?}");
+            std::thread::sleep(Duration::from_millis(5));
+        }
+    })?;
+    Ok(vec![
+        reading("topic creation to full ISR", "s", created_after.as_secs_f64()),
+        reading("VmRSS per replica", "KiB", grown / (count * u64::from(COUNT)) as f64),
+        reading("node restart to first ack", "s", started.elapsed().as_secs_f64()),
+    ])
+}
+
+/// The active controller of very many partitions dies.
+pub fn large_failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> Result<Vec<Reading>> {
+    const PARTITIONS_EACH: i32 = 2_000;
+    let mut cluster = start(context, kind, settings)?;
+    let (topic_count, started) = ((100 / scale.divisor).max(1), Instant::now());
+    for number in 0..topic_count {
+        cluster.create_topic(&format!("{TOPIC}-{number}"), PARTITIONS_EACH)?;
+    }
+    cluster.wait_until_in_sync()?;
+    let rate = topic_count as f64 * f64::from(PARTITIONS_EACH) / started.elapsed().as_secs_f64();
+    let resident = mebibytes(resident(&cluster)?) / f64::from(COUNT);
+
+    let (active, killed) = (cluster.active_controller()?, Instant::now());
+    let controller_after = kill_controller(&mut cluster, active)?;
+    process::wait_for_slowly("other leaders", Duration::from_secs(120), || {
+        let leaders = cluster.leaders(&format!("{TOPIC}-{}", topic_count - 1));
+        Ok(leaders.is_ok_and(|leaders| !leaders.contains(&active)).then_some(()))
+    })?;
+    Ok(vec![
+        reading("partition creation rate", "1/s", rate),
+        reading("VmRSS per node", "MiB", resident),
+        reading("controller failover", "s", controller_after.as_secs_f64()),
+        reading("leader failover of the last topic", "s", killed.elapsed().as_secs_f64()),
+    ])
+}
+
+/// Kills the active controller: how long until another one is.
+fn kill_controller(cluster: &mut Cluster, active: u8) -> Result<Duration> {
+    cluster.member(active).kill()?;
+    let killed = Instant::now();
+    while cluster.active_controller()? == active {
+        ensure!(killed.elapsed() < Duration::from_secs(60), "no other controller is active");
+    }
+    Ok(killed.elapsed())
+}
+
+/// Of all nodes together, in bytes.
+fn resident(cluster: &Cluster) -> Result<u64> {
+    cluster.members.iter().map(|member| Ok(usage::memory(member.id()?)?.resident)).sum()
+}
+
+/// Gives each partition of a topic a record.
+fn write_to_each(cluster: &Cluster, topic: String, partition_count: i32) -> Result<()> {
+    cluster.ask(|client| async move {
+        let producer = client::Producer::new(client, ProducerConfig::default());
+        let mut deliveries = Vec::new();
+        for partition in (0..partition_count).map(PartitionIndex).map(Some) {
+            let record = ProducerRecord { topic: topic.clone(), partition, ..ProducerRecord::default() };
+            deliveries.push(producer.send(record).await?);
+        }
+        for delivery in deliveries {
+            delivery.wait().await?;
+        }
+        Ok(())
+    })
+}

@@ -1,0 +1,236 @@
+//! A mirror link in both modes beside MirrorMaker 2, one after the other between the same two Ottla brokers.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, ensure};
+use rustix::process::Signal;
+use serde_json::json;
+
+use super::cases::{RECORD_BYTES, mebibytes, reading};
+use super::load::{self, Load};
+use super::{Reading, Scale};
+use crate::harness::broker::{Broker, Kind, Volume};
+use crate::harness::context::Context;
+use crate::harness::mirror::clients::Clients;
+use crate::harness::mirror::maker::MirrorMaker;
+use crate::harness::mirror::worker::{self, Worker};
+use crate::harness::mirror::{TARGET_CLUSTER_ID, eventually};
+use crate::harness::process::{self, Process};
+use crate::harness::usage;
+
+/// The names of one figure in the modes `MirrorMaker2` and `OffsetPreserving`.
+macro_rules! by_mode {
+    ($name:literal) => {
+        [concat!($name, ", MirrorMaker2"), concat!($name, ", OffsetPreserving")]
+    };
+}
+
+pub const CPU: [&str; 2] = by_mode!("CPU per GB");
+pub const THROUGHPUT: [&str; 2] = by_mode!("throughput");
+const DELAY_MEDIAN: [&str; 2] = by_mode!("median replication delay");
+pub const DELAY_P99: [&str; 2] = by_mode!("p99 replication delay");
+pub const MEMORY: [&str; 2] = by_mode!("peak VmRSS with 1,000 partitions");
+pub const MEMORY_TARGET_DOWN: [&str; 2] = by_mode!("peak VmRSS with the target down");
+
+/// The figures with their units, in the order in which they are measured.
+const FIGURES: [([&str; 2], &str); 6] = [
+    (CPU, "s"),
+    (THROUGHPUT, "MB/s"),
+    (DELAY_MEDIAN, "ms"),
+    (DELAY_P99, "ms"),
+    (MEMORY, "MiB"),
+    (MEMORY_TARGET_DOWN, "MiB"),
+];
+
+/// Deleted topics leave the disk and the page cache before the next measurement.
+const SETTINGS: &[(&str, &str)] = &[("log.segment.delete.delay.ms", "0")];
+const COPY_LIMIT: Duration = Duration::from_secs(600);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Contender {
+    LinkMirrorMaker2,
+    LinkOffsetPreserving,
+    MirrorMaker,
+}
+
+enum Copier {
+    Link(Worker),
+    MirrorMaker(MirrorMaker),
+}
+
+impl Copier {
+    fn process(&self) -> &Process {
+        match self {
+            Copier::Link(worker) => &worker.process,
+            Copier::MirrorMaker(maker) => &maker.process,
+        }
+    }
+
+    fn explain<T>(&self, result: Result<T>) -> Result<T> {
+        match self {
+            Copier::Link(worker) => worker.explain(result),
+            Copier::MirrorMaker(maker) => maker.explain(result),
+        }
+    }
+}
+
+struct Bench<'a> {
+    context: &'a Context,
+    scale: Scale,
+    clients: Clients,
+    source: Broker,
+    target: String,
+}
+
+/// One topic on its way to the target.
+struct Flow {
+    copier: Copier,
+    topic: String,
+    copy: String,
+}
+
+/// Measures both sides of the comparison, starting with `first`.
+pub fn run(context: &Context, first: Kind, scale: Scale) -> Result<Vec<Reading>> {
+    let volume = Volume::new(context, SETTINGS)?;
+    volume.format_as(context, Kind::Ottla, TARGET_CLUSTER_ID, &[])?.success("storage format")?;
+    let mut target = volume.start(context, Kind::Ottla)?;
+    let (clients, source) = (Clients::start(context)?, Broker::start(context, Kind::Ottla, SETTINGS)?);
+    let mut bench = Bench { context, scale, clients, source, target: target.bootstrap() };
+    let mut order = [Contender::LinkMirrorMaker2, Contender::LinkOffsetPreserving, Contender::MirrorMaker];
+    if first == Kind::Kafka {
+        order.reverse();
+    }
+    let mut readings = Vec::new();
+    for contender in order {
+        let flow = bench.start(contender, "bulk", 16)?;
+        let [cpu, throughput] = flow.copier.explain(bench.backlog(&flow))?;
+        let [median, p99] = flow.copier.explain(bench.delay(&flow))?;
+        bench.finish(flow)?;
+
+        let flow = bench.start(contender, "wide", (1000 / scale.divisor).max(10) as i32)?;
+        let peak = || usage::memory(flow.copier.process().id()).map(|memory| mebibytes(memory.resident_peak));
+        bench.fill(&flow.topic, 500_000)?;
+        flow.copier.explain(bench.wait_until_copied(&flow))?;
+        let memory = peak()?;
+        let volume = target.kill()?;
+        bench.fill(&flow.topic, 500_000)?;
+        std::thread::sleep(Duration::from_secs(10) / scale.divisor.min(10) as u32);
+        let memory_target_down = peak()?;
+        target = volume.start(context, Kind::Ottla)?;
+        bench.finish(flow)?;
+
+        // MirrorMaker 2's figures are the comparison for both modes.
+        let (kind, modes) = match contender {
+            Contender::LinkMirrorMaker2 => (Kind::Ottla, 0..1),
+            Contender::LinkOffsetPreserving => (Kind::Ottla, 1..2),
+            Contender::MirrorMaker => (Kind::Kafka, 0..2),
+        };
+        for mode in modes {
+            let values = [cpu, throughput, median, p99, memory, memory_target_down];
+            for ((names, unit), value) in FIGURES.into_iter().zip(values) {
+                readings.push(Reading { kind: Some(kind), ..reading(names[mode], unit, value) });
+            }
+        }
+    }
+    bench.source.kill()?.remove()?;
+    target.kill()?.remove()?;
+    Ok(readings)
+}
+
+impl Bench<'_> {
+    /// Creates a topic, starts a new process that copies it, and waits until the first records have arrived.
+    fn start(&mut self, contender: Contender, purpose: &str, partitions: i32) -> Result<Flow> {
+        // Also the source's alias and the link's name, so that no process finds the progress of another.
+        let topic = format!("{purpose}{}", contender as u8);
+        let (source, target) = (&self.source.bootstrap(), &self.target);
+        self.source.create_topic(&topic, partitions, &[])?;
+        let link = |mut config: serde_json::Value| {
+            // The default interval applies.
+            config["groups"] = json!({});
+            Worker::start(self.context, &config).map(Copier::Link)
+        };
+        let (copier, copy) = match contender {
+            Contender::LinkOffsetPreserving => {
+                (link(worker::offset_preserving(&topic, source, target, &topic))?, topic.clone())
+            }
+            Contender::LinkMirrorMaker2 => {
+                let mut config = worker::mirror_maker2(&topic, source, target, &topic);
+                config["mirrorMaker2"]["sourceAlias"] = topic.as_str().into();
+                (link(config)?, format!("{topic}.{topic}"))
+            }
+            Contender::MirrorMaker => {
+                let tasks = format!("tasks.max={}\n", std::thread::available_parallelism()?);
+                let maker = MirrorMaker::start(self.context, &topic, (source, target), &topic, &tasks)?;
+                (Copier::MirrorMaker(maker), format!("{topic}.{topic}"))
+            }
+        };
+        let flow = Flow { copier, topic, copy };
+        self.clients.produce(source, &flow.topic, partitions.cast_unsigned())?;
+        flow.copier.explain(self.wait_until_copied(&flow))?;
+        Ok(flow)
+    }
+
+    /// Stops the process and deletes the topic on both sides.
+    fn finish(&mut self, Flow { copier, topic, copy }: Flow) -> Result<()> {
+        drop(copier);
+        self.clients.call::<()>("delete", &self.source.bootstrap(), json!({"topic": topic}))?;
+        eventually("the deletion of the copy", || {
+            self.clients.call("delete", &self.target, json!({"topic": copy}))
+        })
+    }
+
+    /// Writes records to the source, and returns the size of their values in bytes.
+    fn fill(&self, topic: &str, records: u64) -> Result<u64> {
+        let records = (records / self.scale.divisor).max(1);
+        let mut load = Load::produce(&self.source, topic, records, RECORD_BYTES);
+        load.options(&["-a", "-1", "-X", "linger.ms=10", "-X", "batch.size=131072"]);
+        load.options(&["-X", "sticky.partitioning.linger.ms=0"]);
+        load::finish(&load)?;
+        Ok(records * RECORD_BYTES)
+    }
+
+    fn wait_until_copied(&mut self, flow: &Flow) -> Result<()> {
+        let ends = self.clients.ends(&self.source.bootstrap(), &flow.topic)?;
+        eventually("the topic on the target", || {
+            ensure!(
+                self.clients.ends(&self.target, &flow.copy)?.len() == ends.len(),
+                "partitions are missing"
+            );
+            Ok(())
+        })?;
+        process::wait_every(Duration::from_millis(25), "the copy", COPY_LIMIT, || {
+            let copied = self.clients.ends(&self.target, &flow.copy)?;
+            Ok(copied.iter().zip(&ends).all(|(copied, end)| copied >= end).then_some(()))
+        })
+    }
+
+    /// CPU seconds per GB, and MB per second, of copying backlogs. The process is suspended while a backlog is written,
+    /// so that it does not share the cores with the producer, and a JVM stays warm.
+    fn backlog(&mut self, flow: &Flow) -> Result<[f64; 2]> {
+        let process = flow.copier.process();
+        let (mut bytes, mut cpu, mut elapsed) = (0, Duration::ZERO, Duration::ZERO);
+        for is_warm_up in [true, true, false, false, false, false] {
+            process.signal(Signal::STOP)?;
+            let filled = self.fill(&flow.topic, 500_000);
+            let (before, started) = (usage::cpu(process.id()), Instant::now());
+            process.signal(Signal::CONT)?;
+            let filled = filled?;
+            self.wait_until_copied(flow)?;
+            if !is_warm_up {
+                elapsed += started.elapsed();
+                cpu += usage::cpu(process.id())?.since(before?).total();
+                bytes += filled;
+            }
+        }
+        Ok([cpu.as_secs_f64() * 1e9 / bytes as f64, bytes as f64 / 1e6 / elapsed.as_secs_f64()])
+    }
+
+    /// The median and the 99th percentile, in milliseconds, from a send to the source until a read from the target.
+    fn delay(&mut self, flow: &Flow) -> Result<[f64; 2]> {
+        // The write-back of the backlogs would delay the brokers.
+        rustix::fs::sync();
+        let count = (15_000 / self.scale.divisor).max(1500);
+        let request = json!({"topic": flow.topic, "copy": flow.copy, "target": self.target, "count": count});
+        self.clients.call("delay", &self.source.bootstrap(), request)
+    }
+}

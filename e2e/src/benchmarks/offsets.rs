@@ -1,0 +1,91 @@
+//! How long groups wait for a coordinator that has to read their committed offsets first.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use client::{Client, ClientConfig, OffsetCommit};
+use env::machine::Machine;
+use model::{Offset, PartitionIndex, TopicPartition};
+
+use super::cases::{TOPIC, reading};
+use super::{Reading, Scale};
+use crate::harness::broker::{Broker, Kind};
+use crate::harness::context::Context;
+
+const GROUP: &str = "committers";
+const PARTITION_COUNT: i32 = 1000;
+const LIMIT: Duration = Duration::from_secs(120);
+
+/// A group commits three million offsets, none of which was compacted away when the broker starts again.
+pub fn load(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
+    let rounds = (3000 / scale.divisor).max(1);
+    // Kafka's cleaner would have the partition otherwise.
+    let broker = Broker::start(context, kind, &[("log.cleaner.enable", "false")])?;
+    broker.create_topic(TOPIC, PARTITION_COUNT, &[])?;
+    ask(&broker, move |client| async move {
+        for round in 0..rounds {
+            let commit = |index| {
+                let partition = TopicPartition::new(TOPIC, PartitionIndex(index));
+                (partition, OffsetCommit::from(Offset(round as i64)))
+            };
+            let offsets: BTreeMap<_, _> = (0..PARTITION_COUNT).map(commit).collect();
+            for (_, committed) in client.commit_offsets(GROUP, &offsets).await {
+                committed?;
+            }
+        }
+        Ok(())
+    })?;
+    let (volume, ..) = broker.stop(&[])?;
+    let broker = volume.start(context, kind)?;
+    let started = Instant::now();
+    ask(&broker, |client| async move {
+        let found = client.fetch_offsets(GROUP, None).await?;
+        ensure!(found.len() == PARTITION_COUNT as usize, "{} offsets are left", found.len());
+        Ok(())
+    })?;
+    let record_count = rounds * PARTITION_COUNT as u64;
+    let load_ms = match kind {
+        // It may have everything before it serves anybody, and says how long that took.
+        Kind::Ottla => loaded(&broker.log()?, record_count).context("it does not say what it has loaded")?,
+        Kind::Kafka => started.elapsed().as_millis() as u64,
+    };
+    broker.stop(&[])?.0.remove()?;
+    let seconds = load_ms as f64 / 1e3 * 1e6 / record_count as f64;
+    Ok(vec![reading("load time per million committed offsets", "s", seconds)])
+}
+
+/// How long a broker says that it took to load that many records, or a few more.
+fn loaded(log: &str, record_count: u64) -> Option<u64> {
+    let number = |line: &str, before: &str| {
+        let rest = &line[line.find(before)? + before.len()..];
+        rest.split(|c: char| !c.is_ascii_digit()).next()?.parse::<u64>().ok()
+    };
+    let line = log.lines().find(|line| number(line, "\"record_count\":") >= Some(record_count))?;
+    number(line, "\"load_ms\":")
+}
+
+/// Asks a broker something by a client of ours.
+fn ask<F: Future<Output = Result<()>> + Send + 'static>(
+    broker: &Broker,
+    question: impl FnOnce(Client<Machine>) -> F,
+) -> Result<()> {
+    let config =
+        ClientConfig { bootstrap: vec![broker.bootstrap()], deadline: LIMIT, ..ClientConfig::default() };
+    env::machine::run(1, |env| {
+        let asked = Client::new(env, config).map(question);
+        async move { asked?.await }
+    })?
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_the_broker_says_is_understood() {
+        let log =
+            r#"{"message":"loaded groups","partition":"__consumer_offsets-3","record_count":12,"load_ms":7}"#;
+        assert_eq!((loaded(log, 12), loaded(log, 13)), (Some(7), None));
+    }
+}

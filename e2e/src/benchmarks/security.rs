@@ -1,0 +1,151 @@
+//! What TLS and authorization cost a broker.
+
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+
+use super::cases::{RECORD_BYTES, TOPIC, measure, reading};
+use super::load::Load;
+use super::{Reading, Scale};
+use crate::harness::broker::{Broker, Kind, Volume};
+use crate::harness::context::Context;
+use crate::harness::listeners::{AUTHORIZER, Listeners, PASSWORD};
+use crate::harness::pki::Authority;
+use crate::harness::probe::{Acl, Probe};
+
+const USER: &str = "producer";
+/// A user without ACLs.
+const STRANGER: &str = "stranger";
+const ACL_COUNT: u64 = 50_000;
+/// How often the load alternates between the two brokers.
+const TURNS: u64 = 8;
+
+/// The load of case 2, through TLS.
+pub fn tls(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
+    let (volume, authority) = (Volume::new(context, &[])?, Authority::new("ca")?);
+    let (store, trusted) = (volume.file("broker.pem"), volume.file("ca.pem"));
+    std::fs::write(&store, authority.issue("broker")?)?;
+    std::fs::write(&trusted, &authority.certificate)?;
+    let mut listeners = Listeners::reserve(&[("SSL", "SSL")])?;
+    listeners.set("SSL", "ssl.keystore.type", "PEM");
+    listeners.set("SSL", "ssl.keystore.location", store.display());
+    let broker = start(context, kind, volume, &listeners, &[])?;
+    broker.create_topic(TOPIC, 16, &[])?;
+    let produce = |records| {
+        let mut load = load(&broker, &listeners, "SSL", records);
+        load.options(&["-X", &format!("ssl.ca.location={}", trusted.display())]);
+        load.options(&[
+            "-a",
+            "-1",
+            "-X",
+            "enable.idempotence=true",
+            "-X",
+            "linger.ms=10",
+            "-X",
+            "batch.size=131072",
+        ]);
+        measure(&broker, load)
+    };
+    let records = 1_000_000 / scale.divisor;
+    if kind == Kind::Kafka {
+        // The JIT compiler has to see the code of TLS too.
+        produce(records)?;
+    }
+    let measured = produce(records)?;
+    broker.stop(&[])?.0.remove()?;
+    let bytes = records * RECORD_BYTES;
+    let seconds = measured.broker.total().as_secs_f64() * 1e9 / bytes as f64;
+    let mut readings = vec![reading("broker CPU per GB produced", "s", seconds)];
+    readings.extend(measured.per_gigabyte(bytes, "produced"));
+    Ok(readings)
+}
+
+/// The load of case 5 on a broker with ACLs and on one without an authorizer. Both run at once and take short turns,
+/// because the machine's speed drifts by more than the difference that is measured.
+pub fn acls(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
+    let mut brokers = Vec::new();
+    for settings in [&[][..], &AUTHORIZER] {
+        let mut listeners = Listeners::reserve(&[("SASL", "SASL_PLAINTEXT")])?;
+        listeners.enable_passwords("SASL", &[USER, STRANGER]);
+        let broker = start(context, kind, Volume::new(context, &[])?, &listeners, settings)?;
+        if !settings.is_empty() {
+            broker.probe()?.create_acls(&generate_acls())?;
+        }
+        broker.create_topic(TOPIC, 1, &[])?;
+        let is_visible = is_visible_to_stranger(&listeners)?;
+        ensure!(is_visible == settings.is_empty(), "the authorizer is not as configured: {settings:?}");
+        brokers.push((broker, listeners));
+    }
+    let records = (30_000 / scale.divisor).max(300);
+    let mut used = [Duration::ZERO; 2];
+    // Turn 0 is a warm-up.
+    for turn in 0..=TURNS {
+        for index in if turn.is_multiple_of(2) { [0, 1] } else { [1, 0] } {
+            let (broker, listeners) = &brokers[index];
+            let mut load = load(broker, listeners, "SASL", records);
+            load.options(&["-X", "sasl.mechanism=PLAIN", "-X", &format!("sasl.username={USER}")]);
+            load.options(&["-X", &format!("sasl.password={PASSWORD}"), "-X", "max.in.flight=5"]);
+            load.options(&["-p", "0", "-a", "1", "-X", "linger.ms=0", "-X", "batch.num.messages=1"]);
+            let cpu = measure(broker, load)?.broker.total();
+            if turn > 0 {
+                used[index] += cpu;
+            }
+        }
+    }
+    for (broker, _) in brokers {
+        broker.stop(&[])?.0.remove()?;
+    }
+    let [without, with] = used.map(|cpu| cpu.as_secs_f64() * 1e6 / (TURNS * records) as f64);
+    Ok(vec![
+        reading("broker CPU per request, no authorizer", "µs", without),
+        reading("broker CPU per request, with ACLs", "µs", with),
+        reading("extra CPU with ACLs", "%", (with / without - 1.0) * 100.0),
+    ])
+}
+
+fn start(
+    context: &Context,
+    kind: Kind,
+    volume: Volume,
+    listeners: &Listeners,
+    settings: &[(&str, &str)],
+) -> Result<Broker> {
+    listeners.configure(&volume, settings)?;
+    volume.format(context, kind)?.success("storage format")?;
+    volume.start(context, kind)
+}
+
+fn load(broker: &Broker, listeners: &Listeners, name: &str, records: u64) -> Load {
+    let address = listeners.address(name).to_string();
+    let mut load = Load::produce_to(&address, TOPIC, records, RECORD_BYTES, broker.volume().file("load"));
+    load.options(&["-X", &format!("security.protocol={}", listeners.protocol(name))]);
+    load
+}
+
+/// One prefix allows the producer. Most names begin with the topic's, and some ACLs of other users
+/// apply to the topic itself, so that a lookup cannot pass them by at once.
+fn generate_acls() -> Vec<Acl> {
+    let acl = |number: u64| {
+        let user = if number.is_multiple_of(100) { USER.to_owned() } else { format!("user-{}", number / 5) };
+        let write = |name: &str| Acl::allow(&user, Acl::WRITE, Acl::TOPIC, name);
+        let name = format!("{TOPIC}-{number}");
+        match (number % 500, number % 5) {
+            _ if number == 0 => Acl { is_prefix: true, ..write(&TOPIC[..3]) },
+            (1, _) => write(TOPIC),
+            (2, _) => Acl { is_prefix: true, is_allowed: false, ..write(&TOPIC[..2]) },
+            (3, _) => Acl { operation: Acl::READ, ..write("*") },
+            (_, 0 | 1) => Acl { is_prefix: true, ..write(&name) },
+            (_, 2) => Acl { is_allowed: false, ..write(&name) },
+            (_, 3) => Acl::allow(&user, Acl::READ, Acl::GROUP, &name),
+            _ => write(&name),
+        }
+    };
+    (0..ACL_COUNT).map(acl).collect()
+}
+
+fn is_visible_to_stranger(listeners: &Listeners) -> Result<bool> {
+    let mut probe = Probe::connect(listeners.address("SASL"), Duration::from_secs(120))?;
+    probe.sasl_handshake("PLAIN")?;
+    probe.sasl_authenticate(&format!("\0{STRANGER}\0{PASSWORD}"))?;
+    Ok(probe.metadata(None)?.topics.iter().any(|topic| topic.name == TOPIC))
+}

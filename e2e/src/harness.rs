@@ -1,0 +1,32 @@
+//! What stages and benchmarks share: processes, brokers, clusters, a Kubernetes, clients, and the counting of checks.
+
+pub mod archive;
+pub mod batch;
+pub mod broker;
+pub mod cache;
+pub mod cargo;
+pub mod certificates;
+pub mod cluster;
+pub mod compat;
+pub mod context;
+pub mod go;
+pub mod http;
+pub mod kafka;
+pub mod kubernetes;
+pub mod listeners;
+pub mod mirror;
+pub mod need;
+pub mod oci;
+pub mod operator_fixture;
+pub mod pki;
+pub mod port;
+pub mod probe;
+pub mod process;
+pub mod programs;
+pub mod require;
+pub mod simulator;
+pub mod steps;
+pub mod tally;
+pub mod timing;
+pub mod up;
+pub mod usage;

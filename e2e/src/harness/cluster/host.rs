@@ -1,0 +1,198 @@
+//! Hosts for the nodes of a cluster: a network namespace and a filesystem of its own each, on a network that nothing
+//! else is on. All of it goes when the processes that hold the namespaces end.
+
+use std::fs::File;
+use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
+
+use crate::harness::context::Context;
+use crate::harness::process::{self, Process};
+use crate::harness::require;
+
+const LIMIT: Duration = Duration::from_secs(120);
+
+/// The network: clients run in it, and a cable leads from it to each host.
+pub struct Network {
+    holder: Process,
+}
+
+impl Network {
+    pub fn new(context: &Context) -> Result<Network> {
+        require::namespace_tools()?;
+        let network = Network { holder: hold(context, "network")? };
+        let lines = "link set lo up\nlink add bridge type bridge\naddress add 10.0.0.254/24 dev bridge\n\
+                     link set bridge up\n";
+        ip(network.command("ip"), lines)?;
+        Ok(network)
+    }
+
+    /// A program that runs in the network.
+    pub fn command(&self, program: impl AsRef<std::ffi::OsStr>) -> Command {
+        enter(&self.holder, &["--net"], program)
+    }
+
+    /// Runs `act` with its connections in the network.
+    pub fn inside<T: Send>(&self, act: impl FnOnce() -> Result<T> + Send) -> Result<T> {
+        let namespace = File::open(format!("/proc/{}/ns/net", self.holder.id()))?;
+        let enter = || {
+            move_into_link_name_space(std::os::fd::AsFd::as_fd(&namespace), Some(LinkNameSpaceType::Network))
+        };
+        // A thread of its own: the namespace is the thread's, and those that it starts have it too.
+        std::thread::scope(|scope| {
+            let inside = scope.spawn(|| enter().map_err(Into::into).and_then(|()| act()));
+            inside.join().expect("no panic")
+        })
+    }
+}
+
+/// A host.
+pub struct Host {
+    /// Also the last number of its address.
+    pub number: u8,
+    holder: Process,
+    image: PathBuf,
+    disk: PathBuf,
+}
+
+impl Host {
+    /// A host on `network`, whose disk takes no more room than what is on it.
+    pub fn new(context: &Context, network: &Network, number: u8, disk_bytes: u64) -> Result<Host> {
+        let dir = context.scratch("host")?;
+        let host = Host {
+            number,
+            holder: hold(context, "host")?,
+            image: dir.join("disk.img"),
+            disk: dir.join("disk"),
+        };
+        std::fs::create_dir(&host.disk)?;
+        File::create(&host.image)?.set_len(disk_bytes)?;
+        let mut mkfs = Command::new("mkfs.ext4");
+        run(mkfs.args(["-q", "-F"]).arg(&host.image))?;
+        host.mount()?;
+        let (cable, holder) = (format!("host{number}"), host.holder.id());
+        let lines = format!(
+            "link add {cable} type veth peer name eth0 netns {holder}\nlink set {cable} master bridge up\n"
+        );
+        ip(network.command("ip"), &lines)?;
+        let lines = format!("address add {}/24 dev eth0\nlink set lo up\nlink set eth0 up\n", host.address());
+        ip(host.command("ip"), &lines)?;
+        let rules = "add table ip faults\nadd chain ip faults input { type filter hook input priority 0; }\n";
+        host.nft(rules)?;
+        Ok(host)
+    }
+
+    pub fn address(&self) -> Ipv4Addr {
+        Ipv4Addr::new(10, 0, 0, self.number)
+    }
+
+    /// A program that runs on the host.
+    pub fn command(&self, program: impl AsRef<std::ffi::OsStr>) -> Command {
+        enter(&self.holder, &["--net", "--mount"], program)
+    }
+
+    /// Where the host's disk is, for the host.
+    pub fn disk(&self) -> &Path {
+        &self.disk
+    }
+
+    /// Where the host's disk is, for everybody else.
+    pub fn disk_from_outside(&self) -> PathBuf {
+        let root = PathBuf::from(format!("/proc/{}/root", self.holder.id()));
+        root.join(self.disk.strip_prefix("/").unwrap_or(&self.disk))
+    }
+
+    /// From now on the host hears nothing from `others`.
+    pub fn stop_hearing(&self, others: &[&Host]) -> Result<()> {
+        let rule = |other: &&Host| format!("add rule ip faults input ip saddr {} drop\n", other.address());
+        self.nft(&others.iter().map(rule).collect::<String>())
+    }
+
+    /// Hears everybody again.
+    pub fn hear(&self) -> Result<()> {
+        self.nft("flush chain ip faults input\n")
+    }
+
+    /// What was not flushed is lost, as when the power goes; the disk fails until [`Host::mount_again`].
+    pub fn cut_power(&self) -> Result<()> {
+        run(self.command("xfs_io").args(["-x", "-c", "shutdown"]).arg(&self.disk))
+    }
+
+    /// Brings the disk back, once nobody uses it.
+    pub fn mount_again(&self) -> Result<()> {
+        run(self.command("umount").arg(&self.disk))?;
+        self.mount()
+    }
+
+    /// Leaves no room on the disk.
+    pub fn fill_disk(&self) -> Result<()> {
+        // It writes until there is no room, which is no success.
+        let mut dd = self.command("dd");
+        dd.args(["if=/dev/zero", "bs=1M"]).arg(format!("of={}", self.filling().display()));
+        process::run("dd", &mut dd, LIMIT).map(drop)
+    }
+
+    /// Gives the room back.
+    pub fn clear_disk(&self) -> Result<()> {
+        run(self.command("rm").arg(self.filling()))
+    }
+
+    fn filling(&self) -> PathBuf {
+        self.disk.join("filling")
+    }
+
+    /// Whoever writes waits until [`Host::thaw_disk`].
+    pub fn freeze_disk(&self) -> Result<()> {
+        run(self.command("fsfreeze").arg("--freeze").arg(&self.disk))
+    }
+
+    pub fn thaw_disk(&self) -> Result<()> {
+        run(self.command("fsfreeze").arg("--unfreeze").arg(&self.disk))
+    }
+
+    fn mount(&self) -> Result<()> {
+        run(self.command("mount").args(["-o", "loop"]).args([&self.image, &self.disk]))
+    }
+
+    fn nft(&self, rules: &str) -> Result<()> {
+        let mut nft = self.command("nft");
+        process::run_with_input("nft", nft.args(["-f", "-"]), process::input(rules)?, LIMIT)?
+            .success("nft")
+            .map(drop)
+    }
+}
+
+/// A process that has namespaces of its own and does nothing.
+fn hold(context: &Context, what: &str) -> Result<Process> {
+    let mut command = Command::new("unshare");
+    command.args(["--net", "--mount", "sleep", "infinity"]);
+    let holder = Process::spawn(what, &mut command, &context.scratch(what)?.join("log"))?;
+    let program = format!("/proc/{}/comm", holder.id());
+    process::wait_for("its namespaces", LIMIT, || {
+        Ok((std::fs::read_to_string(&program)?.trim() == "sleep").then_some(()))
+    })?;
+    Ok(holder)
+}
+
+fn enter(holder: &Process, namespaces: &[&str], program: impl AsRef<std::ffi::OsStr>) -> Command {
+    let mut command = Command::new("nsenter");
+    command.args(["--target", &holder.id().to_string()]).args(namespaces).arg("--").arg(program);
+    command
+}
+
+fn run(command: &mut Command) -> Result<()> {
+    let name = format!("{command:?}");
+    process::run(&name, command, LIMIT)?.success(&name).map(drop)
+}
+
+fn ip(mut command: Command, lines: &str) -> Result<()> {
+    command.args(["-batch", "-"]);
+    process::run_with_input("ip", &mut command, process::input(lines)?, LIMIT)?
+        .success("ip")
+        .with_context(|| lines.replace('\n', "; "))
+        .map(drop)
+}

@@ -1,0 +1,224 @@
+//! A node of a cluster: its files on a host's disk, and the broker that runs there.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use rustix::process::Signal;
+
+use super::host::Host;
+use super::nodes::{Plan, Voters};
+use crate::harness::broker::{CLUSTER_ID, FEATURES, Kind};
+use crate::harness::certificates;
+use crate::harness::context::Context;
+use crate::harness::process::{self, Process};
+
+const LIMIT: Duration = Duration::from_secs(180);
+/// Apache Kafka's nodes take minutes to stop with ten thousand partitions.
+const STOP_LIMIT: Duration = Duration::from_secs(300);
+
+/// The id of the directory that a node begins with. Any ids do, as long as all nodes are given the same.
+pub fn directory_id(node: u8) -> String {
+    format!("b3R{node}bGEtZTJlLWRpci0wMQ")
+}
+
+/// See the module.
+pub struct Member {
+    pub host: Host,
+    pub kind: Kind,
+    dir: PathBuf,
+    process: Option<Process>,
+}
+
+impl Member {
+    /// A node on `host` in a quorum of all hosts numbered 1 to `count`, formatted and not started. The directory of certificates
+    /// counts where the plan says so.
+    pub fn new(
+        context: &Context,
+        host: Host,
+        count: u8,
+        plan: &Plan<'_>,
+        certificates: &Path,
+    ) -> Result<Member> {
+        let Plan { kind, settings, voters, is_guarded, .. } = *plan;
+        let member = Member { dir: context.scratch("member")?, host, kind, process: None };
+        let (id, address) = (member.host.number, member.host.address());
+        let all = |voter: fn(u8) -> String| (1..=count).map(voter).collect::<Vec<_>>().join(",");
+        let quorum = match voters {
+            Voters::Recorded => {
+                format!("controller.quorum.bootstrap.servers={}", all(|id| format!("10.0.0.{id}:9093")))
+            }
+            Voters::Configured => {
+                format!("controller.quorum.voters={}", all(|id| format!("{id}@10.0.0.{id}:9093")))
+            }
+        };
+        let (mut own_listener, mut guard) = (String::new(), String::new());
+        if is_guarded {
+            own_listener = format!(",REPLICATION://{address}:9094");
+            guard = "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,REPLICATION:SSL,CONTROLLER:SSL\n\
+                     inter.broker.listener.name=REPLICATION\n"
+                .to_owned();
+            for (key, value) in ["replication", "controller"]
+                .iter()
+                .flat_map(|name| certificates::settings(name, certificates))
+            {
+                guard += &format!("{key}={value}\n");
+            }
+        }
+        let text = format!(
+            "process.roles=broker,controller\nnode.id={id}\n{guard}\
+             listeners=PLAINTEXT://{address}:9092,CONTROLLER://{address}:9093{own_listener}\n\
+             advertised.listeners=PLAINTEXT://{address}:9092,CONTROLLER://{address}:9093{own_listener}\n\
+             controller.listener.names=CONTROLLER\n{quorum}\nlog.dirs={}\n{settings}",
+            member.host.disk().join("data").display(),
+        );
+        std::fs::write(member.properties(), text)?;
+        match voters {
+            Voters::Recorded => {
+                let first = all(|id| format!("{id}@10.0.0.{id}:9093:{}", directory_id(id)));
+                member.format(context, &["--initial-controllers", &first])?;
+            }
+            Voters::Configured => member.format(context, &[])?,
+        }
+        Ok(member)
+    }
+
+    fn format(&self, context: &Context, quorum: &[&str]) -> Result<()> {
+        let mut format = match self.kind {
+            Kind::Ottla => self.host.command(context.cli()?),
+            Kind::Kafka => self.java(context, 256)?,
+        };
+        match self.kind {
+            Kind::Ottla => format.args(["storage", "format"]),
+            Kind::Kafka => format.args(["kafka.tools.StorageTool", "format"]),
+        };
+        format.args(["-t", CLUSTER_ID, "-c"]).arg(self.properties()).args(quorum);
+        for feature in FEATURES {
+            format.args(["--feature", feature]);
+        }
+        process::run("storage format", &mut format, LIMIT)?.success("storage format").map(drop)
+    }
+
+    /// Gives the node, which does not run, an empty disk in place of its own, with which it joins the quorum by itself.
+    pub fn replace_disk(&self, context: &Context) -> Result<()> {
+        std::fs::remove_dir_all(self.host.disk_from_outside().join("data"))?;
+        let mut text = std::fs::read_to_string(self.properties())?;
+        text.push_str("\ncontroller.quorum.auto.join.enable=true\n");
+        std::fs::write(self.properties(), text)?;
+        self.format(context, &["--no-initial-controllers"])
+    }
+
+    /// Runs Kafka's `MetadataQuorumCommand` on the node's host, with its configuration.
+    pub fn change_quorum(&self, context: &Context, bootstrap: &str, arguments: &[&str]) -> Result<()> {
+        let mut tool = self.java(context, 256)?;
+        tool.args(["org.apache.kafka.tools.MetadataQuorumCommand", "--bootstrap-server", bootstrap]);
+        tool.arg("--command-config").arg(self.properties()).args(arguments);
+        process::run("MetadataQuorumCommand", &mut tool, LIMIT)?.success("MetadataQuorumCommand").map(drop)
+    }
+
+    fn java(&self, context: &Context, heap_mib: u32) -> Result<Command> {
+        let java = context.kafka()?.java(heap_mib);
+        let mut command = self.host.command(java.get_program());
+        command.args(java.get_args());
+        Ok(command)
+    }
+
+    fn properties(&self) -> PathBuf {
+        self.dir.join("server.properties")
+    }
+
+    /// Starts the broker and waits for nothing.
+    pub fn start(&mut self, context: &Context) -> Result<()> {
+        let mut command = match self.kind {
+            Kind::Ottla => self.host.command(context.broker()?),
+            Kind::Kafka => self.java(context, 1024)?,
+        };
+        if self.kind == Kind::Kafka {
+            command.arg("kafka.Kafka");
+        }
+        command.arg(self.properties());
+        let name = format!("{} {}", self.kind, self.host.number);
+        self.process = Some(Process::spawn(&name, &mut command, &self.dir.join("log"))?);
+        Ok(())
+    }
+
+    fn process(&mut self) -> Result<&mut Process> {
+        self.process.as_mut().with_context(|| format!("node {} does not run", self.host.number))
+    }
+
+    /// The id of its process.
+    pub fn id(&self) -> Result<u32> {
+        let process = self.process.as_ref();
+        Ok(process.with_context(|| format!("node {} does not run", self.host.number))?.id())
+    }
+
+    /// SIGKILL.
+    pub fn kill(&mut self) -> Result<()> {
+        self.process()?.kill()?;
+        self.process = None;
+        Ok(())
+    }
+
+    /// SIGTERM; says how long it took to end in order.
+    pub fn stop(&mut self) -> Result<Duration> {
+        let (status, took) = self.process()?.stop(STOP_LIMIT)?;
+        self.process = None;
+        ensure!(
+            status.success() || status.code() == Some(143),
+            "node {} ended with {status}",
+            self.host.number
+        );
+        Ok(took)
+    }
+
+    pub fn signal(&mut self, signal: Signal) -> Result<()> {
+        self.process()?.signal(signal)
+    }
+
+    /// Fails when the broker has ended by itself.
+    pub fn alive(&mut self) -> Result<()> {
+        let number = self.host.number;
+        let log = self.log()?;
+        if let Some(process) = &mut self.process
+            && let Some(status) = process.status()?
+        {
+            anyhow::bail!("node {number} has ended ({status}):\n{}", process::tail(&log, 20));
+        }
+        Ok(())
+    }
+
+    /// What all its brokers have logged.
+    pub fn log(&self) -> Result<String> {
+        Ok(String::from_utf8_lossy(&std::fs::read(self.dir.join("log")).unwrap_or_default()).into_owned())
+    }
+
+    /// How many snapshots of the metadata are on its disk.
+    pub fn snapshot_count(&self) -> Result<usize> {
+        let dir = self.host.disk_from_outside().join("data/__cluster_metadata-0");
+        let names =
+            std::fs::read_dir(dir)?.map(|entry| Ok(entry?.file_name())).collect::<Result<Vec<_>>>()?;
+        Ok(names.iter().filter(|name| name.to_string_lossy().ends_with(".checkpoint")).count())
+    }
+
+    /// A partition's log on its disk, segment after segment. Ottla has no files of a partition without records.
+    pub fn partition_log(&self, topic: &str, partition: i32) -> Result<Vec<u8>> {
+        let dir = self.host.disk_from_outside().join(format!("data/{topic}-{partition}"));
+        if !dir.try_exists()? {
+            return Ok(Vec::new());
+        }
+        let mut segments = Vec::new();
+        for entry in std::fs::read_dir(&dir).with_context(|| dir.display().to_string())? {
+            let path = entry?.path();
+            if path.extension().is_some_and(|extension| extension == "log") {
+                segments.push(path);
+            }
+        }
+        segments.sort();
+        let mut all = Vec::new();
+        for segment in segments {
+            all.extend(std::fs::read(segment)?);
+        }
+        Ok(all)
+    }
+}

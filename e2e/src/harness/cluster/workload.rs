@@ -1,0 +1,277 @@
+//! Apache Kafka's own verifiable producer and consumer, and what must be true of what they say.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use records::{Batches, RecordViews};
+use serde::Deserialize;
+
+use super::host::Network;
+use crate::harness::context::Context;
+use crate::harness::process::{self, Process};
+
+pub const TOPIC: &str = "workload";
+pub const PARTITION_COUNT: i32 = 6;
+const RECORDS_PER_SECOND: u32 = 500;
+const LIMIT: Duration = Duration::from_secs(180);
+
+/// A producer and a consumer group that work all the time.
+pub struct Workload {
+    producer: Producer,
+    consumer: Process,
+}
+
+/// A producer (`acks=all`, idempotent) that numbers its records and sends them at a steady rate, whatever becomes of them.
+pub struct Producer {
+    process: Process,
+    records_per_second: u32,
+}
+
+/// A line of their output.
+#[derive(Debug, Deserialize)]
+#[serde(tag = "name", rename_all = "snake_case")]
+enum Line {
+    ProducerSendSuccess {
+        timestamp: i64,
+        value: String,
+        partition: i32,
+        offset: i64,
+    },
+    ProducerSendError {
+        message: String,
+    },
+    RecordData {
+        value: String,
+        partition: i32,
+        offset: i64,
+    },
+    OffsetsCommitted {
+        success: bool,
+        #[serde(default)]
+        offsets: Vec<Committed>,
+    },
+    #[serde(other)]
+    Other,
+}
+
+#[derive(Debug, Deserialize)]
+struct Committed {
+    partition: i32,
+    offset: i64,
+}
+
+/// What the producer was told: by partition, the offset and value of each acknowledged record.
+#[derive(Default)]
+pub struct Acknowledged {
+    records: BTreeMap<i32, BTreeMap<i64, String>>,
+    /// When each was, in milliseconds, and how long after its turn to be sent.
+    times: Vec<(i64, i64)>,
+}
+
+impl Acknowledged {
+    pub fn count(&self) -> usize {
+        self.times.len()
+    }
+
+    /// The longest time without an acknowledgement after `since` (milliseconds since 1970).
+    pub fn longest_gap(&self, since: i64) -> Duration {
+        let (mut last, mut longest) = (since, 0);
+        for (time, _) in self.times.iter().filter(|(time, _)| *time >= since) {
+            longest = longest.max(time - last);
+            last = *time;
+        }
+        Duration::from_millis(longest.unsigned_abs())
+    }
+
+    /// The longest that a record had to wait which was acknowledged at these times (milliseconds since 1970).
+    pub fn longest_wait(&self, when: Range<i64>) -> Duration {
+        let waits = self.times.iter().filter(|(time, _)| when.contains(time)).map(|(_, wait)| wait);
+        Duration::from_millis(waits.max().map_or(0, |wait| wait.unsigned_abs()))
+    }
+}
+
+impl Producer {
+    /// Starts it; `options` are further ones of the program.
+    pub fn start(
+        context: &Context,
+        network: &Network,
+        bootstrap: &str,
+        topic: &str,
+        records_per_second: u32,
+        options: &[&str],
+    ) -> Result<Producer> {
+        let config = context.scratch("producer")?.join("producer.properties");
+        // It tries again for longer than any fault lasts.
+        std::fs::write(&config, "retries=2147483647\ndelivery.timeout.ms=300000\n")?;
+        let (rate, config) = (records_per_second.to_string(), config.display().to_string());
+        let mut arguments = vec!["--topic", topic, "--throughput", &rate, "--command-config", &config];
+        arguments.extend(options);
+        let process =
+            start(context, network, bootstrap, "org.apache.kafka.tools.VerifiableProducer", &arguments)?;
+        Ok(Producer { process, records_per_second })
+    }
+
+    /// What was acknowledged until now.
+    pub fn acknowledged(&self) -> Result<Acknowledged> {
+        let mut acknowledged = Acknowledged::default();
+        let mut turns = Vec::new();
+        for line in lines(&self.process)? {
+            match line {
+                Line::ProducerSendSuccess { timestamp, value, partition, offset } => {
+                    turns
+                        .push((timestamp, value.parse::<i64>()? * 1000 / i64::from(self.records_per_second)));
+                    let records = acknowledged.records.entry(partition).or_default();
+                    if let Some(other) = records.insert(offset, value) {
+                        bail!(
+                            "two records were acknowledged at offset {offset} of partition {partition}, one is {other}"
+                        );
+                    }
+                }
+                // It was ended while more waited than it may keep.
+                Line::ProducerSendError { message } if message.starts_with("Producer closed") => {}
+                Line::ProducerSendError { message } => bail!("the producer was refused: {message}"),
+                _ => {}
+            }
+        }
+        // Who waited least was sent when it was its turn.
+        let begin = turns.iter().map(|(time, turn)| time - turn).min().unwrap_or(0);
+        acknowledged.times = turns.into_iter().map(|(time, turn)| (time, time - turn - begin)).collect();
+        Ok(acknowledged)
+    }
+
+    /// Waits until more is acknowledged than now.
+    pub fn wait_for_progress(&self) -> Result<()> {
+        let before = self.acknowledged()?.count();
+        process::wait_for_slowly("an acknowledgement", LIMIT, || {
+            Ok((self.acknowledged()?.count() > before).then_some(()))
+        })
+    }
+
+    /// Ends it once everything is acknowledged, and hands back what was.
+    pub fn finish(mut self) -> Result<Acknowledged> {
+        self.process.stop(LIMIT)?;
+        self.acknowledged()
+    }
+}
+
+impl Workload {
+    pub fn start(context: &Context, network: &Network, bootstrap: &str) -> Result<Workload> {
+        let reader = ["--topic", TOPIC, "--group-id", "readers", "--verbose"];
+        // Without keys it writes to one partition for long, and to some of them never.
+        let keys = ["--repeating-keys", "60"];
+        Ok(Workload {
+            producer: Producer::start(context, network, bootstrap, TOPIC, RECORDS_PER_SECOND, &keys)?,
+            consumer: start(
+                context,
+                network,
+                bootstrap,
+                "org.apache.kafka.tools.VerifiableConsumer",
+                &reader,
+            )?,
+        })
+    }
+
+    /// What was acknowledged until now.
+    pub fn acknowledged(&self) -> Result<Acknowledged> {
+        self.producer.acknowledged()
+    }
+
+    /// Waits until more is acknowledged than now.
+    pub fn wait_for_progress(&self) -> Result<()> {
+        self.producer.wait_for_progress()
+    }
+
+    /// Ends the producer, lets the consumer read to the end, and hands back what was acknowledged.
+    ///
+    /// # Errors
+    /// When the consumer misses a record or was sent back behind an offset that it had committed.
+    pub fn finish(self) -> Result<Acknowledged> {
+        let Workload { producer, mut consumer } = self;
+        let acknowledged = producer.finish()?;
+        let mut missing = 0;
+        let read = process::wait_for_slowly("the consumer to read everything", LIMIT, || {
+            let consumed = consumed(&consumer)?;
+            let all = acknowledged.records.iter().flat_map(|(partition, records)| {
+                records.iter().map(|(offset, value)| (*partition, *offset, value.clone()))
+            });
+            missing = all.filter(|record| !consumed.contains(record)).count();
+            Ok((missing == 0).then_some(()))
+        });
+        read.with_context(|| format!("{missing} acknowledged records are missing"))?;
+        consumer.stop(LIMIT)?;
+        Ok(acknowledged)
+    }
+}
+
+/// Starts one of Apache Kafka's programs in the network.
+fn start(
+    context: &Context,
+    network: &Network,
+    bootstrap: &str,
+    main_class: &str,
+    arguments: &[&str],
+) -> Result<Process> {
+    let java = context.kafka()?.java(256);
+    let mut command: Command = network.command(java.get_program());
+    command.args(java.get_args()).args(["-XX:TieredStopAtLevel=1", main_class]);
+    command.args(["--bootstrap-server", bootstrap]).args(arguments);
+    Process::spawn(main_class, &mut command, &context.scratch("workload")?.join("log"))
+}
+
+fn consumed(consumer: &Process) -> Result<BTreeSet<(i32, i64, String)>> {
+    let mut consumed = BTreeSet::new();
+    let mut committed: BTreeMap<i32, i64> = BTreeMap::new();
+    for line in lines(consumer)? {
+        match line {
+            Line::RecordData { value, partition, offset } => {
+                let from = committed.get(&partition).copied().unwrap_or(0);
+                ensure!(
+                    offset >= from,
+                    "the group has committed {from} of partition {partition}, and was sent back to {offset}"
+                );
+                consumed.insert((partition, offset, value));
+            }
+            Line::OffsetsCommitted { success: true, offsets } => {
+                committed.extend(offsets.into_iter().map(|one| (one.partition, one.offset)));
+            }
+            _ => {}
+        }
+    }
+    Ok(consumed)
+}
+
+fn lines(process: &Process) -> Result<Vec<Line>> {
+    let text = std::fs::read_to_string(process.log())?;
+    // The last line may be half written.
+    let whole = text.split_inclusive('\n').filter(|line| line.starts_with('{') && line.ends_with('\n'));
+    whole.map(|line| serde_json::from_str(line).with_context(|| line.to_owned())).collect()
+}
+
+/// Checks one partition's log: each acknowledged record is there, nothing is there twice, and the producer's order is kept.
+pub fn check_log(acknowledged: &Acknowledged, partition: i32, log: &[u8]) -> Result<()> {
+    let mut found: BTreeMap<i64, i64> = BTreeMap::new();
+    for batch in Batches::new(log) {
+        let batch = batch.map_err(|error| anyhow::anyhow!("{error}"))?;
+        batch.verify_crc().map_err(|error| anyhow::anyhow!("{error}"))?;
+        for record in RecordViews::new(&batch.header, batch.body()) {
+            let record = record.map_err(|error| anyhow::anyhow!("{error}"))?;
+            let value = std::str::from_utf8(record.value.context("a record without a value")?)?.parse()?;
+            if let Some((offset, last)) = found.last_key_value() {
+                ensure!(value > *last, "{value} at offset {} follows {last} at {offset}", record.offset);
+            }
+            found.insert(record.offset.0, value);
+        }
+    }
+    let empty = BTreeMap::new();
+    for (offset, value) in acknowledged.records.get(&partition).unwrap_or(&empty) {
+        let there = found.get(offset).map(i64::to_string);
+        ensure!(
+            there.as_ref() == Some(value),
+            "{value} was acknowledged at offset {offset}, where {there:?} is"
+        );
+    }
+    Ok(())
+}

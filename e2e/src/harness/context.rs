@@ -1,0 +1,218 @@
+//! What every stage is given: where the workspace is, a scratch directory, and the built programs.
+
+use std::fs::{File, TryLockError};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use tempfile::TempDir;
+
+use super::broker::Kind;
+use super::kafka::Kafka;
+use super::process;
+use super::programs::{Build, PROGRAMS};
+
+/// How thoroughly stages check.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Depth {
+    #[default]
+    Standard,
+    /// `--full`: all scenarios and larger counts, within about 20 minutes a stage.
+    Full,
+    /// `--soak`: counts that take hours.
+    Soak,
+}
+
+/// The surroundings of a run; its scratch directory goes with it.
+#[derive(Debug)]
+pub struct Context {
+    root: PathBuf,
+    scratch: TempDir,
+    depth: Depth,
+    build: Build,
+    broker_kind: Kind,
+    /// Where our programs are taken from instead of being built.
+    programs: Option<PathBuf>,
+    /// Our programs, copied here so that a later build does not replace them under a running test.
+    bin: PathBuf,
+    kafka: OnceLock<Kafka>,
+}
+
+impl Context {
+    /// `programs` is a directory from which our programs are taken instead of being built.
+    pub fn new(build: Build, programs: Option<PathBuf>) -> Result<Context> {
+        let root = workspace()?;
+        let scratch = tempfile::Builder::new().prefix("ottla-e2e-").tempdir()?;
+        process::remove_on_signal(scratch.path());
+        let bin = scratch.path().join("bin");
+        std::fs::create_dir(&bin)?;
+        let (depth, broker_kind) = (Depth::Standard, Kind::Ottla);
+        Ok(Context { root, scratch, depth, build, broker_kind, programs, bin, kafka: OnceLock::new() })
+    }
+
+    pub fn with_depth(self, depth: Depth) -> Context {
+        Context { depth, ..self }
+    }
+
+    /// Sets whose broker is tested.
+    pub fn with_broker(self, broker_kind: Kind) -> Context {
+        Context { broker_kind, ..self }
+    }
+
+    /// The workspace's directory.
+    pub fn root(&self) -> &Path {
+        &self.root
+    }
+
+    /// A new, empty directory named after `purpose`, removed at the end of the run.
+    pub fn scratch(&self, purpose: &str) -> Result<PathBuf> {
+        Ok(tempfile::Builder::new().prefix(&format!("{purpose}-")).tempdir_in(self.scratch.path())?.keep())
+    }
+
+    /// Whether the longer version of a check is asked for.
+    pub fn full(&self) -> bool {
+        self.depth >= Depth::Full
+    }
+
+    /// The value for this run's depth.
+    pub fn by_depth<T>(&self, standard: T, full: T, soak: T) -> T {
+        match self.depth {
+            Depth::Standard => standard,
+            Depth::Full => full,
+            Depth::Soak => soak,
+        }
+    }
+
+    /// Whose broker is tested: ours, or Apache Kafka's to prove a check.
+    pub fn broker_kind(&self) -> Kind {
+        self.broker_kind
+    }
+
+    /// `cargo` in the workspace.
+    pub fn cargo(&self, arguments: &[&str]) -> Command {
+        let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+        cargo.current_dir(&self.root).args(arguments);
+        // `cargo run` set these for us. Build scripts that watch them would run again at every change between a build
+        // that we start and one from a shell.
+        for (name, _) in std::env::vars_os() {
+            if ["CARGO_PKG_", "CARGO_MANIFEST_"]
+                .iter()
+                .any(|prefix| name.to_string_lossy().starts_with(prefix))
+            {
+                cargo.env_remove(name);
+            }
+        }
+        cargo
+    }
+
+    /// What `cargo metadata` says of the workspace, without dependencies.
+    pub fn metadata(&self) -> Result<serde_json::Value> {
+        let mut cargo = self.cargo(&["metadata", "--format-version", "1", "--no-deps", "--offline"]);
+        let output =
+            process::run("cargo metadata", &mut cargo, Duration::from_secs(60))?.success("cargo metadata")?;
+        Ok(serde_json::from_str(&output.stdout)?)
+    }
+
+    /// `ottla-broker`, built at the first call.
+    pub fn broker(&self) -> Result<PathBuf> {
+        self.program("ottla-broker")
+    }
+
+    /// `ottla`, built at the first call.
+    pub fn cli(&self) -> Result<PathBuf> {
+        self.program("ottla")
+    }
+
+    /// `ottla-agent`, built at the first call.
+    pub fn agent(&self) -> Result<PathBuf> {
+        self.program("ottla-agent")
+    }
+
+    /// `ottla-mirror`, built at the first call.
+    pub fn mirror(&self) -> Result<PathBuf> {
+        self.program("ottla-mirror")
+    }
+
+    /// All of our programs that users get.
+    pub fn programs(&self) -> Result<Vec<PathBuf>> {
+        self.programs_named(&PROGRAMS.map(|(name, _)| name))
+    }
+
+    /// Where [`Context::programs`] are.
+    pub fn programs_dir(&self) -> Result<&Path> {
+        self.programs()?;
+        Ok(&self.bin)
+    }
+
+    /// Apache Kafka, fetched at the first call.
+    pub fn kafka(&self) -> Result<&Kafka> {
+        if let Some(kafka) = self.kafka.get() {
+            return Ok(kafka);
+        }
+        let kafka = Kafka::prepare(self)?;
+        Ok(self.kafka.get_or_init(|| kafka))
+    }
+
+    /// Takes the target directory for the rest of this run: clones that share one would test each other's programs,
+    /// since a program has the same path for all of them.
+    pub fn hold_target_directory(&self) -> Result<()> {
+        if std::env::var_os("OTTLA_TARGET_HELD").is_some() {
+            return Ok(()); // .ci/run has taken it for us
+        }
+        let target = self.target_directory()?;
+        std::fs::create_dir_all(&target)?;
+        let lock = File::create(target.join(".ottla-run.lock"))?;
+        if let Err(TryLockError::WouldBlock) = lock.try_lock() {
+            println!("waiting: another run uses {}", target.display());
+        }
+        lock.lock().with_context(|| format!("lock of {}", target.display()))?;
+        // What .ci/keep-times knows of it will not be true any more.
+        match std::fs::remove_file(target.join(".ottla-sources")) {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
+            _ => {}
+        }
+        // Kept open until this process ends.
+        std::mem::forget(lock);
+        Ok(())
+    }
+
+    /// Cargo's target directory.
+    pub fn target_directory(&self) -> Result<PathBuf> {
+        Ok(self.metadata()?["target_directory"].as_str().context("no target directory")?.into())
+    }
+
+    /// The named programs, side by side. Those that this run has not used yet are built together.
+    pub fn programs_named(&self, names: &[&str]) -> Result<Vec<PathBuf>> {
+        let missing: Vec<&str> = names.iter().copied().filter(|name| !self.bin.join(name).exists()).collect();
+        if !missing.is_empty() {
+            let from = match &self.programs {
+                Some(dir) => dir.clone(),
+                None => self.build.run(self, &missing)?,
+            };
+            for name in missing {
+                let source = from.join(name);
+                std::fs::copy(&source, self.bin.join(name)).with_context(|| source.display().to_string())?;
+            }
+        }
+        Ok(names.iter().map(|name| self.bin.join(name)).collect())
+    }
+
+    fn program(&self, name: &str) -> Result<PathBuf> {
+        self.programs_named(&[name])?;
+        Ok(self.bin.join(name))
+    }
+}
+
+/// The workspace that cargo runs us for, else the one around the current directory. Where this program was built says
+/// nothing: clones may share a target directory.
+fn workspace() -> Result<PathBuf> {
+    let start = match std::env::var_os("CARGO_MANIFEST_DIR") {
+        Some(crate_dir) => PathBuf::from(crate_dir),
+        None => std::env::current_dir()?,
+    };
+    let is_ours = |dir: &&Path| dir.join("e2e/Cargo.toml").exists() && dir.join("Cargo.toml").exists();
+    let root = start.ancestors().find(is_ours);
+    Ok(root.with_context(|| format!("{} is not in a workspace of Ottla", start.display()))?.to_owned())
+}

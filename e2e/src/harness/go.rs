@@ -1,0 +1,33 @@
+//! Builds Go programs against a pinned module, in the cache.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+
+use super::{cache, process, require};
+
+/// The arguments that build the sources as one program.
+pub const BUILD: &[&str] = &["build", "-o", "program", "."];
+
+/// Runs `go` in a directory that holds `sources` and the `go.mod` and `go.sum` of `module`. The arguments must write
+/// the file `program`, whose path is returned.
+pub fn build(name: &str, module: &Path, sources: &[PathBuf], arguments: &[&str]) -> Result<PathBuf> {
+    let files = [&[module.join("go.mod"), module.join("go.sum")], sources].concat();
+    let texts: Vec<String> = files
+        .iter()
+        .map(|file| std::fs::read_to_string(file).with_context(|| file.display().to_string()))
+        .collect::<Result<_>>()?;
+    let inputs: Vec<&str> = texts.iter().map(String::as_str).chain(arguments.iter().copied()).collect();
+    let dir = cache::product(name, &inputs, |dir| {
+        require::go()?;
+        for (file, text) in files.iter().zip(&texts) {
+            std::fs::write(dir.join(file.file_name().context("a file without a name")?), text)?;
+        }
+        let mut go = Command::new("go");
+        go.current_dir(dir).args(arguments);
+        process::run("go", &mut go, Duration::from_secs(1800))?.success("go").map(drop)
+    })?;
+    Ok(dir.join("program"))
+}

@@ -1,0 +1,75 @@
+//! What a stage needs beyond Rust and a C compiler. A stage whose needs are not met is reported as not run.
+
+use anyhow::Result;
+
+use super::require;
+
+/// A permission or a toolchain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Need {
+    Rustfmt,
+    Clippy,
+    /// To fetch and run Apache Kafka.
+    Java,
+    Go,
+    Python,
+    /// To build librdkafka.
+    Cmake,
+    /// To build libFuzzer.
+    Cxx,
+    Git,
+    /// To write PKCS#12 files.
+    Openssl,
+    /// To link programs that run without a C library.
+    StaticLibc,
+    /// To give nodes network namespaces and disks of their own.
+    Root,
+    /// To boot a Kubernetes cluster on this machine.
+    Kubernetes,
+}
+
+impl Need {
+    /// Its name in `cargo verify --list`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Need::Rustfmt => "rustfmt",
+            Need::Clippy => "clippy",
+            Need::Java => "JDK, Maven",
+            Need::Go => "Go",
+            Need::Python => "Python",
+            Need::Cmake => "cmake, g++",
+            Need::Cxx => "g++",
+            Need::Git => "git",
+            Need::Openssl => "openssl",
+            Need::StaticLibc => "libc.a",
+            Need::Root => "root",
+            Need::Kubernetes => "root, Go, containerd",
+        }
+    }
+
+    /// What is missing on this machine, a message each. As root, Debian packages are installed first.
+    pub fn missing(self) -> Vec<String> {
+        let results: Vec<Result<()>> = match self {
+            Need::Rustfmt => vec![require::rust_component("rustfmt", "fmt")],
+            Need::Clippy => vec![require::rust_component("clippy", "clippy")],
+            Need::Java => vec![require::java(), require::maven()],
+            Need::Go => vec![require::go()],
+            Need::Python => vec![require::python()],
+            Need::Cmake => vec![require::cmake(), require::librdkafka_headers()],
+            Need::Cxx => vec![require::on_path("g++", "g++")],
+            Need::Git => vec![require::on_path("git", "git")],
+            Need::Openssl => vec![require::on_path("openssl", "openssl")],
+            Need::StaticLibc => vec![require::static_libc()],
+            Need::Root => vec![require::root().and_then(|()| require::namespace_tools())],
+            Need::Kubernetes => {
+                let mut results = vec![require::root(), require::go(), require::static_libc()];
+                // Install nothing for a cluster that cannot boot anyway.
+                if results.iter().all(Result::is_ok) {
+                    results.push(require::container_runtime());
+                }
+                results
+            }
+        };
+        results.into_iter().filter_map(Result::err).map(|error| format!("{error:#}")).collect()
+    }
+}

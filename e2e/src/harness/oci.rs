@@ -1,0 +1,149 @@
+//! Container images without Docker: a tar that is an OCI layout and what `docker save` writes at once, of static
+//! programs. The same content gives the same bytes.
+
+use std::fs;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use aws_lc_rs::digest::{SHA256, digest};
+use flate2::{Compression, GzBuilder};
+use serde_json::{Value, json};
+
+use super::archive::Archive;
+
+/// Whom the programs run as: nobody that the machine knows.
+const USER: &str = "10001:10001";
+/// Without this file the C library asks DNS first, for `localhost` too.
+const NSSWITCH: &[u8] = b"hosts: files dns\n";
+
+/// What an image is made of.
+#[derive(Debug)]
+pub struct Image<'a> {
+    /// With a registry, so that nothing completes the name; never `latest`, which would be pulled.
+    pub reference: &'a str,
+    pub entrypoint: &'a [&'a str],
+    /// `org.opencontainers.image.*`, by their last words.
+    pub labels: &'a [(&'a str, &'a str)],
+    /// Where the files of `/usr/bin` come from.
+    pub programs: &'a [PathBuf],
+}
+
+/// What was written.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Written {
+    /// `sha256:…` of the manifest, by which registries know the image.
+    pub digest: String,
+    /// What is transferred of it.
+    pub compressed_bytes: usize,
+}
+
+impl Image<'_> {
+    /// Writes the image as one file.
+    pub fn write(&self, to: &Path) -> Result<Written> {
+        let layer = self.layer()?;
+        let compressed = gzip(&layer)?;
+        let labels: serde_json::Map<String, Value> = self
+            .labels
+            .iter()
+            .map(|(name, value)| (format!("org.opencontainers.image.{name}"), json!(value)))
+            .collect();
+        let config = json!({
+            "architecture": match std::env::consts::ARCH {
+                "x86_64" => "amd64",
+                "aarch64" => "arm64",
+                other => other,
+            },
+            "os": "linux",
+            "config": {"User": USER, "Entrypoint": self.entrypoint, "Env": ["PATH=/usr/bin"], "Labels": labels},
+            "rootfs": {"type": "layers", "diff_ids": [format!("sha256:{}", sha256(&layer))]},
+        });
+        let config = config.to_string().into_bytes();
+
+        let mut image = Archive::default();
+        let mut blob = |media_type: &str, bytes: &[u8]| -> Result<Value> {
+            let digest = sha256(bytes);
+            image.add(&format!("blobs/sha256/{digest}"), 0o644, bytes)?;
+            Ok(json!({"mediaType": media_type, "digest": format!("sha256:{digest}"), "size": bytes.len()}))
+        };
+        let layer = blob("application/vnd.oci.image.layer.v1.tar+gzip", &compressed)?;
+        let config = blob("application/vnd.oci.image.config.v1+json", &config)?;
+        const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
+        let manifest =
+            json!({"schemaVersion": 2, "mediaType": MANIFEST, "config": config, "layers": [layer]});
+        let mut manifest = blob(MANIFEST, manifest.to_string().as_bytes())?;
+
+        let digest = manifest["digest"].as_str().context("no digest")?.to_owned();
+        let tag = self.reference.rsplit_once(':').map_or("", |(_, tag)| tag);
+        manifest["annotations"] =
+            json!({"io.containerd.image.name": self.reference, "org.opencontainers.image.ref.name": tag});
+        let path = |blob: &Value| {
+            blob["digest"].as_str().map(|digest| format!("blobs/{}", digest.replace(':', "/")))
+        };
+        let docker =
+            json!([{"Config": path(&config), "RepoTags": [self.reference], "Layers": [path(&layer)]}]);
+        for (name, content) in [
+            ("index.json", json!({"schemaVersion": 2, "manifests": [manifest]})),
+            ("manifest.json", docker),
+            ("oci-layout", json!({"imageLayoutVersion": "1.0.0"})),
+        ] {
+            image.add(name, 0o644, content.to_string().as_bytes())?;
+        }
+        fs::write(to, image.finish()).with_context(|| to.display().to_string())?;
+        Ok(Written { digest, compressed_bytes: compressed.len() })
+    }
+
+    /// The file system, not compressed.
+    fn layer(&self) -> Result<Vec<u8>> {
+        let mut layer = Archive::default();
+        layer.add("etc/nsswitch.conf", 0o644, NSSWITCH)?;
+        for program in self.programs {
+            let name = program.file_name().context("a program without a name")?.to_string_lossy();
+            let bytes = fs::read(program).with_context(|| program.display().to_string())?;
+            layer.add(&format!("usr/bin/{name}"), 0o755, &bytes)?;
+        }
+        Ok(layer.finish())
+    }
+}
+
+/// Compresses without a name or time in the header.
+pub fn gzip(bytes: &[u8]) -> Result<Vec<u8>> {
+    let mut encoder = GzBuilder::new().write(Vec::new(), Compression::default());
+    encoder.write_all(bytes)?;
+    Ok(encoder.finish()?)
+}
+
+/// The digest in hexadecimal.
+pub fn sha256(bytes: &[u8]) -> String {
+    digest(&SHA256, bytes).as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Goal: the same programs give the same image, wherever they lie and whenever they were built.
+    #[test]
+    fn an_image_depends_on_its_content_alone() {
+        let write = |content: &str| {
+            let dir = tempfile::tempdir().unwrap();
+            let program = dir.path().join("program");
+            fs::write(&program, content).unwrap();
+            let image = Image {
+                reference: "docker.io/library/x:1",
+                entrypoint: &["program"],
+                labels: &[("title", "X")],
+                programs: &[program],
+            };
+            let to = dir.path().join("image.tar");
+            (image.write(&to).unwrap(), fs::read(to).unwrap())
+        };
+        assert!(write("one") == write("one"));
+        assert_ne!(write("one").0.digest, write("two").0.digest);
+    }
+
+    #[test]
+    fn digests_are_sha256() {
+        assert_eq!(sha256(b""), "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
+    }
+}

@@ -1,0 +1,434 @@
+//! The operator without nodes: a real API server with Kubernetes' own controllers, the real `ottla-operator` with no more
+//! rights than `operator/reconciler/rbac.yaml` lists, and a real broker beside them.
+//!
+//! There is no kubelet: the pod that Kubernetes makes of the cluster's StatefulSet never runs. [`Fixture::start_pod`]
+//! gives it the status that a kubelet would, with the broker's address.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use client::{Client, ClientConfig, ConfigResource};
+use serde_json::{Value, json};
+
+use super::broker::{Broker, Kind, Volume};
+use super::certificates::{self, Certificates};
+use super::context::Context;
+use super::kubernetes::{Kubernetes, Options};
+use super::port::Port;
+use super::process::{self, Process};
+use super::timing;
+
+/// Where everything is.
+pub const NAMESPACE: &str = "check";
+/// The cluster that the broker serves.
+pub const CLUSTER: &str = "demo";
+/// Its only pod: the broker's node id is 1.
+pub const POD: &str = "demo-nodes-1";
+
+const LIMIT: Duration = Duration::from_secs(120);
+/// How long the operator should take to exit after SIGTERM.
+const STOP_TARGET: Duration = Duration::from_secs(2);
+
+/// A running operator with what it needs.
+pub struct Fixture {
+    kubernetes: Kubernetes,
+    broker: Guarded,
+    /// By which brokers know who is of their cluster, also as files in `dir`.
+    certificates: Certificates,
+    program: PathBuf,
+    kubeconfig: PathBuf,
+    dir: PathBuf,
+    operator: Option<Operator>,
+    /// The brokers' image, as operators are told.
+    image: &'static str,
+    is_cluster_wide: bool,
+}
+
+/// What a stage needs beyond the default fixture.
+#[derive(Default)]
+pub struct Setup {
+    /// More listeners of the broker on the loopback address: name, security protocol and port.
+    pub listeners: Vec<(&'static str, &'static str, u16)>,
+    /// More lines of its `server.properties`.
+    pub settings: Vec<(String, String)>,
+    /// Whether the operator watches all namespaces, with a ClusterRole.
+    pub is_cluster_wide: bool,
+}
+
+/// A broker whose cluster knows it by certificates.
+pub struct Guarded {
+    broker: Broker,
+    /// Makes its address as a pod its own.
+    slot: Port,
+}
+
+/// One process of the operator.
+pub struct Operator {
+    process: Process,
+    http: Port,
+}
+
+impl Fixture {
+    /// Everything but for a cluster; the operator runs.
+    pub fn new(context: &Context) -> Result<Fixture> {
+        Fixture::with(context, &Setup::default())
+    }
+
+    /// The same with another broker or other rights.
+    pub fn with(context: &Context, setup: &Setup) -> Result<Fixture> {
+        let programs = context.programs()?;
+        let program =
+            programs.into_iter().find(|path| path.ends_with("ottla-operator")).context("no operator")?;
+        let kubernetes = Kubernetes::up(context, Options::default())?;
+        let dir = context.scratch("operator")?;
+        let certificates = Certificates::issue()?;
+        certificates.write(&dir)?;
+        let broker = Guarded::start_with(context, &dir, setup)?;
+        kubernetes.define(context)?;
+        let rules = std::fs::read_to_string(context.root().join("operator/reconciler/rbac.yaml"))?;
+        kubernetes.apply(&account(&serde_yaml::from_str(&rules)?, setup.is_cluster_wide)?)?;
+        let kubeconfig = kubeconfig(&kubernetes, &dir)?;
+        let mut fixture = Fixture {
+            kubernetes,
+            broker,
+            certificates,
+            program,
+            kubeconfig,
+            dir,
+            operator: None,
+            image: "ottla:1",
+            is_cluster_wide: setup.is_cluster_wide,
+        };
+        fixture.start_operator()?;
+        Ok(fixture)
+    }
+
+    /// The operator with a cluster that is ready.
+    pub fn up(context: &Context) -> Result<Fixture> {
+        let fixture = Fixture::new(context)?;
+        fixture.kubernetes.apply(&fixture.cluster(""))?;
+        fixture.start_pod()?;
+        fixture.wait_cluster("Ready")?;
+        Ok(fixture)
+    }
+
+    /// A manifest of the cluster that the broker serves; `more` are lines of its spec.
+    pub fn cluster(&self, more: &str) -> String {
+        self.cluster_of(CLUSTER, &self.broker, more)
+    }
+
+    /// The same of a cluster of another name and with another broker.
+    pub fn cluster_of(&self, name: &str, broker: &Guarded, more: &str) -> String {
+        let port = broker.broker.address().port();
+        format!(
+            "apiVersion: ottla.dev/v1alpha1\nkind: KafkaCluster\nmetadata: {{name: {name}, namespace: {NAMESPACE}}}\n\
+             spec:\n  pools:\n  - {{name: nodes, roles: [broker, controller], replicas: 1, storage: {{size: 1Gi}}, \
+             firstNodeId: 1}}\n  listeners:\n  - {{name: internal, port: {port}, type: internal}}\n{more}\n"
+        )
+    }
+
+    /// Waits for the cluster's pod and has it run, as far as the API server is told.
+    pub fn start_pod(&self) -> Result<()> {
+        self.start_pod_of(CLUSTER)
+    }
+
+    /// The same for a cluster of another name, which has the same broker.
+    pub fn start_pod_of(&self, cluster: &str) -> Result<()> {
+        self.start_pod_at(cluster, self.broker.pod_address())
+    }
+
+    /// The same for a cluster whose broker is at another address.
+    pub fn start_pod_at(&self, cluster: &str, address: Ipv4Addr) -> Result<()> {
+        let name = POD.replace(CLUSTER, cluster);
+        process::wait_for_slowly("the cluster's pod", LIMIT, || {
+            let pod = self.kubernetes.get(&["-n", NAMESPACE, "pod", &name])?;
+            Ok(pod.filter(|pod| pod["metadata"]["deletionTimestamp"].is_null()).map(drop))
+        })
+        .with_context(|| self.events())?;
+        // Before it is asked: the broker has served before the operator could issue anything.
+        let encoded = |text: &str| BASE64_STANDARD.encode(text);
+        let Certificates { keystore, truststore } = &self.certificates;
+        let own = json!({"data": {"node.pem": encoded(keystore), "authorities.pem": encoded(truststore)}});
+        let (secret, own) = (format!("{cluster}-certificates"), own.to_string());
+        let arguments = ["-n", NAMESPACE, "patch", "secret", &secret, "--type=merge", "-p", &own];
+        self.kubernetes.kubectl(&arguments)?.success("kubectl patch")?;
+        let ready = json!({"type": "Ready", "status": "True", "lastTransitionTime": "2026-01-01T00:00:00Z"});
+        let host = Ipv4Addr::LOCALHOST;
+        let status = json!({
+            "phase": "Running",
+            "podIP": address,
+            "podIPs": [{"ip": address}],
+            "hostIP": host,
+            "hostIPs": [{"ip": host}],
+            "conditions": [ready],
+        });
+        self.set_status(&name, &status)?;
+        // Without a kubelet a pod ends at once, which the budget's controller may miss; it would take the next one for
+        // the evicted one, for two minutes.
+        let patch = r#"{"status":{"disruptedPods":null}}"#;
+        let arguments = ["-n", NAMESPACE, "patch", "poddisruptionbudget", cluster, "--subresource=status"];
+        let patched = self.kubernetes.kubectl(&[&arguments[..], &["--type=merge", "-p", patch]].concat())?;
+        patched.success("kubectl patch").map(drop)
+    }
+
+    /// Tells the API server how the pod is.
+    pub fn set_pod_status(&self, status: &Value) -> Result<()> {
+        self.set_status(POD, status)
+    }
+
+    fn set_status(&self, pod: &str, status: &Value) -> Result<()> {
+        let patch = json!({"status": status}).to_string();
+        let arguments =
+            ["-n", NAMESPACE, "patch", "pod", pod, "--subresource=status", "--type=merge", "-p", &patch];
+        self.kubernetes.kubectl(&arguments)?.success("kubectl patch").map(drop)
+    }
+
+    /// Waits until the cluster's newest spec is `Ready`, `Reconciling` or `Stalled`; returns the reason and message.
+    pub fn wait_cluster(&self, kind: &str) -> Result<(String, String)> {
+        let mut seen = Value::Null;
+        let waited = process::wait_for_slowly(&format!("the cluster to be {kind}"), LIMIT, || {
+            let cluster = self.kubernetes.get(&["-n", NAMESPACE, "kafkacluster", CLUSTER])?;
+            seen = cluster.context("no cluster")?;
+            let (status, generation) = (&seen["status"], &seen["metadata"]["generation"]);
+            let conditions = status["conditions"].as_array().map(Vec::as_slice).unwrap_or_default();
+            let is_so = conditions.iter().find(|one| one["type"] == kind && one["status"] == "True");
+            let word = |name: &str| is_so.and_then(|one| Some(one[name].as_str()?.to_owned()));
+            let is_current = status["observedGeneration"] == *generation;
+            Ok(word("reason").zip(word("message")).filter(|_| is_current))
+        });
+        waited.with_context(|| format!("{}\n{}", seen["status"], self.log_tail()))
+    }
+
+    /// The directory of the brokers' certificates.
+    pub fn certificates(&self) -> &Path {
+        &self.dir
+    }
+
+    /// The Kubernetes, without nodes.
+    pub fn kubernetes(&self) -> &Kubernetes {
+        &self.kubernetes
+    }
+
+    /// `host:port` of the broker.
+    pub fn bootstrap(&self) -> String {
+        self.broker.broker.bootstrap()
+    }
+
+    /// A default of the whole cluster that was set while brokers run.
+    pub fn broker_default(&self, key: &str) -> Result<Option<String>> {
+        let (bootstrap, key) = (vec![self.bootstrap()], key.to_owned());
+        env::machine::run(1, |machine| async move {
+            let client = Client::new(machine, ClientConfig { bootstrap, ..ClientConfig::default() })?;
+            let mut found = None;
+            for (_, outcome) in client.describe_configs(&[ConfigResource::broker(None)], None, false).await {
+                found = outcome?.into_iter().find(|entry| entry.name == key);
+            }
+            Ok(found.and_then(|entry| entry.value))
+        })?
+    }
+
+    /// Where the operator's metrics and health are.
+    pub fn operator_http(&self) -> Result<SocketAddr> {
+        Ok(self.operator.as_ref().context("no operator runs")?.http_address())
+    }
+
+    /// The operator's process id.
+    pub fn operator(&self) -> u32 {
+        self.operator.as_ref().map_or(0, Operator::id)
+    }
+
+    /// Starts the operator as a pod of a fixed name.
+    pub fn start_operator(&mut self) -> Result<()> {
+        ensure!(self.operator.is_none(), "the operator runs already");
+        self.operator = Some(self.another_operator("operator-0")?);
+        Ok(())
+    }
+
+    /// SIGKILL.
+    pub fn kill_operator(&mut self) -> Result<()> {
+        self.operator.take().context("no operator runs")?.kill()
+    }
+
+    /// SIGTERM; an error unless it exits by itself with code 0.
+    pub fn stop_operator(&mut self) -> Result<()> {
+        let operator = self.operator.take().context("no operator runs")?;
+        operator.stop()
+    }
+
+    /// Has another operator with another image of the brokers take over.
+    pub fn upgrade_operator(&mut self, image: &'static str) -> Result<()> {
+        self.stop_operator()?;
+        self.image = image;
+        self.start_operator()
+    }
+
+    /// An operator of its own name, whose lines go to the same log.
+    pub fn another_operator(&self, name: &str) -> Result<Operator> {
+        let http = Port::reserve()?;
+        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, http.number()));
+        let mut command = Command::new(&self.program);
+        command.env("KUBECONFIG", &self.kubeconfig);
+        if !self.is_cluster_wide {
+            command.args(["--namespaces", NAMESPACE]);
+        }
+        command.args(["--lease-namespace", NAMESPACE, "--image", self.image]);
+        command.arg("--upgrade-clusters");
+        command.args(["--name", name, "--log-format", "text", "--http", &address.to_string()]);
+        let process = Process::spawn(name, &mut command, &self.log())?;
+        Ok(Operator { process, http })
+    }
+
+    /// Fails when an operator has ended by itself or has logged a line at WARN or above that has none of the `expected` texts.
+    pub fn check_log(&mut self, expected: &[&str]) -> Result<()> {
+        if let Some(operator) = &mut self.operator
+            && let Some(status) = operator.process.status()?
+        {
+            bail!("the operator has ended ({status}):\n{}", self.log_tail());
+        }
+        let log = std::fs::read_to_string(self.log())?;
+        let is_bad = |line: &&str| {
+            ["WARN", "ERROR", "panicked", "ottla-operator:"].iter().any(|word| line.contains(word))
+                && !expected.iter().any(|text| line.contains(text))
+        };
+        let bad: Vec<&str> = log.lines().filter(is_bad).collect();
+        ensure!(bad.is_empty(), "{}", bad.join("\n"));
+        Ok(())
+    }
+
+    /// The file that all operators log to.
+    pub fn log(&self) -> PathBuf {
+        self.dir.join("operator.log")
+    }
+
+    pub fn log_tail(&self) -> String {
+        process::tail(&std::fs::read_to_string(self.log()).unwrap_or_default(), 30)
+    }
+
+    fn events(&self) -> String {
+        let events = self.kubernetes.kubectl(&["-n", NAMESPACE, "get", "events"]);
+        format!("{}\n{}", events.map(|output| output.text()).unwrap_or_default(), self.log_tail())
+    }
+}
+
+impl Guarded {
+    /// A broker with a listener for clients, and one for its cluster at the address of its pod.
+    pub fn start(context: &Context, certificates: &Path) -> Result<Guarded> {
+        Guarded::start_with(context, certificates, &Setup::default())
+    }
+
+    fn start_with(context: &Context, certificates: &Path, setup: &Setup) -> Result<Guarded> {
+        let slot = Port::reserve()?;
+        let volume = Volume::new(context, &[])?;
+        let (clients, controller, pod) = (volume.address(), volume.controller_address(), pod_address(&slot));
+        let mut listeners =
+            format!("PLAINTEXT://{clients},CONTROLLER://{controller},REPLICATION://{pod}:9091");
+        let mut protocols = "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,REPLICATION:SSL".to_owned();
+        for (name, protocol, port) in &setup.listeners {
+            listeners += &format!(",{name}://{}:{port}", Ipv4Addr::LOCALHOST);
+            protocols += &format!(",{name}:{protocol}");
+        }
+        let mut settings = certificates::settings("replication", certificates);
+        settings.extend(setup.settings.clone());
+        settings.extend([
+            ("listeners".to_owned(), listeners.clone()),
+            ("advertised.listeners".to_owned(), listeners),
+            ("listener.security.protocol.map".to_owned(), protocols),
+            ("inter.broker.listener.name".to_owned(), "REPLICATION".to_owned()),
+        ]);
+        let settings: Vec<(&str, &str)> =
+            settings.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
+        volume.configure(&settings)?;
+        volume.format(context, Kind::Ottla)?.success("format")?;
+        Ok(Guarded { broker: volume.start(context, Kind::Ottla)?, slot })
+    }
+
+    pub fn pod_address(&self) -> Ipv4Addr {
+        pod_address(&self.slot)
+    }
+}
+
+/// An address of this machine that no other run has: the broker has the ports that all pods have.
+fn pod_address(slot: &Port) -> Ipv4Addr {
+    let [high, low] = slot.number().to_be_bytes();
+    Ipv4Addr::new(127, high, low, 1)
+}
+
+impl Operator {
+    pub fn id(&self) -> u32 {
+        self.process.id()
+    }
+
+    /// Where its metrics and health are.
+    pub fn http_address(&self) -> SocketAddr {
+        (Ipv4Addr::LOCALHOST, self.http.number()).into()
+    }
+
+    /// SIGKILL.
+    pub fn kill(mut self) -> Result<()> {
+        self.process.kill().map(drop)
+    }
+
+    /// SIGTERM; an error unless it exits by itself with code 0.
+    pub fn stop(mut self) -> Result<()> {
+        let (status, took) = self.process.stop(LIMIT)?;
+        ensure!(status.success(), "the operator ended with {status} after {took:?}");
+        timing::record("operator: SIGTERM to exit", took, STOP_TARGET);
+        Ok(())
+    }
+}
+
+/// The namespace, under the restricted profile, with an account that may do what `rules` say and nothing else.
+fn account(rules: &Value, is_cluster_wide: bool) -> Result<String> {
+    let metadata = |name: &str| json!({"name": name, "namespace": NAMESPACE});
+    let mut objects = vec![
+        json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {
+            "name": NAMESPACE, "labels": {"pod-security.kubernetes.io/enforce": "restricted"},
+        }}),
+        json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata("operator")}),
+    ];
+    for (name, is_global) in [("watched", is_cluster_wide), ("own", false), ("nodes", true)] {
+        ensure!(rules[name].is_array(), "no rules '{name}'");
+        let (kind, metadata) =
+            if is_global { ("ClusterRole", json!({"name": name})) } else { ("Role", metadata(name)) };
+        objects.push(json!({
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": kind, "metadata": metadata, "rules": rules[name],
+        }));
+        objects.push(json!({
+            "apiVersion": "rbac.authorization.k8s.io/v1", "kind": format!("{kind}Binding"), "metadata": metadata,
+            "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": kind, "name": name},
+            "subjects": [{"kind": "ServiceAccount", "name": "operator", "namespace": NAMESPACE}],
+        }));
+    }
+    Ok(objects.iter().map(|object| format!("---\n{object}\n")).collect())
+}
+
+/// The administrator's kubeconfig with the account's token in place of its certificate.
+fn kubeconfig(kubernetes: &Kubernetes, dir: &Path) -> Result<PathBuf> {
+    let create = ["-n", NAMESPACE, "create", "token", "operator", "--duration=24h"];
+    let token = kubernetes.kubectl(&create)?.success("kubectl create token")?.stdout.trim().to_owned();
+    let mut config: Value = serde_yaml::from_str(&std::fs::read_to_string(kubernetes.kubeconfig())?)?;
+    let users = config["users"].as_array_mut().context("no users")?;
+    for user in users {
+        user["user"] = json!({"token": token});
+    }
+    let path = dir.join("kubeconfig");
+    std::fs::write(&path, config.to_string())?;
+    Ok(path)
+}
+
+/// The reason and message of a condition that is true of the newest spec.
+pub fn condition(object: &Value, kind: &str) -> Option<(String, String)> {
+    let status = &object["status"];
+    if status["observedGeneration"] != object["metadata"]["generation"] {
+        return None;
+    }
+    let conditions = status["conditions"].as_array()?;
+    let found = conditions.iter().find(|one| one["type"] == kind && one["status"] == "True")?;
+    let text = |field: &str| found[field].as_str().unwrap_or_default().to_owned();
+    Some((text("reason"), text("message")))
+}

@@ -1,0 +1,79 @@
+//! Builds Ottla's programs with the cargo profile that a command needs.
+
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+
+use super::context::Context;
+use super::{process, require};
+
+pub const BUILD_LIMIT: Duration = Duration::from_secs(3000);
+/// The programs that users get, each with its package.
+pub const PROGRAMS: [(&str, &str); 5] = [
+    ("ottla", "ottla-cli"),
+    ("ottla-agent", "ottla-agent"),
+    ("ottla-broker", "ottla-server"),
+    ("ottla-mirror", "ottla-mirror"),
+    ("ottla-operator", "ottla-reconciler"),
+];
+
+/// How programs are built. The profiles are defined in the workspace's `Cargo.toml`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Build {
+    /// Optimised, with assertions, and quick to compile: what the stages test.
+    Verify,
+    /// Dynamically linked, so that it shares its dependencies with the harness that `cargo demo` has just built.
+    Demo,
+    /// Fully optimised: what is released and measured.
+    Release,
+}
+
+impl Build {
+    fn profile(self) -> &'static str {
+        match self {
+            Build::Verify => "verify",
+            Build::Demo => "demo",
+            Build::Release => "release",
+        }
+    }
+
+    /// Builds the named programs in one run of cargo, which shows its progress. Returns their directory.
+    pub fn run(self, context: &Context, names: &[&str]) -> Result<PathBuf> {
+        let mut cargo = context.cargo(&["build", "--profile", self.profile()]);
+        // The selected packages decide the features of all dependencies. With a selection that does not depend on
+        // `names`, nothing is compiled twice.
+        match self {
+            Build::Release => cargo.args(PROGRAMS.iter().flat_map(|(_, package)| ["--package", package])),
+            Build::Verify => cargo.arg("--workspace"),
+            // With the selection of the `demo` alias.
+            Build::Demo => cargo.args(["--package", "ottla-e2e", "--features", "ottla-e2e/demo"]).args([
+                "--package",
+                "ottla-cli",
+                "--package",
+                "ottla-server",
+            ]),
+        };
+        cargo.args(names.iter().flat_map(|name| ["--bin", name]));
+        let mut dir = context.target_directory()?;
+        // Only the image requires static programs, and its stages check for the library themselves.
+        if self != Build::Demo && require::static_libc().is_ok() {
+            // With an explicit target, the flag does not apply to build scripts and procedural macros.
+            let host = host()?;
+            let flags = std::env::var("RUSTFLAGS").unwrap_or_default();
+            cargo.args(["--target", &host]).env("RUSTFLAGS", format!("{flags} -Ctarget-feature=+crt-static"));
+            dir.push(host);
+        }
+        process::run_visibly(&format!("cargo build of {}", names.join(", ")), &mut cargo, BUILD_LIMIT)?;
+        Ok(dir.join(self.profile()))
+    }
+}
+
+/// The target triple of this machine.
+pub fn host() -> Result<String> {
+    let output = process::run("rustc -vV", Command::new("rustc").arg("-vV"), Duration::from_secs(60))?;
+    let output = output.success("rustc -vV")?;
+    let host = output.stdout.lines().find_map(|line| line.strip_prefix("host: "));
+    host.map(str::to_owned).context("the output of `rustc -vV` has no host triple")
+}

@@ -1,0 +1,102 @@
+//! Runs `ottla up` as a child process.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::Value;
+
+use super::context::Context;
+use super::process::{self, Output, Process};
+
+const LIMIT: Duration = Duration::from_secs(120);
+
+/// A cluster that runs.
+pub struct Up {
+    process: Process,
+    /// The `ottla` that started it.
+    cli: PathBuf,
+    /// What it said once it was ready.
+    ready: Value,
+}
+
+impl Up {
+    pub fn start(context: &Context, file: &Path, data: &Path) -> Result<Up> {
+        Up::spawn(context, up(context, file, data)?.arg("--free-ports"))
+    }
+
+    /// Runs an `ottla up` command and waits until it is ready.
+    pub fn spawn(context: &Context, command: &mut Command) -> Result<Up> {
+        let log = context.scratch("up")?.join("log");
+        let mut process = Process::spawn("ottla up", command.args(["-o", "json"]), &log)?;
+        let ready = process::wait_for("the cluster", LIMIT, || {
+            let text = std::fs::read_to_string(&log)?;
+            if let Some(status) = process.status()? {
+                anyhow::bail!("ottla up has ended ({status}): {text}");
+            }
+            // A line without its end may be half of it.
+            let whole = text.split_inclusive('\n').find(|line| line.starts_with('{') && line.ends_with('\n'));
+            whole.map(serde_json::from_str::<Value>).transpose().map_err(Into::into)
+        })?;
+        Ok(Up { process, cli: command.get_program().into(), ready })
+    }
+
+    /// A part of what it said.
+    pub fn text(&self, pointer: &str) -> Result<String> {
+        let value = self.ready.pointer(pointer).with_context(|| format!("no {pointer} in {}", self.ready))?;
+        Ok(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+    }
+
+    /// `ottla` against this cluster.
+    pub fn ottla(&self, context: &Context, arguments: &[&str], input: &str) -> Result<Output> {
+        let file = context.scratch("up")?.join("input");
+        std::fs::write(&file, input)?;
+        let mut command = Command::new(&self.cli);
+        command.args(arguments).env("OTTLA_BOOTSTRAP", self.text("/bootstrap")?);
+        let name = arguments.join(" ");
+        process::run_with_input(&name, &mut command, std::fs::File::open(file)?.into(), LIMIT)?.success(&name)
+    }
+
+    /// Kills a node, which is started again.
+    pub fn kill(&self, node: usize) -> Result<()> {
+        let killed = Pid::from_raw(self.text(&format!("/nodes/{node}/pid"))?.parse()?);
+        Ok(kill_process(killed.context("no pid")?, Signal::KILL)?)
+    }
+
+    /// The file with its output.
+    pub fn log(&self) -> &Path {
+        self.process.log()
+    }
+
+    /// Waits until every replica is in sync.
+    pub fn in_sync(&self, context: &Context) -> Result<()> {
+        process::wait_for("all replicas to be in sync", LIMIT, || {
+            let describe = self.ottla(context, &["topics", "describe", "--under-replicated"], "");
+            Ok(describe.is_ok().then_some(()))
+        })
+    }
+
+    /// Waits until it exits by itself, and returns the end of its output.
+    pub fn wait(mut self) -> Result<String> {
+        self.process.wait(Duration::MAX)?;
+        Ok(process::tail(&std::fs::read_to_string(self.process.log())?, 20))
+    }
+
+    /// Ends it by `signal`, and waits until its broker is gone too.
+    pub fn end(mut self, signal: Signal) -> Result<()> {
+        let broker = PathBuf::from(format!("/proc/{}", self.text("/nodes/0/pid")?));
+        ensure!(broker.exists(), "no broker runs");
+        self.process.signal(signal)?;
+        let status = self.process.wait(LIMIT)?;
+        ensure!(status.success() || signal == Signal::KILL, "it ended with {status}");
+        process::wait_for("the end of its broker", LIMIT, || Ok((!broker.exists()).then_some(())))
+    }
+}
+
+pub fn up(context: &Context, file: &Path, data: &Path) -> Result<Command> {
+    let mut command = Command::new(context.cli()?);
+    command.args(["up", "-f"]).arg(file).arg("--data-dir").arg(data);
+    Ok(command)
+}

@@ -1,0 +1,5 @@
+//! What a release contains: the image, the tarball and the chart.
+
+pub mod dist;
+pub mod image;
+pub mod previous;

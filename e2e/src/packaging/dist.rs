@@ -1,0 +1,109 @@
+//! `cargo dist`: the files of a release. The same programs and chart always give the same bytes.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+
+use super::image;
+use crate::harness::archive::Archive;
+use crate::harness::context::Context;
+use crate::harness::oci::{gzip, sha256};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+const ARCH: &str = std::env::consts::ARCH;
+pub const CHECKSUMS: &str = "SHA256SUMS";
+
+/// The files of a release, besides [`CHECKSUMS`].
+#[derive(Debug)]
+pub struct Release {
+    /// The static programs and the licence, in a directory named by [`tarball_directory`].
+    pub tarball: PathBuf,
+    pub image: PathBuf,
+    pub chart: PathBuf,
+}
+
+/// The subcommand.
+pub fn command(context: &Context, dir: &Path) -> Result<()> {
+    let Release { tarball, image, chart } = write(context, dir)?;
+    for file in [tarball, image, chart, dir.join(CHECKSUMS)] {
+        println!("{:>6.1} MB  {}", fs::metadata(&file)?.len() as f64 / 1e6, file.display());
+    }
+    Ok(())
+}
+
+/// Writes a release into `dir`, replacing files of the same names.
+pub fn write(context: &Context, dir: &Path) -> Result<Release> {
+    fs::create_dir_all(dir).with_context(|| format!("cannot create the directory {}", dir.display()))?;
+    let release = Release {
+        tarball: dir.join(format!("{}.tar.gz", tarball_directory())),
+        image: dir.join(format!("ottla-{VERSION}-{ARCH}-image.tar")),
+        chart: package_chart(context, dir)?,
+    };
+    image::write(context, &image::reference(), &release.image)?;
+    write_tarball(context, &release.tarball)?;
+    let mut checksums = String::new();
+    for file in [&release.tarball, &release.image, &release.chart] {
+        checksums += &format!("{}  {}\n", sha256(&read(file)?), file_name(file)?);
+    }
+    write_file(&dir.join(CHECKSUMS), checksums.as_bytes())?;
+    Ok(release)
+}
+
+/// The only directory in the tarball.
+pub fn tarball_directory() -> String {
+    format!("ottla-{VERSION}-{ARCH}-linux")
+}
+
+fn write_tarball(context: &Context, to: &Path) -> Result<()> {
+    let (mut archive, dir) = (Archive::default(), tarball_directory());
+    archive.add(&format!("{dir}/LICENSE"), 0o644, &read(&context.root().join("LICENSE"))?)?;
+    for program in image::stripped(context, &context.programs()?)? {
+        archive.add(&format!("{dir}/{}", file_name(&program)?), 0o755, &read(&program)?)?;
+    }
+    write_file(to, &gzip(&archive.finish())?)
+}
+
+/// Writes the chart into `dir` in the format of `helm package`, so that a release needs no Helm.
+pub fn package_chart(context: &Context, dir: &Path) -> Result<PathBuf> {
+    let chart = context.root().join("charts/ottla");
+    let metadata: serde_yaml::Value = serde_yaml::from_slice(&read(&chart.join("Chart.yaml"))?)?;
+    let version = metadata["version"].as_str().context("charts/ottla/Chart.yaml has no version")?;
+    let mut archive = Archive::default();
+    add_directory(&mut archive, &chart, "ottla")?;
+    let to = dir.join(format!("ottla-{version}.tgz"));
+    write_file(&to, &gzip(&archive.finish())?)?;
+    Ok(to)
+}
+
+fn add_directory(archive: &mut Archive, dir: &Path, name_in_archive: &str) -> Result<()> {
+    let entries = fs::read_dir(dir).with_context(|| format!("cannot list {}", dir.display()))?;
+    let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<Result<Vec<PathBuf>>>()?;
+    paths.sort();
+    for path in paths {
+        let name = file_name(&path)?;
+        // The patterns of the chart's `.helmignore`.
+        if name.starts_with('.') || [".orig", ".tgz", "~"].iter().any(|suffix| name.ends_with(suffix)) {
+            continue;
+        }
+        let name = format!("{name_in_archive}/{name}");
+        match path.is_dir() {
+            true => add_directory(archive, &path, &name)?,
+            false => archive.add(&name, 0o644, &read(&path)?)?,
+        }
+    }
+    Ok(())
+}
+
+fn file_name(path: &Path) -> Result<&str> {
+    let name = path.file_name().and_then(|name| name.to_str());
+    name.with_context(|| format!("the file name of {} is not UTF-8: rename it", path.display()))
+}
+
+fn read(path: &Path) -> Result<Vec<u8>> {
+    fs::read(path).with_context(|| format!("cannot read {}", path.display()))
+}
+
+fn write_file(path: &Path, content: &[u8]) -> Result<()> {
+    fs::write(path, content).with_context(|| format!("cannot write {}", path.display()))
+}

@@ -1,0 +1,198 @@
+//! Selects the stages of `cargo verify`, runs them, and prints their results.
+//!
+//! The stage `a-name` is the function `run` in `stages/a_name.rs`, and has a row in [`catalog`]. The stages on a
+//! three-node Kubernetes share [`scenarios`].
+
+mod acl_oracle;
+mod agent;
+mod answers_oracle;
+mod bench_smoke;
+mod build;
+mod catalog;
+mod cli;
+mod clients;
+mod clippy;
+mod cluster;
+mod codec_oracle;
+mod compat_franz_go;
+mod compat_kafka_python;
+mod compat_kafka_tools;
+mod compat_librdkafka;
+mod crds;
+mod demo;
+mod dist;
+mod failover;
+mod fmt;
+mod fuzz;
+mod hostile;
+mod install;
+mod interleavings;
+mod kubernetes;
+mod layering;
+mod mirror;
+mod mirror_kubernetes;
+mod mirror_peers;
+mod node;
+mod operations;
+mod operator;
+mod operator_kills;
+mod quickstart;
+mod reconciler;
+mod released_data;
+mod rolling_restart;
+mod scenarios;
+mod secure;
+mod security;
+mod sim;
+mod sim_links;
+mod sim_mutations;
+mod storage_oracle;
+mod test;
+mod tools_oracle;
+mod topics;
+mod up;
+mod upgrades;
+mod users;
+
+use std::time::Instant;
+
+use anyhow::{Result, anyhow, bail};
+
+use self::catalog::STAGES;
+use crate::harness::context::Context;
+use crate::harness::need::Need;
+use crate::harness::tally::{self, Checks, Tally};
+
+type Run = fn(&Context) -> Result<Tally>;
+
+/// A named part of `cargo verify`.
+pub struct Stage {
+    name: &'static str,
+    /// Whether `cargo verify` runs it when no stage is named.
+    is_in_gate: bool,
+    /// How long it usually takes on two cores with warm caches. This is information, not a limit.
+    seconds: u64,
+    about: &'static str,
+    needs: &'static [Need],
+    run: Run,
+}
+
+impl Stage {
+    const fn gate(
+        name: &'static str,
+        seconds: u64,
+        about: &'static str,
+        needs: &'static [Need],
+        run: Run,
+    ) -> Stage {
+        Stage { name, is_in_gate: true, seconds, about, needs, run }
+    }
+
+    const fn extra(
+        name: &'static str,
+        seconds: u64,
+        about: &'static str,
+        needs: &'static [Need],
+        run: Run,
+    ) -> Stage {
+        Stage { name, is_in_gate: false, seconds, about, needs, run }
+    }
+}
+
+/// The named stages in their usual order. Without names: every stage if `all`, else the gate.
+pub fn select(names: &[String], all: bool) -> Result<Vec<&'static Stage>> {
+    if let Some(name) = names.iter().find(|name| STAGES.iter().all(|stage| stage.name != *name)) {
+        let known: Vec<&str> = STAGES.iter().map(|stage| stage.name).collect();
+        bail!("no stage {name}; there are: {}", known.join(", "));
+    }
+    let is_selected = |stage: &&Stage| match names {
+        [] => all || stage.is_in_gate,
+        names => names.iter().any(|name| name == stage.name),
+    };
+    Ok(STAGES.iter().filter(is_selected).collect())
+}
+
+/// Runs the stages and prints their results, with the sum as the last line. True when they pass.
+pub fn verify(context: &Context, stages: &[&Stage]) -> bool {
+    let started = Instant::now();
+    let is_ci = std::env::var("CI").is_ok_and(|value| value.eq_ignore_ascii_case("true") || value == "1");
+    let mut sum = Tally::default();
+    let (mut failed, mut not_run, mut times) = (Vec::new(), Vec::new(), Vec::new());
+    for stage in stages {
+        println!("\n== {} ({}; usually {} s)", stage.name, stage.about, stage.seconds);
+        let started = Instant::now();
+        let missing: Vec<String> = stage.needs.iter().flat_map(|need| need.missing()).collect();
+        let missing = missing.join("; ");
+        let result = if missing.is_empty() {
+            (stage.run)(context)
+        } else if is_ci {
+            Err(anyhow!("cannot run, which is a failure with CI=true: {missing}"))
+        } else {
+            println!("-- {} not run", stage.name);
+            not_run.push(format!("{}: {missing}", stage.name));
+            continue;
+        };
+        let (tally, took) = (tally_of(stage, result), started.elapsed().as_secs_f64());
+        let word = if tally.failed == 0 { "ok" } else { "FAILED" };
+        println!("-- {} {word}: {} passed, {} failed in {took:.1} s", stage.name, tally.passed, tally.failed);
+        if tally.failed > 0 {
+            failed.push(stage.name);
+        }
+        times.push(format!("{} {took:.0}", stage.name));
+        sum += tally;
+    }
+    println!("\ntotal {:.0} s ({})", started.elapsed().as_secs_f64(), times.join(", "));
+    if !not_run.is_empty() {
+        println!("stages not run:");
+        not_run.iter().for_each(|line| println!("  {line}"));
+    }
+    if !failed.is_empty() {
+        println!("failed stages: {}", failed.join(", "));
+        tally::failures().iter().for_each(|failure| println!("  {failure}"));
+    }
+    if sum.count() == 0 {
+        println!("none of the selected stages can run on this machine, so this run fails");
+    }
+    println!("{} passed, {} failed", sum.passed, sum.failed);
+    sum.failed == 0 && sum.passed > 0
+}
+
+/// Prints the stages.
+pub fn list() {
+    for stage in STAGES {
+        let gate = if stage.is_in_gate { "gate" } else { "" };
+        let needs: Vec<&str> = stage.needs.iter().map(|need| need.name()).collect();
+        let needs = if needs.is_empty() { String::new() } else { format!(" [needs {}]", needs.join(", ")) };
+        println!("{:<20} {:>3} s  {gate:<4}  {}{needs}", stage.name, stage.seconds, stage.about);
+    }
+}
+
+/// An error, or a stage without a single check, counts as one failed check.
+fn tally_of(stage: &Stage, result: Result<Tally>) -> Tally {
+    let error = match result {
+        Ok(tally) if tally.count() > 0 => return tally,
+        Ok(_) => anyhow!("the stage made no check"),
+        Err(error) => error,
+    };
+    let mut checks = Checks::new();
+    checks.check(format_args!("stage {}", stage.name), Err(error));
+    checks.tally()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_gate_is_the_default_and_other_stages_run_by_name() {
+        let selected = |names: &[&str], all| -> Vec<&str> {
+            let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
+            select(&names, all).unwrap().iter().map(|stage| stage.name).collect()
+        };
+        assert!(selected(&[], false).contains(&"sim") && !selected(&[], false).contains(&"fuzz"));
+        assert_eq!(selected(&[], true).len(), STAGES.len());
+        assert_eq!(selected(&["fuzz", "fmt"], false), ["fmt", "fuzz"]);
+        assert_eq!(selected(&["fmt"], true), ["fmt"]);
+        assert!(select(&["fzz".to_owned()], false).is_err());
+    }
+}

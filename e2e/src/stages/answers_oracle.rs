@@ -1,0 +1,164 @@
+//! The answers to administrative requests against those of Apache Kafka.
+//!
+//! Both brokers are new and run side by side; `e2e/oracle/answers/requests.yaml` says what both are asked, in order,
+//! and `AnswersOracle.java` compares what they answer, field by field. Where answers differ on purpose, the list says
+//! why; such a request fails the check once the answers are the same, so that the list stays true.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::harness::broker::{Broker, Kind};
+use crate::harness::context::Context;
+use crate::harness::process;
+use crate::harness::tally::{Checks, Tally};
+
+const LIMIT: Duration = Duration::from_secs(1800);
+/// Fewer partitions of the offsets topic than by default: each broker makes them while it is asked.
+const SETTINGS: [(&str, &str); 1] = [("offsets.topic.num.partitions", "4")];
+
+/// One request to both brokers.
+#[derive(Debug, Default, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct Request {
+    pub name: String,
+    pub api: String,
+    /// `controller` when it goes to the controller's listener.
+    pub listener: Option<String>,
+    /// The newest when there is none.
+    #[serde(default)]
+    pub versions: Vec<i16>,
+    /// The fields that are not at their defaults.
+    pub body: Value,
+    /// Whether it is sent again until neither answer has an error.
+    #[serde(default)]
+    pub awaited: bool,
+    /// Texts that Apache Kafka's response must contain as JSON, so that two empty responses do not pass.
+    #[serde(default)]
+    pub shows: Vec<String>,
+    /// Names of fields that may differ, `because` of a reason.
+    #[serde(default)]
+    pub ignore: Vec<String>,
+    pub because: Option<String>,
+    /// Why the answers differ on purpose.
+    pub differs: Option<String>,
+    /// Who logs in to send it. The mechanism is PLAIN and the password `secret` by default.
+    pub user: Option<String>,
+    pub mechanism: Option<String>,
+    pub password: Option<String>,
+    /// The name of a connection to a SASL listener that has not logged in.
+    pub connection: Option<String>,
+    /// The ACL matrix: the request is sent as each of these users.
+    #[serde(default)]
+    pub users: Vec<String>,
+    /// In the matrix: a request that a super user sends before each user's.
+    pub before: Option<Value>,
+    /// In the matrix: the listener on which Apache Kafka gets the request, if not the same.
+    pub kafka_listener: Option<String>,
+    /// In the matrix: only authorization errors are compared.
+    #[serde(default)]
+    pub only_denials: bool,
+    /// In the matrix: the request needs no rights. Any other must have different outcomes for different users.
+    #[serde(default)]
+    pub open: bool,
+}
+
+/// A broker's `host:port` by listener: `broker` and `controller`, and with SASL `sasl-broker` and `sasl-controller`.
+pub type Addresses = BTreeMap<&'static str, String>;
+
+/// The stage: every request is a check.
+pub fn run(context: &Context) -> Result<Tally> {
+    let requests = read(context, "answers/requests.yaml")?;
+    let mut checks = Checks::new();
+    let kafka = Broker::start(context, Kind::Kafka, &SETTINGS)?;
+    let other = Broker::start(context, context.broker_kind(), &SETTINGS)?;
+    check(context, &requests, [addresses(&kafka), addresses(&other)], &mut checks)?;
+    checks.check("the broker's log", other.stop(&[]).map(drop));
+    Ok(checks.tally())
+}
+
+/// The listeners that every broker has.
+pub fn addresses(broker: &Broker) -> Addresses {
+    [("broker", broker.bootstrap()), ("controller", broker.controller())].into()
+}
+
+/// Sends the requests to Apache Kafka and to the broker under test, in this order, and counts a check for each.
+pub fn check(
+    context: &Context,
+    requests: &[Request],
+    brokers: [Addresses; 2],
+    checks: &mut Checks,
+) -> Result<()> {
+    let verdicts = compare(context, requests, brokers)?;
+    for request in requests {
+        // Apache Kafka does not differ from itself.
+        let differs = request.differs.as_ref().filter(|_| context.broker_kind() != Kind::Kafka);
+        let result = match (verdicts.get(&request.name), differs) {
+            (None, _) => Err(anyhow!("it was not compared")),
+            (Some(None), None) | (Some(Some(_)), Some(_)) => Ok(()),
+            (Some(Some(difference)), None) => Err(anyhow!("{difference}")),
+            (Some(None), Some(reason)) => Err(anyhow!("the answers are the same; the list says: {reason}")),
+        };
+        checks.check(&request.name, result);
+    }
+    Ok(())
+}
+
+/// The requests of a file in `e2e/oracle`.
+pub fn read(context: &Context, file: &str) -> Result<Vec<Request>> {
+    let path = context.root().join("e2e/oracle").join(file);
+    let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
+    serde_yaml::from_str(&text).with_context(|| path.display().to_string())
+}
+
+/// How the answers to each request differ, by its name.
+fn compare(
+    context: &Context,
+    requests: &[Request],
+    brokers: [Addresses; 2],
+) -> Result<BTreeMap<String, Option<String>>> {
+    let mut names = BTreeSet::new();
+    for request in requests {
+        ensure!(names.insert(&request.name), "two requests are named «{}»", request.name);
+        ensure!(
+            request.ignore.is_empty() == request.because.is_none(),
+            "«{}» ignores fields without a reason, or has a reason and ignores none",
+            request.name
+        );
+    }
+    let lines: Vec<String> = requests.iter().map(serde_json::to_string).collect::<Result<_, _>>()?;
+    let mut java = context.kafka()?.program("AnswersOracle", &context.root().join("e2e/oracle/answers"))?;
+    for addresses in brokers {
+        java.arg(serde_json::to_string(&addresses)?);
+    }
+    let output =
+        process::run_with_input("AnswersOracle", &mut java, process::input(&lines.join("\n"))?, LIMIT)?;
+    Ok(verdicts(&output.success("AnswersOracle")?.stdout))
+}
+
+/// Lines of `same NAME` and `differs NAME: how`.
+fn verdicts(output: &str) -> BTreeMap<String, Option<String>> {
+    let verdict = |line: &str| match line.split_once(' ')? {
+        ("same", name) => Some((name.to_owned(), None)),
+        ("differs", rest) => {
+            rest.split_once(": ").map(|(name, difference)| (name.to_owned(), Some(difference.to_owned())))
+        }
+        _ => None,
+    };
+    output.lines().filter_map(verdict).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn verdicts_are_read() {
+        let verdicts = verdicts("same one\ndiffers two words: v1 .x: 1, 2\nNote: something\n");
+        let expected = [("one".to_owned(), None), ("two words".to_owned(), Some("v1 .x: 1, 2".to_owned()))];
+        assert_eq!(verdicts, expected.into());
+    }
+}

@@ -1,0 +1,98 @@
+//! Every stage of `cargo verify`, in the order in which they run: cheap and informative ones first.
+
+use super::Stage;
+use crate::harness::need::Need::{
+    Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Openssl, Python, Root, Rustfmt, StaticLibc,
+};
+
+// Name, typical seconds on two cores, description, needs, function.
+#[rustfmt::skip]
+pub const STAGES: &[Stage] = &[
+    Stage::gate("fmt", 5, "formatting", &[Rustfmt], super::fmt::run),
+    Stage::gate("layering", 1, "dependencies between crates match docs/ARCHITECTURE.md", &[], super::layering::run),
+    Stage::gate("clippy", 45, "lints on all targets, without warnings", &[Clippy], super::clippy::run),
+    Stage::gate("test", 310, "unit and property tests; generated files are up to date", &[], super::test::run),
+    Stage::gate("build", 215, "the programs that the following stages test", &[], super::build::run),
+    Stage::gate("sim", 75, "simulated clusters under faults", &[], super::sim::run),
+    Stage::extra("sim-mutations", 60, "the simulator detects injected bugs", &[], super::sim_mutations::run),
+    Stage::extra("sim-links", 300, "simulated mirror links under faults: copying, promotion, failover", &[], super::sim_links::run),
+    Stage::extra("fuzz", 180, "every decoder under libFuzzer", &[Cxx], super::fuzz::run),
+    Stage::gate("node", 5, "one broker: start, bad configuration, stop, kill, HTTP endpoint", &[], super::node::run),
+    Stage::gate("cli", 30, "the ottla command", &[], super::cli::run),
+    Stage::gate("up", 25, "ottla up: restarts, a killed node, mirror links, bad manifests", &[], super::up::run),
+    Stage::gate("quickstart", 5, "cargo demo without Kubernetes", &[], super::quickstart::run),
+    Stage::gate("agent", 10, "the sidecar of broker pods: volumes, configuration, probes", &[], super::agent::run),
+    Stage::gate("released-data", 10, "data stored by released versions is read back", &[], super::released_data::run),
+    Stage::gate("dist", 10, "the release's checksums; installation from its tarball", &[StaticLibc], super::dist::run),
+    Stage::extra("install", 360, "installation from the tarball and from a git URL", &[StaticLibc, Git], super::install::run),
+    Stage::extra("hostile", 60, "malformed requests and greedy clients", &[], super::hostile::run),
+    Stage::gate("codec-oracle", 20, "every message version against Apache Kafka's classes", &[Java], super::codec_oracle::run),
+    Stage::gate("storage-oracle", 75, "Apache Kafka reads our files, and we read its files", &[Java], super::storage_oracle::run),
+    Stage::gate("answers-oracle", 30, "responses to admin requests against Apache Kafka's", &[Java], super::answers_oracle::run),
+    Stage::gate("acl-oracle", 40, "authorization, SASL errors and the security admin APIs against Apache Kafka's", &[Java], super::acl_oracle::run),
+    Stage::extra("tools-oracle", 60, "the output of Kafka's tools for three nodes of each broker", &[Java, Root], super::tools_oracle::run),
+    Stage::gate("compat-kafka-python", 20, "kafka-python's own tests", &[Python], super::compat_kafka_python::run),
+    Stage::gate("clients", 15, "the newest kafka-clients, franz-go and sarama, and sarama 1.38: produce, consume, offsets", &[Java, Go], super::clients::run),
+    Stage::gate("security", 25, "clients and tools over TLS and every SASL mechanism; key and certificate rotation; quotas", &[Java, Go, Python, Openssl], super::security::run),
+    Stage::gate("mirror", 30, "mirror links from Apache Kafka: offsets, promotion, MirrorMaker 2's formats", &[Java], super::mirror::run),
+    Stage::extra("mirror-peers", 240, "mirror links with MirrorMaker 2, Kafka 2.8, Apache Kafka as the target, TLS and killed workers", &[Java], super::mirror_peers::run),
+    Stage::extra("compat-librdkafka", 100, "librdkafka's own tests", &[Cmake, Root], super::compat_librdkafka::run),
+    Stage::extra("compat-franz-go", 90, "franz-go's own tests", &[Go, Root], super::compat_franz_go::run),
+    Stage::extra("compat-kafka-tools", 45, "Apache Kafka's command line tools", &[Java], super::compat_kafka_tools::run),
+    Stage::gate("failover", 15, "kill -9 of a leader among three nodes, under Kafka's Java clients", &[Java, Root], super::failover::run),
+    Stage::extra("cluster", 380, "three nodes under kills, partitions, power cuts and bad disks; mixed with Apache Kafka", &[Java, Root], super::cluster::run),
+    Stage::extra("crds", 25, "what an API server accepts, defaults and rejects", &[Kubernetes], super::crds::run),
+    Stage::extra("reconciler", 150, "KafkaCluster against an API server and its controllers", &[Kubernetes], super::reconciler::run),
+    Stage::extra("topics", 120, "KafkaTopic against an API server: scale, errors, drift, a killed operator", &[Kubernetes], super::topics::run),
+    Stage::extra("users", 600, "KafkaUser against an API server: logins, ownership, grants, drift, 5,000 users", &[Kubernetes], super::users::run),
+    Stage::extra("interleavings", 100, "the operator killed between any two calls, on a model of Kubernetes", &[Kubernetes], super::interleavings::run),
+    Stage::extra("kubernetes", 75, "the test Kubernetes itself: volumes, addresses, node failures, cleanup", &[Kubernetes], super::kubernetes::run),
+    Stage::extra("demo", 40, "cargo demo, with and without --kubernetes", &[Kubernetes], super::demo::run),
+    Stage::gate("rolling-restart", 95, "from helm install to a rolling restart under load", &[Kubernetes], super::rolling_restart::run),
+    Stage::extra("operator", 720, "from helm install to uninstall, with clients, crashes and lost nodes", &[Kubernetes, Java, Python], super::operator::run),
+    Stage::extra("operator-kills", 300, "rolling restarts and scaling while the operator is killed repeatedly", &[Kubernetes], super::operator_kills::run),
+    Stage::extra("upgrades", 240, "a downgrade to an older build and back, under load", &[Kubernetes, Git], super::upgrades::run),
+    Stage::extra("operations", 600, "the commands of docs/operations, under load", &[Kubernetes], super::operations::run),
+    Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
+    Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
+    Stage::extra("bench-smoke", 140, "every benchmark runs", &[Java, Cmake, Kubernetes], super::bench_smoke::run),
+];
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn neither_the_gate_nor_a_stage_is_planned_for_more_than_20_minutes() {
+        let gate: u64 = STAGES.iter().filter(|stage| stage.is_in_gate).map(|stage| stage.seconds).sum();
+        assert!(gate <= 20 * 60, "{gate} s");
+        assert!(STAGES.iter().all(|stage| stage.seconds <= 20 * 60));
+    }
+
+    #[test]
+    fn every_stage_has_a_file_of_its_name() {
+        let catalog = include_str!("catalog.rs");
+        for stage in STAGES {
+            let module = stage.name.replace('-', "_");
+            let row = catalog.lines().find(|line| line.contains(&format!("(\"{}\", ", stage.name))).unwrap();
+            assert!(
+                row.ends_with(&format!(" super::{module}::run),")),
+                "not `run` of stages/{module}.rs: {row}"
+            );
+        }
+    }
+
+    #[test]
+    fn names_are_unique_and_released_names_remain() {
+        let names: BTreeSet<&str> = STAGES.iter().map(|stage| stage.name).collect();
+        assert_eq!(names.len(), STAGES.len());
+        let released = "fmt layering clippy test codec-oracle fuzz sim storage-oracle node answers-oracle \
+            tools-oracle cli up agent crds reconciler interleavings cluster hostile compat-librdkafka \
+            compat-franz-go compat-kafka-python compat-kafka-tools demo kubernetes topics operator bench-smoke";
+        for name in released.split_whitespace() {
+            assert!(names.contains(name), "{name}");
+        }
+    }
+}

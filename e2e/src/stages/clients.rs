@@ -1,0 +1,109 @@
+//! The stage `clients`: one scenario through the newest releases of common client libraries, and through an old one
+//! that is still widely deployed. `e2e/compat/clients/README.md` describes the drivers that run it.
+
+mod scenario;
+
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+
+use self::scenario::Scenario;
+use crate::harness::broker::Broker;
+use crate::harness::context::Context;
+use crate::harness::kafka::Kafka;
+use crate::harness::tally::{Checks, Tally};
+use crate::harness::{batch, go, process};
+
+pub const DRIVERS: &str = "e2e/compat/clients";
+/// How long a driver may take for the whole scenario.
+const LIMIT: Duration = Duration::from_secs(300);
+
+/// How a client's driver is built.
+pub enum Driver {
+    Java,
+    /// The directory of its `go.mod` and its own source files, all relative to [`DRIVERS`].
+    Go(&'static str, &'static [&'static str]),
+}
+
+/// Each client by its name, which is also its topic and its group.
+pub const CLIENTS: [(&str, Driver); 4] = [
+    ("kafka-clients", Driver::Java),
+    ("franz-go", Driver::Go("../franz-go", &["franz_go.go"])),
+    ("sarama-1.38", Driver::Go("sarama-1.38", &["sarama.go", "scram.go"])),
+    ("sarama-1.62", Driver::Go("sarama-1.62", &["sarama.go", "scram.go"])),
+];
+
+/// Runs the scenario with every client against one broker.
+pub fn run(context: &Context) -> Result<Tally> {
+    let mut checks = Checks::new();
+    let settings = [("offsets.topic.num.partitions", "4"), ("auto.create.topics.enable", "false")];
+    let broker = Broker::start(context, context.broker_kind(), &settings)?;
+    let connection = [("bootstrap.servers", broker.bootstrap())];
+    for (name, driver) in &CLIENTS {
+        let mut command = driver.command(context, name)?;
+        command.args(connection.iter().map(|(key, value)| format!("{key}={value}")));
+        let scenario = Scenario::new(name);
+        let played = play(name, &mut command, &scenario, &mut checks);
+        if checks.check(format_args!("{name}: runs every command"), played) {
+            let stored = check_batches(&broker, name, &scenario);
+            checks.check(format_args!("{name}: batches keep their codec and producer id"), stored);
+        }
+    }
+    checks.check("the broker's log", broker.stop(&[]).map(drop));
+    Ok(checks.tally())
+}
+
+impl Driver {
+    /// The command that starts the driver, which is built unless it is in the cache.
+    pub fn command(&self, context: &Context, name: &str) -> Result<Command> {
+        let dir = context.root().join(DRIVERS);
+        match self {
+            Driver::Java => Kafka::fetch("kafka-clients-jars", &dir.join("pom.xml"))?.program("Driver", &dir),
+            Driver::Go(module, own) => {
+                let sources: Vec<_> =
+                    ["driver.go", "connection.go"].iter().chain(*own).map(|file| dir.join(file)).collect();
+                let product = format!("{}-driver", name.replace('.', "-"));
+                go::build(&product, &dir.join(module), &sources, go::BUILD).map(Command::new)
+            }
+        }
+    }
+}
+
+/// Gives the driver the scenario's commands and checks each result. Fails when the driver does not get to the end.
+fn play(name: &str, driver: &mut Command, scenario: &Scenario, checks: &mut Checks) -> Result<()> {
+    let commands: String = scenario.steps.iter().map(|step| format!("{}\n", step.command)).collect();
+    let output = process::run_with_input(name, driver, process::input(&commands)?, LIMIT)?;
+    let results: Vec<&str> = output.stdout.lines().collect();
+    for (step, result) in scenario.steps.iter().zip(&results) {
+        checks.check(format_args!("{name}: {}", step.name), step.check(result));
+    }
+    ensure!(
+        output.status.success() && results.len() == scenario.steps.len(),
+        "the driver ended ({}) at \"{}\":\n{}",
+        output.status,
+        scenario.steps.get(results.len()).map_or("its shutdown", |step| &step.name),
+        process::tail(&output.stderr, 40)
+    );
+    Ok(())
+}
+
+/// Proves that the driver really compressed and really was idempotent, which a consumer cannot see.
+fn check_batches(broker: &Broker, topic: &str, scenario: &Scenario) -> Result<()> {
+    for (partition, records) in (0..).zip(&scenario.partitions) {
+        let log = broker.probe()?.fetch_all(topic, partition, 0)?;
+        let mut stored = Vec::new();
+        for (base_offset, bytes) in batch::split(&log) {
+            // The low bits of the attributes, and the sign of the producer id.
+            let (codec, is_idempotent) = (bytes[22] & 0x07, bytes[43] & 0x80 == 0);
+            stored.extend((base_offset..batch::next_offset(bytes)).map(|_| (codec, is_idempotent)));
+        }
+        let expected: Vec<_> =
+            records.iter().map(|record| (record.codec.id(), record.is_idempotent)).collect();
+        ensure!(
+            stored == expected,
+            "the (codec, idempotent) of the records in partition {partition} are {stored:?}, not {expected:?}"
+        );
+    }
+    Ok(())
+}

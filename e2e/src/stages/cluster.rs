@@ -1,0 +1,102 @@
+//! The stage `cluster`: three nodes on separate hosts under network, disk and process faults, while Kafka's Java clients
+//! produce and consume. No acknowledged record may be lost, changed, duplicated or reordered, and after each fault all
+//! replicas must rejoin the ISR.
+
+pub mod faults;
+
+use std::time::Instant;
+
+use anyhow::Result;
+
+use self::faults::{FAULTS, Fault, QUORUM_CHANGES, replacements};
+use crate::harness::broker::Kind;
+use crate::harness::cluster::nodes::{Cluster, Plan, Voters};
+use crate::harness::cluster::workload::{self, Acknowledged, PARTITION_COUNT, TOPIC, Workload};
+use crate::harness::cluster::{DISK_BYTES, SETTINGS, now_ms};
+use crate::harness::context::Context;
+use crate::harness::process;
+use crate::harness::tally::{Checks, Tally};
+
+pub fn run(context: &Context) -> Result<Tally> {
+    let mut checks = Checks::new();
+    let (recorded, configured) = (Voters::Recorded, Voters::Configured);
+    for (what, kind, voters, is_guarded, faults) in [
+        ("three nodes", Kind::Ottla, recorded, true, FAULTS.to_vec()),
+        ("controllers whose votes come and go", Kind::Ottla, recorded, false, QUORUM_CHANGES.to_vec()),
+        (
+            "Apache Kafka's nodes, replaced one by one",
+            Kind::Kafka,
+            configured,
+            true,
+            replacements(context.full()),
+        ),
+    ] {
+        println!("  {what}:");
+        checks.add(withstand(context, kind, voters, is_guarded, &faults)?);
+    }
+    Ok(checks.tally())
+}
+
+/// Lets a cluster work under faults, and judges what its clients were told and what is on its disks.
+pub fn withstand(
+    context: &Context,
+    kind: Kind,
+    voters: Voters,
+    is_guarded: bool,
+    faults: &[(&str, Fault)],
+) -> Result<Tally> {
+    let mut checks = Checks::new();
+    // A snapshot of the metadata every few changes.
+    let settings = format!("{SETTINGS}metadata.log.max.record.bytes.between.snapshots=2000\n");
+    let plan = Plan { kind, settings: &settings, voters, is_guarded, disk_bytes: DISK_BYTES };
+    let mut cluster = Cluster::start(context, &plan)?;
+    cluster.create_topic(TOPIC, PARTITION_COUNT)?;
+    let workload = Workload::start(context, &cluster.network, &cluster.bootstrap())?;
+    workload.wait_for_progress()?;
+    for (what, fault) in faults {
+        let (started, since) = (Instant::now(), now_ms()?);
+        let outcome = fault(&mut cluster, context)
+            .and_then(|()| cluster.wait_until_in_sync())
+            .and_then(|()| workload.wait_for_progress());
+        let (took, gap) = (started.elapsed(), workload.acknowledged()?.longest_gap(since));
+        println!(
+            "  {what}: {:.1} s, the longest without an acknowledgement {:.1} s",
+            took.as_secs_f64(),
+            gap.as_secs_f64()
+        );
+        if !checks.check(what, outcome) {
+            for member in &cluster.members {
+                println!("  log of node {}:\n{}", member.host.number, process::tail(&member.log()?, 30));
+            }
+            return Ok(checks.tally());
+        }
+    }
+    let (read, acknowledged) = match workload.finish() {
+        Ok(acknowledged) => (Ok(()), acknowledged),
+        Err(error) => (Err(error), Acknowledged::default()),
+    };
+    if !checks.check("the consumer has read everything", read) {
+        return Ok(checks.tally());
+    }
+    println!("  {} records were acknowledged", acknowledged.count());
+    cluster.wait_until_in_sync()?;
+    for member in &mut cluster.members {
+        match member.kind {
+            Kind::Ottla => member.stop().map(drop)?,
+            // It would wait for minutes for a quorum that has stopped.
+            Kind::Kafka => member.kill()?,
+        }
+    }
+    for partition in 0..PARTITION_COUNT {
+        let logs = cluster.members.iter().map(|member| member.partition_log(TOPIC, partition));
+        let logs = logs.collect::<Result<Vec<_>>>()?;
+        checks.that(
+            format_args!("partition {partition} is the same on all nodes"),
+            logs.iter().all(|log| *log == logs[0]),
+            format_args!("{:?} bytes", logs.iter().map(Vec::len).collect::<Vec<_>>()),
+        );
+        let name = format!("partition {partition} has everything once and in order");
+        checks.check(name, workload::check_log(&acknowledged, partition, &logs[0]));
+    }
+    Ok(checks.tally())
+}

@@ -1,0 +1,389 @@
+//! What happens to the nodes of a cluster while clients work.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use client::{
+    AlterConfig, AlterConfigOp, ConfigResource, ConfigSource, NewPartitions, Producer, ProducerConfig,
+    ProducerRecord, QuorumReplica,
+};
+use model::{NodeId, PartitionIndex, TopicPartition};
+use rustix::process::Signal;
+
+use crate::harness::broker::Kind;
+use crate::harness::cluster::member::directory_id;
+use crate::harness::cluster::nodes::{COUNT, Cluster};
+use crate::harness::cluster::workload::TOPIC;
+use crate::harness::context::Context;
+use crate::harness::process::{self, Process};
+
+const LIMIT: Duration = Duration::from_secs(180);
+
+/// What happens to a cluster; it ends once the cluster can recover.
+pub type Fault = fn(&mut Cluster, &Context) -> Result<()>;
+
+/// A partition's leader that is not the active controller is killed and started again.
+pub const KILLED_LEADER: (&str, Fault) = ("kill -9 of a leader", |cluster, context| {
+    let active = cluster.active_controller()?;
+    let leader = cluster.leaders(TOPIC)?.into_iter().find(|leader| *leader != active);
+    cluster.crash(&[leader.context("the active controller leads everything")?], context)
+});
+
+/// Whatever happens to machines.
+pub const FAULTS: &[(&str, Fault)] = &[
+    KILLED_LEADER,
+    ("kill -9 of the active controller", crash_active_controller),
+    ("kill -9 of all", |cluster, context| cluster.crash(&[1, 2, 3], context)),
+    ("SIGTERM of one after the other", |cluster, context| {
+        for number in 1..=COUNT {
+            let took = cluster.member(number).stop()?;
+            println!("  node {number} stopped in {} ms", took.as_millis());
+            cluster.member(number).start(context)?;
+            cluster.wait_until_in_sync()?;
+        }
+        Ok(())
+    }),
+    ("a pause of 30 s", |cluster, _| {
+        let leader = cluster.leaders(TOPIC)?[0];
+        cluster.member(leader).signal(Signal::STOP)?;
+        std::thread::sleep(Duration::from_secs(30));
+        cluster.member(leader).signal(Signal::CONT)
+    }),
+    ("the active controller is cut off from the others", |cluster, _| {
+        let active = cluster.active_controller()?;
+        cluster.cut_off(active)
+    }),
+    ("a leader that hears nobody but is heard", |cluster, _| {
+        let leader = cluster.leaders(TOPIC)?[0];
+        cluster.part(&[(leader, others(leader))])
+    }),
+    ("a leader that is heard by nobody but hears", |cluster, _| {
+        let leader = cluster.leaders(TOPIC)?[0];
+        cluster.part(&[(others(leader)[0], vec![leader]), (others(leader)[1], vec![leader])])
+    }),
+    ("two that do not reach each other, but the third", |cluster, _| {
+        cluster.part(&[(1, vec![2]), (2, vec![1])])
+    }),
+    ("nobody reaches anybody, so that there is no majority", |cluster, _| {
+        cluster.part(&[1, 2, 3].map(|number| (number, others(number))))
+    }),
+    ("a power cut", |cluster, context| {
+        let leader = cluster.leaders(TOPIC)?[0];
+        let member = cluster.member(leader);
+        member.host.cut_power()?;
+        member.kill()?;
+        member.host.mount_again()?;
+        member.start(context)
+    }),
+    ("a full disk", |cluster, _| {
+        let host = &cluster.members[0].host;
+        host.fill_disk()?;
+        std::thread::sleep(FAULT_TIME);
+        cluster.members[0].host.clear_disk()
+    }),
+    ("a disk that hangs", |cluster, _| {
+        cluster.members[1].host.freeze_disk()?;
+        std::thread::sleep(FAULT_TIME);
+        cluster.members[1].host.thaw_disk()
+    }),
+    ("a slow disk", |cluster, _| {
+        let (host, begin) = (&cluster.members[2].host, Instant::now());
+        while begin.elapsed() < FAULT_TIME {
+            host.freeze_disk()?;
+            std::thread::sleep(SLOW_WRITE);
+            host.thaw_disk()?;
+        }
+        Ok(())
+    }),
+];
+
+/// Controllers of both kinds lose their votes and get them back, by the tools of both.
+pub const QUORUM_CHANGES: &[(&str, Fault)] = &[
+    ("Apache Kafka instead of one node", |cluster, context| cluster.replace(&[3], Kind::Kafka, context)),
+    ("ottla takes its vote, and Kafka's tool gives it back", |cluster, context| {
+        cluster.ottla(context, &["quorum", "remove-controller", "3"])?;
+        cluster.wait_for_voters(&[1, 2])?;
+        cluster.members[2].change_quorum(context, &cluster.bootstrap(), &["add-controller"])?;
+        cluster.wait_for_voters(&[1, 2, 3])
+    }),
+    ("Kafka's tool takes the active controller's vote, and ottla gives it back", |cluster, context| {
+        let active = cluster.active_controller()?;
+        let (id, directory) = (active.to_string(), directory_id(active));
+        let arguments =
+            ["remove-controller", "--controller-id", &id, "--controller-directory-id", &directory];
+        cluster.members[0].change_quorum(context, &cluster.bootstrap(), &arguments)?;
+        cluster.wait_for_voters(&others(active))?;
+        process::wait_for_slowly("it to follow without a vote", LIMIT, || {
+            let observers =
+                cluster.ask(|client| async move { Ok(client.describe_quorum().await?.observers) })?;
+            Ok(observers.iter().find(|observer| observer.id.0 == i32::from(active)).map(drop))
+        })?;
+        // Apache Kafka does not say where who has no vote listens.
+        let listener = format!("CONTROLLER://{}:9093", cluster.member(active).host.address());
+        cluster.ottla(context, &["quorum", "add-controller", &id, "--listener", &listener])?;
+        cluster.wait_for_voters(&[1, 2, 3])
+    }),
+    ("Ottla joins by itself with an empty disk", |cluster, context| {
+        cluster.create_trimmed_topic()?;
+        cluster.join_with_empty_disk(1, context)
+    }),
+    ("Apache Kafka joins by itself with an empty disk", |cluster, context| {
+        cluster.join_with_empty_disk(3, context)
+    }),
+    ("kill -9 of the active controller", crash_active_controller),
+];
+
+/// Ottla takes the place of Apache Kafka on its own disks, one node after the other, and gives it back.
+///
+/// Both kinds stand [`TOGETHER`] what they have to once two nodes are Ottla's, and in a `full` run also while it is one.
+pub fn replacements(full: bool) -> Vec<(&'static str, Fault)> {
+    let one: &[(&str, Fault)] =
+        &[("Ottla instead of one node", |cluster, context| cluster.replace(&[1], Kind::Ottla, context))];
+    let two: &[(&str, Fault)] =
+        &[("Ottla instead of two nodes", |cluster, context| cluster.replace(&[2], Kind::Ottla, context))];
+    let all: &[(&str, Fault)] = &[
+        ("Ottla instead of all nodes", |cluster, context| cluster.replace(&[3], Kind::Ottla, context)),
+        ("Apache Kafka again, which knows from snapshots what Ottla knew", |cluster, context| {
+            cluster.change_metadata()?;
+            let known = cluster.metadata()?;
+            for member in &cluster.members {
+                ensure!(member.snapshot_count()? > 0, "node {} has no snapshot", member.host.number);
+            }
+            cluster.replace(&[1, 2, 3], Kind::Kafka, context)?;
+            let (known, found) = (known, cluster.metadata()?);
+            ensure!(known == found, "Ottla said\n{known:#?}\nand Apache Kafka\n{found:#?}");
+            Ok(())
+        }),
+    ];
+    [one, if full { TOGETHER } else { &[] }, two, TOGETHER, all].concat()
+}
+
+/// What both kinds stand together, whichever has more nodes.
+const TOGETHER: &[(&str, Fault)] = &[
+    ("Apache Kafka leads the quorum", |cluster, _| cluster.let_lead(Kind::Kafka)),
+    ("kill -9 of each leader after all lead", |cluster, context| {
+        for number in 1..=COUNT {
+            cluster.elect_preferred_leaders(TOPIC)?;
+            cluster.crash(&[number], context)?;
+            cluster.wait_until_in_sync()?;
+        }
+        cluster.elect_preferred_leaders(TOPIC)
+    }),
+    ("Ottla leads the quorum", |cluster, _| cluster.let_lead(Kind::Ottla)),
+    ("kill -9 of the active controller", crash_active_controller),
+    ("ReplicaVerificationTool finds both kinds' replicas the same", |cluster, context| {
+        cluster.compare_replicas(context)
+    }),
+];
+
+const ELECTION_COUNT_MAX: usize = 30;
+/// How many reports ReplicaVerificationTool must print. Before each it compares at least one fetch of every partition.
+const REPORT_COUNT: usize = 10;
+
+/// How long a fault lasts that ends by itself: longer than any session.
+const FAULT_TIME: Duration = Duration::from_secs(6);
+
+/// How long a write takes at most on a slow disk.
+const SLOW_WRITE: Duration = Duration::from_millis(200);
+
+fn crash_active_controller(cluster: &mut Cluster, context: &Context) -> Result<()> {
+    let active = cluster.active_controller()?;
+    cluster.crash(&[active], context)
+}
+
+fn others(number: u8) -> Vec<u8> {
+    (1..=COUNT).filter(|other| *other != number).collect()
+}
+
+impl Cluster {
+    /// Runs `ottla`.
+    fn ottla(&self, context: &Context, arguments: &[&str]) -> Result<()> {
+        let mut ottla = self.network.command(context.cli()?);
+        ottla.args(arguments).args(["--bootstrap-server", &self.bootstrap()]);
+        process::run("ottla", &mut ottla, LIMIT)?.success("ottla").map(drop)
+    }
+
+    /// Gives a node an empty disk, with which it takes part in the quorum by itself.
+    fn join_with_empty_disk(&mut self, number: u8, context: &Context) -> Result<()> {
+        let member = self.member(number);
+        member.kill()?;
+        member.replace_disk(context)?;
+        member.start(context)?;
+        process::wait_for_slowly("its vote to be of the new disk", LIMIT, || {
+            let voters = self.voters()?;
+            let voter = voters.iter().find(|voter| voter.id == NodeId(i32::from(number)));
+            let is_new = voter.is_some_and(|voter| voter.directory_id.to_string() != directory_id(number));
+            Ok((is_new && voters.len() == usize::from(COUNT)).then_some(()))
+        })
+    }
+
+    /// A topic whose first records are deleted: who copies it from the begin finds that there is none.
+    fn create_trimmed_topic(&self) -> Result<()> {
+        self.create_topic("trimmed", 3)?;
+        self.ask(|client| async move {
+            let producer = Producer::new(client.clone(), ProducerConfig::default());
+            for number in 0..30 {
+                let value = Some(number.to_string().into());
+                let record = ProducerRecord {
+                    topic: "trimmed".to_owned(),
+                    key: value.clone(),
+                    value,
+                    ..Default::default()
+                };
+                producer.send(record).await?;
+            }
+            producer.flush().await;
+            let all = (0..3).map(|index| (TopicPartition::new("trimmed", PartitionIndex(index)), None));
+            client
+                .delete_records(&all.collect())
+                .await
+                .into_iter()
+                .try_for_each(|(_, deleted)| deleted.map(drop))?;
+            Ok(())
+        })
+    }
+
+    /// Creates, changes and deletes some of what metadata are about.
+    fn change_metadata(&self) -> Result<()> {
+        self.create_topic("gone", 2)?;
+        self.create_topic("changed", 2)?;
+        self.ask(|client| async move {
+            let set = |name: &str, value: &str| AlterConfig {
+                name: name.to_owned(),
+                op: AlterConfigOp::Set,
+                value: Some(value.to_owned()),
+            };
+            let changes = BTreeMap::from([
+                (ConfigResource::topic("changed"), vec![set("retention.ms", "3600000")]),
+                (ConfigResource::broker(None), vec![set("log.cleaner.threads", "2")]),
+            ]);
+            let altered = client.incremental_alter_configs(&changes, false).await;
+            altered.into_iter().try_for_each(|(_, altered)| altered)?;
+            let more = NewPartitions { topic: "changed".to_owned(), count: 5, assignments: None };
+            client
+                .create_partitions(&[more], false)
+                .await
+                .into_iter()
+                .try_for_each(|(_, created)| created)?;
+            client
+                .delete_topics(&["gone".to_owned()])
+                .await
+                .into_iter()
+                .try_for_each(|(_, deleted)| deleted)?;
+            Ok(())
+        })
+    }
+
+    /// What the cluster says of topics, where their replicas are, and what was configured.
+    fn metadata(&self) -> Result<BTreeMap<String, String>> {
+        self.ask(|client| async move {
+            let mut said = BTreeMap::new();
+            let topics = client.all_topics().await?.topics.clone();
+            let mut resources = vec![ConfigResource::broker(None)];
+            for (name, topic) in &topics {
+                let replicas: Vec<_> = topic.partitions.iter().map(|partition| &partition.replicas).collect();
+                said.insert(name.clone(), format!("{} {replicas:?}", topic.id));
+                resources.push(ConfigResource::topic(name));
+            }
+            for (resource, entries) in client.describe_configs(&resources, None, false).await {
+                let changed = entries?.into_iter().filter(|entry| {
+                    entry.source.is_own() || entry.source == ConfigSource::DynamicDefaultBroker
+                });
+                let changed: BTreeMap<_, _> = changed.map(|entry| (entry.name, entry.value)).collect();
+                said.insert(resource.to_string(), format!("{changed:?}"));
+            }
+            Ok(said)
+        })
+    }
+
+    fn voters(&self) -> Result<Vec<QuorumReplica>> {
+        self.ask(|client| async move { Ok(client.describe_quorum().await?.voters) })
+    }
+
+    /// Waits until these nodes vote, and no others.
+    fn wait_for_voters(&self, expected: &[u8]) -> Result<()> {
+        process::wait_for_slowly("the voters to change", LIMIT, || {
+            let mut voters: Vec<i32> = self.voters()?.iter().map(|voter| voter.id.0).collect();
+            voters.sort_unstable();
+            Ok(voters.iter().copied().eq(expected.iter().map(|id| i32::from(*id))).then_some(()))
+        })
+    }
+
+    /// Kills nodes, lets the others find out, and starts them again.
+    fn crash(&mut self, numbers: &[u8], context: &Context) -> Result<()> {
+        for number in numbers {
+            self.member(*number).kill()?;
+        }
+        std::thread::sleep(FAULT_TIME);
+        numbers.iter().try_for_each(|number| self.member(*number).start(context))
+    }
+
+    /// Stops nodes one after the other, and starts another kind's broker with what is on their disks.
+    fn replace(&mut self, numbers: &[u8], kind: Kind, context: &Context) -> Result<()> {
+        for number in numbers {
+            self.member(*number).stop()?;
+            self.member(*number).kind = kind;
+            self.member(*number).start(context)?;
+            self.wait_until_in_sync()?;
+        }
+        Ok(())
+    }
+
+    /// Cuts active controllers off until one of this kind has the others as followers. After a kill it would mostly be Apache
+    /// Kafka: Ottla asks for votes at once, and Apache Kafka gives none while it may still hear from the last leader.
+    fn let_lead(&mut self, kind: Kind) -> Result<()> {
+        for _ in 0..ELECTION_COUNT_MAX {
+            let active = self.active_controller()?;
+            if self.member(active).kind == kind {
+                return Ok(());
+            }
+            self.cut_off(active)?;
+            self.wait_until_in_sync()?;
+        }
+        bail!("{kind} did not lead the quorum in {ELECTION_COUNT_MAX} elections")
+    }
+
+    /// Lets Apache Kafka's own tool compare the replicas of all partitions from their begin, while there is work.
+    fn compare_replicas(&self, context: &Context) -> Result<()> {
+        let java = context.kafka()?.java(256);
+        let mut command = self.network.command(java.get_program());
+        command.args(java.get_args()).arg("-XX:TieredStopAtLevel=1");
+        command.args(["org.apache.kafka.tools.ReplicaVerificationTool", "--broker-list", &self.bootstrap()]);
+        command.args(["--topics-include", TOPIC, "--time", "-2", "--report-interval-ms", "1000"]);
+        let log = context.scratch("replica-verification")?.join("log");
+        // The tool runs until it is killed.
+        let mut tool = Process::spawn("ReplicaVerificationTool", &mut command, &log)?;
+        let reported = process::wait_for_slowly("the reports of ReplicaVerificationTool", LIMIT, || {
+            if let Some(status) = tool.status()? {
+                bail!("ReplicaVerificationTool exited ({status})");
+            }
+            let reports = std::fs::read_to_string(&log)?.matches("max lag is").count();
+            Ok((reports >= REPORT_COUNT).then_some(()))
+        });
+        tool.kill()?;
+        let output = std::fs::read_to_string(&log)?;
+        reported.with_context(|| format!("the tool printed:\n{}", process::tail(&output, 20)))?;
+        let is_difference = |line: &&str| line.contains("doesn't match") || line.contains("unmatched");
+        if let Some(line) = output.lines().find(is_difference) {
+            bail!("the replicas differ: {line}");
+        }
+        Ok(())
+    }
+
+    /// For a while, a node and the others do not reach each other.
+    fn cut_off(&self, number: u8) -> Result<()> {
+        let (one, other) = (others(number)[0], others(number)[1]);
+        self.part(&[(number, others(number)), (one, vec![number]), (other, vec![number])])
+    }
+
+    /// For a while, each node of the list does not hear others.
+    fn part(&self, deaf: &[(u8, Vec<u8>)]) -> Result<()> {
+        let host = |number: u8| &self.members[usize::from(number) - 1].host;
+        for (number, others) in deaf {
+            host(*number).stop_hearing(&others.iter().map(|other| host(*other)).collect::<Vec<_>>())?;
+        }
+        std::thread::sleep(FAULT_TIME);
+        self.members.iter().try_for_each(|member| member.host.hear())
+    }
+}

@@ -1,0 +1,312 @@
+//! The custom resources against a real API server: the CustomResourceDefinitions are accepted without a warning, good
+//! manifests get their defaults, and each mistake in `e2e/invalid` is refused with words that name its field.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::{Value, json};
+
+use crate::harness::context::Context;
+use crate::harness::kubernetes::{Kubernetes, Options};
+use crate::harness::tally::{Checks, Tally};
+
+/// The stage.
+pub fn run(context: &Context) -> Result<Tally> {
+    let mut checks = Checks::new();
+    let kubernetes = Kubernetes::up(context, Options::default())?;
+    let api = Api(&kubernetes);
+    if !checks.check("the definitions are accepted", api.define(context)) {
+        return Ok(checks.tally());
+    }
+    let invalid = manifests(&context.root().join("e2e/invalid"))?;
+    for (file, refused) in invalid.iter().zip(api.refuses_all(&invalid)) {
+        checks.check(format_args!("refused: {}", name(file)), refused);
+    }
+    let valid = manifests(&context.root().join("e2e/valid"))?;
+    for file in valid.into_iter().chain(manifests(&context.root().join("examples"))?) {
+        checks.check(format_args!("accepted: {}", name(&file)), api.accepts(&file));
+    }
+    checks.check("defaults are filled in", api.defaults());
+    checks.check("config values are stored as the operator reads them", api.config_values(context));
+    for change in CHANGES {
+        checks.check(format_args!("a change: {}", change.patch), api.changes(change));
+    }
+    checks.check("kubectl get shows what counts", api.columns());
+    kubernetes.down()?;
+    Ok(checks.tally())
+}
+
+/// A change of a resource of `e2e/valid`, in the order in which they are made.
+struct Change {
+    /// Kind and name.
+    resource: &'static str,
+    patch: &'static str,
+    /// What the refusal says; nothing when the change is accepted.
+    refusal: &'static str,
+}
+
+const CHANGES: &[Change] = &[
+    Change {
+        resource: "okml/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/mode", "value": "MirrorMaker2"}]"#,
+        refusal: "spec.mode: Forbidden: a link cannot change its mode",
+    },
+    Change {
+        resource: "okml/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/target/cluster", "value": "third"}]"#,
+        refusal: "spec.target: Forbidden: a link cannot move to another target",
+    },
+    Change {
+        resource: "okml/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/state", "value": "FailedOver"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "okml/smallest",
+        patch: r#"[{"op": "replace", "path": "/spec/state", "value": "Mirroring"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "okc/everything",
+        patch: r#"[{"op": "replace", "path": "/spec/pools/0/firstNodeId", "value": 0}]"#,
+        refusal: "spec.pools[0].firstNodeId: Forbidden: a node's id cannot be changed",
+    },
+    Change {
+        resource: "okc/everything",
+        patch: r#"[{"op": "replace", "path": "/spec/pools/0/name", "value": "others"}]"#,
+        refusal: "spec.pools: Forbidden: a pool has node ids of another one that was there before",
+    },
+    Change {
+        resource: "okc/everything",
+        patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": "1Ti"}]"#,
+        refusal: "spec.pools[0].storage.size: Forbidden: volumes can grow, not shrink",
+    },
+    Change {
+        resource: "okc/everything",
+        patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": "2Ti"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "okc/everything",
+        patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/class", "value": "slow"}]"#,
+        refusal: "spec.pools[0].storage.class: Forbidden: a volume cannot change its storage class",
+    },
+    Change {
+        resource: "okc/everything",
+        patch: r#"[{"op": "remove", "path": "/spec/pools/0/storage/class"}]"#,
+        refusal: "spec.pools[0].storage.class: Forbidden: a volume cannot change its storage class",
+    },
+    Change {
+        resource: "okc/everything",
+        patch: r#"[{"op": "add", "path": "/spec/pools/0/storage/volumes", "value": 3}]"#,
+        refusal: "spec.pools[0].storage.volumes: Forbidden: the nodes of a pool keep their number of volumes",
+    },
+    // A word that kubectl reads as false, unless the definition has it in quotes.
+    Change {
+        resource: "okc/everything",
+        patch: r#"[{"op": "replace", "path": "/spec/rebalance/mode", "value": "Off"}]"#,
+        refusal: "",
+    },
+    // A wrong cluster can be mended while there is no topic.
+    Change {
+        resource: "okt/orders",
+        patch: r#"[{"op": "replace", "path": "/spec/cluster", "value": "smallest"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "okt/orders",
+        patch: r#"[{"op": "replace", "path": "/spec/topicName", "value": "orders"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "okt/orders --subresource=status",
+        patch: r#"[{"op": "add", "path": "/status/topicId", "value": "AAAAAAAAAAAAAAAAAAAAAQ"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "okt/orders",
+        patch: r#"[{"op": "replace", "path": "/spec/cluster", "value": "everything"}]"#,
+        refusal: "spec.cluster: Forbidden: a topic cannot move to another cluster",
+    },
+    Change {
+        resource: "okt/orders",
+        patch: r#"[{"op": "replace", "path": "/spec/topicName", "value": "others"}]"#,
+        refusal: "spec.topicName: Forbidden: a topic cannot be renamed",
+    },
+    // The name is the resource's, which it was called already.
+    Change { resource: "okt/orders", patch: r#"[{"op": "remove", "path": "/spec/topicName"}]"#, refusal: "" },
+    Change {
+        resource: "okt/orders",
+        patch: r#"[{"op": "replace", "path": "/spec/partitions", "value": 1}]"#,
+        refusal: "",
+    },
+    // A user's principal can be corrected until the resource owns it.
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "replace", "path": "/spec/userName", "value": "jane"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "oku/subject --subresource=status",
+        patch: r#"[{"op": "add", "path": "/status/username", "value": "jane"}]"#,
+        refusal: "",
+    },
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "remove", "path": "/spec/userName"}]"#,
+        refusal: "spec.userName: Forbidden: a user cannot be renamed",
+    },
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "replace", "path": "/spec/cluster", "value": "smallest"}]"#,
+        refusal: "spec.cluster: Forbidden: a user cannot move to another cluster",
+    },
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "add", "path": "/spec/clusterNamespace", "value": "other"}]"#,
+        refusal: "spec.clusterNamespace: Forbidden: a user cannot move to another cluster",
+    },
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "add", "path": "/spec/authentication", "value": {"type": "tls-external"}}]"#,
+        refusal: "spec.authentication: Forbidden: a change to or from tls and tls-external",
+    },
+    Change {
+        resource: "oku/subject",
+        patch: r#"[{"op": "add", "path": "/spec/authentication", "value": {"type": "scram-sha-256"}}]"#,
+        refusal: "",
+    },
+];
+
+/// What is asked of the API server.
+struct Api<'a>(&'a Kubernetes);
+
+impl Api<'_> {
+    fn define(&self, context: &Context) -> Result<()> {
+        self.0.define(context)?;
+        let all = self.0.get(&["crd"])?.context("no definition")?;
+        for crd in all["items"].as_array().context("no list")? {
+            for condition in crd["status"]["conditions"].as_array().context("no conditions")? {
+                let is_good = ["Established", "NamesAccepted"]
+                    .contains(&condition["type"].as_str().unwrap_or_default());
+                ensure!(is_good && condition["status"] == "True", "{}: {condition}", crd["metadata"]["name"]);
+            }
+        }
+        Ok(())
+    }
+
+    /// Several at a time: starting kubectl takes longer than what it asks.
+    fn refuses_all(&self, files: &[PathBuf]) -> Vec<Result<()>> {
+        std::thread::scope(|scope| {
+            let refuses = |part: &[PathBuf]| part.iter().map(|file| self.refuses(file)).collect::<Vec<_>>();
+            let parts = files.chunks(files.len().div_ceil(4).max(1));
+            let threads: Vec<_> = parts.map(|part| scope.spawn(move || refuses(part))).collect();
+            threads.into_iter().flat_map(|thread| thread.join().expect("checks do not panic")).collect()
+        })
+    }
+
+    /// The file's first line says at which field, and with which words.
+    fn refuses(&self, file: &Path) -> Result<()> {
+        let text = std::fs::read_to_string(file)?;
+        let expected = text.lines().next().and_then(|line| line.strip_prefix("# refused: "));
+        let (field, words) =
+            expected.and_then(|line| line.split_once(": ")).context("no '# refused: FIELD: WORDS'")?;
+        let output = self.0.kubectl(&["apply", "-f", &file.display().to_string()])?;
+        let told = output.text();
+        ensure!(!output.status.success(), "it was accepted: {told}");
+        ensure!(told.contains(field) && told.contains(words), "it does not say «{field}: {words}»: {told}");
+        Ok(())
+    }
+
+    fn accepts(&self, file: &Path) -> Result<()> {
+        self.0.kubectl(&["apply", "-f", &file.display().to_string()])?.success("kubectl apply").map(drop)
+    }
+
+    fn defaults(&self) -> Result<()> {
+        let cluster = self.0.get(&["okc", "smallest"])?.context("no cluster")?;
+        let topic = self.0.get(&["okt", "c"])?.context("no topic")?;
+        for (object, field, expected) in [
+            (&cluster, "/spec/pools/0/firstNodeId", Value::from(0)),
+            (&cluster, "/spec/listeners/0/tls", false.into()),
+            (&cluster, "/spec/changes/mode", "Automatic".into()),
+            (&cluster, "/spec/deletionPolicy", "Retain".into()),
+            (&cluster, "/status/observedGeneration", (-1).into()),
+            (&topic, "/spec/partitions", 1.into()),
+            (&topic, "/status/observedGeneration", (-1).into()),
+        ] {
+            ensure!(object.pointer(field) == Some(&expected), "{field} is not {expected}: {object}");
+        }
+        Ok(())
+    }
+
+    fn config_values(&self, context: &Context) -> Result<()> {
+        // Server-side apply, which Argo CD and Flux use, has its own view of the schema.
+        let file = context.root().join("e2e/valid/config-values.yaml").display().to_string();
+        self.0.kubectl(&["apply", "--server-side", "-f", &file])?.success("kubectl apply --server-side")?;
+        let topic = self.0.get(&["okt", "values"])?.context("no topic")?;
+        let expected = json!({
+            "cleanup.policy": ["compact", "delete"],
+            "compression.type": "zstd",
+            "min.cleanable.dirty.ratio": 0.1,
+            "retention.ms": 604_800_000,
+            "unclean.leader.election.enable": false,
+        });
+        ensure!(topic["spec"]["config"] == expected, "the config is not {expected}: {topic}");
+        Ok(())
+    }
+
+    fn changes(&self, change: &Change) -> Result<()> {
+        let mut arguments = vec!["patch", "--type=json", "-p", change.patch];
+        arguments.extend(change.resource.split(' '));
+        let output = self.0.kubectl(&arguments)?;
+        if change.refusal.is_empty() {
+            return output.success("kubectl patch").map(drop);
+        }
+        let told = output.text();
+        ensure!(!output.status.success(), "it was accepted: {told}");
+        ensure!(told.contains(change.refusal), "it does not say «{}»: {told}", change.refusal);
+        Ok(())
+    }
+
+    fn columns(&self) -> Result<()> {
+        let status = r#"{"status": {
+            "nodes": "1/1",
+            "listeners": [{"name": "b", "bootstrap": "smallest-bootstrap:1"}],
+            "conditions": [{
+                "type": "Ready", "status": "True", "reason": "Serving", "message": "",
+                "lastTransitionTime": "2026-01-01T00:00:00Z"
+            }]
+        }}"#;
+        let patch = ["patch", "okc/smallest", "--subresource=status", "--type=merge", "-p", status];
+        self.0.kubectl(&patch)?.success("kubectl patch")?;
+        for (arguments, expected) in [
+            (&["okc", "smallest"][..], "NAME READY STATUS NODES AGE smallest True Serving 1/1"),
+            (
+                &["okc", "smallest", "-o", "wide"],
+                "NAME READY STATUS NODES BOOTSTRAP AGE smallest True Serving 1/1 smallest-bootstrap:1",
+            ),
+            (
+                &["okt", "--field-selector", "spec.cluster=smallest,metadata.name=c"],
+                "NAME CLUSTER PARTITIONS REPLICAS READY REASON AGE c smallest",
+            ),
+            (&["ottla"], "kafkacluster.ottla.dev/smallest"),
+        ] {
+            let output = self.0.kubectl(&[&["get"], arguments].concat())?.success("kubectl get")?;
+            let words: Vec<&str> = output.stdout.split_whitespace().collect();
+            ensure!(words.join(" ").contains(expected), "it does not show «{expected}»: {}", output.stdout);
+        }
+        Ok(())
+    }
+}
+
+/// The files of a directory, by name.
+fn manifests(dir: &Path) -> Result<Vec<PathBuf>> {
+    let files = std::fs::read_dir(dir).with_context(|| dir.display().to_string())?;
+    let mut files: Vec<PathBuf> = files.map(|file| Ok(file?.path())).collect::<Result<_>>()?;
+    files.sort();
+    Ok(files)
+}
+
+fn name(file: &Path) -> String {
+    file.file_stem().unwrap_or_default().to_string_lossy().into_owned()
+}

@@ -1,0 +1,131 @@
+//! The fuzz targets of `e2e/fuzz`: built by the stable toolchain, each run for a while from a corpus of random valid
+//! inputs that it makes itself.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+
+use crate::harness::context::Context;
+use crate::harness::tally::{Checks, Tally};
+use crate::harness::{process, programs};
+
+const TARGETS: [&str; 12] = [
+    "requests",
+    "responses",
+    "record_batches",
+    "metadata_records",
+    "keyed_records",
+    "cli_input",
+    "group_log",
+    "storage_files",
+    "properties",
+    "manifests",
+    "authentication",
+    "mirror",
+];
+/// Clients, brokers and controllers that say anything to a node. It takes minutes to build, so only `--full` runs it.
+const CONVERSATIONS: &str = "conversations";
+const BUILD_LIMIT: Duration = Duration::from_secs(1800);
+/// Beyond the time that a target is given: reading the corpus, one slow input.
+const GRACE: Duration = Duration::from_secs(300);
+/// A target with fewer coverage counters was not built to fuzz our code.
+const COUNTERS_MIN: u64 = 1_000;
+const INPUT_BYTES_MAX: u32 = 4096;
+/// Coverage counters, as libFuzzer wants them, by options that stable rustc has.
+const RUSTFLAGS: &str = "-Cpasses=sancov-module \
+    -Cllvm-args=-sanitizer-coverage-level=4 \
+    -Cllvm-args=-sanitizer-coverage-inline-8bit-counters \
+    -Cllvm-args=-sanitizer-coverage-pc-table \
+    -Cllvm-args=-sanitizer-coverage-trace-compares";
+
+/// The stage: a check a target.
+pub fn run(context: &Context) -> Result<Tally> {
+    let seconds_each = context.by_depth(20, 150, 600);
+    let programs = build(context)?;
+    let mut checks = Checks::new();
+    let targets: Vec<&str> = TARGETS.into_iter().chain(context.full().then_some(CONVERSATIONS)).collect();
+    // A fuzzer has one thread.
+    for targets in targets.chunks(std::thread::available_parallelism()?.get()) {
+        let fuzz = |target: &str| fuzz(context, &programs.join(target), target, seconds_each);
+        let results: Vec<Result<String>> = std::thread::scope(|scope| {
+            let running: Vec<_> = targets.iter().map(|target| scope.spawn(|| fuzz(target))).collect();
+            running.into_iter().map(|running| running.join().expect("no panic")).collect()
+        });
+        for (target, result) in targets.iter().zip(results) {
+            checks.check(target, result.map(|report| println!("  {target}: {report}")));
+        }
+    }
+    Ok(checks.tally())
+}
+
+/// Builds all targets and answers where they are.
+fn build(context: &Context) -> Result<PathBuf> {
+    let target_directory = context.target_directory()?.join("fuzz");
+    let host = programs::host()?;
+    // With a target named, the counters are left out of build scripts, where nothing would receive them.
+    let mut cargo = context.cargo(&["build", "--release", "--quiet", "--target", &host]);
+    if context.full() {
+        cargo.args(["--features", CONVERSATIONS]);
+    }
+    cargo.current_dir(context.root().join("e2e/fuzz"));
+    cargo.env("RUSTFLAGS", RUSTFLAGS).env_remove("CARGO_ENCODED_RUSTFLAGS");
+    cargo.env("CARGO_TARGET_DIR", &target_directory);
+    process::run("cargo build of e2e/fuzz", &mut cargo, BUILD_LIMIT)?.success("cargo build of e2e/fuzz")?;
+    Ok(target_directory.join(host).join("release"))
+}
+
+/// Runs one target; answers what it did, or the input that it failed on.
+fn fuzz(context: &Context, program: &Path, target: &str, seconds: u64) -> Result<String> {
+    let dir = context.scratch(&format!("fuzz-{target}"))?;
+    let (corpus, failures) = (dir.join("corpus"), dir.join("failures"));
+    std::fs::create_dir(&corpus)?;
+    std::fs::create_dir(&failures)?;
+    let mut fuzzer = Command::new(program);
+    fuzzer.env("OTTLA_FUZZ_SEEDS", &corpus);
+    fuzzer.arg(format!("-max_total_time={seconds}")).arg(format!("-max_len={INPUT_BYTES_MAX}"));
+    fuzzer.args(["-len_control=0", "-timeout=60", "-rss_limit_mb=1024", "-print_final_stats=1"]);
+    fuzzer.arg(format!("-artifact_prefix={}/", failures.display())).arg(&corpus);
+    let output = process::run(target, &mut fuzzer, Duration::from_secs(seconds) + GRACE)?;
+    let log = output.text();
+    if !output.status.success() {
+        bail!("{}\ninput: {}", process::tail(&log, 40), first_failure(&failures)?);
+    }
+    let counters = number_before(&log, "inline 8-bit counters").context("no counters")?;
+    let executions = number_after(&log, "stat::number_of_executed_units:").context("no statistics")?;
+    let covered =
+        log.lines().rev().find_map(|line| number_after(line, "DONE   cov:")).context("no coverage")?;
+    ensure!(counters >= COUNTERS_MIN && covered > 0, "{covered} of {counters} counters reached");
+    Ok(format!("{executions} inputs, {covered} of {counters} counters reached"))
+}
+
+/// The input that made a target fail, in hexadecimal: a test of that name should keep it.
+fn first_failure(failures: &Path) -> Result<String> {
+    let Some(entry) = std::fs::read_dir(failures)?.next() else { return Ok("none was kept".to_owned()) };
+    let bytes = std::fs::read(entry?.path())?;
+    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
+}
+
+fn number_after(text: &str, word: &str) -> Option<u64> {
+    text.split_once(word)?.1.split_whitespace().next()?.parse().ok()
+}
+
+fn number_before(text: &str, word: &str) -> Option<u64> {
+    text.split_once(word)?.0.rsplit('(').next()?.trim().parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_fuzzers_figures_are_read() {
+        let log = "INFO: Loaded 1 modules   (8881 inline 8-bit counters): 8881 [0x1, 0x2), \n\
+                   #436\tDONE   cov: 9080 ft: 17266 corp: 2978/477Kb\n\
+                   stat::number_of_executed_units: 438470\n";
+        assert_eq!(number_before(log, "inline 8-bit counters"), Some(8881));
+        assert_eq!(number_after(log, "stat::number_of_executed_units:"), Some(438_470));
+        assert_eq!(number_after(log, "DONE   cov:"), Some(9080));
+    }
+}

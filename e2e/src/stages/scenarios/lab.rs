@@ -1,0 +1,223 @@
+//! A Kubernetes with Ottla installed into a namespace, and how checks look at it and act on it.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use rustix::process::{Pid, Signal};
+use serde_json::Value;
+
+use crate::harness::context::Context;
+use crate::harness::kubernetes::{self, Kubernetes};
+use crate::harness::process::{self, Output};
+
+/// Where everything is: a namespace of the *restricted* profile.
+pub const NAMESPACE: &str = "kafka";
+/// How long anything may take before a check fails.
+pub const LIMIT: Duration = Duration::from_secs(120);
+/// The Helm release, and the operator's Deployment with it.
+const RELEASE: &str = "ottla";
+
+pub struct Lab<'a> {
+    pub context: &'a Context,
+    pub kubernetes: &'a Kubernetes,
+    helm: PathBuf,
+    /// Helm's own files.
+    home: PathBuf,
+}
+
+impl<'a> Lab<'a> {
+    pub fn new(context: &'a Context, kubernetes: &'a Kubernetes) -> Result<Lab<'a>> {
+        Ok(Lab { context, kubernetes, helm: kubernetes::helm(context)?, home: context.scratch("helm")? })
+    }
+
+    /// Where the chart is.
+    pub fn chart(&self) -> String {
+        self.context.root().join("charts/ottla").display().to_string()
+    }
+
+    /// Installs or upgrades the chart, and waits until the operator is ready. `more` are options of Helm.
+    pub fn install(&self, more: &[&str]) -> Result<()> {
+        self.install_chart(&self.chart(), more)
+    }
+
+    /// Installs another chart, or upgrades to it.
+    pub fn install_chart(&self, chart: &str, more: &[&str]) -> Result<()> {
+        let install = ["upgrade", "--install", RELEASE, chart, "--wait", "--timeout", "120s"];
+        self.helm(&[&install, more].concat()).map(drop).with_context(|| self.describe())
+    }
+
+    pub fn uninstall(&self) -> Result<()> {
+        self.helm(&["uninstall", RELEASE, "--wait"]).map(drop)
+    }
+
+    /// `helm` for the namespace, to its good end.
+    pub fn helm(&self, arguments: &[&str]) -> Result<String> {
+        let mut helm = Command::new(&self.helm);
+        helm.args(arguments).args(["--namespace", NAMESPACE]);
+        helm.env("KUBECONFIG", self.kubernetes.kubeconfig()).env("HOME", &self.home);
+        Ok(process::run("helm", &mut helm, LIMIT * 2)?.success("helm")?.text())
+    }
+
+    /// `kubectl` in the namespace, to its good end.
+    pub fn kubectl(&self, arguments: &[&str]) -> Result<String> {
+        let all = [&["-n", NAMESPACE], arguments].concat();
+        Ok(self.kubernetes.kubectl(&all)?.success(&format!("kubectl {}", arguments.join(" ")))?.stdout)
+    }
+
+    /// `kubectl apply` of a manifest's text into the namespace.
+    pub fn apply(&self, manifest: &str) -> Result<()> {
+        let file = self.context.scratch("manifest")?.join("manifest.yaml");
+        fs::write(&file, manifest)?;
+        self.kubectl(&["apply", "-f", &file.display().to_string()]).map(drop)
+    }
+
+    /// Waits until a resource (`kind/name`) is as its spec says.
+    pub fn wait_ready(&self, resource: &str) -> Result<()> {
+        self.wait(resource, "condition=Ready")
+    }
+
+    pub fn wait(&self, resource: &str, condition: &str) -> Result<()> {
+        let (condition, limit) = (format!("--for={condition}"), format!("--timeout={}s", LIMIT.as_secs()));
+        self.kubectl(&["wait", resource, &condition, &limit]).map(drop).with_context(|| self.describe())
+    }
+
+    /// An object, by `kind/name`.
+    pub fn get(&self, object: &str) -> Result<Value> {
+        self.find(object)?.with_context(|| format!("there is no {object}"))
+    }
+
+    /// The same when it may be gone.
+    pub fn find(&self, object: &str) -> Result<Option<Value>> {
+        self.kubernetes.get(&["-n", NAMESPACE, object])
+    }
+
+    /// Where a cluster's clients connect from outside.
+    pub fn bootstrap(&self, cluster: &str) -> Result<String> {
+        let cluster = self.get(&format!("kafkacluster/{cluster}"))?;
+        let listeners = cluster["status"]["listeners"].as_array().context("the status names no listeners")?;
+        let external = listeners.iter().find(|listener| listener["name"] == "external");
+        let bootstrap = external.and_then(|listener| listener["bootstrap"].as_str());
+        Ok(bootstrap.context("the status does not say where the external listener is")?.to_owned())
+    }
+
+    /// `ottla` on this machine against a cluster.
+    pub fn ottla(&self, cluster: &str, arguments: &[&str], input: &str) -> Result<Output> {
+        let mut command = Command::new(self.context.cli()?);
+        command.args(arguments).env("OTTLA_BOOTSTRAP", self.bootstrap(cluster)?);
+        process::run_with_input("ottla", &mut command, process::input(input)?, LIMIT)?
+            .success(&format!("ottla {}", arguments.join(" ")))
+    }
+
+    /// Writes lines into a topic.
+    pub fn produce(&self, cluster: &str, topic: &str, lines: &[String]) -> Result<()> {
+        self.ottla(cluster, &["produce", topic], &(lines.join("\n") + "\n")).map(drop)
+    }
+
+    /// All that a topic has, sorted.
+    pub fn consume(&self, cluster: &str, topic: &str) -> Result<Vec<String>> {
+        let read = self.ottla(cluster, &["consume", topic, "--from-beginning", "--exit-at-end"], "")?;
+        let mut lines: Vec<String> = read.stdout.lines().map(str::to_owned).collect();
+        lines.sort();
+        Ok(lines)
+    }
+
+    /// The operator's pod that runs now.
+    pub fn operator(&self) -> Result<Value> {
+        let pods =
+            self.kubernetes.get(&["pods", "-n", NAMESPACE, "-l", "app.kubernetes.io/name=ottla-operator"])?;
+        let pods = pods.context("no list of pods")?;
+        let pods = pods["items"].as_array().context("no list of pods")?;
+        let living = pods.iter().find(|pod| pod["metadata"]["deletionTimestamp"].is_null());
+        living.cloned().context("the operator has no pod")
+    }
+
+    /// How many operators there are to be; waits until it is so.
+    pub fn scale_operator(&self, replicas: u32) -> Result<()> {
+        self.kubectl(&["scale", &format!("deployment/{RELEASE}"), &format!("--replicas={replicas}")])?;
+        match replicas {
+            0 => process::wait_for_slowly("the operator's end", LIMIT, || {
+                Ok(self.operator().is_err().then_some(()))
+            }),
+            _ => self.wait(&format!("deployment/{RELEASE}"), "condition=Available"),
+        }
+    }
+
+    /// What must not change when nothing is to be done: generation and resource version by kind and name.
+    pub fn versions(&self) -> Result<BTreeMap<String, String>> {
+        const KINDS: &str = "kafkacluster,kafkatopic,statefulset,service,secret,serviceaccount,\
+                             poddisruptionbudget,networkpolicy,persistentvolumeclaim,pod,configmap";
+        let objects = self.kubernetes.get(&["-n", NAMESPACE, "-l", "ottla.dev/cluster", KINDS])?;
+        let topics = self.kubernetes.get(&["-n", NAMESPACE, "kafkacluster,kafkatopic"])?;
+        let mut versions = BTreeMap::new();
+        for list in [objects, topics].into_iter().flatten() {
+            for object in list["items"].as_array().into_iter().flatten() {
+                let metadata = &object["metadata"];
+                versions.insert(
+                    format!("{}/{}", text(object, "/kind"), text(object, "/metadata/name")),
+                    format!("generation {}, version {}", metadata["generation"], metadata["resourceVersion"]),
+                );
+            }
+        }
+        ensure!(versions.len() >= 8, "there is only {versions:?}");
+        Ok(versions)
+    }
+
+    /// Kills the first process of a pod's container, as a crash would.
+    pub fn kill(&self, pod: &Value, container: &str) -> Result<()> {
+        let process = Pid::from_raw(self.process(pod, container)?.cast_signed()).context("process 0")?;
+        rustix::process::kill_process(process, Signal::KILL).context("kill")
+    }
+
+    /// The first process of a pod's container, by the id that it has here.
+    pub fn process(&self, pod: &Value, container: &str) -> Result<u32> {
+        let id = status(pod, container)?["containerID"].as_str().unwrap_or_default();
+        let id = id.strip_prefix("containerd://").with_context(|| format!("{container} does not run"))?;
+        let processes = fs::read_dir("/proc")?.flatten();
+        let mut processes =
+            processes.filter_map(|entry| entry.file_name().to_string_lossy().parse::<u32>().ok());
+        let is_inside = |process: &u32| {
+            fs::read_to_string(format!("/proc/{process}/cgroup")).is_ok_and(|groups| groups.contains(id))
+        };
+        processes.find(is_inside).with_context(|| format!("no process of {container} is found"))
+    }
+
+    /// What there is, for the message of a check that failed.
+    pub fn describe(&self) -> String {
+        let mut told = String::new();
+        for arguments in [
+            &["get", "kafkacluster,kafkatopic,pods,pvc", "-o", "wide"][..],
+            &[
+                "get",
+                "kafkacluster",
+                "-o",
+                "jsonpath={range .items[*]}{.metadata.name}: {.status}{\"\\n\"}{end}",
+            ],
+            &["events"],
+            &["logs", "-l", "app.kubernetes.io/name=ottla-operator", "--tail=20"],
+            &["logs", "-l", "ottla.dev/pool", "--all-containers", "--tail=15"],
+        ] {
+            let all = [&["-n", NAMESPACE], arguments].concat();
+            if let Ok(output) = self.kubernetes.kubectl(&all) {
+                told +=
+                    &format!("\n$ kubectl {}\n{}", arguments.join(" "), process::tail(&output.text(), 25));
+            }
+        }
+        told
+    }
+}
+
+/// The status of a pod's container, an ordinary one or a sidecar.
+pub fn status<'a>(pod: &'a Value, container: &str) -> Result<&'a Value> {
+    let lists = [&pod["status"]["containerStatuses"], &pod["status"]["initContainerStatuses"]];
+    let mut all = lists.into_iter().filter_map(Value::as_array).flatten();
+    all.find(|status| status["name"] == container)
+        .with_context(|| format!("the pod has no container {container}"))
+}
+
+pub fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
+    object.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
+}

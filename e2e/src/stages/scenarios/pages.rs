@@ -1,0 +1,71 @@
+//! The shell blocks of the pages in `docs/operations`, and a shell that runs them against the lab.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::Result;
+
+use super::lab::Lab;
+use super::replicated::ROLL_LIMIT;
+use crate::harness::process;
+
+/// A page that has shell blocks.
+pub struct Page {
+    /// Its file name.
+    pub name: String,
+    /// Its shell blocks, one after the other.
+    pub script: String,
+    /// Whether it assumes the cluster `secure` instead of `large`.
+    pub is_secure: bool,
+    /// Whether it assumes the clusters of `examples/standby.yaml` instead.
+    pub is_about_links: bool,
+}
+
+/// The pages that have shell blocks, by name.
+pub fn all(lab: &Lab) -> Result<Vec<Page>> {
+    let mut pages = Vec::new();
+    for entry in std::fs::read_dir(lab.context.root().join("docs/operations"))? {
+        let entry = entry?;
+        let text = std::fs::read_to_string(entry.path())?;
+        let script: String =
+            text.split("\n```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
+        if !script.is_empty() {
+            let name = entry.file_name().display().to_string();
+            let [is_secure, is_about_links] =
+                ["examples/secure.yaml", "examples/standby.yaml"].map(|file| text.contains(file));
+            pages.push(Page { name, script, is_secure, is_about_links });
+        }
+    }
+    pages.sort_by(|one, other| one.name.cmp(&other.name));
+    Ok(pages)
+}
+
+/// Bash with `kubectl` and `ottla`, in the lab's namespace.
+pub struct Shell {
+    dir: PathBuf,
+    path: String,
+    kubeconfig: PathBuf,
+}
+
+impl Shell {
+    /// A shell whose working directory is `dir`.
+    pub fn new(lab: &Lab, dir: &Path) -> Result<Self> {
+        let kubeconfig = lab.context.scratch("operations")?.join("kubeconfig");
+        std::fs::copy(lab.kubernetes.kubeconfig(), &kubeconfig)?;
+        let programs = [lab.kubernetes.kubectl_path(), lab.context.cli()?];
+        let programs: Vec<String> =
+            programs.iter().filter_map(|path| Some(path.parent()?.display().to_string())).collect();
+        let shell =
+            Self { dir: dir.to_owned(), path: format!("{}:/usr/bin:/bin", programs.join(":")), kubeconfig };
+        shell.run(&format!("kubectl config set-context --current --namespace={}", super::NAMESPACE))?;
+        Ok(shell)
+    }
+
+    /// Fails at the first command that fails.
+    pub fn run(&self, script: &str) -> Result<()> {
+        let mut bash = Command::new("bash");
+        bash.args(["-eux", "-o", "pipefail", "-c", script]).current_dir(&self.dir);
+        bash.env("PATH", &self.path).env("KUBECONFIG", &self.kubeconfig);
+        process::run("bash", &mut bash, ROLL_LIMIT * 2)?.success(script).map(drop)
+    }
+}

@@ -1,0 +1,73 @@
+//! Runs scenarios on a three-node Kubernetes. Each scenario continues from the state that the previous
+//! one left, so a failure ends the stage.
+
+use std::time::Instant;
+
+use anyhow::Result;
+
+use super::lab::Lab;
+use super::neighbours::beside_quickstart;
+use super::{replicated, upgrades};
+use crate::harness::context::Context;
+use crate::harness::kubernetes::{Kubernetes, Options};
+use crate::harness::tally::{Checks, Tally};
+use crate::packaging::image;
+use crate::stages::kubernetes::down;
+
+pub struct Scenario {
+    name: &'static str,
+    run: fn(&Lab) -> Result<()>,
+    /// Whether it runs only with `--full`.
+    is_extra: bool,
+}
+
+pub const fn scenario(name: &'static str, run: fn(&Lab) -> Result<()>) -> Scenario {
+    Scenario { name, run, is_extra: false }
+}
+
+pub const fn extra(name: &'static str, run: fn(&Lab) -> Result<()>) -> Scenario {
+    Scenario { name, run, is_extra: true }
+}
+
+pub const INSTALL: Scenario =
+    scenario("Helm installs the packaged chart into a restricted namespace", super::installs);
+pub const QUICKSTART: Scenario =
+    scenario("the quickstart becomes ready and takes records", super::quickstart);
+/// Creates the cluster of `examples/separate-controllers.yaml`, which most scenarios change.
+pub const LARGE_CLUSTER: Scenario = scenario(
+    "three brokers get their racks from a node label; a node without it is reported",
+    replicated::racks,
+);
+pub const ROLL: Scenario = scenario(
+    "an invalid config stops the rolling restart at one pod; a valid one restarts all, one at a time",
+    |lab| beside_quickstart(lab, replicated::rolled),
+);
+/// Also loads the image `ottla:next`.
+pub const OPERATOR_UPGRADE: Scenario =
+    scenario("an operator upgrade restarts no pod", upgrades::operator_upgraded);
+
+pub fn run(context: &Context, scenarios: &[Scenario]) -> Result<Tally> {
+    let tar = context.scratch("operator")?.join("ottla.tar");
+    let image = image::write(context, &image::reference(), &tar)?;
+    println!("  the image has {:.1} MB compressed", image.compressed_bytes as f64 / 1e6);
+    let kubernetes = Kubernetes::up(context, Options { nodes: 3, ..Options::default() })?;
+    kubernetes.load_image(&tar)?;
+    let lab = Lab::new(context, &kubernetes)?;
+
+    let mut checks = Checks::new();
+    let mut left = scenarios.iter().filter(|scenario| context.full() || !scenario.is_extra);
+    for scenario in left.by_ref() {
+        let started = Instant::now();
+        let passed = checks.check(scenario.name, (scenario.run)(&lab));
+        println!("  {:5.1} s  {}", started.elapsed().as_secs_f64(), scenario.name);
+        if !passed {
+            break;
+        }
+    }
+    for scenario in left {
+        checks.that(scenario.name, false, "did not run, because an earlier scenario failed");
+    }
+    let traces = ["process", "link", "route", "cgroup", "namespace"];
+    checks.check("nothing is left of the Kubernetes", down(kubernetes, &traces));
+    Ok(checks.tally())
+}

@@ -1,0 +1,79 @@
+//! Apache Kafka opens a volume with a mirror topic: its mark, its gaps and an empty last batch.
+
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use client::{Client, ClientConfig, CreateTopic};
+use model::{LeaderEpoch, Offset, PartitionIndex, TimestampMs, TopicPartition};
+use records::{BatchBuilder, BatchHeader};
+use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, MirrorAppendTopic};
+
+use crate::harness::broker::{Broker, Kind, Volume};
+use crate::harness::context::Context;
+
+const TOPIC: &str = "mirrored";
+const LINK: &str = "dr.main";
+const LIMIT: Duration = Duration::from_secs(60);
+const FAR: i64 = 1_000_000_000_000;
+/// The offsets of each batch's records: gaps within batches, between them, and too large for one segment.
+const BATCHES: [&[i64]; 4] = [&[5, 6, 9], &[100], &[2_000_000_000], &[FAR, FAR + 3]];
+/// The offset of the empty last batch.
+const LAST: i64 = FAR + 10;
+
+/// Ottla is killed, so that Apache Kafka also recovers the log.
+pub(super) fn open_by_kafka(context: &Context) -> Result<()> {
+    let broker = Volume::formatted(context, Kind::Ottla, &[])?.start(context, Kind::Ottla)?;
+    write(&broker)?;
+    let written = broker.probe()?.fetch_all(TOPIC, 0, 0)?;
+    let kafka = broker.kill()?.start(context, Kind::Kafka)?;
+    let end = kafka.probe()?.list_offset(TOPIC, 0, -1)?;
+    ensure!(end == LAST + 1, "Apache Kafka's log ends at offset {end}, not at {}", LAST + 1);
+    ensure!(kafka.probe()?.fetch_all(TOPIC, 0, 0)? == written, "Apache Kafka serves other batches");
+    let offsets: Vec<String> = BATCHES.concat().iter().map(|offset| format!("Offset:{offset}")).collect();
+    let arguments = format!(
+        "--bootstrap-server {} --topic {TOPIC} --partition 0 --offset earliest --max-messages {} --timeout-ms 30000 \
+         --formatter-property print.offset=true --formatter-property print.value=false",
+        kafka.bootstrap(),
+        offsets.len()
+    );
+    let arguments: Vec<&str> = arguments.split(' ').collect();
+    let consumed = context.kafka()?.tool("org.apache.kafka.tools.consumer.ConsoleConsumer", &arguments)?;
+    let consumed = consumed.success("ConsoleConsumer")?.stdout;
+    ensure!(consumed.split_whitespace().eq(&offsets), "Kafka's consumer read {consumed}");
+    kafka.kill().map(drop)
+}
+
+fn write(broker: &Broker) -> Result<()> {
+    let mut records = Vec::new();
+    for offsets in BATCHES {
+        let mut batch = BatchBuilder::new().base_offset(Offset(offsets[0]));
+        for offset in offsets {
+            batch.push_at((offset - offsets[0]) as i32, TimestampMs(1), None, Some(b"value"), &[]);
+        }
+        records.extend(batch.build());
+    }
+    records.extend(BatchHeader::of_removed(Offset(LAST), LeaderEpoch::NONE).without_records());
+    let records = Some(wire::Records::Bytes(records.into()));
+    let partitions = vec![MirrorAppendPartition { expected_end_offset: 0, records, ..Default::default() }];
+    let topics = vec![MirrorAppendTopic { name: TOPIC.to_owned(), partitions, ..Default::default() }];
+    let request = MirrorAppendRequest { link: LINK.to_owned(), timeout_ms: 30_000, topics };
+    let configs =
+        [(wire::MIRROR_LINK_CONFIG, LINK), (wire::MIRROR_INFO_CONFIG, "{}"), ("retention.ms", "-1")];
+    let topic = CreateTopic {
+        name: TOPIC.to_owned(),
+        partition_count: Some(1),
+        configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
+        ..CreateTopic::default()
+    };
+    let config = ClientConfig { bootstrap: vec![broker.bootstrap()], ..ClientConfig::default() };
+    env::machine::run(1, |machine| async move {
+        let client = Client::new(machine, config)?;
+        client.create_topics(&[topic], false).await.remove(0).1?;
+        // The probe retries until the partition has a leader.
+        client.mirror_end_offsets(LINK, &[TopicPartition::new(TOPIC, PartitionIndex(0))]).await.remove(0).1?;
+        let response = client.any_broker().await?.request(&request, LIMIT).await?;
+        let result = &response.topics[0].partitions[0];
+        ensure!(result.error_code == 0, "MirrorAppend failed: {result:?}");
+        Ok(())
+    })?
+}
