@@ -4,7 +4,6 @@ use std::io;
 use std::path::Path;
 
 use env::{Disk, Env};
-use mistakes::Mistake;
 use model::BrokerEpoch;
 use serde::Deserialize;
 
@@ -32,16 +31,17 @@ impl CleanShutdown {
     pub async fn take<E: Env>(env: &E, dir: &Path) -> Result<Option<CleanShutdown>, StorageError> {
         let path = dir.join(FILE_NAME);
         let Some(bytes) = small_file::read(env, &path).await? else { return Ok(None) };
-        let stays = mistakes::is_made(Mistake::CleanShutdownMarkStays);
-        let removed = if stays { Ok(()) } else { env.disk().remove_file(&path).await };
-        match removed {
+        let contents: Option<Contents> = serde_json::from_slice(&bytes).ok();
+        let marker =
+            CleanShutdown { broker_epoch: contents.map(|contents| BrokerEpoch(contents.broker_epoch)) };
+        mistakes::inject!(CleanShutdownMarkStays => return env.disk().sync_dir(dir).await.map_err(StorageError::of("sync", dir)).map(|()| Some(marker)));
+        match env.disk().remove_file(&path).await {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
                 return Err(StorageError::new("remove", &path, error));
             }
             _ => env.disk().sync_dir(dir).await.map_err(StorageError::of("sync", dir))?,
         }
-        let contents: Option<Contents> = serde_json::from_slice(&bytes).ok();
-        Ok(Some(CleanShutdown { broker_epoch: contents.map(|contents| BrokerEpoch(contents.broker_epoch)) }))
+        Ok(Some(marker))
     }
 
     /// Leaves the file: all logs of the directory are closed and on disk.

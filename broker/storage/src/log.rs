@@ -32,7 +32,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use env::{Disk, Env, OpenMode};
-use mistakes::Mistake;
 use model::{LeaderEpoch, Offset, TimestampMs, Uuid};
 
 use crate::config::LogConfig;
@@ -213,10 +212,11 @@ impl<E: Env> Log<E> {
         // that segment, where it rebuilds them.
         let next = self.segments.partition_point(|segment| segment.base <= self.unsynced_base);
         let with_indexes = self.segments.get(next).map_or(self.recovery_point, |next| next.base);
-        let forgets_start = mistakes::is_made(Mistake::LogStartIsNotCheckpointed);
+        let log_start_offset = self.log_start_offset;
+        mistakes::inject!(LogStartIsNotCheckpointed => let log_start_offset = self.segments[0].base);
         LogCheckpoint {
             recovery_point: self.recovery_point.min(with_indexes),
-            log_start_offset: if forgets_start { self.segments[0].base } else { self.log_start_offset },
+            log_start_offset,
             high_watermark: self.high_watermark,
             first_dirty_offset: self.first_dirty_offset,
         }

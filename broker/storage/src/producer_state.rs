@@ -8,7 +8,6 @@ mod snapshot;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use mistakes::Mistake;
 use model::{CoordinatorEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
 use records::{BatchHeader, ControlRecordType, EndTxnMarker, RecordViews};
 
@@ -93,7 +92,8 @@ impl ProducerState {
     /// Whether the leader may append this batch of a client's. `Some` is the earlier append of the same batch: nothing
     /// is to be written, and the client gets the old answer.
     pub fn check(&self, batch: &BatchHeader) -> Result<Option<ProducedRange>, AppendError> {
-        if !batch.has_producer_id() || mistakes::is_made(Mistake::SequencesAreNotChecked) {
+        mistakes::inject!(SequencesAreNotChecked => return Ok(None));
+        if !batch.has_producer_id() {
             return Ok(None);
         }
         // Nothing known: accept any sequence, since what is known may have expired or been deleted.
@@ -121,9 +121,7 @@ impl ProducerState {
         }
         let last_sequence = entry.last_sequence();
         let expected = if last_sequence == i32::MAX { 0 } else { last_sequence + 1 };
-        if batch.base_sequence > expected && mistakes::is_made(Mistake::SequenceGapIsAccepted) {
-            return Ok(None);
-        }
+        mistakes::inject!(SequenceGapIsAccepted if batch.base_sequence > expected => return Ok(None));
         if batch.base_sequence == expected { Ok(None) } else { Err(out_of_order(last_sequence)) }
     }
 

@@ -13,7 +13,6 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use mistakes::Mistake;
 use model::{Offset, ProducerId, TimestampMs};
 use records::{
     BatchBuilder, BatchError, BatchHeader, Compression, DECOMPRESSED_BYTES_MAX, RecordView, RecordViews,
@@ -91,14 +90,13 @@ impl BatchFilter<'_> {
         let records = decompressed(batch, body)?;
         let mut kept = Vec::new();
         let mut has_tombstones = false;
-        let behind = i64::from(mistakes::is_made(Mistake::CleanerDropsTheNewestRecord));
         for record in RecordViews::new(batch, &records).map(ascending(batch)) {
             let record = record?;
             let stays = batch.attributes.is_control()
                 || record.offset >= self.keys_end
                 || record.key.is_some_and(|key| {
-                    let is_newest =
-                        self.keys.get(key).is_none_or(|newest| record.offset >= newest.plus(behind));
+                    let is_newest = self.keys.get(key).is_none_or(|newest| record.offset >= newest);
+                    mistakes::inject!(CleanerDropsTheNewestRecord if self.keys.get(key) == Some(record.offset) => let is_newest = false);
                     is_newest && (record.value.is_some() || !is_past_horizon)
                 });
             if stays {

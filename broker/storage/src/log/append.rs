@@ -4,7 +4,6 @@ use std::io::IoSlice;
 
 use bytes::Bytes;
 use env::{Disk, Env, File, OpenMode};
-use mistakes::Mistake;
 use model::{LeaderEpoch, Offset, TimestampMs};
 use records::{BATCH_HEADER_SIZE_BYTES, Batch, BatchError, BatchHeader};
 
@@ -237,8 +236,9 @@ impl<E: Env> Log<E> {
         if let Some(aborted) = self.producers.apply(header, body) {
             self.active().note_aborted(aborted);
         }
-        self.unsynced.epochs |= self.epochs.assign(header.leader_epoch, header.base_offset)
-            && !mistakes::is_made(Mistake::FetchedEpochsAreNotFlushed);
+        let is_new_epoch = self.epochs.assign(header.leader_epoch, header.base_offset);
+        mistakes::inject!(FetchedEpochsAreNotFlushed => let is_new_epoch = false);
+        self.unsynced.epochs |= is_new_epoch;
         self.assert_invariants();
     }
 

@@ -11,7 +11,6 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use env::{Disk, Env, File, OpenMode};
-use mistakes::Mistake;
 use model::{Offset, TimestampMs};
 
 use super::{Condition, FileGate, Log, LogCheckpoint, Unsynced};
@@ -64,23 +63,22 @@ impl<E: Env> Log<E> {
             return Ok(None);
         }
         let mut files = Vec::new();
-        let first = match mistakes::is_made(Mistake::FlushForgetsRolledSegments) {
-            true => self.segments.len() - 1,
-            false => self.segments.partition_point(|segment| segment.base < self.unsynced_base),
-        };
+        let first = self.segments.partition_point(|segment| segment.base < self.unsynced_base);
+        mistakes::inject!(FlushForgetsRolledSegments => let first = self.segments.len() - 1);
         for segment in &self.segments[first..] {
             files.extend(segment.files_to_sync(&self.place, segment.base == active_base)?);
         }
         let dir = &self.place.dir;
         let parent = unsynced.parent.then(|| dir.parent().map(PathBuf::from)).flatten();
         let snapshots = self.snapshots.range(self.unsynced_base..).map(|offset| self.snapshot_path(*offset));
-        let syncs_dir = unsynced.dir && !mistakes::is_made(Mistake::FlushForgetsTheDirectory);
+        let log_dir = unsynced.dir.then(|| dir.clone());
+        mistakes::inject!(FlushForgetsTheDirectory => let log_dir = None);
         let job = FlushJob {
             env: self.env.clone(),
             files,
             snapshots: snapshots.collect(),
             epochs: unsynced.epochs.then(|| (dir.join(LeaderEpochs::FILE_NAME), self.epochs.to_file())),
-            dirs: syncs_dir.then(|| dir.clone()).into_iter().chain(parent).collect(),
+            dirs: log_dir.into_iter().chain(parent).collect(),
             end_offset: self.log_end_offset,
             flushed_offset_dir: self.config.promises_flush().then(|| dir.clone()),
             active_base,
@@ -107,9 +105,8 @@ impl<E: Env> Log<E> {
         self.syncing = Unsynced::default();
         // What was flushed may have been cut off since; the next flush covers what came instead.
         if self.generation == job.generation {
-            let covers_all = mistakes::is_made(Mistake::FlushCoversWhatCameMeanwhile);
-            let end_offset = if covers_all { self.log_end_offset } else { job.end_offset };
-            self.recovery_point = self.recovery_point.max(end_offset);
+            self.recovery_point = self.recovery_point.max(job.end_offset);
+            mistakes::inject!(FlushCoversWhatCameMeanwhile => self.recovery_point = self.recovery_point.max(self.log_end_offset));
             self.unsynced_base = self.unsynced_base.max(job.active_base);
             self.last_flush = now;
         }

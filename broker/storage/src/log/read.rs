@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use env::{Env, FileOf, Part};
-use mistakes::Mistake;
 use model::{Offset, TimestampMs};
 use records::BatchHeader;
 
@@ -134,8 +133,9 @@ impl<E: Env> Log<E> {
                 return Ok(slice);
             };
             let size_bytes = end.position - start;
-            let checks = !mistakes::is_made(Mistake::OldBatchesAreReadUnchecked);
-            if checks && !segment.checked.contains(&(start..end.position)) {
+            let is_checked = segment.checked.contains(&(start..end.position));
+            mistakes::inject!(OldBatchesAreReadUnchecked => let is_checked = true);
+            if !is_checked {
                 slice.unchecked = self.unchecked_to(index, pages, offset, end.position)?;
             }
             let file = segment.log_file(&self.place)?;

@@ -8,7 +8,6 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use env::{Disk, Env, File};
-use mistakes::Mistake;
 use model::Offset;
 use records::BatchHeader;
 
@@ -140,8 +139,9 @@ impl<E: Env> Log<E> {
                 self.replay_segment(index, &mut replay).await?;
             let scanned_bytes = scan.segment.size_bytes;
             let unflushed = corrupt.last().map_or(replay.flushed_bytes, |last| last.bytes.end)..scanned_bytes;
-            let trusts_cache = mistakes::is_made(Mistake::RecoveryTrustsThePageCache);
-            if (self.config.promises_flush() || listing.has_failed_fsync) && !trusts_cache {
+            let must_rewrite = self.config.promises_flush() || listing.has_failed_fsync;
+            mistakes::inject!(RecoveryTrustsThePageCache => let must_rewrite = false);
+            if must_rewrite {
                 self.write_again(&self.segments[index], unflushed.clone()).await?;
             }
             // The first batch after a gap did not reach the disk, so the log ends before the gap.
@@ -193,9 +193,9 @@ impl<E: Env> Log<E> {
         self.epochs.truncate_to(end);
         // Not more than was checkpointed, even if the log starts later: that segment's name may not be there for good.
         self.recovery_point = self.recovery_point.min(end);
-        if !mistakes::is_made(Mistake::RecoveryForgetsProducers) {
-            self.producers = replay.producers;
-        }
+        let producers = replay.producers;
+        mistakes::inject!(RecoveryForgetsProducers => let producers = self.producers.clone());
+        self.producers = producers;
         if must_roll {
             self.roll()?;
         }
@@ -211,8 +211,8 @@ impl<E: Env> Log<E> {
         let (segment, flushed_end) = (&self.segments[index], replay.flushed_end);
         (replay.flushed_bytes, replay.skips_flushed_end) = (0, false);
         let before = (segment.base < flushed_end).then(|| replay.clone());
-        let checks = !mistakes::is_made(Mistake::RecoveryChecksNoChecksums);
-        let range = range_of(segment, checks.then_some(self.recovery_point));
+        let range = range_of(segment, Some(self.recovery_point));
+        mistakes::inject!(RecoveryChecksNoChecksums => let range = range_of(segment, None));
         let scan =
             scan_segment(&self.place, &self.config, range, |header, body| replay.apply(header, body)).await;
         // An empty segment may be left from a roll that failed, after which this one grew.
@@ -261,9 +261,8 @@ impl<E: Env> Log<E> {
     /// says is clean; ours never does. A follower begins a segment behind a hole only where that is too large for one
     /// segment, and so for records that were not flushed.
     pub(super) fn is_hole_of_compaction(&self, from: Offset, to: Offset) -> bool {
-        to <= self.first_dirty_offset
-            || to.0 - from.0 > i64::from(i32::MAX / 2)
-            || mistakes::is_made(Mistake::RecoveryAcceptsHoles)
+        mistakes::inject!(RecoveryAcceptsHoles => return true);
+        to <= self.first_dirty_offset || to.0 - from.0 > i64::from(i32::MAX / 2)
     }
 
     /// Writes part of a segment again as it is. Once an fsync has failed, the system shows bytes that are not on disk as

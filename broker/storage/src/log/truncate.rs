@@ -8,7 +8,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use env::{Disk, Env, File, OpenMode};
-use mistakes::Mistake;
 use model::Offset;
 
 use super::corruption::{CorruptScan, scan_past_corruption};
@@ -48,9 +47,9 @@ impl<E: Env> Log<E> {
     /// Begins to cut off everything from `offset` on; `None` when there is nothing.
     pub(crate) fn begin_truncate_to(&mut self, offset: Offset) -> Result<Option<Truncation<E>>, LogError> {
         if offset >= self.log_end_offset {
+            mistakes::inject!(EpochWithoutRecordsIsKept => return Ok(None));
             // A leader that wrote nothing leaves its epoch behind.
-            self.unsynced.epochs |= !mistakes::is_made(Mistake::EpochWithoutRecordsIsKept)
-                && self.epochs.truncate_to(self.log_end_offset);
+            self.unsynced.epochs |= self.epochs.truncate_to(self.log_end_offset);
             return Ok(None);
         }
         if offset < self.segments[0].base {
@@ -157,9 +156,9 @@ impl<E: Env> Log<E> {
                 }
                 None => *self.active() = Segment::create(&place, self.log_end_offset)?,
             }
-            if !mistakes::is_made(Mistake::TruncationKeepsProducers) {
-                self.producers = truncated.producers;
-            }
+            let producers = truncated.producers;
+            mistakes::inject!(TruncationKeepsProducers => let producers = self.producers.clone());
+            self.producers = producers;
             self.producers.commit(self.high_watermark);
             let file = self.last_file()?;
             if must_roll && let Err(LogError::Storage(error)) = self.roll() {
