@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use image::{LEADER_RECOVERED, LEADER_RECOVERING, PartitionRegistration, TopicImage};
-use mistakes::Mistake;
 use model::{ErrorCode, NodeId, PartitionIndex};
 use wire::alter_partition_request::PartitionData as Asked;
 use wire::alter_partition_response::{PartitionData, TopicData};
@@ -101,7 +100,8 @@ fn alter(
         return Err(ErrorCode::InvalidRequest);
     }
     let is_stale = asked.partition_epoch < partition.partition_epoch;
-    if is_stale && !mistakes::is_made(Mistake::StaleIsrChangeIsGranted) {
+    mistakes::inject!(StaleIsrChangeIsGranted => let is_stale = false);
+    if is_stale {
         return Err(ErrorCode::InvalidUpdateVersion);
     }
     let with_epochs = asked.new_isr_with_epochs.iter().map(|state| (state.broker_id, state.broker_epoch));
@@ -132,7 +132,9 @@ fn alter(
     let is_eligible = |(id, epoch): &(NodeId, i64)| {
         is_active(context, *id) && (*epoch < 0 || registered(context, *id, *epoch).is_some())
     };
-    if !wanted.iter().all(is_eligible) && !mistakes::is_made(Mistake::GoneBrokerJoinsTheIsr) {
+    let all_eligible = wanted.iter().all(is_eligible);
+    mistakes::inject!(GoneBrokerJoinsTheIsr => let all_eligible = true);
+    if !all_eligible {
         return Err(ErrorCode::IneligibleReplica);
     }
     let recovery_state = asked.leader_recovery_state;

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use image::{BrokerRegistration, FeatureRange};
-use mistakes::Mistake;
 use model::{BrokerEpoch, ErrorCode, NodeId, Offset, Uuid};
 use wire::register_broker_record::{BrokerEndpoint, BrokerFeature};
 use wire::register_controller_record::{ControllerEndpoint, ControllerFeature};
@@ -89,7 +88,7 @@ fn register_broker(
         None => {
             // A broker that was stopped in order remembers its epoch.
             let is_clean = existing.is_some_and(|existing| existing.epoch.0 == request.previous_broker_epoch);
-            let is_clean = is_clean || mistakes::is_made(Mistake::CrashedBrokerStaysEligible);
+            mistakes::inject!(CrashedBrokerStaysEligible => let is_clean = true);
             let change = if is_clean { Change::Leaves(id) } else { Change::Lost(id) };
             records = partition_changes(context, change);
             (BrokerEpoch(context.next_offset.0), true, false)
@@ -208,9 +207,8 @@ fn move_along(
         (true, _) if request.want_fence || !is_caught_up => (true, false),
         (true, _) => {
             records.push(registration_change(broker, |change| change.fenced = UNFENCE, 0));
-            if !mistakes::is_made(Mistake::ReturningBrokerLeadsNothing) {
-                records.extend(partition_changes(context, Change::Arrives(id)));
-            }
+            records.extend(partition_changes(context, Change::Arrives(id)));
+            mistakes::inject!(ReturningBrokerLeadsNothing => records.truncate(1));
             (false, false)
         }
         (false, false) if request.want_fence => {
@@ -258,6 +256,7 @@ pub fn decide_fence_stale_brokers(
     // Each one's changes rest on the ones before it.
     let mut image = context.image.clone();
     for id in heartbeats.stale(context.now).into_iter().filter(|id| *id != context.node) {
+        mistakes::inject!(FencingsOverlookEachOther => image = context.image.clone());
         let context = Context { image: &image, ..*context };
         let Some(broker) = image.cluster.brokers.get(&id).filter(|broker| !broker.fenced) else {
             // The records of an earlier decision are in the log.
@@ -265,9 +264,7 @@ pub fn decide_fence_stale_brokers(
             continue;
         };
         let fencing = fencing_records(&context, broker);
-        if !mistakes::is_made(Mistake::FencingsOverlookEachOther) {
-            fencing.iter().for_each(|(record, _)| image.apply(record));
-        }
+        fencing.iter().for_each(|(record, _)| image.apply(record));
         records.extend(fencing);
         fenced.push(id);
     }

@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 
 use image::{ConfigResource, ConfigResourceType};
-use mistakes::Mistake;
 use model::{ErrorCode, NodeId};
 use wire::{ClearElrRecord, ConfigRecord, PartitionChangeRecord};
 
@@ -66,7 +65,6 @@ pub(crate) fn isr_min_changed(
         ConfigResourceType::Broker if !new.contains_key(ISR_MIN) => {
             refuse("of all brokers cannot be removed")
         }
-        _ if mistakes::is_made(Mistake::EligibilityOutlivesItsMinIsr) => Ok(Vec::new()),
         _ if !is_lowered(context, resource, new) => Ok(Vec::new()),
         ConfigResourceType::Topic => Ok(clear_elr(context, &resource.name)),
         _ => Ok(clear_elr(context, "")),
@@ -75,6 +73,7 @@ pub(crate) fn isr_min_changed(
 
 /// Whether fewer replicas may be enough from now on.
 fn is_lowered(context: &Context<'_>, resource: &ConfigResource, new: &BTreeMap<String, String>) -> bool {
+    mistakes::inject!(EligibilityOutlivesItsMinIsr => return false);
     let count = |value: Option<&String>| value?.trim().parse::<usize>().ok();
     let before = match resource.kind {
         ConfigResourceType::Topic => Some(TopicRules::of(context, &resource.name).isr_min),

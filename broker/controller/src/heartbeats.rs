@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use image::MetadataImage;
-use mistakes::Mistake;
 use model::{BrokerEpoch, Instant, NodeId, Offset};
 
 /// One broker as its heartbeats describe it.
@@ -42,10 +41,11 @@ impl Heartbeats {
         now: Instant,
     ) -> Self {
         let brokers = image.cluster.brokers.values().map(|broker| {
-            let is_watched = !broker.fenced && !mistakes::is_made(Mistake::NewControllerStartsNoSessions);
+            let last_contact = (!broker.fenced).then_some(now);
+            mistakes::inject!(NewControllerStartsNoSessions => let last_contact = None);
             let tracked = Tracked {
                 epoch: broker.epoch,
-                last_contact: is_watched.then_some(now),
+                last_contact,
                 heard_at: (!broker.fenced).then_some(now),
                 has_ended: false,
                 metadata_offset: Offset::UNKNOWN,

@@ -14,7 +14,6 @@
 use std::collections::BTreeSet;
 
 use image::{LEADER_RECOVERING, PartitionRegistration, TopicImage};
-use mistakes::Mistake;
 use model::{NodeId, PartitionIndex, Uuid};
 use wire::PartitionChangeRecord;
 
@@ -114,7 +113,8 @@ impl PartitionTarget {
         let awaited = if has_fewer { &replicas } else { &self.adding };
         let has_enough = isr.len() >= rules.isr_min.min(replicas.len()).max(1);
         let has_all = has_enough && awaited.iter().all(|id| isr.contains(id));
-        if has_all || mistakes::is_made(Mistake::ReassignmentAwaitsNobody) {
+        mistakes::inject!(ReassignmentAwaitsNobody => let has_all = true);
+        if has_all {
             (self.replicas, self.isr) = (replicas, isr);
             (self.adding, self.removing) = (Vec::new(), Vec::new());
         }
@@ -129,10 +129,10 @@ impl PartitionTarget {
     fn elr(&self, partition: &PartitionRegistration, rules: TopicRules) -> Vec<NodeId> {
         // Without the feature nobody becomes eligible, but who is, where no leader was left, stays so.
         let has_enough = match rules.has_elr {
-            true if mistakes::is_made(Mistake::EligibilityIsNeverTakenBack) => false,
             true => self.commits(rules),
             false => !partition.isr.is_empty() || !self.isr.is_empty(),
         };
+        mistakes::inject!(EligibilityIsNeverTakenBack if rules.has_elr => let has_enough = false);
         if has_enough {
             return Vec::new();
         }
@@ -164,20 +164,20 @@ fn elect(
     can_lead: impl Fn(NodeId) -> bool,
     may_return: impl Fn(NodeId) -> bool,
 ) -> Option<Elected> {
-    let needs_elr = target.isr.is_empty() && !mistakes::is_made(Mistake::ElectionIgnoresEligibleReplicas);
-    let candidates = if needs_elr { elr } else { &target.isr };
+    let candidates = if target.isr.is_empty() { elr } else { &target.isr };
+    mistakes::inject!(ElectionIgnoresEligibleReplicas => let candidates = &target.isr[..]);
     let has_all = |id: &NodeId| candidates.contains(id) && can_lead(*id);
     let preferred = target.replicas.first().copied().filter(|_| election == Election::Preferred);
+    mistakes::inject!(PreferredLeaderNeedNotBeInSync if preferred.is_some_and(&can_lead) => return preferred.map(|leader| Elected { leader, is_unclean: false }));
     let clean = preferred
-        .filter(|id| {
-            has_all(id) || mistakes::is_made(Mistake::PreferredLeaderNeedNotBeInSync) && can_lead(*id)
-        })
+        .filter(has_all)
         .or_else(|| Some(partition.leader).filter(has_all))
         .or_else(|| target.replicas.iter().copied().find(has_all));
     if let Some(leader) = clean {
         return Some(Elected { leader, is_unclean: false });
     }
-    let may_lose = election == Election::Unclean || mistakes::is_made(Mistake::UncleanLeaderIsAlwaysAllowed);
+    let may_lose = election == Election::Unclean;
+    mistakes::inject!(UncleanLeaderIsAlwaysAllowed => let may_lose = true);
     let mut crashed = last_known_elr.iter().copied().filter(|id| target.replicas.contains(id));
     let are_all_back = crashed.clone().all(|id| can_lead(id) || !may_return(id));
     let last_leader = crashed.find(|id| (candidates.is_empty() && are_all_back || may_lose) && can_lead(*id));

@@ -1,6 +1,5 @@
 //! Blocks of producer ids: every id is handed out once in the life of a cluster.
 
-use mistakes::Mistake;
 use model::{ErrorCode, NodeId};
 use wire::{AllocateProducerIdsRequest, AllocateProducerIdsResponse, ProducerIdsRecord};
 
@@ -26,8 +25,7 @@ pub fn decide_allocate_producer_ids(
         return refuse(ErrorCode::UnknownServerError);
     };
     let (broker_id, broker_epoch) = (request.broker_id, request.broker_epoch);
-    let next_producer_id =
-        if mistakes::is_made(Mistake::ProducerIdsAreGivenTwice) { first } else { next_producer_id };
+    mistakes::inject!(ProducerIdsAreGivenTwice => let next_producer_id = first);
     let record = ProducerIdsRecord { broker_id, broker_epoch, next_producer_id };
     Decision {
         records: vec![(record.into(), 0)],

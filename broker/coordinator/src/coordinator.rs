@@ -16,7 +16,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use imbl::OrdMap;
-use mistakes::Mistake;
 use model::{ErrorCode, Instant, Offset, ProducerId};
 
 use crate::config::GroupCoordinatorConfig;
@@ -109,9 +108,8 @@ impl GroupCoordinator {
             let is_over_capacity = group.member_count() > self.config.group_max_size;
             let mut transition = Transition::new(&self.config, now, group_id, Group::clone(&group));
             for member_id in transition.group.member_ids() {
-                if !mistakes::is_made(Mistake::LoadedMembersHaveNoSession) {
-                    transition.restart_session(&member_id);
-                }
+                mistakes::inject!(LoadedMembersHaveNoSession => continue);
+                transition.restart_session(&member_id);
             }
             if is_over_capacity {
                 transition.prepare_rebalance("the group has more members than group.max.size");

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use imbl::{OrdMap, OrdSet};
-use mistakes::Mistake;
 use model::{ErrorCode, TimestampMs};
 use wire::GroupMetadataValue;
 use wire::group_metadata_value::MemberMetadata;
@@ -436,7 +435,8 @@ impl Group {
 
     /// Starts the next generation with the members that there are; without any the group is empty.
     pub(crate) fn start_generation(&mut self, now: TimestampMs) {
-        self.generation += i32::from(!mistakes::is_made(Mistake::GenerationDoesNotGrow));
+        self.generation += 1;
+        mistakes::inject!(GenerationDoesNotGrow => self.generation -= 1);
         self.protocol = self.select_protocol();
         self.subscribed_topics = self.read_subscriptions();
         self.pending_syncs = OrdSet::new();

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use mistakes::Mistake;
 use model::ErrorCode;
 use wire::leave_group_request::MemberIdentity;
 use wire::leave_group_response::MemberResponse;
@@ -74,8 +73,9 @@ impl Transition<'_> {
         if self.group.pending_syncs.is_empty() {
             self.cancel_sync_deadline();
         }
-        let is_early = mistakes::is_made(Mistake::SyncDoesNotAwaitTheLeader);
-        if self.group.state == GroupState::Stable || is_early && !self.group.is_leader(member_id) {
+        let is_assigned = self.group.state == GroupState::Stable;
+        mistakes::inject!(SyncDoesNotAwaitTheLeader if !self.group.is_leader(member_id) => let is_assigned = true);
+        if is_assigned {
             let response = self.sync_response(member_id);
             self.reply(context.token, GroupResponse::SyncGroup(response));
             return;
@@ -94,8 +94,8 @@ impl Transition<'_> {
     pub(crate) fn heartbeat(&mut self, context: &RequestContext<'_>, request: &HeartbeatRequest) {
         let result = validate_heartbeat(&self.group, request).and_then(|()| {
             self.restart_session(&request.member_id);
+            mistakes::inject!(HeartbeatHidesTheRebalance => return Ok(()));
             match self.group.state {
-                _ if mistakes::is_made(Mistake::HeartbeatHidesTheRebalance) => Ok(()),
                 GroupState::PreparingRebalance => Err(ErrorCode::RebalanceInProgress),
                 _ => Ok(()),
             }
@@ -114,11 +114,10 @@ impl Transition<'_> {
                 error_code: error.code(),
             });
         }
-        if responses.iter().any(|response| response.error_code == ErrorCode::None.code()) {
+        let any_left = responses.iter().any(|response| response.error_code == ErrorCode::None.code());
+        mistakes::inject!(LeaveStartsNoRebalance if self.group.state == GroupState::Stable && self.group.member_count() > 0 => let any_left = false);
+        if any_left {
             match self.group.state {
-                GroupState::Stable
-                    if mistakes::is_made(Mistake::LeaveStartsNoRebalance)
-                        && self.group.member_count() > 0 => {}
                 GroupState::Stable | GroupState::CompletingRebalance => {
                     self.prepare_rebalance("a member left")
                 }

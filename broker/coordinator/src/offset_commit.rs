@@ -3,7 +3,6 @@
 //! Members commit with their generation. Who is no member (an administrator, a consumer with partitions of its own
 //! choice) commits with generation -1, and only while the group is empty; a group that does not exist is made by that.
 
-use mistakes::Mistake;
 use model::ErrorCode;
 use wire::offset_commit_request::OffsetCommitRequestPartition;
 use wire::offset_commit_response::{OffsetCommitResponsePartition, OffsetCommitResponseTopic};
@@ -204,9 +203,10 @@ fn check_partition(info: &Result<TopicInfo, ErrorCode>, partition: i32) -> Resul
 }
 
 fn validate_commit(group: &Group, request: &OffsetCommitRequest) -> Result<(), ErrorCode> {
+    mistakes::inject!(FormerMembersMayCommit => return Ok(()));
     let generation = request.generation_id_or_member_epoch;
     let is_empty = group.state == GroupState::Empty;
-    if generation < 0 && is_empty || mistakes::is_made(Mistake::FormerMembersMayCommit) {
+    if generation < 0 && is_empty {
         return Ok(());
     }
     let instance_id = request.group_instance_id.as_deref();

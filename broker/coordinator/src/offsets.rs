@@ -6,7 +6,6 @@
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use mistakes::Mistake;
 use model::{Offset, ProducerId, TimestampMs, Uuid};
 use wire::OffsetCommitValue;
 
@@ -45,9 +44,8 @@ impl CommittedOffset {
     /// Whether it belongs to the topic with this id, and not to an earlier one of the same name. Where one of the two ids is
     /// not known, the name decides.
     pub(crate) fn is_of(&self, topic_id: Uuid) -> bool {
-        self.topic_id == topic_id
-            || [self.topic_id, topic_id].contains(&Uuid::ZERO)
-            || mistakes::is_made(Mistake::OffsetsOutliveTheirTopic)
+        mistakes::inject!(OffsetsOutliveTheirTopic => return true);
+        self.topic_id == topic_id || [self.topic_id, topic_id].contains(&Uuid::ZERO)
     }
 }
 

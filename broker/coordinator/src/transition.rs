@@ -15,7 +15,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use mistakes::Mistake;
 use model::{ErrorCode, Instant};
 use wire::join_group_response::JoinGroupResponseMember;
 use wire::{JoinGroupResponse, SyncGroupResponse};
@@ -208,7 +207,8 @@ impl<'a> Transition<'a> {
             return;
         }
         let Some(member) = self.group.member(member_id).cloned() else { return };
-        if member.is_excused() || mistakes::is_made(Mistake::SilentMemberStays) {
+        mistakes::inject!(SilentMemberStays => return);
+        if member.is_excused() {
             return;
         }
         tracing::info!(
@@ -233,9 +233,8 @@ impl<'a> Transition<'a> {
             self.group.edit(&member_id, |member| member.assignment = assigned);
         }
         self.group.enter(GroupState::Stable, self.now.wall);
-        if !mistakes::is_made(Mistake::AssignmentIsNotRecorded) {
-            self.record_group();
-        }
+        self.record_group();
+        mistakes::inject!(AssignmentIsNotRecorded => self.records.pop());
         for member_id in self.group.member_ids() {
             let response = self.sync_response(&member_id);
             if self.answer_sync(&member_id, response) {

@@ -6,7 +6,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use mistakes::Mistake;
 use model::{BrokerEpoch, NodeId, PartitionIndex, TimestampMs, Uuid};
 use wire::MetadataRecord;
 
@@ -108,9 +107,8 @@ impl MetadataImage {
             MetadataRecord::RemoveTopic(r) => match self.topics.by_id.remove(&r.topic_id) {
                 Some(topic) => {
                     self.topics.by_name.remove(&topic.name);
-                    if !mistakes::is_made(Mistake::ConfigsOutliveTheirTopic) {
-                        self.configs.remove(&ConfigResource::topic(&*topic.name));
-                    }
+                    mistakes::inject!(ConfigsOutliveTheirTopic => return);
+                    self.configs.remove(&ConfigResource::topic(&*topic.name));
                 }
                 None => self.no_topic(record, r.topic_id),
             },

@@ -1,6 +1,5 @@
 //! An image as records: what a snapshot holds.
 
-use mistakes::Mistake;
 use wire::client_quota_record::EntityData;
 use wire::{
     AccessControlEntryRecord, ClientQuotaRecord, ConfigRecord, DelegationTokenRecord, FeatureLevelRecord,
@@ -79,7 +78,8 @@ impl MetadataImage {
         }
         let (broker_id, broker_epoch) = (self.last_producer_id_block.0.0, self.last_producer_id_block.1.0);
         let has_blocks = (broker_id, broker_epoch, self.next_producer_id) != (-1, -1, 0);
-        if has_blocks && !mistakes::is_made(Mistake::SnapshotForgetsProducerIds) {
+        mistakes::inject!(SnapshotForgetsProducerIds => let has_blocks = false);
+        if has_blocks {
             let next_producer_id = self.next_producer_id;
             push(ProducerIdsRecord { broker_id, broker_epoch, next_producer_id }.into(), 0);
         }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use mistakes::Mistake;
 use model::{LeaderEpoch, NodeId, PartitionIndex, Uuid};
 use wire::{PartitionChangeRecord, PartitionRecord};
 
@@ -148,7 +147,8 @@ impl PartitionRegistration {
             |new: &Option<Vec<i32>>, old: &Vec<NodeId>| new.as_deref().map_or_else(|| old.clone(), nodes);
         let replicas = or(&change.replicas, &self.replicas);
         let names_leader = change.leader != LEADER_UNCHANGED;
-        let begins_epoch = names_leader && !mistakes::is_made(Mistake::NewLeaderKeepsTheEpoch);
+        let epoch_bump = i32::from(names_leader);
+        mistakes::inject!(NewLeaderKeepsTheEpoch => let epoch_bump = 0);
         PartitionRegistration {
             directories: directories(
                 change.directories.as_deref().unwrap_or(&self.directories),
@@ -159,7 +159,7 @@ impl PartitionRegistration {
             removing_replicas: or(&change.removing_replicas, &self.removing_replicas),
             adding_replicas: or(&change.adding_replicas, &self.adding_replicas),
             leader: if names_leader { NodeId(change.leader) } else { self.leader },
-            leader_epoch: LeaderEpoch(self.leader_epoch.0.saturating_add(i32::from(begins_epoch))),
+            leader_epoch: LeaderEpoch(self.leader_epoch.0.saturating_add(epoch_bump)),
             partition_epoch: self.partition_epoch.saturating_add(1),
             leader_recovery_state: match change.leader_recovery_state {
                 RECOVERY_UNCHANGED => self.leader_recovery_state,

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use mistakes::Mistake;
 use model::{Instant, NodeId, Offset, TimestampMs};
 
 use crate::machine::Leadership;
@@ -120,10 +119,9 @@ impl Leader {
         let end_of = |key: ReplicaKey| if key.id == own_id { own_flushed_end } else { self.log_end(key) };
         let mut ends: Vec<Offset> = voters.iter().map(|voter| end_of(voter.key)).collect();
         ends.sort_unstable_by(|a, b| b.cmp(a));
-        let others = ends.len() / 2;
-        let awaited =
-            others.saturating_sub(usize::from(mistakes::is_made(Mistake::MetadataCommitsOneVoterShort)));
-        ends.get(awaited).copied().unwrap_or(Offset(0))
+        let median = ends.len() / 2;
+        mistakes::inject!(MetadataCommitsOneVoterShort => let median = median.saturating_sub(1));
+        ends.get(median).copied().unwrap_or(Offset(0))
     }
 
     fn log_end(&self, voter: ReplicaKey) -> Offset {

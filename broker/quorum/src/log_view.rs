@@ -1,6 +1,5 @@
 //! What the machine knows of the log: where it begins and ends, how much is on disk, and where each epoch starts.
 
-use mistakes::Mistake;
 use model::{LeaderEpoch, Offset};
 
 use crate::LogEnd;
@@ -106,8 +105,8 @@ impl LogView {
     /// How much of this log is also the leader's, when the leader says where the two part.
     pub(crate) fn common_end(&self, diverging: LogEnd) -> Offset {
         let own = self.end_of(diverging.epoch);
-        let is_same = own.epoch == diverging.epoch && !mistakes::is_made(Mistake::MetadataTailIsKept);
-        if is_same { own.offset.min(diverging.offset) } else { own.offset }
+        mistakes::inject!(MetadataTailIsKept => return own.offset);
+        if own.epoch == diverging.epoch { own.offset.min(diverging.offset) } else { own.offset }
     }
 }
 

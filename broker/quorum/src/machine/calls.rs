@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use mistakes::Mistake;
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset, Uuid};
 
 use super::{Action, Call, FETCH_WAIT_MAX, Quorum, QuorumError};
@@ -215,8 +214,7 @@ impl Quorum {
             }
         }
         let Some(reply) = reply else { return Ok(()) };
-        let is_awaited = is_awaited
-            || matches!(self.role, Role::Candidate(_)) && mistakes::is_made(Mistake::LatePreVoteIsAVote);
+        mistakes::inject!(LatePreVoteIsAVote if matches!(self.role, Role::Candidate(_)) => let is_awaited = true);
         // A voter of Apache Kafka's names the leader that it had, also while it would vote for another.
         let is_vote_against_leader = matches!(self.role, Role::Prospective(_))
             && matches!(reply.content, ReplyContent::Vote { is_granted: true })

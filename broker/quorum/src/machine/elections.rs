@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use mistakes::Mistake;
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset, Uuid};
 use wire::leader_change_message::Voter as LeaderChangeVoter;
 use wire::{KRaftVersionRecord, LeaderChangeMessage};
@@ -119,10 +118,8 @@ impl Quorum {
             Role::Follower(follower) if now >= follower.until => {
                 if self.may_campaign() {
                     self.campaign(now, actions)?;
-                } else if mistakes::is_made(Mistake::ObserverSticksToASilentLeader) {
-                    let again = Follower { until: now + self.config.timeouts.fetch, ..*follower };
-                    self.role = Role::Follower(again);
                 } else {
+                    mistakes::inject!(ObserverSticksToASilentLeader => { self.role = Role::Follower(Follower { until: now + self.config.timeouts.fetch, ..*follower }); return Ok(()) });
                     self.become_one(Role::Unattached { until: now }, actions);
                 }
             }
@@ -163,7 +160,7 @@ impl Quorum {
     /// Goes on with an election that is won, here or in its first half.
     pub(super) fn count_votes(&mut self, now: Instant, actions: &mut Vec<Action>) -> Result<(), QuorumError> {
         let (majority, count) = (self.voters().majority(), self.voters().len());
-        let majority = majority - usize::from(mistakes::is_made(Mistake::ElectionIsWonOneVoteShort));
+        mistakes::inject!(ElectionIsWonOneVoteShort => let majority = majority - 1);
         if let Role::Prospective(ballot) = &self.role
             && ballot.granted.len() >= majority
         {
@@ -235,16 +232,17 @@ impl Quorum {
                 is_pre_vote
                     || match self.election {
                         ElectionState { voted: Some(voted), .. } => {
-                            voted.may_be(candidate) || mistakes::is_made(Mistake::VoteIsGivenTwice)
+                            mistakes::inject!(VoteIsGivenTwice => let voted = candidate);
+                            voted.may_be(candidate)
                         }
                         ElectionState { leader, .. } => leader.is_none(),
                     }
             }
         };
         let own_end = self.log.last();
-        let has_all = log_end >= own_end
-            || log_end.offset >= own_end.offset && mistakes::is_made(Mistake::VoteIgnoresLastEpoch)
-            || log_end.epoch == own_end.epoch && mistakes::is_made(Mistake::VoteIgnoresLength);
+        let has_all = log_end >= own_end;
+        mistakes::inject!(VoteIgnoresLastEpoch if log_end.offset >= own_end.offset => let has_all = true);
+        mistakes::inject!(VoteIgnoresLength if log_end.epoch == own_end.epoch => let has_all = true);
         let is_granted = may_vote && has_all;
         if is_granted && !is_pre_vote {
             self.election.voted = Some(candidate);

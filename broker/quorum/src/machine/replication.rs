@@ -2,7 +2,6 @@
 
 use std::cmp::Ordering;
 
-use mistakes::Mistake;
 use model::{ErrorCode, Instant, LeaderEpoch, Offset};
 
 use super::{Action, Call, Quorum, QuorumError};
@@ -61,10 +60,8 @@ impl Quorum {
         };
         if let Fetched::Diverging(_) | Fetched::Snapshot(_) = offered {
             leader.heard(voters, replica, now);
-            if mistakes::is_made(Mistake::DivergingVoterCountsForTheCommit) {
-                leader.fetched(voters, replica, fetch.log_end.offset, self.log.end(), now);
-                self.advance(now, actions);
-            }
+            mistakes::inject!(DivergingVoterCountsForTheCommit => leader.fetched(voters, replica, fetch.log_end.offset, self.log.end(), now));
+            mistakes::inject!(DivergingVoterCountsForTheCommit => self.advance(now, actions));
             return Some(self.fetched(offered));
         }
         leader.fetched(voters, replica, fetch.log_end.offset, self.log.end(), now);
@@ -139,11 +136,10 @@ impl Quorum {
                 if let Some(committed) = self.committed.filter(|committed| end < *committed) {
                     return Err(QuorumError::CommittedIsLost(end, committed));
                 }
-                self.log.truncate(end);
-                if !mistakes::is_made(Mistake::CutOffVotersStillCount) {
-                    self.voters.truncate(end);
-                }
                 actions.push(Action::Truncate(end));
+                self.log.truncate(end);
+                mistakes::inject!(CutOffVotersStillCount => return Ok(()));
+                self.voters.truncate(end);
             }
         }
         Ok(())
