@@ -1,4 +1,8 @@
-//! Prometheus' text form, version 0.0.4.
+//! An encoder for the Prometheus text format, version 0.0.4.
+//!
+//! No crate can write the series that Kafka dashboards expect. `prometheus-client` writes only OpenMetrics and has no
+//! summaries. `prometheus` adds a `_sum` to every summary, which the JMX exporter's summaries lack and we do not measure,
+//! and allocates two strings for each label of each sample, of which there are many per partition.
 
 use std::fmt::{Display, Write};
 
