@@ -6,8 +6,8 @@ use std::path::Path;
 use bytes::Bytes;
 use model::TimestampMs;
 
-/// Whether a call failed since this process, or the whole system, has no file handle left (`EMFILE`, `ENFILE`). The disk
-/// is as good as before.
+/// Whether a call failed because the process or the system ran out of file descriptors (`EMFILE`, `ENFILE`). This is not
+/// a disk failure.
 pub fn is_out_of_handles(error: &io::Error) -> bool {
     // Linux's numbers; the standard library has no name for them.
     matches!(error.raw_os_error(), Some(23 | 24))
@@ -35,23 +35,23 @@ pub struct DirEntry {
     pub size_bytes: u64,
 }
 
-/// The room on the volume that holds a directory.
+/// The capacity and free space of the volume that holds a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskUsage {
     /// The volume's size.
     pub total_bytes: u64,
-    /// What may still be written.
+    /// The free space available to this process.
     pub usable_bytes: u64,
 }
 
 /// The file system. Clones share it.
 ///
-/// After a power loss a file's bytes are there up to its last [`File::sync`]; a name is there after
-/// [`Disk::sync_dir`] of its directory. A kill of the process alone loses nothing that was written.
+/// File contents survive a power loss up to the last [`File::sync`]; a directory entry survives after [`Disk::sync_dir`]
+/// of its directory. Killing only the process loses no written data.
 pub trait Disk: Clone + Send + Sync + 'static {
     /// An open file.
     type File: File;
-    /// Held while this process owns a directory; released when dropped or when the process ends.
+    /// Held while this process owns a directory; released on drop or when the process exits.
     type Lock: Send + Sync + 'static;
 
     /// Opens a file. Inline.
@@ -60,33 +60,33 @@ pub trait Disk: Clone + Send + Sync + 'static {
     /// The entries of a directory, sorted by name.
     fn list(&self, dir: &Path) -> impl Future<Output = io::Result<Vec<DirEntry>>> + Send;
 
-    /// The whole file.
+    /// Reads the whole file.
     fn read(&self, path: &Path) -> impl Future<Output = io::Result<Bytes>> + Send;
 
-    /// Replaces the file by `contents` as a whole: after a crash either the old or the new file is there, and once
-    /// this returns it is the new one (temporary file, fsync, rename, fsync of the directory). A crash may leave the
-    /// temporary file, `path` with `.tmp` behind it.
+    /// Atomically replaces the file with `contents` (temporary file, fsync, rename, fsync of the directory). A crash
+    /// leaves either the old or the new file, and the new one is durable once this returns. A crash may also leave the
+    /// temporary file, which is `path` with the suffix `.tmp`.
     fn write_atomic(&self, path: &Path, contents: Bytes) -> impl Future<Output = io::Result<()>> + Send;
 
-    /// Creates the directory and its parents; fine when it exists.
+    /// Creates the directory and its parents; succeeds if it already exists.
     fn create_dir_all(&self, dir: &Path) -> impl Future<Output = io::Result<()>> + Send;
 
-    /// Renames a file or a directory, replacing a file of the new name.
+    /// Renames a file or directory, replacing any file at `to`.
     fn rename(&self, from: &Path, to: &Path) -> impl Future<Output = io::Result<()>> + Send;
 
     /// Removes a file; `NotFound` is an error.
     fn remove_file(&self, path: &Path) -> impl Future<Output = io::Result<()>> + Send;
 
-    /// Removes a directory with all in it.
+    /// Removes a directory and its contents.
     fn remove_dir_all(&self, dir: &Path) -> impl Future<Output = io::Result<()>> + Send;
 
-    /// Makes the names in a directory survive a power loss.
+    /// Makes a directory's entries durable.
     fn sync_dir(&self, dir: &Path) -> impl Future<Output = io::Result<()>> + Send;
 
     /// Takes the exclusive lock file `path`; `WouldBlock` when another process holds it.
     fn lock(&self, path: &Path) -> impl Future<Output = io::Result<Self::Lock>> + Send;
 
-    /// The room on the volume of `dir`.
+    /// The disk usage of the volume that holds `dir`.
     fn usage(&self, dir: &Path) -> impl Future<Output = io::Result<DiskUsage>> + Send;
 }
 
@@ -95,21 +95,21 @@ pub trait File: Send + Sync + 'static {
     /// The file's length. Inline.
     fn size_bytes(&self) -> io::Result<u64>;
 
-    /// When it was written to last, by the wall clock. Inline.
+    /// The wall-clock time of the last modification. Inline.
     fn modified(&self) -> io::Result<TimestampMs>;
 
     /// Writes all of `buffers` at `position`, growing the file as needed. Inline. After an error any prefix may have
     /// been written.
     fn write_at(&self, buffers: &mut [IoSlice<'_>], position: u64) -> io::Result<()>;
 
-    /// Reads at `position` without waiting for the disk. Inline. `Ok(None)` when some of it is not in memory; else
-    /// the count of bytes read, less than `buffer` only at the end of the file.
+    /// Reads at `position` from the page cache, without waiting for the disk. Inline. Returns `Ok(None)` if part of the
+    /// range is not cached; otherwise the number of bytes read, which is short only at the end of the file.
     fn read_cached_at(&self, buffer: &mut [u8], position: u64) -> io::Result<Option<usize>>;
 
-    /// Cuts or extends the file; room reserved beyond goes back. Inline.
+    /// Truncates or extends the file, and releases space preallocated beyond the new size. Inline.
     fn set_size(&self, size_bytes: u64) -> io::Result<()>;
 
-    /// Reserves room up to `size_bytes` without changing the visible size; only a hint. Inline.
+    /// Preallocates space up to `size_bytes` without changing the file's length; only a hint. Inline.
     fn reserve(&self, size_bytes: u64);
 
     /// Starts writing back what was written in `position..position + size_bytes`; only a hint. Inline.
@@ -118,7 +118,7 @@ pub trait File: Send + Sync + 'static {
     /// Reads up to `size_bytes` at `position`, fewer only at the end of the file.
     fn read_at(&self, position: u64, size_bytes: usize) -> impl Future<Output = io::Result<Bytes>> + Send;
 
-    /// Makes all that was written survive a power loss. After an error the unsynced bytes may be lost for good: the
-    /// caller must treat the file as damaged, never retry and pretend.
+    /// Makes all written data durable. After an error the unsynced bytes may be permanently lost: the caller must treat
+    /// the file as damaged, because a retry can succeed without writing them.
     fn sync(&self) -> impl Future<Output = io::Result<()>> + Send;
 }

@@ -1,13 +1,13 @@
-//! The seam to the world: everything that a node asks of the machine goes through one parameter, `E: Env`.
+//! The environment abstraction: a node does all I/O, timing and spawning through one type parameter, `E: Env`.
 //!
-//! There are two implementations: the machine (tokio and files, behind the feature `machine`) and the simulator (one thread, one seed, virtual
-//! time, a network and disks that fail). Code between the seam and the cores uses only parts that need no runtime
-//! (`tokio::sync`, `futures`, `bytes`), and every `select!` is `biased`.
+//! There are two implementations: the machine (tokio and real files, behind the feature `machine`) and the simulator (one
+//! thread, one seed, virtual time, and a network and disks that fail). Code that is generic over `Env` uses only
+//! libraries that need no runtime (`tokio::sync`, `futures`, `bytes`), and every `select!` is `biased`.
 //!
-//! Disk calls come in two kinds. *Inline* calls (open, write, cached read) return at once and are made under short
-//! locks, on the request's own task; in the simulator they run up a debt of time, which [`Env::settle`] pays: a task
-//! that made inline calls awaits it before it answers anybody, so that a hung disk pauses the node as it would a real
-//! worker thread. *Waiting* calls (fsync, cold read, directory work) are futures.
+//! There are two kinds of disk calls. *Inline* calls (open, write, cached read) are synchronous and run on the request's
+//! own task, under short locks. In the simulator they return immediately and accumulate latency, which [`Env::settle`]
+//! waits out. A task that made inline calls awaits it before responding, so that a hung disk stalls the node as it would
+//! stall a real worker thread. *Blocking* calls (fsync, uncached read, directory operations) are futures.
 
 mod disk;
 #[cfg(feature = "machine")]
@@ -27,7 +27,7 @@ pub type FileOf<E> = <<E as Env>::Disk as Disk>::File;
 /// A connection of the environment `E`.
 pub type ConnOf<E> = <<E as Env>::Net as Net<FileOf<E>>>::Conn;
 
-/// The world as one node sees it. Clones share the same world.
+/// The environment of one node. Clones share it.
 pub trait Env: Clone + Send + Sync + 'static {
     /// The node's disks.
     type Disk: Disk;
@@ -49,38 +49,38 @@ pub trait Env: Clone + Send + Sync + 'static {
     /// 64 random bits.
     fn random_u64(&self) -> u64;
 
-    /// Runs `task` to its end, or until the node's process ends. `name` is for traces and metrics.
+    /// Runs `task` until it completes or the node's process exits. `name` is for traces and metrics.
     fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static);
 
-    /// Ends at or after `deadline`.
+    /// Completes at or after `deadline`.
     fn sleep_until(&self, deadline: Instant) -> impl Future<Output = ()> + Send;
 
-    /// Ends after `duration`.
+    /// Completes after `duration`.
     fn sleep(&self, duration: Duration) -> impl Future<Output = ()> + Send {
         self.sleep_until(self.now() + duration)
     }
 
-    /// Whether something that may happen, but hardly ever does, is to happen right here: never on a machine, and one time in
-    /// so many in the simulator, for the paths that would else be taken once a year.
+    /// Whether to force a legal but rare event here, to exercise paths that are otherwise almost never taken. Always
+    /// false in production; true with probability `1 / one_in` in the simulator.
     fn buggify(&self, _one_in: u64) -> bool {
         false
     }
 
-    /// Shows a log, a quorum or metadata that has just changed to the simulator, which judges all nodes together at that very
-    /// moment. Nothing happens on a machine.
+    /// Passes a log, quorum state or metadata image that has just changed to the simulator's invariant checker, which
+    /// checks all nodes together at that instant. Does nothing in production.
     fn expose(&self, _state: &dyn Any) {}
 
-    /// The same world, in which everything that listens and connects is protected as the listener of this name is
-    /// (`listener.security.protocol.map`): by nothing, where nothing is known of it, as in the simulator.
+    /// This environment with the TLS settings of the named listener (`listener.security.protocol.map`) applied to every
+    /// socket that it listens or connects on. A listener without TLS settings is plaintext, as are all in the simulator.
     fn protected_as(&self, _listener: &str) -> Self {
         self.clone()
     }
 
-    /// Pays for the inline disk calls made so far; free on the machine, where they took their time already.
+    /// Waits out the simulated latency of the inline disk calls made so far. Returns immediately in production.
     fn settle(&self) -> impl Future<Output = ()> + Send;
 }
 
-/// `future`'s output, or `None` when `limit` passes first.
+/// The output of `future`, or `None` if `limit` elapses first.
 pub async fn timeout<E: Env, T>(env: &E, limit: Duration, future: impl Future<Output = T>) -> Option<T> {
     let mut future = std::pin::pin!(future);
     let mut sleep = std::pin::pin!(env.sleep(limit));

@@ -1,8 +1,8 @@
-//! The real world: tokio for tasks, timers and sockets, system calls for files. Linux only.
+//! The production environment: tokio for tasks, timers and sockets, system calls for files. Linux only.
 //!
-//! Promises: no work of a request leaves its task, except to wait for the disk; what waits for the disk (fsync, cold
-//! reads, directory work) runs on at most [`WAITING_THREADS_MAX`] threads, which end when idle; DNS lookups never
-//! use those threads; memory and processor use are nothing to speak of while nothing happens.
+//! A request's work stays on its task, except for blocking disk calls (fsync, uncached reads, directory operations).
+//! These run on at most [`BLOCKING_THREADS_MAX`] threads, which exit when idle. DNS lookups never use those threads. An
+//! idle environment uses almost no memory or CPU.
 //!
 //! Everything here must be called inside [`run`].
 
@@ -24,19 +24,19 @@ pub use disk::{MachineDisk, MachineFile, MachineLock};
 pub use net::{MachineConn, MachineListener, MachineNet, MachineReader, MachineWriter};
 pub use tls::{ClientAuth, Tls, TlsError, TlsIdentity, TlsPolicy};
 
-/// How many threads wait for the disk at most.
-pub const WAITING_THREADS_MAX: usize = 8;
+/// The maximum number of threads for blocking disk calls.
+pub const BLOCKING_THREADS_MAX: usize = 8;
 
-/// How long an idle thread that waits for the disk lives on.
-const WAITING_THREAD_IDLE: Duration = Duration::from_secs(5);
+/// How long an idle blocking thread is kept.
+const BLOCKING_THREAD_KEEP_ALIVE: Duration = Duration::from_secs(5);
 
-/// How long a disk that hangs may hold up the end of [`run`].
-const SHUTDOWN_LIMIT: Duration = Duration::from_millis(100);
+/// How long a hung disk may delay the return of [`run`].
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Address space of a thread's stack; only what is touched costs memory.
+/// The virtual size of a thread's stack; only touched pages use memory.
 const STACK_BYTES: usize = 1 << 20;
 
-/// The world of this process. Clones are free.
+/// The environment of this process. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Machine {
     origin: std::time::Instant,
@@ -44,9 +44,9 @@ pub struct Machine {
     net: MachineNet,
 }
 
-/// Runs `main` on `worker_threads` threads (at least one) and returns its output; tasks that it left are dropped.
+/// Runs `main` on `worker_threads` threads (at least one) and returns its output. Unfinished tasks are dropped.
 ///
-/// Errors when threads cannot be started. A panic in `main` goes on here.
+/// Fails if threads cannot be started. A panic in `main` propagates to the caller.
 pub fn run<F, T>(worker_threads: usize, main: impl FnOnce(Machine) -> F) -> io::Result<T>
 where
     F: Future<Output = T> + Send + 'static,
@@ -54,8 +54,8 @@ where
 {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(worker_threads.max(1))
-        .max_blocking_threads(WAITING_THREADS_MAX)
-        .thread_keep_alive(WAITING_THREAD_IDLE)
+        .max_blocking_threads(BLOCKING_THREADS_MAX)
+        .thread_keep_alive(BLOCKING_THREAD_KEEP_ALIVE)
         .thread_stack_size(STACK_BYTES)
         .thread_name("ottla")
         .enable_io()
@@ -63,23 +63,23 @@ where
         .build()?;
     let machine =
         Machine { origin: std::time::Instant::now(), disk: MachineDisk::new(), net: MachineNet::default() };
-    // On a worker rather than here: the thread that waits would pay a wake-up for each of main's steps.
+    // Run on a worker: on the calling thread, each of main's steps would cost a cross-thread wake-up.
     let main = main(machine);
-    let ended = runtime.block_on(async { tokio::spawn(main).await });
-    runtime.shutdown_timeout(SHUTDOWN_LIMIT);
-    match ended {
+    let result = runtime.block_on(async { tokio::spawn(main).await });
+    runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
+    match result {
         Ok(output) => Ok(output),
         Err(error) => std::panic::resume_unwind(error.into_panic()),
     }
 }
 
 impl Machine {
-    /// The same machine, in which everything that listens and connects does it by this TLS.
+    /// This machine with `tls` applied to every socket that it listens or connects on.
     pub fn with_tls(&self, tls: Arc<Tls>) -> Self {
         Self { net: MachineNet { tls: Some(tls), ..self.net.clone() }, ..self.clone() }
     }
 
-    /// The same machine, in which the listeners of these names have TLS (see [`Env::protected_as`](crate::Env::protected_as)).
+    /// This machine with TLS settings for the named listeners (see [`Env::protected_as`](crate::Env::protected_as)).
     pub fn with_tls_listeners(&self, listeners: BTreeMap<String, Arc<Tls>>) -> Self {
         Self { net: MachineNet { listeners: Arc::new(listeners), ..self.net.clone() }, ..self.clone() }
     }
@@ -108,7 +108,7 @@ impl crate::Env for Machine {
     fn random_u64(&self) -> u64 {
         let mut bytes = [0; 8];
         let filled = rustix::rand::getrandom(&mut bytes, rustix::rand::GetRandomFlags::empty());
-        assert_eq!(filled, Ok(8), "the kernel gives random bytes");
+        assert_eq!(filled, Ok(8), "getrandom fills the buffer");
         u64::from_ne_bytes(bytes)
     }
 

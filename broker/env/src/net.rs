@@ -13,7 +13,7 @@ pub trait Net<F>: Clone + Send + Sync + 'static {
     /// An open listening socket.
     type Listener: Listener<Self::Conn>;
 
-    /// Listens on `host` (a name, an address, or empty for all) and `port` (0 for any free one).
+    /// Listens on `host` (a name, an address, or empty for all interfaces) and `port` (0 for any free port).
     fn listen(&self, host: &str, port: u16) -> impl Future<Output = io::Result<Self::Listener>> + Send;
 
     /// Connects to `host` and `port`; the caller sets the time limit.
@@ -36,7 +36,7 @@ pub trait Conn<F>: Send + 'static {
     /// The outgoing direction.
     type Writer: ConnWriter<F>;
 
-    /// The other side.
+    /// The peer's address.
     fn peer_addr(&self) -> SocketAddr;
 
     /// The two directions, for use by separate tasks.
@@ -45,8 +45,8 @@ pub trait Conn<F>: Send + 'static {
 
 /// The incoming direction of a connection.
 pub trait ConnReader: Send + 'static {
-    /// Appends what has arrived to `buffer`, at most its spare capacity, waiting for the first byte. 0 means that
-    /// the other side closed (or that there is no spare capacity). Cancel-safe: nothing is lost when dropped.
+    /// Waits for at least one byte, and appends the received bytes to `buffer`, up to its spare capacity. Returns 0 if
+    /// the peer closed the connection or there is no spare capacity. Cancel-safe.
     fn read(&mut self, buffer: &mut BytesMut) -> impl Future<Output = io::Result<usize>> + Send;
 
     /// Completes the TLS handshake of an accepted connection, which the first read does otherwise. Cancel-safe.
@@ -67,18 +67,18 @@ pub trait ConnWriter<F>: Send + 'static {
     fn write(&mut self, parts: Vec<Part<F>>) -> impl Future<Output = io::Result<()>> + Send;
 }
 
-/// A piece of an outgoing frame: bytes in memory, or a range of a file that need not pass through memory of ours.
+/// A piece of an outgoing frame: bytes in memory, or a file range that can be sent without a copy.
 #[derive(Debug)]
 pub enum Part<F> {
     /// Bytes in memory.
     Bytes(Bytes),
-    /// `size_bytes` of `file` from `position`; all of them exist.
+    /// `size_bytes` of `file` from `position`. The whole range must exist.
     File {
         /// The file, kept open until it is sent.
         file: Arc<F>,
         /// Where the range starts.
         position: u64,
-        /// How long it is.
+        /// The length of the range.
         size_bytes: u64,
     },
 }

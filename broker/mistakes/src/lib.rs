@@ -7,41 +7,41 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::OnceLock;
 
-/// The part of the broker that a mistake is made in.
+/// The part of the broker that contains a mistake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Area {
-    /// `quorum`, and what drives it.
+    /// `quorum` and its driver.
     Quorum,
     /// `replication`, with leaders and followers in `node`.
     Replication,
     /// `storage`.
     Storage,
-    /// `coordinator`, and what keeps its state.
+    /// `coordinator` and its runtime.
     Coordinator,
-    /// `controller`, and what applies its records.
+    /// `controller` and the code that applies its records.
     Controller,
 }
 
 macro_rules! mistakes {
     ($($area:ident { $($(#[doc = $text:literal])+ $name:ident)+ })+) => {
-        /// A mistake that can be chosen; its text says what is done wrong.
+        /// A bug that can be enabled. Each variant's doc comment describes the wrong behaviour.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Mistake {
             $($($(#[doc = $text])+ $name,)+)+
         }
 
         impl Mistake {
-            /// All of them.
+            /// All mistakes.
             pub const ALL: &[Mistake] = &[$($(Mistake::$name,)+)+];
 
-            /// Where it is made.
+            /// The part of the broker that contains it.
             pub fn area(self) -> Area {
                 match self {
                     $($(Mistake::$name)|+ => Area::$area,)+
                 }
             }
 
-            /// What is done wrong, in a sentence.
+            /// A one-sentence description of the wrong behaviour.
             pub fn text(self) -> &'static str {
                 match self {
                     $($(Mistake::$name => concat!($($text),+).trim_ascii(),)+)+
@@ -53,186 +53,187 @@ macro_rules! mistakes {
 
 mistakes! {
     Quorum {
-        /// A vote is given, but not written down before it is answered.
+        /// A vote is granted without being persisted first.
         VoteIsNotKept
-        /// A voter gives its vote to each candidate that asks for it, also in one epoch.
+        /// A voter grants its vote to several candidates in the same epoch.
         VoteIsGivenTwice
-        /// A vote goes to a candidate with a shorter log, as long as its last epoch is as new.
+        /// A vote is granted to a candidate with the same last epoch but a shorter log.
         VoteIgnoresLength
-        /// A candidate leads with one vote less than a majority.
+        /// A candidate becomes leader with one vote less than a majority.
         ElectionIsWonOneVoteShort
-        /// Metadata counts as committed when one voter less than a majority has it.
+        /// Metadata is committed when one voter less than a majority has it.
         MetadataCommitsOneVoterShort
-        /// A follower does not cut off what it has more of an epoch than the leader.
+        /// A follower does not truncate the records that it has beyond the leader's end of an epoch.
         MetadataTailIsKept
-        /// What is cut off of the metadata log stays in the image that later records change.
+        /// Records truncated from the metadata log stay in the image that later records are applied to.
         CutOffMetadataStaysInTheImage
-        /// The controller answers as soon as its decision is in its own log.
+        /// The controller responds as soon as its records are in its own log, before they are committed.
         DecisionIsAnsweredBeforeItsCommit
-        /// A node that starts leaves out the first record behind its metadata snapshot.
+        /// A starting node skips the first record after its metadata snapshot.
         RecordBehindTheSnapshotIsSkipped
-        /// A vote goes to a candidate whose log ends in an older epoch, as long as it is no shorter.
+        /// A vote is granted to a candidate with an older last epoch if its log is at least as long.
         VoteIgnoresLastEpoch
-        /// A candidate counts late answers of an earlier ballot, such as its pre-vote, as votes.
+        /// A candidate counts late responses from an earlier round, such as its pre-vote, as votes.
         LatePreVoteIsAVote
-        /// The end of a voter's log counts for the commit although that log differs from the leader's.
+        /// A voter's log end offset counts towards the commit although its log diverges from the leader's.
         DivergingVoterCountsForTheCommit
-        /// A set of voters still counts after its record was cut off of the log.
+        /// A voter set stays in effect after its record is truncated from the log.
         CutOffVotersStillCount
-        /// A node without a vote goes on fetching from a silent leader, and asks nobody for the next one.
+        /// An observer keeps fetching from an unresponsive leader and never looks up the new one.
         ObserverSticksToASilentLeader
-        /// A follower takes the metadata that it has fetched for being on disk, without an fsync.
+        /// A follower treats fetched metadata as durable without an fsync.
         FetchedMetadataIsNotFlushed
-        /// A metadata snapshot is made of the image at the log's end, not of the committed one.
+        /// A metadata snapshot is taken of the image at the log end, not of the committed image.
         SnapshotHoldsWhatIsNotCommitted
-        /// A deposed controller confirms its decision once the next leader has committed that offset.
+        /// A deposed controller acknowledges its write once the next leader has committed that offset.
         AnotherLeadersCommitConfirms
     }
     Replication {
         /// A record is committed once the fastest in-sync replica has it, not the slowest.
         FastestReplicaCommits
-        /// What was sent to a follower counts as if the follower had it.
+        /// Records sent to a follower count as replicated before the follower confirms them.
         SentRecordsCountAsReplicated
-        /// A replica that the controller was asked to take into the ISR is not waited for.
+        /// The high watermark ignores a replica whose addition to the ISR is pending at the controller.
         JoiningReplicaIsNotAwaited
-        /// A follower joins the ISR however much it lacks.
+        /// A follower joins the ISR regardless of its lag.
         ReplicaJoinsBeforeItHasCaughtUp
-        /// Writes with acks=all are taken with fewer replicas in sync than min.insync.replicas.
+        /// Writes with acks=all are accepted while the ISR is smaller than min.insync.replicas.
         TooFewReplicasAreEnough
-        /// A write with acks=all is answered before the followers have it.
+        /// A write with acks=all is acknowledged before the followers have it.
         AppendIsAnsweredBeforeItsCommit
         /// Consumers read up to the end of the leader's log, not up to the high watermark.
         ConsumersSeeWhatIsNotCommitted
-        /// The leader does not see that a follower has more records of an epoch than itself.
+        /// The leader does not detect that a follower has more records of an epoch than the leader has.
         LongerTailIsOverlooked
         /// Followers keep the records that DeleteRecords has deleted at the leader.
         DeletedRecordsStayAtFollowers
-        /// A batch that is sent again is acknowledged although its first copy is not committed yet.
+        /// A duplicate batch is acknowledged although its first copy is not committed yet.
         RepeatedBatchIsAnsweredAtOnce
-        /// A change of the ISR that the controller may have made counts as refused.
+        /// An ISR change that the controller may have applied is treated as rejected.
         UnansweredIsrChangeIsRefused
-        /// The high watermark moves on with fewer replicas in sync than min.insync.replicas.
+        /// The high watermark advances while the ISR is smaller than min.insync.replicas.
         TooSmallIsrCommits
-        /// A new leader tells consumers where the log ends before its high watermark has caught up.
+        /// A new leader reports the end offset to consumers before its high watermark has caught up.
         NewLeaderTellsAnOldEnd
-        /// A follower joins the ISR at a new leader's high watermark, short of where its epoch began.
+        /// A follower joins the ISR at a new leader's high watermark, before the start offset of its epoch.
         JoiningIgnoresTheEpochStart
-        /// A leader whose change of the ISR got no answer waits for one, and does not ask again.
+        /// A leader does not retry an ISR change that got no response.
         IsrChangeIsNotAskedAgain
-        /// A follower whose log diverges cuts off all behind its own high watermark, which may lag.
+        /// A follower whose log diverges truncates to its own high watermark, which may lag.
         FollowerCutsToItsHighWatermark
-        /// The leader does not see that a follower's last records are of an epoch that it never had.
+        /// The leader does not detect that a follower's last records are from an epoch that the leader never had.
         OtherEpochIsOverlooked
     }
     Storage {
-        /// Recovery takes a batch for intact whose checksum is wrong.
+        /// Recovery accepts a batch with a wrong checksum.
         RecoveryChecksNoChecksums
-        /// Recovery does not find out which batches of which producers are in the log.
+        /// Recovery does not rebuild the producer state from the log.
         RecoveryForgetsProducers
-        /// What is appended while an fsync runs counts as flushed by it.
+        /// Records appended during an fsync count as flushed by it.
         FlushCoversWhatCameMeanwhile
-        /// A flush leaves out the segments that were rolled since the last one.
+        /// A flush skips the segments that were rolled since the previous flush.
         FlushForgetsRolledSegments
-        /// A batch that an idempotent producer sends again is appended again.
+        /// A duplicate batch from an idempotent producer is appended again.
         SequencesAreNotChecked
-        /// A follower does not forget the epoch in which it led and wrote nothing.
+        /// A follower keeps the cache entry of an epoch in which it was leader and wrote nothing.
         EpochWithoutRecordsIsKept
-        /// The log start that DeleteRecords has moved is not in the checkpoint.
+        /// A log start offset advanced by DeleteRecords is not checkpointed.
         LogStartIsNotCheckpointed
         /// The log cleaner also drops the newest record of a key.
         CleanerDropsTheNewestRecord
-        /// A log that is cut still remembers the producers' batches that were cut off.
+        /// Truncation keeps the producer state of the truncated batches.
         TruncationKeepsProducers
-        /// The mark of a clean shutdown stays at a start, so that a later crash counts as clean.
+        /// The clean shutdown marker is not removed at startup, so a later crash counts as clean.
         CleanShutdownMarkStays
-        /// A flush does not make the names of new segments durable.
+        /// A flush does not fsync the directory of new segments.
         FlushForgetsTheDirectory
-        /// A leader epoch that a follower learns from a batch is not noted for the next flush.
+        /// A leader epoch that a follower learns from a batch is not included in the next flush.
         FetchedEpochsAreNotFlushed
-        /// A batch of an idempotent producer is appended although the one before it is missing.
+        /// A batch from an idempotent producer is appended despite a gap in the sequence numbers.
         SequenceGapIsAccepted
-        /// Batches that an earlier process wrote are passed on without a look at their checksums.
+        /// Batches written by an earlier process are served without verifying their checksums.
         OldBatchesAreReadUnchecked
-        /// Recovery keeps the segments behind one that has lost its last batches.
+        /// Recovery keeps the segments after one that has lost its last batches.
         RecoveryAcceptsHoles
-        /// Recovery does not write again what a failed fsync has left in memory alone.
+        /// Recovery does not rewrite data that a failed fsync left only in the page cache.
         RecoveryTrustsThePageCache
     }
     Coordinator {
-        /// Offsets are committed for members of an old generation, and for those that were removed.
+        /// Offset commits are accepted from members of an old generation and from removed members.
         FormerMembersMayCommit
-        /// A rebalance ends in the same generation in which it began.
+        /// A rebalance does not increment the generation.
         GenerationDoesNotGrow
-        /// A member that is not heard of any more keeps its partitions.
+        /// A member whose session has expired keeps its partitions.
         SilentMemberStays
-        /// Members hear of commits and assignments before the followers have them.
+        /// Offset commits and assignments are acknowledged before the followers have them.
         GroupIsAnsweredBeforeTheCommit
         /// A new coordinator reads its log up to the high watermark, which may lag behind.
         NewestCommitsAreNotLoaded
-        /// A new coordinator leaves out tombstones, so that deleted offsets are there again.
+        /// A new coordinator skips tombstones, so deleted offsets reappear.
         DeletedOffsetsAreLoaded
-        /// A node goes on to answer for groups whose partition another node leads by now.
+        /// A node keeps coordinating groups after another node becomes leader of their partition.
         FormerCoordinatorGoesOn
-        /// Committed offsets stay when their topic is deleted, for the next one of that name.
+        /// Committed offsets survive the deletion of their topic and apply to a new topic of that name.
         OffsetsOutliveTheirTopic
-        /// A generation and its assignment are given to the members, but not written to the log.
+        /// A generation and its assignment are sent to the members but not written to the log.
         AssignmentIsNotRecorded
-        /// A new coordinator starts no sessions, so that a member that it never hears of stays.
+        /// A new coordinator starts no session timers, so a member that never contacts it stays in the group.
         LoadedMembersHaveNoSession
-        /// A member that asks before the leader has assigned gets what it had in the last generation.
+        /// A member that syncs before the group leader gets its assignment of the previous generation.
         SyncDoesNotAwaitTheLeader
-        /// The answer to a heartbeat does not say that the group waits for its members to join again.
+        /// A heartbeat response does not report that a rebalance is in progress.
         HeartbeatHidesTheRebalance
         /// A stable group does not rebalance when a member leaves and others remain.
         LeaveStartsNoRebalance
-        /// Who reads of a group is told of offsets that the followers do not have yet.
+        /// Reads of a group return offsets that the followers do not have yet.
         OffsetsAreReadBeforeTheirCommit
-        /// Members hear of success when the wait for followers times out or ends with the leadership.
+        /// A group write is acknowledged although replication timed out or the leadership was lost.
         FailedGroupWriteIsConfirmed
         /// A new coordinator reads only the first record of each batch of its log.
         OneRecordOfEachBatchIsLoaded
     }
     Controller {
-        /// A replica that lacks records becomes leader although the topic does not allow that.
+        /// An out-of-sync replica becomes leader although the topic disables unclean leader election.
         UncleanLeaderIsAlwaysAllowed
         /// The preferred replica becomes leader again before it is in sync.
         PreferredLeaderNeedNotBeInSync
-        /// A partition's new leader goes on in the epoch of the old one.
+        /// A leader change does not increment the leader epoch.
         NewLeaderKeepsTheEpoch
-        /// Replicas stay eligible to lead while others commit without them.
+        /// Replicas stay in the ELR while the ISR commits records without them.
         EligibilityIsNeverTakenBack
-        /// A broker that comes back does not lead the partitions that wait for it.
+        /// A broker that returns is not elected for the offline partitions that it could lead.
         ReturningBrokerLeadsNothing
-        /// A partition leaves its old replicas before the new ones are in sync.
+        /// A reassignment removes the old replicas before the new ones are in sync.
         ReassignmentAwaitsNobody
         /// Two brokers get the same block of producer ids.
         ProducerIdsAreGivenTwice
-        /// The configuration of a deleted topic stays, for the next one of that name.
+        /// The configs of a deleted topic survive and apply to a new topic of that name.
         ConfigsOutliveTheirTopic
-        /// A topic that was deleted and created again begins with the records of the old one.
+        /// A recreated topic starts with the records of the deleted one.
         NewTopicTakesAnOldLog
-        /// A broker that was not stopped in order stays eligible to lead, whatever it has lost.
+        /// A broker stays in the ELR after an unclean shutdown, although it may have lost records.
         CrashedBrokerStaysEligible
-        /// After a crash of all replicas the last leader leads again, though another one has a longer log.
+        /// After all replicas crash, the last known leader is elected although another replica has a longer log.
         LastLeaderComparesNoLogs
-        /// Of brokers that are fenced at once, each leaves its partitions as if the others stayed.
+        /// When several brokers are fenced at once, each is removed from its partitions as if the others were still
+        /// active.
         FencingsOverlookEachOther
-        /// A change of the ISR is granted although the partition has changed since it was asked for.
+        /// An ISR change is accepted although the partition has changed since the request was made.
         StaleIsrChangeIsGranted
-        /// A broker is taken into the ISR although it was fenced or restarted since it caught up.
+        /// A broker is added to the ISR although it was fenced or restarted after it caught up.
         GoneBrokerJoinsTheIsr
         /// A new controller never fences a broker that has not sent it a heartbeat.
         NewControllerStartsNoSessions
-        /// With nobody in sync the last leader is waited for and elected, not an eligible replica.
+        /// With an empty ISR, the controller waits for the last known leader instead of electing an ELR member.
         ElectionIgnoresEligibleReplicas
-        /// Replicas stay eligible to lead when min.insync.replicas changes.
+        /// Replicas stay in the ELR when min.insync.replicas changes.
         EligibilityOutlivesItsMinIsr
-        /// A metadata snapshot does not say which producer ids were handed out.
+        /// A metadata snapshot omits which producer ids were allocated.
         SnapshotForgetsProducerIds
     }
 }
 
-/// The name, as in the code.
+/// The variant's name.
 impl fmt::Display for Mistake {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Debug::fmt(self, f)
@@ -244,24 +245,24 @@ impl FromStr for Mistake {
 
     fn from_str(name: &str) -> Result<Self, String> {
         let found = Mistake::ALL.iter().find(|mistake| mistake.to_string() == name);
-        found.copied().ok_or_else(|| format!("there is no mistake of that name, only {:?}", Mistake::ALL))
+        found.copied().ok_or_else(|| format!("unknown mistake; expected one of {:?}", Mistake::ALL))
     }
 }
 
 static CHOSEN: OnceLock<Mistake> = OnceLock::new();
 
-/// Lets this process make `mistake` from now on.
+/// Enables `mistake` for the rest of this process.
 ///
 /// # Panics
-/// When another was chosen already, and in a program that cannot make any.
+/// If a mistake is already enabled, or in a build without debug assertions.
 pub fn choose(mistake: Mistake) {
     if !cfg!(debug_assertions) {
-        panic!("a program that was built without debug assertions makes no mistakes");
+        panic!("mistakes need a build with debug assertions");
     }
-    assert!(CHOSEN.set(mistake).is_ok(), "a process makes one mistake");
+    assert!(CHOSEN.set(mistake).is_ok(), "only one mistake can be enabled per process");
 }
 
-/// Whether this mistake is to be made here.
+/// Whether this mistake is enabled.
 #[inline]
 pub fn is_made(mistake: Mistake) -> bool {
     cfg!(debug_assertions) && CHOSEN.get() == Some(&mistake)

@@ -1,8 +1,8 @@
-//! What ended a process, as one line.
+//! Fatal errors, printed as one line.
 
 use std::fmt;
 
-/// What ended a process, as one line; `Code` is the program's list of exit codes.
+/// The error that a process exits with. `Code` is the program's enum of exit codes.
 #[derive(Debug)]
 pub struct Failure<Code> {
     /// The exit code.
@@ -11,7 +11,7 @@ pub struct Failure<Code> {
 }
 
 impl<Code> Failure<Code> {
-    /// A failure with this message; line breaks become blanks.
+    /// A failure with this message; line breaks become spaces.
     pub fn new(code: Code, message: impl fmt::Display) -> Self {
         let message = message.to_string();
         Self { code, message: message.lines().map(str::trim).collect::<Vec<_>>().join(" ") }

@@ -1,4 +1,4 @@
-//! The HTTP endpoint of a program: a few small answers, for probes and Prometheus.
+//! A minimal HTTP server for probes and Prometheus.
 
 use std::convert::Infallible;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -16,19 +16,19 @@ use tokio::sync::Semaphore;
 
 pub use hyper::{Method, StatusCode};
 
-/// A request; nobody reads its body.
+/// A request. Its body is never read.
 pub type Request = hyper::Request<Incoming>;
-/// An answer in one piece.
+/// A response with a fully buffered body.
 pub type Response = hyper::Response<Full<Bytes>>;
 
-/// How many connections are served at once; further ones wait in the socket's queue.
+/// The maximum number of concurrent connections; further ones wait in the listen backlog.
 const CONNECTION_COUNT_MAX: usize = 16;
-/// How long one connection may take, so that silent ones do not keep probes out.
+/// The maximum lifetime of a connection, so that idle connections cannot starve probes.
 const CONNECTION_TIME_MAX: Duration = Duration::from_secs(5);
-/// How long to wait before accepting again when the process has no file handle left.
+/// The backoff after `accept` fails, usually because the process is out of file descriptors.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
-/// Binds a port of all addresses: by one socket for both families where the machine has both.
+/// Binds `port` on all interfaces, with one dual-stack socket if the machine supports IPv6.
 pub async fn bind_all(port: u16) -> std::io::Result<TcpListener> {
     match TcpListener::bind((Ipv6Addr::UNSPECIFIED, port)).await {
         Err(error) if error.kind() != std::io::ErrorKind::AddrInUse => {
@@ -38,17 +38,17 @@ pub async fn bind_all(port: u16) -> std::io::Result<TcpListener> {
     }
 }
 
-/// Answers each request with what `respond` says to it and to its sender's address, until the process ends.
-pub async fn serve<Answer: Future<Output = Response> + Send + 'static>(
+/// Serves until the process exits, calling `respond` with each request and its peer address.
+pub async fn serve<Fut: Future<Output = Response> + Send + 'static>(
     listener: TcpListener,
-    respond: impl Fn(Request, SocketAddr) -> Answer + Send + Sync + 'static,
+    respond: impl Fn(Request, SocketAddr) -> Fut + Send + Sync + 'static,
 ) {
-    serve_within(listener, respond, CONNECTION_TIME_MAX).await;
+    serve_with_timeout(listener, respond, CONNECTION_TIME_MAX).await;
 }
 
-async fn serve_within<Answer: Future<Output = Response> + Send + 'static>(
+async fn serve_with_timeout<Fut: Future<Output = Response> + Send + 'static>(
     listener: TcpListener,
-    respond: impl Fn(Request, SocketAddr) -> Answer + Send + Sync + 'static,
+    respond: impl Fn(Request, SocketAddr) -> Fut + Send + Sync + 'static,
     time_max: Duration,
 ) {
     let respond = Arc::new(respond);
@@ -61,61 +61,61 @@ async fn serve_within<Answer: Future<Output = Response> + Send + 'static>(
                 tokio::spawn(async move {
                     let connection = serve_connection(stream, peer, &*respond);
                     if tokio::time::timeout(time_max, connection).await.is_err() {
-                        tracing::debug!(%peer, "close slow http connection");
+                        tracing::debug!(%peer, "closed an HTTP connection that timed out");
                     }
                     drop(slot);
                 });
             }
             Err(error) => {
-                tracing::warn!(%error, "accept http connection");
+                tracing::warn!(%error, "failed to accept a connection for probes and metrics; retrying");
                 tokio::time::sleep(ACCEPT_RETRY).await;
             }
         }
     }
 }
 
-async fn serve_connection<Answer: Future<Output = Response>>(
+async fn serve_connection<Fut: Future<Output = Response>>(
     stream: TcpStream,
     peer: SocketAddr,
-    respond: &impl Fn(Request, SocketAddr) -> Answer,
+    respond: &impl Fn(Request, SocketAddr) -> Fut,
 ) {
     let service = service_fn(|request| {
-        let answer = respond(request, peer);
-        async { Ok::<_, Infallible>(answer.await) }
+        let response = respond(request, peer);
+        async { Ok::<_, Infallible>(response.await) }
     });
     let mut connection = hyper::server::conn::http1::Builder::new();
     connection.keep_alive(false);
     if let Err(error) = connection.serve_connection(TokioIo::new(stream), service).await {
-        tracing::debug!(%error, %peer, "serve http connection");
+        tracing::debug!(%error, %peer, "HTTP connection failed");
     }
 }
 
-/// A plain text.
+/// A plain text response.
 pub fn text(status: StatusCode, body: impl Into<Bytes>) -> Response {
     let mut response = Response::new(Full::new(body.into()));
     *response.status_mut() = status;
     response
 }
 
-/// What a probe is told: all is well, or why not.
-pub fn probe(trouble: Option<String>) -> Response {
-    match trouble {
+/// The response to a probe: 200, or 503 with the reason for the failure.
+pub fn probe(failure: Option<String>) -> Response {
+    match failure {
         None => text(StatusCode::OK, "ok\n"),
         Some(reason) => text(StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n")),
     }
 }
 
-/// Metrics in Prometheus' text form, whose dialect is `content_type`.
+/// A metrics response in the Prometheus exposition format that `content_type` names.
 pub fn metrics(content_type: &'static str, page: String) -> Response {
-    typed(content_type, page)
+    with_content_type(content_type, page)
 }
 
-/// A JSON document.
+/// A JSON response.
 pub fn json(document: String) -> Response {
-    typed("application/json", document)
+    with_content_type("application/json", document)
 }
 
-fn typed(content_type: &'static str, body: String) -> Response {
+fn with_content_type(content_type: &'static str, body: String) -> Response {
     let mut response = text(StatusCode::OK, body);
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
     response
@@ -128,18 +128,21 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn silent_connections_do_not_keep_probes_out() {
+    async fn idle_connections_do_not_starve_probes() {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
-        let at = listener.local_addr().unwrap();
-        tokio::spawn(serve_within(listener, |_, _| async { probe(None) }, Duration::from_millis(50)));
-        let mut silent = Vec::new();
+        let address = listener.local_addr().unwrap();
+        tokio::spawn(serve_with_timeout(listener, |_, _| async { probe(None) }, Duration::from_millis(50)));
+        let mut idle = Vec::new();
         for _ in 0..CONNECTION_COUNT_MAX {
-            silent.push(TcpStream::connect(at).await.unwrap());
+            idle.push(TcpStream::connect(address).await.unwrap());
         }
-        let mut stream = TcpStream::connect(at).await.unwrap();
+        let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n").await.unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.unwrap();
-        assert!(answer.starts_with("HTTP/1.1 200 OK\r\n") && answer.ends_with("\r\n\r\nok\n"), "{answer}");
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        assert!(
+            response.starts_with("HTTP/1.1 200 OK\r\n") && response.ends_with("\r\n\r\nok\n"),
+            "{response}"
+        );
     }
 }

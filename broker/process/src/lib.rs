@@ -1,5 +1,5 @@
-//! What the long-running programs (`ottla-broker`, `ottla-operator`, `ottla-agent`, `ottla-mirror`) share as processes:
-//! their log, their HTTP endpoint, and the line that says why they ended.
+//! Process plumbing shared by the long-running programs (`ottla-broker`, `ottla-operator`, `ottla-agent`,
+//! `ottla-mirror`): logging, the HTTP endpoint, metrics encoding and fatal errors.
 //!
 //! Invariant: knows neither Kafka nor Kubernetes.
 

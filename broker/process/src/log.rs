@@ -1,4 +1,4 @@
-//! Where log lines go: standard error, as JSON or text.
+//! Logging to standard error, as JSON or text.
 
 use std::io::IsTerminal;
 
@@ -8,23 +8,23 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
-/// The part of a command line that is about the log.
+/// The logging options of a command line.
 #[derive(Clone, Debug, clap::Args)]
 pub struct LogOptions {
-    /// The form of log lines.
+    /// The log format.
     #[arg(long, value_enum, default_value = "json", env = "OTTLA_LOG_FORMAT")]
     log_format: LogFormat,
-    /// Which log lines to write: a level, or target=level pairs separated by commas.
+    /// The log filter: a level, or comma-separated target=level pairs.
     #[arg(long = "log", value_name = "FILTER", default_value = "info", env = "OTTLA_LOG")]
     log_filter: String,
 }
 
-/// The form of a log line.
+/// The format of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum LogFormat {
-    /// One JSON object a line, for machines.
+    /// One JSON object per line.
     Json,
-    /// For people.
+    /// Human-readable text.
     Text,
 }
 
@@ -32,10 +32,10 @@ impl LogOptions {
     /// Starts logging.
     ///
     /// # Errors
-    /// The filter is none.
+    /// If the filter is invalid.
     pub fn start(&self) -> anyhow::Result<()> {
         let filter = &self.log_filter;
-        let targets: Targets = filter.parse().with_context(|| format!("log filter '{filter}'"))?;
+        let targets: Targets = filter.parse().with_context(|| format!("invalid log filter '{filter}'"))?;
         let lines = tracing_subscriber::fmt::layer().with_writer(std::io::stderr);
         let registry = tracing_subscriber::registry().with(targets);
         match self.log_format {

@@ -9,7 +9,7 @@ use std::fmt::{Display, Write};
 /// The content type of a [`Text`].
 pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 
-/// A page of series, written family by family.
+/// A metrics page, written one family at a time.
 #[derive(Debug, Default)]
 pub struct Text(String);
 
@@ -19,17 +19,17 @@ impl Text {
         self.0
     }
 
-    /// Numbers that only grow; `name` ends in `_total` by convention.
+    /// Starts a family of counters. By convention `name` ends in `_total`.
     pub fn counter(&mut self, name: &str, help: &str) -> Family<'_> {
         self.family(name, help, "counter")
     }
 
-    /// Numbers that go up and down.
+    /// Starts a family of gauges.
     pub fn gauge(&mut self, name: &str, help: &str) -> Family<'_> {
         self.family(name, help, "gauge")
     }
 
-    /// Quantiles of what was observed, and how often that was.
+    /// Starts a family of summaries: quantiles and a count, without a sum.
     pub fn summary(&mut self, name: &str, help: &str) -> Family<'_> {
         self.family(name, help, "summary")
     }
@@ -40,7 +40,7 @@ impl Text {
     }
 }
 
-/// One family: its samples, each with labels of its own.
+/// A metric family, to which samples are added.
 #[derive(Debug)]
 pub struct Family<'a> {
     out: &'a mut String,
@@ -56,7 +56,7 @@ impl Family<'_> {
         self.line("", labels, &value)
     }
 
-    /// How many observations a summary is made of.
+    /// Adds the `_count` sample of a summary.
     pub fn count(&mut self, labels: &Labels<'_>, value: impl Display) -> &mut Self {
         self.line("_count", labels, &value)
     }

@@ -1,8 +1,8 @@
-//! From the entries of `server.properties` to what a node is told.
+//! Converts the entries of `server.properties` to a node's configuration.
 //!
-//! Every key and every value is checked against the table of `controller::config` before anything is read from it, and
-//! the error names every unknown key and invalid value. What cannot be honoured yet and would be missed is refused;
-//! other known keys without a meaning here are remarked on.
+//! Every key and value is validated against the table in `controller::config` before any is read, and the error lists all
+//! unknown keys and invalid values. An unsupported setting that would be unsafe to ignore is an error; other known keys
+//! without an effect cause a warning or a notice.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -26,34 +26,34 @@ mod tests;
 mod unknown_keys;
 
 pub use self::security::SecuritySources;
-pub use keys::{OWN_KEYS, OwnKey, REFUSED, applies_at_run_time, has_effect, topic_key_has_effect};
+pub use keys::{OWN_KEYS, OwnKey, UNSUPPORTED, applies_at_run_time, has_effect, topic_key_has_effect};
 pub use model::properties::ConfigError;
 
 use entries::Entries;
 use listeners::Listeners;
 
-/// How often `flush.ms` is looked at, at the least.
+/// The maximum interval between checks of `flush.ms`.
 const FLUSH_CHECK_INTERVAL_MAX: Duration = Duration::from_secs(1);
 
-/// What the configuration says.
+/// The parsed configuration.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// For the node.
+    /// The node's configuration.
     pub node: NodeConfig,
     /// The files and endpoints behind the node's security settings.
     pub security: SecuritySources,
     /// `ottla.http.listener`.
     pub http_listener: Option<HttpListener>,
-    /// What the user should be told.
+    /// Warnings and notices to log at startup.
     pub remarks: Vec<Remark>,
 }
 
 /// Where the HTTP endpoint listens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpListener {
-    /// A name, an address, or empty for all addresses.
+    /// A host name, an address, or empty for all interfaces.
     pub host: String,
-    /// 0 is any free port.
+    /// The port; 0 selects any free port.
     pub port: u16,
 }
 
@@ -63,12 +63,12 @@ impl fmt::Display for HttpListener {
     }
 }
 
-/// Something about a configuration that is not wrong.
+/// A non-fatal finding about a configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Remark {
-    /// It may not do what the user expects.
+    /// A setting may not do what the user expects.
     Warning(String),
-    /// Nothing is lost by it.
+    /// A setting is ignored, harmlessly.
     Notice(String),
 }
 
@@ -76,11 +76,11 @@ impl Settings {
     /// Reads a configuration.
     ///
     /// # Errors
-    /// When it is wrong, or asks for what is not served.
+    /// If it is invalid or enables an unsupported feature.
     pub fn from_properties(properties: &Properties) -> Result<Self, ConfigError> {
         let mut remarks = keys::check(properties)?;
         let entries = Entries::new(properties);
-        entries.refuse_unserved()?;
+        entries.reject_unsupported()?;
         let node_id = node_properties::node_id(properties)?;
         let http_listener = match entries.own_text(keys::HTTP_LISTENER) {
             "" => None,
@@ -176,10 +176,10 @@ fn produce_validation(entries: &Entries<'_>) -> Result<storage::ProduceValidatio
 fn log_check_bytes_per_second(entries: &Entries<'_>) -> Result<u64, ConfigError> {
     let key = keys::LOG_CHECK_BYTES;
     let value = entries.own_text(key);
-    value.parse().map_err(|_| entries.error(key, format!("{key} must be a count of bytes, not '{value}'")))
+    value.parse().map_err(|_| entries.error(key, format!("{key} must be a number of bytes, not '{value}'")))
 }
 
-/// `replica.selector.class`, of which Kafka brings one.
+/// `replica.selector.class`; only Kafka's built-in rack-aware selector is supported.
 fn consumers_read_in_their_rack(entries: &Entries<'_>) -> Result<bool, ConfigError> {
     const RACK_AWARE: &str = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
     let key = "replica.selector.class";
@@ -190,7 +190,7 @@ fn consumers_read_in_their_rack(entries: &Entries<'_>) -> Result<bool, ConfigErr
     }
 }
 
-/// The directories to open, first the one with the metadata log.
+/// The log directories, starting with the one that holds the metadata log.
 fn log_dirs(properties: &Properties) -> Result<Vec<PathBuf>, ConfigError> {
     let directories = Directories::read(properties)?.find_kafkas_spelling(Path::exists);
     directories.check_supported(properties, node_properties::roles(properties)?)?;
@@ -225,7 +225,7 @@ fn group_config(entries: &Entries<'_>) -> Result<GroupCoordinatorConfig, ConfigE
     })
 }
 
-/// `queued.max.request.bytes`; without a limit of the user's there is still one.
+/// `queued.max.request.bytes`. A default limit applies if it is not positive.
 fn request_memory_bytes(entries: &Entries<'_>, request_bytes_max: usize) -> Result<usize, ConfigError> {
     let key = "queued.max.request.bytes";
     match usize::try_from(entries.long(key)) {
@@ -239,7 +239,8 @@ fn request_memory_bytes(entries: &Entries<'_>, request_bytes_max: usize) -> Resu
 fn connection_count_per_ip_max(entries: &Entries<'_>) -> Result<usize, ConfigError> {
     let key = "max.connections.per.ip";
     match entries.int(key) {
-        0 => Err(entries.error(key, "max.connections.per.ip=0 lets nobody connect")),
+        0 => Err(entries
+            .error(key, "max.connections.per.ip=0 would reject every connection; set it to at least 1")),
         count => Ok(count as usize),
     }
 }

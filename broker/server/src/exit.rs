@@ -1,4 +1,4 @@
-//! How the process ends: one exit code for each kind of trouble, for people and for what starts the process.
+//! The exit codes of `ottla-broker`: one for each kind of failure, for users and supervisors.
 
 use std::io;
 
@@ -6,16 +6,16 @@ use node::{MetadataLogError, StartError};
 use quorum::QuorumError;
 use storage::{FileError, LogDirError, StorageError};
 
-/// Why the process ends; the numbers are its exit codes. 0 is the end that was asked for, and
-/// 128 + n a second signal n while it was stopping.
+/// Why the process exits; the discriminants are the exit codes. In addition, 0 is a clean shutdown, and 128 + n means
+/// that a second signal n arrived during the shutdown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ExitCode {
-    /// None of the others.
+    /// Any error without a code of its own.
     Other = 1,
-    /// The command line is wrong.
+    /// The command line is invalid.
     Usage = 2,
-    /// The configuration is wrong, or asks for what is not served.
+    /// The configuration is invalid or enables an unsupported feature.
     Configuration = 10,
     /// A listener's address is in use or cannot be bound.
     Listen = 11,
@@ -31,15 +31,15 @@ pub enum ExitCode {
     Locked = 16,
     /// The metadata cannot be read.
     Metadata = 17,
-    /// The node failed while it was running, or could not stop in order.
+    /// The node failed at run time, or did not shut down cleanly.
     Running = 20,
 }
 
-/// What ended the process, as one line.
+/// The error that the broker exits with.
 pub type Failure = process::Failure<ExitCode>;
 
-/// Why a node did not start.
-pub fn not_started(error: StartError) -> Failure {
+/// The failure for a node that could not start.
+pub fn start_failure(error: StartError) -> Failure {
     Failure::new(code_of(&error), error)
 }
 
@@ -52,30 +52,30 @@ fn code_of(error: &StartError) -> ExitCode {
             LogDirError::NotWritable { .. } => ExitCode::NotWritable,
             LogDirError::OtherCluster { .. } | LogDirError::OtherNode { .. } => ExitCode::Identity,
             LogDirError::Duplicate(..) => ExitCode::Other,
-            LogDirError::File(error) => of_file(error),
+            LogDirError::File(error) => code_of_file_error(error),
         },
         StartError::UnsupportedFeature(_) => ExitCode::UnsupportedLevel,
         StartError::Metadata(error) => match error {
-            MetadataLogError::File(error) => of_file(error),
-            MetadataLogError::Open(storage::OpenError::Storage(error)) => of_storage(error),
-            MetadataLogError::Append(storage::AppendError::Storage(error)) => of_storage(error),
+            MetadataLogError::File(error) => code_of_file_error(error),
+            MetadataLogError::Open(storage::OpenError::Storage(error)) => code_of_storage_error(error),
+            MetadataLogError::Append(storage::AppendError::Storage(error)) => code_of_storage_error(error),
             MetadataLogError::NotAVoter(_) => ExitCode::Identity,
             MetadataLogError::Quorum(QuorumError::UnsupportedKraftVersion(_)) => ExitCode::UnsupportedLevel,
             _ => ExitCode::Metadata,
         },
-        StartError::File(error) => of_file(error),
+        StartError::File(error) => code_of_file_error(error),
         StartError::Registration { .. } | StartError::Record(_) | StartError::Failed(_) => ExitCode::Other,
     }
 }
 
-fn of_file(error: &FileError) -> ExitCode {
+fn code_of_file_error(error: &FileError) -> ExitCode {
     match error {
-        FileError::Storage(error) => of_storage(error),
+        FileError::Storage(error) => code_of_storage_error(error),
         FileError::Damaged { .. } => ExitCode::Metadata,
     }
 }
 
-fn of_storage(error: &StorageError) -> ExitCode {
+fn code_of_storage_error(error: &StorageError) -> ExitCode {
     match error.source.kind() {
         io::ErrorKind::PermissionDenied
         | io::ErrorKind::ReadOnlyFilesystem

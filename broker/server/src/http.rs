@@ -5,9 +5,9 @@ use std::sync::Arc;
 use process::http::{Method, Response, StatusCode, metrics, probe, text};
 use tokio::net::TcpListener;
 
-/// What the endpoint asks of a node.
+/// The node state that the endpoint reports.
 pub trait Observed: Send + Sync + 'static {
-    /// The metrics in Prometheus' text form.
+    /// The metrics in the Prometheus text format.
     fn metrics(&self) -> String;
     /// Why the node is unhealthy and should be restarted, if it is.
     fn unhealthy_because(&self) -> Option<String>;
@@ -15,12 +15,12 @@ pub trait Observed: Send + Sync + 'static {
     fn unready_because(&self) -> Option<String>;
 }
 
-/// Binds the endpoint; an empty host is all addresses.
+/// Binds the endpoint. An empty host means all interfaces.
 pub async fn bind(host: &str, port: u16) -> std::io::Result<TcpListener> {
     if host.is_empty() { process::http::bind_all(port).await } else { TcpListener::bind((host, port)).await }
 }
 
-/// Serves until the process ends.
+/// Serves until the process exits.
 pub async fn serve(listener: TcpListener, node: Arc<impl Observed>) {
     let respond = move |request: process::http::Request, _| {
         std::future::ready(respond(request.method(), request.uri().path(), &*node))
@@ -30,13 +30,13 @@ pub async fn serve(listener: TcpListener, node: Arc<impl Observed>) {
 
 fn respond(method: &Method, path: &str, node: &impl Observed) -> Response {
     if method != Method::GET {
-        return text(StatusCode::METHOD_NOT_ALLOWED, "only GET\n");
+        return text(StatusCode::METHOD_NOT_ALLOWED, "only GET is allowed\n");
     }
     match path {
         "/metrics" => metrics(process::metrics::CONTENT_TYPE, node.metrics()),
         "/healthz" => probe(node.unhealthy_because()),
         "/readyz" => probe(node.unready_because()),
-        _ => text(StatusCode::NOT_FOUND, "there are /metrics, /healthz and /readyz\n"),
+        _ => text(StatusCode::NOT_FOUND, "not found; the paths are /metrics, /healthz and /readyz\n"),
     }
 }
 
@@ -62,33 +62,37 @@ mod tests {
         }
 
         fn unready_because(&self) -> Option<String> {
-            Some("it starts".to_owned())
+            Some("starting".to_owned())
         }
     }
 
-    async fn ask(at: SocketAddr, request: &str) -> (String, String) {
-        let mut stream = TcpStream::connect(at).await.unwrap();
+    async fn send(address: SocketAddr, request: &str) -> (String, String) {
+        let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(format!("{request} HTTP/1.1\r\nHost: a\r\n\r\n").as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.unwrap();
-        let (head, body) = answer.split_once("\r\n\r\n").unwrap();
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        let (head, body) = response.split_once("\r\n\r\n").unwrap();
         (head.lines().next().unwrap().to_owned(), body.to_owned())
     }
 
     #[test]
-    fn what_is_answered() {
+    fn routes_and_responses() {
         let test = async {
             let listener = bind("127.0.0.1", 0).await.unwrap();
-            let at = listener.local_addr().unwrap();
+            let address = listener.local_addr().unwrap();
             tokio::spawn(serve(listener, Arc::new(Unready)));
             for (request, status, body) in [
                 ("GET /healthz", "HTTP/1.1 200 OK", "ok\n"),
-                ("GET /readyz", "HTTP/1.1 503 Service Unavailable", "it starts\n"),
+                ("GET /readyz", "HTTP/1.1 503 Service Unavailable", "starting\n"),
                 ("GET /metrics", "HTTP/1.1 200 OK", "up 1\n"),
-                ("GET /metric", "HTTP/1.1 404 Not Found", "there are /metrics, /healthz and /readyz\n"),
-                ("POST /healthz", "HTTP/1.1 405 Method Not Allowed", "only GET\n"),
+                (
+                    "GET /metric",
+                    "HTTP/1.1 404 Not Found",
+                    "not found; the paths are /metrics, /healthz and /readyz\n",
+                ),
+                ("POST /healthz", "HTTP/1.1 405 Method Not Allowed", "only GET is allowed\n"),
             ] {
-                assert_eq!(ask(at, request).await, (status.to_owned(), body.to_owned()), "{request}");
+                assert_eq!(send(address, request).await, (status.to_owned(), body.to_owned()), "{request}");
             }
         };
         env::machine::run(1, |_| test).unwrap();

@@ -1,4 +1,4 @@
-//! The machine: main, configuration, metrics endpoint.
+//! The `ottla-broker` program: configuration, signals, probes and metrics.
 //!
 //! Invariant: there are no Kafka rules here but those of `server.properties`.
 

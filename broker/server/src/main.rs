@@ -1,4 +1,4 @@
-//! `ottla-broker`: runs one node as `server.properties` says.
+//! `ottla-broker`: runs one node, configured by `server.properties`.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -12,30 +12,30 @@ use process::LogOptions;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Most threads for requests unless told otherwise.
+/// The cap on the default number of worker threads.
 const WORKER_THREADS_DEFAULT_MAX: usize = 16;
 
 /// A Kafka-compatible broker and controller.
 ///
-/// Runs until SIGTERM or SIGINT. Exit codes: 0 stopped as asked; 2 wrong command line; 10 configuration; 11 address in
-/// use; 12 log directory of another cluster or node; 13 log directory not formatted; 14 feature level not supported;
-/// 15 log directory not writable; 16 log directory in use; 17 metadata unreadable; 20 failed while running; 1 anything
-/// else.
+/// Runs until SIGTERM or SIGINT. Exit codes: 0 clean shutdown; 2 invalid command line; 10 invalid configuration; 11
+/// address in use; 12 log directory of another cluster or node; 13 log directory not formatted; 14 feature level not
+/// supported; 15 log directory not writable; 16 log directory in use; 17 metadata unreadable; 20 failed while running; 1
+/// any other error.
 #[derive(Debug, Parser)]
 #[command(version)]
 struct Arguments {
-    /// The configuration, in Kafka's format.
+    /// The configuration file, in Kafka's format.
     #[arg(value_name = "server.properties")]
     properties: PathBuf,
-    /// Sets a key, whatever the file says.
+    /// Sets a key, overriding the file.
     #[arg(long = "override", value_name = "KEY=VALUE", value_parser = key_and_value)]
     overrides: Vec<(String, String)>,
-    /// Stops when standard input ends, so that the broker does not outlive what started it.
+    /// Shuts down at the end of standard input, so that the broker does not outlive its parent process.
     #[arg(long)]
     stop_on_stdin_eof: bool,
     #[command(flatten)]
     log: LogOptions,
-    /// Threads that handle requests; all processors, up to 16, when not given.
+    /// The number of threads that handle requests. Defaults to the number of CPUs, up to 16.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     worker_threads: Option<u16>,
 }
@@ -52,7 +52,7 @@ fn main() -> ExitCode {
     match start(arguments, started) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
-            #[expect(clippy::print_stderr, reason = "the one line that says why the process ends")]
+            #[expect(clippy::print_stderr, reason = "prints the fatal error")]
             {
                 eprintln!("ottla-broker: {failure}");
             }

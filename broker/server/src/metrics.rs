@@ -1,9 +1,9 @@
-//! The series of `/metrics`, in Prometheus' text form.
+//! The series of `/metrics`, in the Prometheus text format.
 //!
-//! Names and labels are those that Strimzi's rules for the JMX exporter make of Kafka's, and kafka-exporter's for topics
-//! and groups, so that existing dashboards work. What is only ours begins with `ottla_`. What a whole cluster has is
-//! told by one node alone, so that sums over nodes are right: a partition by its leader, topics and brokers by the
-//! active controller, a group by its coordinator. All work is done when a page is asked for.
+//! So that existing dashboards work, names and labels are those that Strimzi's JMX exporter rules produce for Kafka, and
+//! kafka-exporter's for topics and groups. Ottla-specific metrics start with `ottla_`. Each cluster-wide value is
+//! reported by exactly one node, so that sums over nodes are correct: a partition by its leader, topics and brokers by
+//! the active controller, a group by its coordinator. All work is done at scrape time.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,24 +29,24 @@ const QUANTILES: [f64; 6] = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999];
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum BrokerState {
-    /// It is on its way to serve.
+    /// The node is starting.
     Starting = 1,
-    /// It serves.
+    /// The node is running.
     Running = 3,
-    /// It leaves.
+    /// The node is shutting down.
     ShuttingDown = 7,
 }
 
-/// Bounds that are set once, for the series that show how close to them a node is.
+/// The node's static limits, exported next to their usage.
 #[derive(Clone, Copy, Debug)]
-pub struct Bounds {
+pub struct Limits {
     request_memory_bytes: usize,
     connection_count: usize,
     fetch_session_count: usize,
 }
 
-impl Bounds {
-    /// Those of a node.
+impl Limits {
+    /// The limits that `config` sets.
     pub fn new(config: &NodeConfig) -> Self {
         Self {
             request_memory_bytes: config.request_memory_bytes.max(config.request_bytes_max),
@@ -56,21 +56,21 @@ impl Bounds {
     }
 }
 
-/// What the series of a running node are made of.
+/// The inputs for the metrics of a running node.
 pub struct Sources<'a> {
-    /// What it looks like.
+    /// A snapshot of the node's state.
     pub view: &'a NodeView,
-    /// What it counts.
+    /// The node's counters and gauges.
     pub metrics: &'a Metrics,
-    /// How far it may go.
-    pub bounds: &'a Bounds,
-    /// The share of time that its threads had nothing to do, 0 to 1; `None` when it is not known.
+    /// The node's limits.
+    pub limits: &'a Limits,
+    /// The idle ratio of the worker threads, 0 to 1; `None` if it is not known yet.
     pub idle: Option<f64>,
 }
 
 /// All series of a running node and of its process.
 pub fn render(sources: &Sources<'_>) -> String {
-    let Sources { view, metrics, bounds, idle } = *sources;
+    let Sources { view, metrics, limits, idle } = *sources;
     let mut text = Text::default();
     broker_topics(&mut text, view, metrics);
     replica_manager(&mut text, view, metrics);
@@ -83,27 +83,30 @@ pub fn render(sources: &Sources<'_>) -> String {
     exporter(&mut text, view);
     consumer_lag(&mut text, view);
     raft(&mut text, view);
-    bounds_in_use(&mut text, view, metrics, bounds);
-    of_process(&mut text, BrokerState::Running);
+    limits_and_usage(&mut text, view, metrics, limits);
+    process_series(&mut text, BrokerState::Running);
     text.into_string()
 }
 
-/// The series of this process, for when there is no node to look at.
+/// Only the process's series, for when the node is starting or shutting down.
 pub fn render_process(state: BrokerState) -> String {
     let mut text = Text::default();
-    of_process(&mut text, state);
+    process_series(&mut text, state);
     text.into_string()
 }
 
-fn of_process(text: &mut Text, state: BrokerState) {
-    text.gauge("kafka_server_kafkaserver_brokerstate", "1 starting, 3 running, 7 shutting down.")
-        .sample(&[], state as u8);
-    text.gauge("ottla_build_info", "1, with the version.")
+fn process_series(text: &mut Text, state: BrokerState) {
+    text.gauge(
+        "kafka_server_kafkaserver_brokerstate",
+        "The broker state: 1 starting, 3 running, 7 shutting down.",
+    )
+    .sample(&[], state as u8);
+    text.gauge("ottla_build_info", "Always 1; the label holds the version.")
         .sample(&[("version", &env!("CARGO_PKG_VERSION"))], 1);
     process::write(text);
 }
 
-/// Bean `BrokerTopicMetrics`: of all topics, and of each that has partitions here.
+/// MBean `BrokerTopicMetrics`: totals, and per topic for the topics with replicas on this node.
 fn broker_topics(text: &mut Text, view: &NodeView, metrics: &Metrics) {
     let all = metrics.traffic.get();
     let mut topics: BTreeMap<&str, TrafficCounts> = BTreeMap::new();
@@ -111,23 +114,15 @@ fn broker_topics(text: &mut Text, view: &NodeView, metrics: &Metrics) {
         *topics.entry(&partition.at.topic).or_default() += partition.traffic;
     }
     for (name, help, kind) in [
-        ("messagesin", "Records that producers sent.", Traffic::MessagesIn),
-        ("bytesin", "Bytes of record batches that producers sent.", Traffic::BytesIn),
-        ("bytesout", "Bytes of record batches that consumers were sent.", Traffic::BytesOut),
-        (
-            "replicationbytesout",
-            "Bytes of record batches that followers were sent.",
-            Traffic::ReplicationBytesOut,
-        ),
-        ("bytesrejected", "Bytes of record batches that were refused.", Traffic::BytesRejected),
+        ("messagesin", "Records received from producers.", Traffic::MessagesIn),
+        ("bytesin", "Bytes of record batches received from producers.", Traffic::BytesIn),
+        ("bytesout", "Bytes of record batches sent to consumers.", Traffic::BytesOut),
+        ("replicationbytesout", "Bytes of record batches sent to followers.", Traffic::ReplicationBytesOut),
+        ("bytesrejected", "Bytes of rejected record batches.", Traffic::BytesRejected),
         ("totalproducerequests", "Partitions in produce requests.", Traffic::Produce),
         ("totalfetchrequests", "Partitions in fetch requests.", Traffic::Fetch),
-        (
-            "failedproducerequests",
-            "Partitions in produce requests that were refused.",
-            Traffic::FailedProduce,
-        ),
-        ("failedfetchrequests", "Partitions in fetch requests that were refused.", Traffic::FailedFetch),
+        ("failedproducerequests", "Partitions in produce requests that failed.", Traffic::FailedProduce),
+        ("failedfetchrequests", "Partitions in fetch requests that failed.", Traffic::FailedFetch),
     ] {
         let mut family = text.counter(&format!("kafka_server_brokertopicmetrics_{name}_total"), help);
         family.sample(&[], all.of(kind));
@@ -141,7 +136,7 @@ fn request_count(metrics: &Metrics, key: ApiKey) -> u64 {
     metrics.api(key).requests.iter().map(Counter::get).sum()
 }
 
-/// Beans `ReplicaManager` and `ReplicaFetcherManager`.
+/// MBeans `ReplicaManager` and `ReplicaFetcherManager`.
 fn replica_manager(text: &mut Text, view: &NodeView, metrics: &Metrics) {
     let count = |is: fn(&PartitionView) -> bool| view.partitions.iter().filter(|view| is(view)).count();
     for (name, help, value) in [
@@ -153,41 +148,37 @@ fn replica_manager(text: &mut Text, view: &NodeView, metrics: &Metrics) {
         ),
         (
             "kafka_server_replicamanager_underreplicatedpartitions",
-            "Partitions led here that lack an in-sync replica.",
+            "Partitions led by this node whose ISR is smaller than their replica set.",
             count(is_under_replicated),
         ),
         (
             "kafka_server_replicamanager_underminisrpartitioncount",
-            "Partitions led here with fewer in-sync replicas than min.insync.replicas.",
+            "Partitions led by this node whose ISR is smaller than min.insync.replicas.",
             count(is_under_min_isr),
         ),
         (
             "kafka_server_replicamanager_atminisrpartitioncount",
-            "Partitions led here with as many in-sync replicas as min.insync.replicas.",
+            "Partitions led by this node whose ISR size equals min.insync.replicas.",
             count(is_at_min_isr),
         ),
         (
             "kafka_server_replicamanager_reassigningpartitions",
-            "Partitions led here whose replicas are being moved.",
+            "Partitions led by this node that are being reassigned.",
             count(|view| view.is_leader && view.is_reassigning),
         ),
     ] {
         text.gauge(name, help).sample(&[], value);
     }
     for (name, help, count) in [
-        ("isrshrinks", "In-sync replicas that partitions led here have lost.", &metrics.isr_shrinks),
-        ("isrexpands", "Replicas of partitions led here that came to be in sync.", &metrics.isr_expands),
-        (
-            "failedisrupdates",
-            "Changes of in-sync replicas that the controller did not make.",
-            &metrics.isr_updates_failed,
-        ),
+        ("isrshrinks", "Replicas removed from the ISR of partitions led by this node.", &metrics.isr_shrinks),
+        ("isrexpands", "Replicas added to the ISR of partitions led by this node.", &metrics.isr_expands),
+        ("failedisrupdates", "ISR changes that the controller did not apply.", &metrics.isr_updates_failed),
     ] {
         text.counter(&format!("kafka_server_replicamanager_{name}_total"), help).sample(&[], count.get());
     }
     text.gauge(
         "kafka_server_replicafetchermanager_maxlag",
-        "The most committed records that a follower here lacks of one partition.",
+        "The largest lag of a follower replica on this node, in committed records.",
     )
     .sample(
         &[("clientId", &"Replica")],
@@ -207,20 +198,24 @@ fn is_at_min_isr(view: &PartitionView) -> bool {
     view.is_leader && view.in_sync_count == view.in_sync_count_min
 }
 
-/// Beans `kafka.cluster:Partition`; those that only a leader knows are 0 elsewhere.
+/// MBeans `kafka.cluster:Partition`. Values that only the leader knows are 0 on followers.
 fn partitions(text: &mut Text, view: &NodeView) {
     let of_leader = |view: &PartitionView, count: usize| if view.is_leader { count as i64 } else { 0 };
     per_partition(
         text,
         view,
         &[
-            ("kafka_cluster_partition_underreplicated", "1 when an in-sync replica is missing.", &|view| {
-                is_under_replicated(view).into()
-            }),
-            ("kafka_cluster_partition_underminisr", "1 when below min.insync.replicas.", &|view| {
-                is_under_min_isr(view).into()
-            }),
-            ("kafka_cluster_partition_atminisr", "1 when exactly at min.insync.replicas.", &|view| {
+            (
+                "kafka_cluster_partition_underreplicated",
+                "1 if the ISR is smaller than the replica set.",
+                &|view| is_under_replicated(view).into(),
+            ),
+            (
+                "kafka_cluster_partition_underminisr",
+                "1 if the ISR is smaller than min.insync.replicas.",
+                &|view| is_under_min_isr(view).into(),
+            ),
+            ("kafka_cluster_partition_atminisr", "1 if the ISR size equals min.insync.replicas.", &|view| {
                 is_at_min_isr(view).into()
             }),
             ("kafka_cluster_partition_insyncreplicascount", "In-sync replicas.", &|view| {
@@ -233,7 +228,7 @@ fn partitions(text: &mut Text, view: &NodeView) {
     );
 }
 
-/// The name of a family, its text, and the value of one partition.
+/// The name of a family, its help text, and its value for one partition.
 type PerPartition<'a> = (&'static str, &'a str, &'a dyn Fn(&PartitionView) -> i64);
 
 fn per_partition(text: &mut Text, view: &NodeView, families: &[PerPartition<'_>]) {
@@ -249,36 +244,36 @@ fn partition_labels(at: &TopicPartition) -> [(&str, &dyn std::fmt::Display); 2] 
     [("topic", &at.topic), ("partition", &at.partition)]
 }
 
-/// Beans `Log` and `LogManager`.
+/// MBeans `Log` and `LogManager`.
 fn logs(text: &mut Text, view: &NodeView, metrics: &Metrics) {
     per_partition(
         text,
         view,
         &[
-            ("kafka_log_log_size", "Bytes of a log.", &|log| log.size_bytes as i64),
-            ("kafka_log_log_logstartoffset", "The first offset.", &|log| log.log_start_offset.0),
-            ("kafka_log_log_logendoffset", "The offset after the last record.", &|log| log.log_end_offset.0),
-            ("kafka_log_log_numlogsegments", "Segments of a log.", &|log| log.segment_count as i64),
+            ("kafka_log_log_size", "The size of the log in bytes.", &|log| log.size_bytes as i64),
+            ("kafka_log_log_logstartoffset", "The log start offset.", &|log| log.log_start_offset.0),
+            ("kafka_log_log_logendoffset", "The log end offset.", &|log| log.log_end_offset.0),
+            ("kafka_log_log_numlogsegments", "Segments in the log.", &|log| log.segment_count as i64),
         ],
     );
     text.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Log directories that failed.")
         .sample(&[], metrics.offline_log_dirs.get());
-    text.gauge("ottla_log_corrupt_segments", "Corrupt or unreadable segments that wait for a repair.")
+    text.gauge("ottla_log_corrupt_segments", "Corrupt or unreadable segments awaiting repair.")
         .sample(&[], metrics.corrupt_segments.get());
     text.counter("ottla_log_repaired_segments_total", "Segments that a repair has rewritten.")
         .sample(&[], metrics.repaired_segments.get());
 }
 
-/// Beans `ControllerStats` and `KafkaController`; what the cluster has is told by the active controller.
+/// MBeans `ControllerStats` and `KafkaController`. Only the active controller reports cluster-wide values.
 fn controller(text: &mut Text, view: &NodeView, metrics: &Metrics) {
     text.counter(
         "kafka_controller_controllerstats_uncleanleaderelections_total",
-        "Leaders that may lack committed records, elected by this controller.",
+        "Unclean leader elections by this controller; each may have lost committed records.",
     )
     .sample(&[], metrics.unclean_leader_elections.get());
     text.summary(
         "kafka_controller_controllerstats_leaderelectionrateandtimems",
-        "Leaders elected by this controller; their number only.",
+        "Leader elections by this controller; only the count is reported.",
     )
     .count(&[], metrics.leader_elections.get());
 
@@ -296,21 +291,17 @@ fn controller(text: &mut Text, view: &NodeView, metrics: &Metrics) {
         ),
         (
             "kafka_controller_kafkacontroller_preferredreplicaimbalancecount",
-            "Partitions that another than their preferred replica leads.",
+            "Partitions whose leader is not the preferred replica.",
             view.imbalanced_partition_count,
         ),
         ("kafka_controller_kafkacontroller_globaltopiccount", "Topics.", view.topics.len()),
         ("kafka_controller_kafkacontroller_globalpartitioncount", "Partitions.", view.global_partition_count),
         (
             "kafka_controller_kafkacontroller_activebrokercount",
-            "Brokers that serve.",
+            "Active (unfenced) brokers.",
             view.active_broker_count,
         ),
-        (
-            "kafka_controller_kafkacontroller_fencedbrokercount",
-            "Brokers that are fenced.",
-            view.fenced_broker_count,
-        ),
+        ("kafka_controller_kafkacontroller_fencedbrokercount", "Fenced brokers.", view.fenced_broker_count),
         (
             "kafka_controller_kafkacontroller_metadataerrorcount",
             "Metadata records that could not be applied.",
@@ -321,13 +312,13 @@ fn controller(text: &mut Text, view: &NodeView, metrics: &Metrics) {
     }
 }
 
-/// Bean `RequestMetrics`, of the APIs that were asked for.
+/// MBean `RequestMetrics`, for the APIs that have received requests.
 fn requests(text: &mut Text, metrics: &Metrics) {
-    let asked: Vec<ApiKey> =
+    let used_apis: Vec<ApiKey> =
         ApiKey::ALL.iter().copied().filter(|key| request_count(metrics, *key) > 0).collect();
     let mut family =
         text.counter("kafka_network_requestmetrics_requests_total", "Requests by API and version.");
-    for key in &asked {
+    for key in &used_apis {
         for (version, count) in metrics.api(*key).requests.iter().enumerate() {
             if count.get() > 0 {
                 family.sample(&[("request", key), ("version", &version)], count.get());
@@ -336,9 +327,9 @@ fn requests(text: &mut Text, metrics: &Metrics) {
     }
     let mut family = text.summary(
         "kafka_network_requestmetrics_totaltimems",
-        "Milliseconds from a whole request to its answer, by API; right to a factor of two.",
+        "Milliseconds from receiving a request to its response, by API; accurate to a factor of two.",
     );
-    for key in &asked {
+    for key in &used_apis {
         let times = &metrics.api(*key).total_time;
         for quantile in QUANTILES {
             let labels: &Labels<'_> = &[("request", key), ("quantile", &quantile)];
@@ -352,36 +343,37 @@ fn millis(duration: Duration) -> f64 {
     duration.as_micros() as f64 / 1000.0
 }
 
-/// Beans `SocketServer`, `KafkaRequestHandlerPool`, `DelayedOperationPurgatory` and `FetchSessionCache`. The same
-/// threads read requests and handle them, so that both idle percentages are the same.
+/// MBeans `SocketServer`, `KafkaRequestHandlerPool`, `DelayedOperationPurgatory` and `FetchSessionCache`. The same
+/// threads read and handle requests, so the two idle ratios are equal.
 fn network(text: &mut Text, view: &NodeView, metrics: &Metrics, idle: Option<f64>) {
     text.gauge("kafka_server_socket_server_metrics_connection_count", "Open connections.")
         .sample(&[], metrics.connections.get());
-    text.counter("kafka_server_socket_server_metrics_connection_creation_total", "Connections so far.")
+    text.counter("kafka_server_socket_server_metrics_connection_creation_total", "Accepted connections.")
         .sample(&[], metrics.connections_accepted.get());
     if let Some(idle) = idle {
         for name in [
             "kafka_network_socketserver_networkprocessoravgidle_percent",
             "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
         ] {
-            text.gauge(name, "Share of time without work, 0 to 1, since the page before.").sample(&[], idle);
+            text.gauge(name, "The idle ratio of the worker threads since the previous scrape, 0 to 1.")
+                .sample(&[], idle);
         }
     }
-    text.gauge("kafka_server_delayedoperationpurgatory_purgatorysize", "Requests that wait, by kind.")
+    text.gauge("kafka_server_delayedoperationpurgatory_purgatorysize", "Delayed requests, by operation.")
         .sample(&[("delayedOperation", &"Fetch")], metrics.waiting_fetches.get());
     text.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions", "Open fetch sessions.")
         .sample(&[], view.fetch_session_count);
 }
 
-/// Bean `GroupMetadataManager`.
+/// MBean `GroupMetadataManager`.
 fn groups(text: &mut Text, view: &NodeView) {
     let groups = &view.groups;
     for (name, help, count) in [
         ("numgroups", "Groups that this node coordinates.", groups.total),
         ("numgroupsempty", "Groups without members.", groups.empty),
-        ("numgroupspreparingrebalance", "Groups that wait for members.", groups.preparing_rebalance),
-        ("numgroupscompletingrebalance", "Groups that wait for an assignment.", groups.completing_rebalance),
-        ("numgroupsstable", "Groups with an assignment.", groups.stable),
+        ("numgroupspreparingrebalance", "Groups waiting for members to join.", groups.preparing_rebalance),
+        ("numgroupscompletingrebalance", "Groups waiting for an assignment.", groups.completing_rebalance),
+        ("numgroupsstable", "Stable groups.", groups.stable),
         ("numoffsets", "Offsets that groups have committed.", groups.offsets),
     ] {
         text.gauge(&format!("kafka_coordinator_group_groupmetadatamanager_{name}"), help).sample(&[], count);
@@ -391,26 +383,24 @@ fn groups(text: &mut Text, view: &NodeView) {
 /// kafka-exporter's series about brokers, topics and partitions.
 fn exporter(text: &mut Text, view: &NodeView) {
     if view.quorum.is_some() {
-        text.gauge("kafka_brokers", "Brokers that serve.").sample(&[], view.active_broker_count);
+        text.gauge("kafka_brokers", "Active (unfenced) brokers.").sample(&[], view.active_broker_count);
         let mut family = text.gauge("kafka_topic_partitions", "Partitions of a topic.");
         for (topic, partition_count) in &view.topics {
             family.sample(&[("topic", topic)], partition_count);
         }
     }
     let families: [PerPartition<'_>; 7] = [
-        ("kafka_topic_partition_current_offset", "The offset up to which consumers read.", &|view| {
-            view.high_watermark.0
-        }),
-        ("kafka_topic_partition_oldest_offset", "The first offset.", &|view| view.log_start_offset.0),
+        ("kafka_topic_partition_current_offset", "The high watermark.", &|view| view.high_watermark.0),
+        ("kafka_topic_partition_oldest_offset", "The log start offset.", &|view| view.log_start_offset.0),
         ("kafka_topic_partition_in_sync_replica", "In-sync replicas.", &|view| view.in_sync_count as i64),
         ("kafka_topic_partition_replicas", "Replicas.", &|view| view.replica_count as i64),
         ("kafka_topic_partition_leader", "The leader's node id.", &|view| view.leader.0.into()),
-        ("kafka_topic_partition_leader_is_preferred", "1 when the preferred replica leads.", &|view| {
+        ("kafka_topic_partition_leader_is_preferred", "1 if the leader is the preferred replica.", &|view| {
             (view.leader == view.preferred_leader).into()
         }),
         (
             "kafka_topic_partition_under_replicated_partition",
-            "1 when an in-sync replica is missing.",
+            "1 if the ISR is smaller than the replica set.",
             &|view| is_under_replicated(view).into(),
         ),
     ];
@@ -422,20 +412,20 @@ fn exporter(text: &mut Text, view: &NodeView) {
     }
 }
 
-/// kafka-exporter's series about groups. The lag is of partitions that this node leads.
+/// kafka-exporter's series about groups. Lag is reported only for partitions that this node leads.
 fn consumer_lag(text: &mut Text, view: &NodeView) {
     let mut family = text.gauge("kafka_consumergroup_members", "Members of a group.");
     for group in &view.group_offsets {
         family.sample(&[("consumergroup", &group.group_id)], group.member_count);
     }
-    let ends: BTreeMap<(&str, i32), i64> = view
+    let high_watermarks: BTreeMap<(&str, i32), i64> = view
         .partitions
         .iter()
         .filter(|view| view.is_leader)
         .map(|view| ((view.at.topic.as_str(), view.at.partition.0), view.high_watermark.0))
         .collect();
     let mut family =
-        text.gauge("kafka_consumergroup_current_offset", "What a group has committed for a partition.");
+        text.gauge("kafka_consumergroup_current_offset", "A group's committed offset for a partition.");
     for group in &view.group_offsets {
         for (topic, partition, offset) in &group.offsets {
             family.sample(
@@ -444,11 +434,14 @@ fn consumer_lag(text: &mut Text, view: &NodeView) {
             );
         }
     }
-    let mut family = text.gauge("kafka_consumergroup_lag", "Records that a group has not committed yet.");
+    let mut family = text.gauge(
+        "kafka_consumergroup_lag",
+        "A group's lag on a partition: the high watermark minus the committed offset.",
+    );
     let mut sums: BTreeMap<(&str, &str), i64> = BTreeMap::new();
     for group in &view.group_offsets {
         for (topic, partition, offset) in &group.offsets {
-            let Some(end) = ends.get(&(&**topic, *partition)) else { continue };
+            let Some(end) = high_watermarks.get(&(&**topic, *partition)) else { continue };
             let lag = (end - offset).max(0);
             *sums.entry((&group.group_id, topic)).or_default() += lag;
             family.sample(
@@ -457,13 +450,16 @@ fn consumer_lag(text: &mut Text, view: &NodeView) {
             );
         }
     }
-    let mut family = text.gauge("kafka_consumergroup_lag_sum", "The same for a topic.");
+    let mut family = text.gauge(
+        "kafka_consumergroup_lag_sum",
+        "A group's lag, summed over a topic's partitions that this node leads.",
+    );
     for ((group, topic), lag) in sums {
         family.sample(&[("consumergroup", &group), ("topic", &topic)], lag);
     }
 }
 
-/// Beans `raft-metrics`, `broker-metadata-metrics` and `MetadataLoader`.
+/// MBeans `raft-metrics`, `broker-metadata-metrics` and `MetadataLoader`.
 fn raft(text: &mut Text, view: &NodeView) {
     if let Some(level) = view.metadata_version {
         text.gauge("kafka_server_metadataloader_currentmetadataversion", "The finalized metadata.version.")
@@ -475,19 +471,26 @@ fn raft(text: &mut Text, view: &NodeView) {
     )
     .sample(&[], view.unapplied_record_count);
     let place = &view.place;
-    text.gauge("kafka_server_raftmetrics_current_state", "1 for what this node is in the quorum.")
-        .sample(&[("current_state", &place.role.name())], 1);
+    text.gauge(
+        "kafka_server_raftmetrics_current_state",
+        "Always 1; the label holds this node's state in the quorum.",
+    )
+    .sample(&[("current_state", &place.role.name())], 1);
     let id = |node: Option<NodeId>| i64::from(node.unwrap_or(NodeId::NONE).0);
     for (name, help, value) in [
-        ("current_leader", "The leader of the quorum; -1 when this node knows none.", id(place.leader)),
-        ("current_vote", "Whom this node voted for in the epoch; -1 for nobody.", id(place.voted)),
+        ("current_leader", "The node id of the quorum leader; -1 if unknown.", id(place.leader)),
+        (
+            "current_vote",
+            "The node id that this node voted for in the current epoch; -1 if it has not voted.",
+            id(place.voted),
+        ),
         ("current_epoch", "The epoch of the quorum.", place.epoch.0.into()),
         (
             "high_watermark",
-            "The offset up to which metadata is committed; -1 when this node does not know.",
+            "The high watermark of the metadata log; -1 if unknown.",
             place.high_watermark.map_or(-1, |offset| offset.0),
         ),
-        ("log_end_offset", "The end of this node's metadata log.", place.log_end.0),
+        ("log_end_offset", "The end offset of this node's metadata log.", place.log_end.0),
     ] {
         text.gauge(&format!("kafka_server_raftmetrics_{name}"), help).sample(&[], value);
     }
@@ -500,15 +503,19 @@ fn raft(text: &mut Text, view: &NodeView) {
     }
 }
 
-/// Bounds of ours, and how much of them is in use.
-fn bounds_in_use(text: &mut Text, view: &NodeView, metrics: &Metrics, bounds: &Bounds) {
+/// Ottla's limits and their usage.
+fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits: &Limits) {
     for (name, help, value) in [
-        ("ottla_request_memory_bytes_max", "Memory for requests.", bounds.request_memory_bytes),
-        ("ottla_request_memory_free_bytes", "What of it is free.", view.request_memory_free_bytes),
-        ("ottla_log_open_files_max", "Files of logs that may be open.", OPEN_FILE_COUNT_MAX_DEFAULT),
-        ("ottla_log_open_files", "Files of logs that are open.", view.open_file_count),
-        ("ottla_connections_max", "Connections that may be open.", bounds.connection_count),
-        ("ottla_fetch_sessions_max", "Fetch sessions that may be open.", bounds.fetch_session_count),
+        ("ottla_request_memory_bytes_max", "The memory limit for requests.", limits.request_memory_bytes),
+        (
+            "ottla_request_memory_free_bytes",
+            "Unused memory within the limit for requests.",
+            view.request_memory_free_bytes,
+        ),
+        ("ottla_log_open_files_max", "The limit on open log files.", OPEN_FILE_COUNT_MAX_DEFAULT),
+        ("ottla_log_open_files", "Open log files.", view.open_file_count),
+        ("ottla_connections_max", "The limit on open connections.", limits.connection_count),
+        ("ottla_fetch_sessions_max", "The limit on fetch sessions.", limits.fetch_session_count),
     ] {
         text.gauge(name, help).sample(&[], value);
     }

@@ -1,4 +1,4 @@
-//! What the HTTP endpoint sees of the node: nothing while it starts, then the node, then that it stops.
+//! The node's state as the HTTP endpoint reports it: starting, running or shutting down.
 
 use std::sync::Arc;
 
@@ -7,35 +7,35 @@ use node::{Node, NodeConfig};
 use parking_lot::RwLock;
 
 use crate::http::Observed;
-use crate::metrics::{self, Bounds, BrokerState, Sources, WorkerIdle};
+use crate::metrics::{self, BrokerState, Limits, Sources, WorkerIdle};
 
-/// The node, for as long as there is one. It is looked at under a lock, so that whoever takes it away knows that
-/// nobody else has it.
+/// Holds the node while it runs. The node is used only under the lock, so after [`Observer::stopping`] returns the
+/// endpoint has no reference to it.
 pub struct Observer<E: Env> {
     state: RwLock<State<E>>,
-    bounds: Bounds,
+    limits: Limits,
     idle: WorkerIdle,
 }
 
 enum State<E: Env> {
     Starting,
     Running(Arc<Node<E>>),
-    /// With why it failed, if it did.
+    /// Holds the reason if the node failed.
     Stopping(Option<String>),
 }
 
 impl<E: Env> Observer<E> {
-    /// No node yet, but what it will be told; to be called on the runtime.
+    /// An observer of a node that is starting with `config`. Must be called on the runtime.
     pub fn new(config: &NodeConfig) -> Self {
-        Self { state: RwLock::new(State::Starting), bounds: Bounds::new(config), idle: WorkerIdle::new() }
+        Self { state: RwLock::new(State::Starting), limits: Limits::new(config), idle: WorkerIdle::new() }
     }
 
-    /// The node runs.
+    /// Records that the node is running.
     pub fn set(&self, node: Arc<Node<E>>) {
         *self.state.write() = State::Running(node);
     }
 
-    /// Lets go of the node.
+    /// Records that the node is shutting down, and drops the reference to it.
     pub fn stopping(&self, failure: Option<String>) {
         *self.state.write() = State::Stopping(failure);
     }
@@ -47,7 +47,7 @@ impl<E: Env> Observed for Observer<E> {
             State::Running(node) => metrics::render(&Sources {
                 view: &node.view(),
                 metrics: node.metrics(),
-                bounds: &self.bounds,
+                limits: &self.limits,
                 idle: self.idle.ratio(),
             }),
             State::Starting => metrics::render_process(BrokerState::Starting),
@@ -64,9 +64,9 @@ impl<E: Env> Observed for Observer<E> {
 
     fn unready_because(&self) -> Option<String> {
         match &*self.state.read() {
-            State::Starting => Some("the node starts".to_owned()),
+            State::Starting => Some("the node is starting".to_owned()),
             State::Running(node) => node.unready_because(),
-            State::Stopping(_) => Some("the node stops".to_owned()),
+            State::Stopping(_) => Some("the node is shutting down".to_owned()),
         }
     }
 }

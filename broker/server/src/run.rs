@@ -1,8 +1,8 @@
-//! From the command line to a node that serves, and from a signal to a node that is stopped.
+//! The broker's startup and shutdown.
 //!
-//! The order: read the configuration, bind the HTTP endpoint, start the node, say so; then wait for a signal (or the
-//! end of standard input) or for the node to fail, and stop. A signal that comes later, while the node stops, ends the process at
-//! once; so does one while it starts, which loses nothing that a crash would not lose.
+//! The steps are: read the configuration, bind the HTTP endpoint, start the node, log `ready`, wait for a signal (or the
+//! end of standard input, or a failure of the node), and shut down. A second signal during the shutdown exits
+//! immediately. So does a signal during startup, which loses no more than a crash would.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -17,24 +17,24 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::Notify;
 
 use crate::config::{Remark, SecuritySources, Settings};
-use crate::exit::{ExitCode, Failure, not_started};
+use crate::exit::{ExitCode, Failure, start_failure};
 use crate::http;
 use crate::observer::Observer;
 use crate::properties::{self, Place};
 
-/// Orders within so long are one: a terminal, a shell and a supervisor may each pass on the same wish.
-const SAME_ORDER: Duration = Duration::from_secs(1);
-/// How long a node that has failed may take to close what it can.
-const FAILED_STOP_LIMIT: Duration = Duration::from_secs(5);
+/// Signals within this window count as one: a terminal, a shell and a supervisor may each forward the same signal.
+const DUPLICATE_SIGNAL_WINDOW: Duration = Duration::from_secs(1);
+/// How long a failed node may take to shut down.
+const FAILED_STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What the command line says.
+/// The command-line options.
 #[derive(Debug)]
 pub struct Options {
     /// The configuration file.
     pub properties: PathBuf,
     /// Keys and values that replace those of the file.
     pub overrides: Vec<(String, String)>,
-    /// Whether the end of standard input is an order to stop.
+    /// Whether the end of standard input triggers a shutdown.
     pub stop_on_stdin_eof: bool,
     /// Threads that handle requests.
     pub worker_threads: usize,
@@ -42,10 +42,10 @@ pub struct Options {
     pub started: Instant,
 }
 
-/// Runs a node until it is told to stop.
+/// Runs a node until a shutdown is requested.
 ///
 /// # Errors
-/// When it could not start, failed, or could not stop in order.
+/// If the node cannot start, fails, or does not shut down cleanly.
 pub fn run(options: Options) -> Result<(), Failure> {
     let mut settings = read_settings(&options)?;
     settings.node.share_out_handles(raise_open_file_limit());
@@ -55,23 +55,23 @@ pub fn run(options: Options) -> Result<(), Failure> {
 
 fn read_settings(options: &Options) -> Result<Settings, Failure> {
     let path = options.properties.display();
-    let wrong = |reason: &dyn std::fmt::Display| {
+    let config_failure = |reason: &dyn std::fmt::Display| {
         Failure::new(ExitCode::Configuration, format_args!("{path}: {reason}"))
     };
-    let file = std::fs::File::open(&options.properties).map_err(|error| wrong(&error))?;
-    let mut entries = properties::read(file).map_err(|error| wrong(&error))?;
+    let file = std::fs::File::open(&options.properties).map_err(|error| config_failure(&error))?;
+    let mut entries = properties::read(file).map_err(|error| config_failure(&error))?;
     for (key, value) in &options.overrides {
         properties::insert(&mut entries, key, value, Place::CommandLine);
     }
-    Settings::from_properties(&entries).map_err(|error| wrong(&error))
+    Settings::from_properties(&entries).map_err(|error| config_failure(&error))
 }
 
-/// Every connection and every open log is a file handle; the default of most systems is far too low. Answers how many
-/// there may be.
+/// Raises the soft limit on file descriptors to the hard limit, and returns the resulting limit. Every connection and
+/// open log needs descriptors, and most systems' default is far too low.
 fn raise_open_file_limit() -> usize {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let limit = getrlimit(Resource::Nofile);
-    // Where that is refused, the node lives with what it has.
+    // If this fails, the node keeps the current limit.
     let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
     let limit = getrlimit(Resource::Nofile).current;
     limit.and_then(|count| usize::try_from(count).ok()).unwrap_or(usize::MAX)
@@ -79,28 +79,28 @@ fn raise_open_file_limit() -> usize {
 
 async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(), Failure> {
     let Settings { node: config, security, http_listener, remarks } = settings;
-    let env = secured(env, security).await?;
-    let mut orders = Orders::new(options.stop_on_stdin_eof)
+    let env = load_security(env, security).await?;
+    let mut triggers = ShutdownTriggers::new(options.stop_on_stdin_eof)
         .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot handle signals: {error}")))?;
     let observer = Arc::new(Observer::new(&config));
     let connections_max = config.connection_count_max;
     let mut http_port = None;
     if let Some(listener) = http_listener {
-        let cannot = |error: std::io::Error| {
+        let listen_failure = |error: std::io::Error| {
             let message = format!("ottla.http.listener cannot listen on {listener}: {error}");
             Failure::new(ExitCode::Listen, message)
         };
-        let socket = http::bind(&listener.host, listener.port).await.map_err(cannot)?;
-        http_port = Some(socket.local_addr().map_err(cannot)?.port());
+        let socket = http::bind(&listener.host, listener.port).await.map_err(listen_failure)?;
+        http_port = Some(socket.local_addr().map_err(listen_failure)?.port());
         start_http(socket, &observer);
     }
     let node = tokio::select! {
         biased;
-        order = orders.next() => {
-            tracing::info!(order, "told to stop before the node had started");
+        trigger = triggers.next() => {
+            tracing::info!(trigger, "shutdown requested during startup; exiting");
             return Ok(());
         }
-        node = Node::start(env.clone(), config) => Arc::new(node.map_err(not_started)?),
+        node = Node::start(env.clone(), config) => Arc::new(node.map_err(start_failure)?),
     };
     observer.set(Arc::clone(&node));
     remarks.iter().for_each(log_remark);
@@ -115,12 +115,12 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
 
     let failure = tokio::select! {
         biased;
-        order = orders.next() => {
-            tracing::info!(order, "stopping");
+        trigger = triggers.next() => {
+            tracing::info!(trigger, "stopping");
             None
         }
         reason = node.failed() => {
-            tracing::error!(reason, "the node failed, stopping");
+            tracing::error!(reason, "the node failed; shutting down");
             Some(reason)
         }
     };
@@ -128,23 +128,23 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
     let first = env.now();
     let clock = env.clone();
     tokio::spawn(async move {
-        let mut order = orders.next().await;
-        while clock.now().saturating_since(first) < SAME_ORDER {
-            order = orders.next().await;
+        let mut trigger = triggers.next().await;
+        while clock.now().saturating_since(first) < DUPLICATE_SIGNAL_WINDOW {
+            trigger = triggers.next().await;
         }
-        tracing::warn!(order, "told to stop again, ending at once");
-        std::process::exit(orders.exit_code());
+        tracing::warn!(trigger, "shutdown requested again; exiting without completing the clean shutdown");
+        std::process::exit(triggers.exit_code());
     });
     stop(&env, node, failure).await
 }
 
 /// Loads certificates and keys, keeps them current, and returns the machine whose listeners use them.
-async fn secured(env: Machine, sources: SecuritySources) -> Result<Machine, Failure> {
-    let wrong = |message: String| Failure::new(ExitCode::Configuration, message);
+async fn load_security(env: Machine, sources: SecuritySources) -> Result<Machine, Failure> {
+    let config_failure = |message: String| Failure::new(ExitCode::Configuration, message);
     let mut listeners = std::collections::BTreeMap::new();
     for (name, settings) in sources.tls {
         let tls = ReloadingTls::open(settings)
-            .map_err(|error| wrong(format!("TLS of listener {name}: {error}")))?;
+            .map_err(|error| config_failure(format!("TLS of listener {name}: {error}")))?;
         listeners.insert(name, tls.tls());
         tokio::spawn(tls.follow());
     }
@@ -171,7 +171,7 @@ fn start_http(socket: TcpListener, observer: &Arc<Observer<Machine>>) {
 
 async fn stop(env: &Machine, node: Arc<Node<Machine>>, failure: Option<String>) -> Result<(), Failure> {
     let began = Instant::now();
-    // The observer has let go of it, and looks at it only while it holds a lock.
+    // The observer has dropped its reference, and never clones it.
     let node = Arc::into_inner(node)
         .ok_or_else(|| Failure::new(ExitCode::Running, "the node is still in use and cannot be stopped"))?;
     let is_clean = match &failure {
@@ -179,16 +179,17 @@ async fn stop(env: &Machine, node: Arc<Node<Machine>>, failure: Option<String>) 
         Some(_) => tokio::select! {
             biased;
             is_clean = node.stop() => is_clean,
-            () = env.sleep(FAILED_STOP_LIMIT) => false,
+            () = env.sleep(FAILED_STOP_TIMEOUT) => false,
         },
     };
     tracing::info!(is_clean, stop_ms = began.elapsed().as_millis() as u64, "stopped");
     match failure {
         Some(reason) => Err(Failure::new(ExitCode::Running, format_args!("the node failed: {reason}"))),
         None if is_clean => Ok(()),
-        None => {
-            Err(Failure::new(ExitCode::Running, "not everything could be closed; the next start recovers"))
-        }
+        None => Err(Failure::new(
+            ExitCode::Running,
+            "the shutdown was not clean because some logs could not be closed; they are recovered at the next start",
+        )),
     }
 }
 
@@ -199,46 +200,46 @@ fn log_remark(remark: &Remark) {
     }
 }
 
-/// Orders to stop.
-struct Orders {
+/// The sources of shutdown requests: signals and the end of standard input.
+struct ShutdownTriggers {
     terminate: Signal,
     interrupt: Signal,
     hang_up: Signal,
-    stdin_ended: Arc<Notify>,
+    stdin_eof: Arc<Notify>,
     last: SignalKind,
 }
 
-impl Orders {
+impl ShutdownTriggers {
     fn new(stop_on_stdin_eof: bool) -> std::io::Result<Self> {
-        let stdin_ended = Arc::new(Notify::new());
+        let stdin_eof = Arc::new(Notify::new());
         if stop_on_stdin_eof {
-            let ended = Arc::clone(&stdin_ended);
-            // A thread of its own: reading standard input cannot be cancelled.
+            let eof = Arc::clone(&stdin_eof);
+            // A dedicated thread, because reading standard input cannot be cancelled.
             std::thread::Builder::new().name("stdin".to_owned()).stack_size(64 * 1024).spawn(move || {
                 let _ = std::io::copy(&mut std::io::stdin().lock(), &mut std::io::sink());
-                ended.notify_one();
+                eof.notify_one();
             })?;
         }
         let terminate = signal(SignalKind::terminate())?;
         let interrupt = signal(SignalKind::interrupt())?;
         let hang_up = signal(SignalKind::hangup())?;
-        Ok(Self { terminate, interrupt, hang_up, stdin_ended, last: SignalKind::terminate() })
+        Ok(Self { terminate, interrupt, hang_up, stdin_eof, last: SignalKind::terminate() })
     }
 
-    /// The next order, by name.
+    /// Waits for the next shutdown request, and returns the name of its trigger.
     async fn next(&mut self) -> &'static str {
         let (kind, name) = tokio::select! {
             biased;
             _ = self.terminate.recv() => (SignalKind::terminate(), "SIGTERM"),
             _ = self.interrupt.recv() => (SignalKind::interrupt(), "SIGINT"),
             _ = self.hang_up.recv() => (SignalKind::hangup(), "SIGHUP"),
-            () = self.stdin_ended.notified() => (SignalKind::terminate(), "end of standard input"),
+            () = self.stdin_eof.notified() => (SignalKind::terminate(), "end of standard input"),
         };
         self.last = kind;
         name
     }
 
-    /// The exit code of a process that the last order ended.
+    /// The exit code of a process terminated by the last trigger.
     fn exit_code(&self) -> i32 {
         128 + self.last.as_raw_value()
     }

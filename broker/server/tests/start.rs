@@ -1,5 +1,5 @@
-//! Goal: how `ottla-broker` starts, refuses to start, and stops. Method: the real binary on a directory of its own;
-//! what it says on standard error, and its exit code.
+//! Startup, startup failures and shutdown of `ottla-broker`. Each test runs the real binary in its own directory, and
+//! checks its standard error and exit code.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -88,13 +88,13 @@ impl Place {
         command
     }
 
-    /// Starts a broker that must say one line, in which `DIR` stands for this place, and end with `code`.
+    /// Asserts that the broker prints only `expected` and exits with `code`. `DIR` stands for this directory.
     #[track_caller]
-    fn refuses(&self, arguments: &[&str], code: i32, expected: &str) {
+    fn assert_start_fails(&self, arguments: &[&str], code: i32, expected: &str) {
         let output = self.command(arguments).output().unwrap();
-        let said = String::from_utf8(output.stderr).unwrap();
-        let said = said.replace(self.dir.path().to_str().unwrap(), "DIR");
-        assert_eq!(said, format!("ottla-broker: {expected}\n"));
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        let stderr = stderr.replace(self.dir.path().to_str().unwrap(), "DIR");
+        assert_eq!(stderr, format!("ottla-broker: {expected}\n"));
         assert_eq!(output.status.code(), Some(code));
     }
 
@@ -105,7 +105,7 @@ impl Place {
 
 struct Running(Child);
 
-/// A broker that has said that it is ready.
+/// A broker that has logged `ready`.
 struct Broker {
     process: Running,
     lines: std::io::Lines<BufReader<ChildStderr>>,
@@ -140,15 +140,15 @@ impl Broker {
             }
         }
         let status = self.process.0.wait().unwrap();
-        panic!("it has ended ({status}) without logging {field} '{value}': {:#?}", self.log);
+        panic!("the broker exited ({status}) without logging {field} '{value}': {:#?}", self.log);
     }
 
     fn pid(&self) -> Pid {
         Pid::from_child(&self.process.0)
     }
 
-    /// Waits until it ends by itself; its exit code, and all that it has logged.
-    fn ended(mut self) -> (Option<i32>, Vec<Value>, Vec<String>) {
+    /// Waits for the broker to exit. Returns its exit code, its log events, and the lines that were not JSON.
+    fn wait_for_exit(mut self) -> (Option<i32>, Vec<Value>, Vec<String>) {
         let mut other = Vec::new();
         for line in self.lines.by_ref() {
             let line = line.unwrap();
@@ -160,14 +160,14 @@ impl Broker {
         (self.process.0.wait().unwrap().code(), self.log, other)
     }
 
-    /// The end that was asked for, by one of these orders: all is done, and there is nothing to complain about.
+    /// Asserts a clean shutdown by one of these triggers, with no warnings or errors in the log.
     #[track_caller]
-    fn ends_well(self, orders: &[&str]) {
-        let (code, log, other) = self.ended();
+    fn assert_clean_shutdown(self, triggers: &[&str]) {
+        let (code, log, other) = self.wait_for_exit();
         let messages: Vec<&str> = log.iter().filter_map(|event| event["message"].as_str()).collect();
         assert_eq!(messages.last(), Some(&"stopped"), "{log:#?}");
         let stopping = log.iter().find(|event| event["message"] == "stopping").unwrap();
-        assert!(orders.iter().any(|order| stopping["order"] == *order), "{stopping}");
+        assert!(triggers.iter().any(|trigger| stopping["trigger"] == *trigger), "{stopping}");
         assert_eq!(log.last().unwrap()["is_clean"], true);
         assert!(log.iter().all(|event| event["level"] == "INFO"), "{log:#?}");
         assert_eq!((code, &other[..]), (Some(0), &[][..]));
@@ -176,13 +176,13 @@ impl Broker {
     fn get(&self, path: &str) -> (u16, String) {
         let mut stream = TcpStream::connect(("127.0.0.1", self.http_port)).unwrap();
         write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
-        let (head, body) = answer.split_once("\r\n\r\n").unwrap();
+        let mut response = String::new();
+        stream.read_to_string(&mut response).unwrap();
+        let (head, body) = response.split_once("\r\n\r\n").unwrap();
         (head.split(' ').nth(1).unwrap().parse().unwrap(), body.to_owned())
     }
 
-    /// Does something with a client.
+    /// Runs `act` with a client of this broker.
     fn with_client<T: Send + 'static, F: Future<Output = T> + Send + 'static>(
         &self,
         deadline: Duration,
@@ -233,7 +233,7 @@ impl Drop for Running {
 }
 
 #[test]
-fn a_node_serves_is_seen_and_stops_and_starts_again() {
+fn a_node_serves_requests_and_metrics_and_restarts() {
     let place = Place::formatted();
     let broker = place.start(&[]);
     assert_eq!(broker.get("/healthz"), (200, "ok\n".to_owned()));
@@ -254,78 +254,78 @@ fn a_node_serves_is_seen_and_stops_and_starts_again() {
         metrics.contains("kafka_network_requestmetrics_requests_total{request=\"CreateTopics\",version=\"")
     );
     kill_process(broker.pid(), Signal::TERM).unwrap();
-    broker.ends_well(&["SIGTERM"]);
+    broker.assert_clean_shutdown(&["SIGTERM"]);
     assert!(place.data().join(CLEAN_SHUTDOWN).exists());
 
     let broker = place.start(&[]);
     assert!(broker.get("/metrics").1.contains("\nkafka_topic_partitions{topic=\"kept\"} 2\n"));
     assert!(broker.create_topic("kept").unwrap_err().contains("TOPIC_ALREADY_EXISTS"));
     kill_process(broker.pid(), Signal::INT).unwrap();
-    broker.ends_well(&["SIGINT"]);
+    broker.assert_clean_shutdown(&["SIGINT"]);
 }
 
-/// A terminal, a shell and a supervisor may each pass on the same wish.
+/// A terminal, a shell and a supervisor may each forward the same signal.
 #[test]
-fn an_order_that_comes_twice_stops_it_in_order() {
+fn a_duplicate_signal_still_shuts_down_cleanly() {
     let place = Place::formatted();
     for _ in 0..3 {
         let broker = place.start(&[]);
-        // Two kinds, which cannot be taken for one before they arrive; either may be first.
+        // Two different signals, which the kernel cannot coalesce. Either may arrive first.
         kill_process(broker.pid(), Signal::TERM).unwrap();
         kill_process(broker.pid(), Signal::INT).unwrap();
-        broker.ends_well(&["SIGTERM", "SIGINT"]);
+        broker.assert_clean_shutdown(&["SIGTERM", "SIGINT"]);
         assert!(place.data().join(CLEAN_SHUTDOWN).exists());
     }
 }
 
-/// Whoever starts a broker may tie it to itself.
+/// The parent process can tie the broker's lifetime to its own.
 #[test]
-fn the_end_of_standard_input_stops_it_if_wanted() {
+fn stop_on_stdin_eof_shuts_the_broker_down() {
     let place = Place::formatted();
     let mut command = place.command(&["--stop-on-stdin-eof"]);
     command.stdin(Stdio::piped());
     let mut broker = Broker::wait_ready(command);
     drop(broker.process.0.stdin.take());
-    broker.ends_well(&["end of standard input"]);
+    broker.assert_clean_shutdown(&["end of standard input"]);
 }
 
 #[test]
-fn the_command_line_is_wrong() {
+fn the_command_line_is_invalid() {
     let place = Place::unformatted();
     for arguments in [&["--no-such-flag"][..], &["--override", "x"], &["--worker-threads", "0"]] {
         let output = place.command(arguments).output().unwrap();
         assert_eq!(output.status.code(), Some(2), "{arguments:?}");
     }
-    place.refuses(
+    place.assert_start_fails(
         &["--log", "a=b=c"],
         2,
-        "log filter 'a=b=c': invalid filter directive: too many '=' in filter directive, expected 0 or 1",
+        "invalid log filter 'a=b=c': invalid filter directive: too many '=' in filter directive, expected 0 or 1",
     );
 }
 
 #[test]
-fn the_configuration_is_wrong() {
+fn the_configuration_is_invalid() {
     let place = Place::formatted();
-    place.refuses(
+    place.assert_start_fails(
         &["--override", "num.partition=3"],
         10,
         "DIR/server.properties: --override: unknown key 'num.partition'; did you mean 'num.partitions'?",
     );
     let properties = fs::read_to_string(place.properties()).unwrap();
     fs::write(place.properties(), format!("{properties}num.partitions=many\n")).unwrap();
-    place.refuses(
+    place.assert_start_fails(
         &[],
         10,
         "DIR/server.properties: line 8: invalid value 'many' for num.partitions: not a number of type INT",
     );
     fs::write(place.properties(), "#".repeat(2 << 20)).unwrap();
-    place.refuses(
+    place.assert_start_fails(
         &[],
         10,
         "DIR/server.properties: the file is larger than 1 MiB, the limit for a properties file; check that it is the right file",
     );
     fs::remove_file(place.properties()).unwrap();
-    place.refuses(&[], 10, "DIR/server.properties: No such file or directory (os error 2)");
+    place.assert_start_fails(&[], 10, "DIR/server.properties: No such file or directory (os error 2)");
 }
 
 #[test]
@@ -333,14 +333,14 @@ fn a_port_is_in_use() {
     let place = Place::formatted();
     let held = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = held.local_addr().unwrap().port();
-    place.refuses(
+    place.assert_start_fails(
         &["--override", &format!("listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:0")],
         11,
         &format!(
             "listener PLAINTEXT cannot listen on 127.0.0.1:{port}: Address already in use (os error 98)"
         ),
     );
-    place.refuses(
+    place.assert_start_fails(
         &["--override", &format!("ottla.http.listener=127.0.0.1:{port}")],
         11,
         &format!(
@@ -352,7 +352,7 @@ fn a_port_is_in_use() {
 #[test]
 fn the_directory_belongs_to_another_node() {
     let place = Place::formatted();
-    place.refuses(
+    place.assert_start_fails(
         &["--override", "node.id=7"],
         12,
         "log directory DIR/data belongs to node 1, but node.id is 7",
@@ -363,16 +363,16 @@ fn the_directory_belongs_to_another_node() {
 fn the_directory_is_not_formatted() {
     let place = Place::unformatted();
     let expected = "log directory DIR/data is not formatted (run `ottla storage format`)";
-    place.refuses(&[], 13, expected);
+    place.assert_start_fails(&[], 13, expected);
     fs::create_dir(place.data()).unwrap();
-    place.refuses(&[], 13, expected);
+    place.assert_start_fails(&[], 13, expected);
 }
 
 #[test]
 fn a_feature_level_is_not_supported() {
     let place = Place::formatted_with(&[("metadata.version", 31)]);
     let before = contents(&place.data());
-    place.refuses(
+    place.assert_start_fails(
         &[],
         14,
         "the cluster has metadata.version at level 31; this version supports levels 17 to 30",
@@ -381,7 +381,7 @@ fn a_feature_level_is_not_supported() {
         .into_iter()
         .filter(|(path, bytes)| before.get(path).is_some_and(|before| before != bytes))
         .collect();
-    assert_eq!(changed, [], "nothing is changed by refusing");
+    assert_eq!(changed, [], "a failed start changes no file");
 }
 
 /// Every file below a directory.
@@ -397,21 +397,25 @@ fn contents(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     files
 }
 
-/// Permissions do not stop root: a file stands where the directory should be.
+/// Permissions do not apply to root, so a file takes the place of the directory.
 #[test]
 fn the_directory_cannot_be_written() {
     let place = Place::unformatted();
     fs::write(place.data(), "").unwrap();
-    place.refuses(&[], 15, "failed to read DIR/data/meta.properties: Not a directory (os error 20)");
+    place.assert_start_fails(
+        &[],
+        15,
+        "failed to read DIR/data/meta.properties: Not a directory (os error 20)",
+    );
 }
 
 #[test]
 fn the_directory_is_in_use() {
     let place = Place::formatted();
     let broker = place.start(&[]);
-    place.refuses(&[], 16, "log directory DIR/data is in use by another process");
+    place.assert_start_fails(&[], 16, "log directory DIR/data is in use by another process");
     kill_process(broker.pid(), Signal::TERM).unwrap();
-    broker.ends_well(&["SIGTERM"]);
+    broker.assert_clean_shutdown(&["SIGTERM"]);
 }
 
 #[test]
@@ -420,15 +424,15 @@ fn the_metadata_cannot_be_read() {
     let quorum_state = place.data().join("__cluster_metadata-0/quorum-state");
     fs::write(&quorum_state, "not json").unwrap();
     let output = place.command(&[]).output().unwrap();
-    let said = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(17), "{said}");
-    assert_eq!(said.lines().count(), 1, "{said}");
-    assert!(said.contains("quorum-state is damaged: "), "{said}");
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(17), "{stderr}");
+    assert_eq!(stderr.lines().count(), 1, "{stderr}");
+    assert!(stderr.contains("quorum-state is damaged: "), "{stderr}");
 }
 
-/// Clients that only connect do not take the file handles that logs need.
+/// Idle connections do not use up the file descriptors that logs need.
 #[test]
-fn connections_leave_handles_to_logs() {
+fn connections_leave_file_descriptors_for_logs() {
     const PARTITION_COUNT: i32 = 100;
     let place = Place::formatted();
     let mut command = Command::new("sh");
@@ -437,7 +441,7 @@ fn connections_leave_handles_to_logs() {
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
     let broker = Broker::wait_ready(command);
     let address = ("127.0.0.1", broker.ports["PLAINTEXT"]);
-    let crowd = broker.with_client(Duration::from_secs(60), |client| async move {
+    let idle_connections = broker.with_client(Duration::from_secs(60), |client| async move {
         let topic = CreateTopic {
             name: "crowded".to_owned(),
             partition_count: Some(PARTITION_COUNT),
@@ -457,26 +461,27 @@ fn connections_leave_handles_to_logs() {
             producer.send(record).await.unwrap().wait().await.unwrap();
         };
         send(0).await;
-        let crowd: Vec<TcpStream> = (0..500).map(|_| TcpStream::connect(address).unwrap()).collect();
-        crowd.iter().for_each(|stream| stream.set_nonblocking(true).unwrap());
-        // Those that are served wait for a request, the others are closed at once.
-        while !(100..200).contains(&crowd.iter().filter(|stream| is_open(stream)).count()) {
+        let idle_connections: Vec<TcpStream> =
+            (0..500).map(|_| TcpStream::connect(address).unwrap()).collect();
+        idle_connections.iter().for_each(|stream| stream.set_nonblocking(true).unwrap());
+        // Accepted connections wait for a request; the others are closed immediately.
+        while !(100..200).contains(&idle_connections.iter().filter(|stream| is_open(stream)).count()) {
             std::thread::yield_now();
         }
-        // Three files each: more than may be open.
+        // Three files per partition, which exceeds the limit on open log files.
         for partition in 0..PARTITION_COUNT {
             send(partition).await;
         }
-        crowd
+        idle_connections
     });
-    drop(crowd);
+    drop(idle_connections);
     kill_process(broker.pid(), Signal::TERM).unwrap();
-    broker.ends_well(&["SIGTERM"]);
+    broker.assert_clean_shutdown(&["SIGTERM"]);
 }
 
-/// No file can be opened for a while: clients are told to try again, and the node lives on.
+/// While no file can be opened, clients get retriable errors and the node keeps running.
 #[test]
-fn a_lack_of_handles_is_waited_out() {
+fn the_node_survives_running_out_of_file_descriptors() {
     let place = Place::formatted();
     let broker = place.start(&[]);
     let (pid, port) = (broker.pid(), broker.ports["PLAINTEXT"]);
@@ -490,7 +495,7 @@ fn a_lack_of_handles_is_waited_out() {
         };
         client.create_topics(&[topic], false).await.remove(0).1.unwrap();
         let producer = Producer::new(client.clone(), ProducerConfig::default());
-        // Every other one begins a segment, which takes new files.
+        // Every second record rolls a segment, which needs new files.
         let value = vec![7; 600 << 10];
         let record = || ProducerRecord {
             topic: "starved".to_owned(),
@@ -508,7 +513,7 @@ fn a_lack_of_handles_is_waited_out() {
         let none_left = Rlimit { current: Some(3), ..getrlimit(Resource::Nofile) };
         let before = prlimit(Some(pid), Resource::Nofile, none_left).unwrap();
         let delivery = producer.send(record()).await.unwrap();
-        // More refusals than the log may have warnings.
+        // More failures than the log may have warnings.
         for _ in 0..20 {
             let response = connection.request_at(&request, 12, Duration::from_secs(60)).await.unwrap();
             let code = model::ErrorCode::from_code(response.responses[0].partition_responses[0].error_code);
@@ -519,7 +524,7 @@ fn a_lack_of_handles_is_waited_out() {
     };
     with_client_at(port, Duration::from_secs(60), produce);
     kill_process(pid, Signal::TERM).unwrap();
-    let (code, log, other) = broker.ended();
+    let (code, log, other) = broker.wait_for_exit();
     assert_eq!((code, &other[..]), (Some(0), &[][..]), "{log:#?}");
     assert!(log.iter().all(|event| event["level"] != "ERROR"), "{log:#?}");
     let count = log.iter().filter(|event| event["level"] == "WARN").count();
@@ -530,12 +535,12 @@ fn is_open(mut stream: &TcpStream) -> bool {
     matches!(stream.read(&mut [0]), Err(error) if error.kind() == std::io::ErrorKind::WouldBlock)
 }
 
-/// The disk takes no more while the node runs: it says so, ends, and finds all that was there before.
+/// When writes fail at run time, the node logs the error and exits. After a restart it has all earlier data.
 #[test]
-fn it_fails_while_it_runs() {
+fn a_write_failure_at_run_time_exits_with_code_20() {
     let place = Place::formatted();
     let mut command = Command::new("sh");
-    // Writes beyond the limit are to fail instead of ending the process.
+    // Ignore SIGXFSZ, so that writes beyond the limit fail instead of killing the process.
     command.args(["-c", "trap '' XFSZ; exec \"$0\" \"$@\"", env!("CARGO_BIN_EXE_ottla-broker")]);
     command.arg(place.properties());
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
@@ -546,10 +551,11 @@ fn it_fails_while_it_runs() {
     while broker.process.0.try_wait().unwrap().is_none() {
         broker.create_topic_within(Duration::from_secs(1), "after").unwrap_err();
     }
-    let (code, log, other) = broker.ended();
+    let (code, log, other) = broker.wait_for_exit();
     assert_eq!(code, Some(20), "{log:#?}");
     assert!(
-        log.iter().any(|event| event["level"] == "ERROR" && event["message"] == "the node failed, stopping")
+        log.iter()
+            .any(|event| event["level"] == "ERROR" && event["message"] == "the node failed; shutting down")
     );
     assert_eq!(other.len(), 1, "{other:?}");
     assert!(other[0].starts_with("ottla-broker: the node failed: "), "{other:?}");
@@ -557,5 +563,5 @@ fn it_fails_while_it_runs() {
     let broker = place.start(&[]);
     assert!(broker.create_topic("before").unwrap_err().contains("TOPIC_ALREADY_EXISTS"));
     kill_process(broker.pid(), Signal::TERM).unwrap();
-    broker.ends_well(&["SIGTERM"]);
+    broker.assert_clean_shutdown(&["SIGTERM"]);
 }

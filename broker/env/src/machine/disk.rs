@@ -1,6 +1,6 @@
 //! Files and directories of the machine.
 //!
-//! Inline calls are system calls made on the spot. Waiting calls go to the runtime's few blocking threads.
+//! Inline calls are direct system calls. Blocking calls run on the runtime's small pool of blocking threads.
 
 use std::fs;
 use std::io::{self, IoSlice, IoSliceMut};
@@ -17,10 +17,10 @@ use rustix::io::{Errno, ReadWriteFlags};
 use super::timestamp_of;
 use crate::{DirEntry, Disk, DiskUsage, File, OpenMode};
 
-/// The most buffers of one system call (`IOV_MAX`).
+/// The maximum number of buffers in one system call (`IOV_MAX`).
 const BUFFERS_MAX: usize = 1024;
 
-/// How many early write-backs may wait for a thread; more are left to the kernel.
+/// The maximum number of early write-backs in flight; further ones are left to the kernel.
 const WRITE_BACKS_MAX: u32 = 4;
 
 /// The file system of this machine.
@@ -35,21 +35,21 @@ impl MachineDisk {
     }
 }
 
-/// The lock file of a directory: `flock` against processes of ours (and against a second lock in this process), a
-/// record lock against Apache Kafka, which takes that kind.
+/// The lock file of a directory. It holds an `flock`, which excludes other Ottla processes and a second lock in this
+/// process, and a POSIX record lock, which is the kind that Apache Kafka takes.
 #[derive(Debug)]
 pub struct MachineLock {
     _file: fs::File,
 }
 
-/// Runs `work` on a thread that may wait.
-pub(super) async fn waiting<T: Send + 'static>(
+/// Runs `work` on a blocking thread.
+pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     match tokio::task::spawn_blocking(work).await {
         Ok(output) => output,
         Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-        Err(_) => Err(io::Error::other("the process is ending")),
+        Err(_) => Err(io::Error::other("the process is shutting down")),
     }
 }
 
@@ -66,20 +66,20 @@ impl Disk for MachineDisk {
             .open(path)?;
         Ok(MachineFile {
             file: Arc::new(file),
-            answers_no_wait: AtomicBool::new(true),
+            supports_no_wait: AtomicBool::new(true),
             write_backs: Arc::clone(&self.write_backs),
         })
     }
 
     async fn list(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
         let dir = dir.to_path_buf();
-        waiting(move || {
+        blocking(move || {
             let mut entries = Vec::new();
             for entry in fs::read_dir(&dir)? {
                 let entry = entry?;
                 let metadata = match fs::metadata(entry.path()) {
                     Ok(metadata) => metadata,
-                    // Removed meanwhile, or a link to nowhere.
+                    // Removed concurrently, or a dangling symlink.
                     Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                     Err(error) => return Err(error),
                 };
@@ -97,18 +97,18 @@ impl Disk for MachineDisk {
 
     async fn read(&self, path: &Path) -> io::Result<Bytes> {
         let path = path.to_path_buf();
-        waiting(move || Ok(Bytes::from(fs::read(path)?))).await
+        blocking(move || Ok(Bytes::from(fs::read(path)?))).await
     }
 
     async fn write_atomic(&self, path: &Path, contents: Bytes) -> io::Result<()> {
         let path = path.to_path_buf();
-        waiting(move || {
+        blocking(move || {
             let mut temporary = path.clone().into_os_string();
             temporary.push(".tmp");
             let temporary = PathBuf::from(temporary);
             let replaced = write_synced(&temporary, &contents).and_then(|()| fs::rename(&temporary, &path));
             if let Err(error) = replaced {
-                // It may be what fills the disk.
+                // The temporary file may be what filled the disk.
                 let _ = fs::remove_file(&temporary);
                 return Err(error);
             }
@@ -119,32 +119,32 @@ impl Disk for MachineDisk {
 
     async fn create_dir_all(&self, dir: &Path) -> io::Result<()> {
         let dir = dir.to_path_buf();
-        waiting(move || fs::create_dir_all(dir)).await
+        blocking(move || fs::create_dir_all(dir)).await
     }
 
     async fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         let (from, to) = (from.to_path_buf(), to.to_path_buf());
-        waiting(move || fs::rename(from, to)).await
+        blocking(move || fs::rename(from, to)).await
     }
 
     async fn remove_file(&self, path: &Path) -> io::Result<()> {
         let path = path.to_path_buf();
-        waiting(move || fs::remove_file(path)).await
+        blocking(move || fs::remove_file(path)).await
     }
 
     async fn remove_dir_all(&self, dir: &Path) -> io::Result<()> {
         let dir = dir.to_path_buf();
-        waiting(move || fs::remove_dir_all(dir)).await
+        blocking(move || fs::remove_dir_all(dir)).await
     }
 
     async fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         let dir = dir.to_path_buf();
-        waiting(move || sync_dir(&dir)).await
+        blocking(move || sync_dir(&dir)).await
     }
 
     async fn lock(&self, path: &Path) -> io::Result<MachineLock> {
         let path = path.to_path_buf();
-        waiting(move || {
+        blocking(move || {
             let file =
                 fs::OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;
             rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive)?;
@@ -161,7 +161,7 @@ impl Disk for MachineDisk {
 
     async fn usage(&self, dir: &Path) -> io::Result<DiskUsage> {
         let dir = dir.to_path_buf();
-        waiting(move || {
+        blocking(move || {
             let volume = rustix::fs::statvfs(dir)?;
             Ok(DiskUsage {
                 total_bytes: volume.f_blocks.saturating_mul(volume.f_frsize),
@@ -193,10 +193,10 @@ fn parent(path: &Path) -> &Path {
 /// An open file of this machine.
 #[derive(Debug)]
 pub struct MachineFile {
-    /// Shared with the threads that wait for it.
+    /// Shared with the blocking threads.
     file: Arc<fs::File>,
-    /// Whether the file system can read without waiting (overlayfs, for one, cannot).
-    answers_no_wait: AtomicBool,
+    /// Whether the file system supports `RWF_NOWAIT` (overlayfs, for example, does not).
+    supports_no_wait: AtomicBool,
     write_backs: Arc<AtomicU32>,
 }
 
@@ -206,9 +206,9 @@ impl MachineFile {
         &self.file
     }
 
-    /// One read that does not wait; `None` when it would.
+    /// One non-blocking read; `None` if it would block.
     fn read_no_wait(&self, buffer: &mut [u8], position: u64) -> io::Result<Option<usize>> {
-        if !self.answers_no_wait.load(Ordering::Relaxed) {
+        if !self.supports_no_wait.load(Ordering::Relaxed) {
             return Ok(None);
         }
         loop {
@@ -218,7 +218,7 @@ impl MachineFile {
                 Err(Errno::INTR) => {}
                 Err(Errno::AGAIN) => return Ok(None),
                 Err(Errno::OPNOTSUPP | Errno::NOSYS) => {
-                    self.answers_no_wait.store(false, Ordering::Relaxed);
+                    self.supports_no_wait.store(false, Ordering::Relaxed);
                     return Ok(None);
                 }
                 Err(errno) => return Err(errno.into()),
@@ -226,18 +226,18 @@ impl MachineFile {
         }
     }
 
-    /// Whether the middle of the range is in memory, which nearly always tells it for the range. Its ends would tell
-    /// less: who asks for batches has just read headers there.
+    /// Whether the middle of the range is in the page cache, which almost always holds for the whole range too. The ends
+    /// are a worse sample, because the caller has just read batch headers there.
     pub(super) fn is_cached(&self, position: u64, size_bytes: u64) -> io::Result<bool> {
         Ok(self.read_no_wait(&mut [0], position + size_bytes / 2)?.is_some())
     }
 
-    /// Brings the range into memory.
+    /// Loads the range into the page cache.
     pub(super) async fn read_ahead(&self, position: u64, size_bytes: u64) -> io::Result<()> {
-        /// Touching one byte in so many follows the disk closely enough.
+        /// Reading one byte per stride is enough to wait for the read-ahead.
         const STRIDE_BYTES: usize = 64 * 1024;
         let file = Arc::clone(&self.file);
-        waiting(move || {
+        blocking(move || {
             let advice = rustix::fs::Advice::WillNeed;
             rustix::fs::fadvise(&*file, position, std::num::NonZeroU64::new(size_bytes), advice)?;
             let end = position + size_bytes;
@@ -260,7 +260,7 @@ impl File for MachineFile {
     }
 
     fn write_at(&self, mut buffers: &mut [IoSlice<'_>], mut position: u64) -> io::Result<()> {
-        // Advancing by nothing drops empty buffers at the front, so that "no buffer left" means "all written".
+        // Advancing by zero drops leading empty buffers, so that "no buffers left" means "everything is written".
         IoSlice::advance_slices(&mut buffers, 0);
         while !buffers.is_empty() {
             let batch = &buffers[..buffers.len().min(BUFFERS_MAX)];
@@ -280,7 +280,7 @@ impl File for MachineFile {
     fn read_cached_at(&self, buffer: &mut [u8], position: u64) -> io::Result<Option<usize>> {
         let mut filled = 0;
         while filled < buffer.len() {
-            // A short read is the end of the file or the end of what is in memory: the next one tells.
+            // A short read means the end of the file or of the cached range; the next read distinguishes them.
             match self.read_no_wait(&mut buffer[filled..], position + filled as u64)? {
                 None => return Ok(None),
                 Some(0) => break,
@@ -297,9 +297,9 @@ impl File for MachineFile {
     fn reserve(&self, size_bytes: u64) {
         let Ok(current_bytes) = self.size_bytes() else { return };
         if size_bytes > current_bytes {
-            let room = size_bytes - current_bytes;
-            // Only a hint: file systems without it, and full ones, write as well as they can.
-            let _ = rustix::fs::fallocate(&*self.file, FallocateFlags::KEEP_SIZE, current_bytes, room);
+            let extra_bytes = size_bytes - current_bytes;
+            // Only a hint: writes do not depend on it if the file system is full or lacks `fallocate`.
+            let _ = rustix::fs::fallocate(&*self.file, FallocateFlags::KEEP_SIZE, current_bytes, extra_bytes);
         }
     }
 
@@ -307,7 +307,7 @@ impl File for MachineFile {
         let (Ok(position), Ok(size_bytes)) = (i64::try_from(position), i64::try_from(size_bytes)) else {
             return;
         };
-        // It waits when the device's queue is full, hence not here.
+        // The call blocks when the device's queue is full, so it must not run inline.
         if self.write_backs.fetch_add(1, Ordering::Relaxed) >= WRITE_BACKS_MAX {
             self.write_backs.fetch_sub(1, Ordering::Relaxed);
             return;
@@ -321,7 +321,7 @@ impl File for MachineFile {
 
     async fn read_at(&self, position: u64, size_bytes: usize) -> io::Result<Bytes> {
         let file = Arc::clone(&self.file);
-        waiting(move || {
+        blocking(move || {
             let mut buffer = Vec::with_capacity(size_bytes);
             while buffer.len() < size_bytes {
                 let at = position + buffer.len() as u64;
@@ -331,7 +331,7 @@ impl File for MachineFile {
                     Err(errno) => return Err(errno.into()),
                 }
             }
-            // The allocator may have given more room than asked for.
+            // The allocator may have returned more capacity than requested.
             buffer.truncate(size_bytes);
             Ok(Bytes::from(buffer))
         })
@@ -340,7 +340,7 @@ impl File for MachineFile {
 
     async fn sync(&self) -> io::Result<()> {
         let file = Arc::clone(&self.file);
-        waiting(move || file.sync_data()).await
+        blocking(move || file.sync_data()).await
     }
 }
 

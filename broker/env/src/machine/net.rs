@@ -1,9 +1,9 @@
-//! TCP of the machine.
+//! TCP sockets of the machine.
 //!
-//! Sending: what is in memory goes by `sendmsg` with many buffers. A small range of a file is read into memory and goes
-//! along with its neighbours; a large one goes by `sendfile`, chunk by chunk, and never passes through memory of ours.
-//! Before a chunk is sent it is made sure that it is in the page cache, since `sendfile` would let the worker wait for
-//! the disk. Over TLS all of it passes through memory.
+//! In-memory parts are sent by vectored `sendmsg`. A small file range is read into memory and sent with its neighbours. A
+//! large one is sent by `sendfile` in chunks, without a copy through user space. Each chunk is first loaded into the page
+//! cache, because `sendfile` would otherwise block the worker on the disk. With TLS, all data is copied through user
+//! space.
 
 use std::collections::BTreeMap;
 use std::io::{self, IoSlice};
@@ -22,16 +22,16 @@ use super::resolver::Resolver;
 use super::tls::{Tls, TlsReader, TlsWriter};
 use crate::{Conn, ConnReader, ConnWriter, File, Listener, Net, Part};
 
-/// File ranges below this are read into memory: one system call less, and one packet with the frame's header.
+/// Smaller file ranges are read into memory, which saves a system call and shares a packet with the frame header.
 const SENDFILE_BYTES_MIN: u64 = 32 * 1024;
 
-/// How much of a file is made sure to be cached, and sent, at once.
+/// How much of a file is loaded into the page cache and sent at a time.
 const SENDFILE_CHUNK_BYTES: u64 = 1024 * 1024;
 
 /// How many bytes of small file ranges are held in memory before they are sent.
 pub(super) const GATHERED_BYTES_MAX: usize = 256 * 1024;
 
-/// How many buffers go into one system call.
+/// The maximum number of buffers in one system call.
 const BUFFERS_MAX: usize = 64;
 
 #[cfg(test)]
@@ -40,14 +40,14 @@ tokio::task_local! {
     pub(super) static IS_CORKED: std::cell::Cell<bool>;
 }
 
-/// The TCP of this machine.
+/// The network of this machine.
 #[derive(Clone, Debug, Default)]
 pub struct MachineNet {
-    /// What protects that which listens and connects.
+    /// The TLS settings for listening and connecting, if any.
     pub(super) tls: Option<Arc<Tls>>,
-    /// What protects the listeners of these names, and connections to them.
+    /// The TLS settings of each named listener, also used for connections to it.
     pub(super) listeners: Arc<BTreeMap<String, Arc<Tls>>>,
-    /// Resolves every host name; tokio would do that on the threads that wait for the disk.
+    /// Resolves every host name; tokio would do that on the blocking threads of the disk.
     pub(super) resolver: Arc<Resolver>,
 }
 
@@ -57,7 +57,7 @@ impl Net<MachineFile> for MachineNet {
 
     async fn listen(&self, host: &str, port: u16) -> io::Result<MachineListener> {
         let listener = if host.is_empty() {
-            // One socket for both families where the machine has both.
+            // One dual-stack socket if the machine supports IPv6.
             match TcpListener::bind((Ipv6Addr::UNSPECIFIED, port)).await {
                 Err(error) if error.kind() != io::ErrorKind::AddrInUse => {
                     TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).await?
@@ -72,7 +72,7 @@ impl Net<MachineFile> for MachineNet {
 
     async fn connect(&self, host: &str, port: u16) -> io::Result<MachineConn> {
         let addresses = self.resolver.resolve(host, port).await?;
-        let (stream, peer_addr) = prepared(TcpStream::connect(&addresses[..]).await?)?;
+        let (stream, peer_addr) = configure_stream(TcpStream::connect(&addresses[..]).await?)?;
         let stream = match &self.tls {
             None => Stream::Plain(stream),
             Some(tls) => Stream::Tls(tls.connect(host, stream).await?),
@@ -95,8 +95,8 @@ impl Listener<MachineConn> for MachineListener {
 
     async fn accept(&mut self) -> io::Result<MachineConn> {
         loop {
-            match self.listener.accept().await.and_then(|(stream, _)| prepared(stream)) {
-                // The other side gave up before we came to it.
+            match self.listener.accept().await.and_then(|(stream, _)| configure_stream(stream)) {
+                // The peer closed the connection before it was accepted.
                 Err(error)
                     if matches!(
                         error.kind(),
@@ -131,14 +131,14 @@ enum Stream {
     Tls((TlsReader, TlsWriter)),
 }
 
-/// A connection that sends at once what it is given, and its other side.
-fn prepared(stream: TcpStream) -> io::Result<(TcpStream, SocketAddr)> {
+/// Sets `TCP_NODELAY`, and returns the stream with its peer address.
+fn configure_stream(stream: TcpStream) -> io::Result<(TcpStream, SocketAddr)> {
     stream.set_nodelay(true)?;
     let peer_addr = canonical(stream.peer_addr()?);
     Ok((stream, peer_addr))
 }
 
-/// The address as IPv4 where a socket of both families shows it as mapped into IPv6.
+/// Converts an IPv4-mapped IPv6 address from a dual-stack socket to IPv4.
 fn canonical(addr: SocketAddr) -> SocketAddr {
     SocketAddr::new(addr.ip().to_canonical(), addr.port())
 }
@@ -179,7 +179,7 @@ impl ConnReader for MachineReader {
         if buffer.len() == buffer.capacity() {
             return Ok(0);
         }
-        // What is always readable must still leave the thread to others at times.
+        // A socket that is always readable must still yield to other tasks.
         tokio::task::coop::consume_budget().await;
         let half = match &mut self.0 {
             Reader::Plain(half) => half,
@@ -225,7 +225,7 @@ impl ConnWriter<MachineFile> for MachineWriter {
         let mut gathered_from_files = 0;
         let mut parts = parts.into_iter().peekable();
         while let Some(part) = parts.next() {
-            // What is sent with this flag waits in the kernel for what follows: never for the last part.
+            // `MSG_MORE` makes the kernel hold the data until more follows, so the last part must not have it.
             let flags = if parts.peek().is_some() { SendFlags::MORE } else { SendFlags::empty() };
             match part {
                 Part::Bytes(bytes) => gathered.push(bytes),
@@ -268,7 +268,7 @@ impl MachineWriter {
             let _ = IS_CORKED.try_with(|is_corked| is_corked.set(flags.contains(SendFlags::MORE)));
             let sent = stream
                 .async_io(Interest::WRITABLE, || {
-                    uninterrupted(|| {
+                    retry_on_eintr(|| {
                         rustix::net::sendmsg(stream, batch, &mut SendAncillaryBuffer::default(), flags)
                     })
                 })
@@ -278,7 +278,7 @@ impl MachineWriter {
         Ok(())
     }
 
-    /// Sends the range, without passing it through memory of ours where nothing is to be done to it.
+    /// Sends the range, without a copy through user space unless it must be encrypted.
     async fn send_file(&mut self, file: &MachineFile, position: u64, size_bytes: u64) -> io::Result<()> {
         let end = position + size_bytes;
         let mut at = position;
@@ -304,7 +304,7 @@ impl MachineWriter {
                 let sent = stream
                     .async_io(Interest::WRITABLE, || {
                         let mut from = at;
-                        uninterrupted(|| {
+                        retry_on_eintr(|| {
                             rustix::fs::sendfile(stream, &**file.handle(), Some(&mut from), wanted)
                         })
                     })
@@ -312,7 +312,7 @@ impl MachineWriter {
                 if sent == 0 {
                     return Err(io::Error::new(
                         io::ErrorKind::UnexpectedEof,
-                        "the file was cut while it was sent",
+                        "the file was truncated while it was being sent",
                     ));
                 }
                 at += sent as u64;
@@ -322,7 +322,7 @@ impl MachineWriter {
     }
 }
 
-/// A small range of a file, in memory.
+/// Reads a small file range into memory.
 async fn read_range(file: &MachineFile, position: u64, size_bytes: usize) -> io::Result<Bytes> {
     let mut buffer = BytesMut::zeroed(size_bytes);
     let read = match file.read_cached_at(&mut buffer, position)? {
@@ -333,13 +333,16 @@ async fn read_range(file: &MachineFile, position: u64, size_bytes: usize) -> io:
         None => file.read_at(position, size_bytes).await?,
     };
     if read.len() < size_bytes {
-        return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the file was cut while it was sent"));
+        return Err(io::Error::new(
+            io::ErrorKind::UnexpectedEof,
+            "the file was truncated while it was being sent",
+        ));
     }
     Ok(read)
 }
 
-/// Repeats a system call that a signal cut short.
-fn uninterrupted<T>(mut call: impl FnMut() -> rustix::io::Result<T>) -> io::Result<T> {
+/// Retries a system call that a signal interrupted.
+fn retry_on_eintr<T>(mut call: impl FnMut() -> rustix::io::Result<T>) -> io::Result<T> {
     loop {
         match call() {
             Err(Errno::INTR) => {}

@@ -21,12 +21,14 @@ where
     let path = dir.path().to_path_buf();
     run(2, |machine| async move {
         let limit = Duration::from_secs(60);
-        crate::timeout(&machine.clone(), limit, scenario(machine, path)).await.expect("ends in time");
+        crate::timeout(&machine.clone(), limit, scenario(machine, path))
+            .await
+            .expect("the scenario timed out");
     })
     .unwrap();
 }
 
-/// Bytes that differ at every position that a mistake could mix up.
+/// A byte pattern in which misplaced ranges do not match.
 fn pattern(size_bytes: usize) -> Vec<u8> {
     (0..size_bytes).map(|i| (i ^ (i >> 8) ^ (i >> 16)) as u8).collect()
 }
@@ -56,8 +58,8 @@ fn file_with(machine: &Machine, path: PathBuf, contents: &[u8]) -> Arc<super::Ma
     Arc::new(file)
 }
 
-/// A frame as a fetch answers it: headers in memory between small and large ranges of a file, in order, to the byte,
-/// while the reader is slower than the writer so that every send is a partial one.
+/// A frame like a fetch response, with in-memory headers between small and large file ranges. The reader is slower than
+/// the writer, so every send is partial.
 #[test]
 fn a_frame_of_memory_and_file_ranges_arrives_in_order() {
     check(|machine, dir| async move {
@@ -96,9 +98,9 @@ fn a_frame_of_memory_and_file_ranges_arrives_in_order() {
     });
 }
 
-/// Small ranges are gathered up to a bound; the last gathering must not stay corked in the kernel.
+/// Small ranges are gathered up to a limit; the last batch must not stay corked in the kernel.
 #[test]
-fn many_small_ranges_are_pushed_out_at_once() {
+fn many_small_ranges_are_sent_without_delay() {
     check(|machine, dir| async move {
         let contents = pattern(16 * 1024);
         let file = file_with(&machine, dir.join("log"), &contents);
@@ -118,7 +120,7 @@ fn many_small_ranges_are_pushed_out_at_once() {
 }
 
 #[test]
-fn more_buffers_than_one_system_call_takes() {
+fn sends_more_buffers_than_one_system_call_accepts() {
     check(|machine, _| async move {
         let (near, far) = connected(&machine).await;
         let (_, mut writer) = near.split();
@@ -131,7 +133,7 @@ fn more_buffers_than_one_system_call_takes() {
 }
 
 #[test]
-fn a_reader_sees_the_end_once_the_other_side_is_dropped() {
+fn a_reader_gets_eof_when_the_peer_is_dropped() {
     check(|machine, _| async move {
         let (near, far) = connected(&machine).await;
         let (near_reader, mut near_writer) = near.split();
@@ -141,7 +143,7 @@ fn a_reader_sees_the_end_once_the_other_side_is_dropped() {
         assert_eq!(read_exact(&mut reader, 10).await, b"last words");
         let mut buffer = BytesMut::with_capacity(16);
         assert_eq!(reader.read(&mut buffer).await.unwrap(), 0);
-        // Writing to nobody is an error at the latest once the reset has come back.
+        // A write to a closed peer fails, at the latest once the reset has arrived.
         while writer.write(vec![Part::Bytes(Bytes::from_static(b"anybody?"))]).await.is_ok() {}
     });
 }
@@ -165,7 +167,7 @@ fn reading_takes_no_more_than_the_spare_capacity() {
 }
 
 #[test]
-fn sending_a_range_that_is_gone_is_an_error() {
+fn sending_a_truncated_range_is_an_error() {
     check(|machine, dir| async move {
         let file = file_with(&machine, dir.join("log"), &pattern(1 << 20));
         file.set_size(1 << 19).unwrap();
@@ -183,9 +185,9 @@ fn sending_a_range_that_is_gone_is_an_error() {
     });
 }
 
-/// A file dropped from the page cache: the cached read says so, the waiting read and the send bring it back.
+/// After a file is evicted from the page cache, both a blocking read and a send load it again.
 #[test]
-fn cold_files_are_read_and_sent() {
+fn uncached_files_are_read_and_sent() {
     check(|machine, dir| async move {
         let contents = pattern(3 << 20);
         let file = file_with(&machine, dir.join("log"), &contents);
@@ -221,7 +223,7 @@ fn positional_writes_and_reads() {
         assert_eq!(disk.open(&path, OpenMode::Read).unwrap_err().kind(), std::io::ErrorKind::NotFound);
         assert_eq!(disk.open(&path, OpenMode::Write).unwrap_err().kind(), std::io::ErrorKind::NotFound);
         let file = disk.open(&path, OpenMode::Create).unwrap();
-        // More buffers than the system takes at once, empty ones among them.
+        // More buffers than one system call accepts, some of them empty.
         let pieces: Vec<Vec<u8>> = (0..3000usize).map(|i| vec![i as u8; i % 5]).collect();
         let mut slices: Vec<IoSlice<'_>> = pieces.iter().map(|piece| IoSlice::new(piece)).collect();
         file.write_at(&mut slices, 100).unwrap();
@@ -232,7 +234,7 @@ fn positional_writes_and_reads() {
         let read = file.read_at(100, expected.len() + 50).await.unwrap();
         assert_eq!(read, expected, "short only at the end of the file");
         let mut buffer = vec![1; expected.len() + 150];
-        // Whether a just written page counts as cached is the file system's to say.
+        // The file system decides whether a page that was just written counts as cached.
         if let Some(count) = file.read_cached_at(&mut buffer, 0).unwrap() {
             assert_eq!(count, 100 + expected.len());
             assert_eq!(buffer[..100], [0; 100]);
@@ -240,7 +242,11 @@ fn positional_writes_and_reads() {
         }
         file.reserve(1 << 20);
         file.start_write_back(0, 4096);
-        assert_eq!(file.size_bytes().unwrap(), 100 + expected.len() as u64, "reserved room is not seen");
+        assert_eq!(
+            file.size_bytes().unwrap(),
+            100 + expected.len() as u64,
+            "preallocation keeps the file's length"
+        );
         file.set_size(50).unwrap();
         file.sync().await.unwrap();
         assert_eq!(disk.read(&path).await.unwrap(), vec![0; 50]);
@@ -284,7 +290,7 @@ fn a_lock_has_one_holder() {
 }
 
 #[test]
-fn time_and_chance() {
+fn clocks_and_randomness() {
     check(|machine, _| async move {
         let before = machine.now();
         machine.sleep(Duration::from_millis(3)).await;
@@ -298,7 +304,7 @@ fn time_and_chance() {
 }
 
 #[test]
-fn a_port_in_use_is_said() {
+fn listening_on_a_used_port_fails() {
     check(|machine, _| async move {
         let listener = machine.net().listen("", 0).await.unwrap();
         let port = listener.local_addr().unwrap().port();

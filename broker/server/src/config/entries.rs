@@ -1,4 +1,4 @@
-//! Checked entries by type: the given value, else Kafka's default.
+//! Typed access to validated entries: the configured value, or else Kafka's default.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,11 +6,11 @@ use std::time::Duration;
 use controller::config::{ConfigKey, ConfigValue, broker_key};
 
 use super::ConfigError;
-use super::keys::{OWN_KEYS, REFUSED};
+use super::keys::{OWN_KEYS, UNSUPPORTED};
 use crate::properties::Properties;
 
-/// Entries that [`check`](super::keys::check) has accepted. A key that is asked for must be in the table and of the
-/// type asked for; anything else is a mistake of the program.
+/// Entries that [`check`](super::keys::check) has accepted. The getters panic if the key is not in the table or has
+/// another type, which is a bug in the caller.
 pub(super) struct Entries<'a> {
     pub(super) properties: &'a Properties,
 }
@@ -28,12 +28,12 @@ impl<'a> Entries<'a> {
         self.properties.iter().map(|(key, entry)| (key.clone(), entry.value.clone())).collect()
     }
 
-    /// A value as it was given.
+    /// The raw configured value.
     pub(super) fn given_text(&self, key: &str) -> Option<String> {
         self.properties.get(key).map(|entry| entry.value.clone())
     }
 
-    /// An error at the place of this key, if it is given.
+    /// An error that names the line of this key, if the key is set.
     pub(super) fn error(&self, key: &str, message: impl Into<String>) -> ConfigError {
         ConfigError::at(self.properties, key, message)
     }
@@ -60,13 +60,13 @@ impl<'a> Entries<'a> {
         }
     }
 
-    /// A whole number of any width.
+    /// An integer of any width.
     pub(super) fn long(&self, key: &str) -> i64 {
         match self.value(key) {
             Some(ConfigValue::Long(value)) => value,
             Some(ConfigValue::Int(value)) => value.into(),
             Some(ConfigValue::Short(value)) => value.into(),
-            other => panic!("{key} is not a whole number: {other:?}"),
+            other => panic!("{key} is not an integer: {other:?}"),
         }
     }
 
@@ -77,11 +77,11 @@ impl<'a> Entries<'a> {
         }
     }
 
-    /// A text; `None` when there is none.
+    /// A string; `None` if it is not set and has no default.
     pub(super) fn text(&self, key: &str) -> Option<String> {
         match self.value(key)? {
             ConfigValue::String(text) | ConfigValue::Class(text) => Some(text),
-            other => panic!("{key} is not a text: {other:?}"),
+            other => panic!("{key} is not a string: {other:?}"),
         }
     }
 
@@ -104,10 +104,10 @@ impl<'a> Entries<'a> {
     pub(super) fn own_positive(&self, key: &str) -> Result<u64, ConfigError> {
         let value = self.own_text(key);
         let number = value.parse::<u32>().ok().filter(|number| *number > 0).map(u64::from);
-        number.ok_or_else(|| self.error(key, format!("{key} must be a whole number above 0, not '{value}'")))
+        number.ok_or_else(|| self.error(key, format!("{key} must be a positive integer, not '{value}'")))
     }
 
-    /// A list; empty when there is none.
+    /// A list; empty if it is not set and has no default.
     pub(super) fn list(&self, key: &str) -> Vec<String> {
         match self.value(key) {
             Some(ConfigValue::List(parts)) => parts,
@@ -128,13 +128,13 @@ impl<'a> Entries<'a> {
         u64::try_from(self.long(key)).map_or(Duration::MAX, Duration::from_millis)
     }
 
-    /// Refuses what users would miss if it were passed over.
-    pub(super) fn refuse_unserved(&self) -> Result<(), ConfigError> {
-        for (name, what) in REFUSED {
+    /// Rejects unsupported settings that would be unsafe to ignore.
+    pub(super) fn reject_unsupported(&self) -> Result<(), ConfigError> {
+        for (name, what) in UNSUPPORTED {
             let is_set = |key: &ConfigKey| self.value(name) != key.default_value();
             let is_given = self.properties.get(*name).is_some_and(|entry| !entry.value.is_empty());
             if is_given && broker_key(name).is_some_and(is_set) {
-                return Err(self.error(name, format!("{name}: {what} not served so far")));
+                return Err(self.error(name, format!("{name}: {what} not supported; remove this key")));
             }
         }
         Ok(())

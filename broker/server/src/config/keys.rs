@@ -1,4 +1,4 @@
-//! Which keys there are: Kafka's, by the table, and our own; and which of them do something.
+//! The known keys (Kafka's table and Ottla's own), and which of them have an effect.
 
 use controller::config::{
     ConfigKey, UpdateMode, broker_key, broker_key_of_name, topic_keys, validate_topic_default,
@@ -32,11 +32,11 @@ pub struct OwnKey {
     pub is_per_listener: bool,
     /// Its value when it is not set.
     pub default: &'static str,
-    /// What it does.
+    /// Its description in `docs/configuration.md`.
     pub doc: &'static str,
 }
 
-/// All of them; each is a text that only a restart changes.
+/// All own keys. Each is a string, and changing one requires a restart.
 pub const OWN_KEYS: &[OwnKey] = &[
     OwnKey {
         name: HTTP_LISTENER,
@@ -157,10 +157,10 @@ fn own_key(name: &str) -> Option<&'static OwnKey> {
     OWN_KEYS.iter().find(|key| key.name == name || key.is_per_listener && is_prefixed(key))
 }
 
-/// What begins so is for plug-ins of tiered storage.
+/// The prefixes of keys for tiered storage plug-ins.
 const PLUGIN_PREFIXES: &[&str] = &["rlmm.config.", "rsm.config."];
 
-/// Keys that the table describes and that do nothing in this version.
+/// Keys that have a description in the table but no effect in this version.
 const NOT_YET: &[&str] = &[
     "background.threads",
     "controlled.shutdown.enable",
@@ -193,31 +193,30 @@ const NOT_YET: &[&str] = &[
     "socket.send.buffer.bytes",
 ];
 
-/// The same of topics' keys that have no default among the broker's.
+/// Topic keys without an effect, among those that have no broker-level default.
 const TOPICS_NOT_YET: &[&str] =
     &["remote.log.copy.disable", "remote.log.delete.on.disable", "remote.storage.enable"];
 
-/// Keys that are refused with another value than their default, since users would miss what they ask for; and that.
-pub const REFUSED: &[(&str, &str)] = &[
+/// Keys that must keep their default because ignoring them would be unsafe, each with the subject of its error message.
+pub const UNSUPPORTED: &[(&str, &str)] = &[
     ("alter.config.policy.class.name", "policies are"),
     ("client.quota.callback.class", "quota callbacks are"),
-    ("config.providers", "values from elsewhere are"),
+    ("config.providers", "config providers are"),
     ("create.topic.policy.class.name", "policies are"),
     ("delegation.token.secret.key", "delegation tokens are"),
-    ("max.connections.per.ip.overrides", "limits for single addresses are"),
+    ("max.connections.per.ip.overrides", "per-address connection limits are"),
     ("remote.log.storage.system.enable", "tiered storage is"),
 ];
 
-/// What the names of keys without an effect begin with that nobody misses: they tune features that refuse their own
-/// requests.
+/// The prefixes of keys that are safe to ignore: they tune features whose requests the broker rejects anyway.
 const HARMLESS: &[&str] = &["group.share.", "group.streams.", "share.coordinator.", "transaction.state.log."];
 
-/// Whether a broker's key does something in this version.
+/// Whether a broker key has an effect in this version.
 pub fn has_effect(key: &ConfigKey) -> bool {
     key.has_meaning() && !NOT_YET.contains(&key.name)
 }
 
-/// Whether a topic's key does something in this version.
+/// Whether a topic key has an effect in this version.
 pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
     let defaults: Vec<_> = key.synonyms.iter().filter_map(|(name, _)| broker_key(name)).collect();
     match defaults.is_empty() {
@@ -234,8 +233,7 @@ const APPLIED_LIVE: [&str; 5] = [
     "replica.alter.log.dirs.io.max.bytes.per.second",
 ];
 
-/// Whether a change of a broker's key at run time is acted on in this version: of those that are defaults of topics,
-/// and of [`APPLIED_LIVE`].
+/// Whether this version applies a dynamic update of a broker key. It does for topic defaults and [`APPLIED_LIVE`].
 pub fn applies_at_run_time(key: &ConfigKey) -> bool {
     let is_topic_default =
         || topic_keys().any(|topic_key| topic_key.synonyms.iter().any(|(name, _)| *name == key.name));
@@ -313,7 +311,7 @@ fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
     let mut remarks = Vec::new();
     for (name, entry) in entries {
         if let (Some(earlier), Place::Line(_)) = (entry.replaces, entry.place) {
-            remarks.push(Remark::Warning(format!("{name} at {earlier} is replaced at {}", entry.place)));
+            remarks.push(Remark::Warning(format!("{name} at {earlier} is overridden at {}", entry.place)));
         }
     }
     let is_given = |name: &str| entries.iter().any(|(given, _)| given.as_str() == name);
@@ -325,31 +323,33 @@ fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
     ] {
         let mut given = order.iter().filter(|name| is_given(name));
         if let Some(first) = given.next() {
-            remarks
-                .extend(given.map(|other| Remark::Warning(format!("{other} is not used: {first} is set"))));
+            remarks.extend(
+                given.map(|other| Remark::Warning(format!("{other} is ignored because {first} is set"))),
+            );
         }
     }
-    let without_effect = entries.iter().filter(|(name, entry)| !does_something(name, &entry.value));
-    let (harmless, missed): (Vec<&str>, Vec<&str>) = without_effect
+    let without_effect = entries.iter().filter(|(name, entry)| !is_honoured(name, &entry.value));
+    let (harmless, ignored): (Vec<&str>, Vec<&str>) = without_effect
         .map(|(name, _)| name.as_str())
         .partition(|name| HARMLESS.iter().any(|harmless| name.starts_with(harmless)));
-    if !missed.is_empty() {
+    if !ignored.is_empty() {
         remarks
-            .push(Remark::Warning(format!("keys without an effect in this version: {}", missed.join(", "))));
+            .push(Remark::Warning(format!("keys without an effect in this version: {}", ignored.join(", "))));
     }
     if !harmless.is_empty() {
-        remarks.push(Remark::Notice(format!("keys without a meaning here: {}", harmless.join(", "))));
+        remarks
+            .push(Remark::Notice(format!("ignoring keys of unsupported features: {}", harmless.join(", "))));
     }
     remarks
 }
 
-/// Whether the entry changes anything, or would not change anything in Kafka either.
-fn does_something(name: &str, value: &str) -> bool {
-    // Of single listeners only what protects them is looked at.
-    let is_protection = |key: &&ConfigKey| {
+/// Whether the entry has an effect here, or would have none in Kafka either.
+fn is_honoured(name: &str, value: &str) -> bool {
+    // Only the security keys can be set per listener.
+    let is_security_key = |key: &&ConfigKey| {
         ["ssl.", "sasl.", "connections.max.reauth.ms"].iter().any(|start| key.name.starts_with(start))
     };
-    let of_listener = || broker_key_of_name(name).filter(is_protection);
+    let of_listener = || broker_key_of_name(name).filter(is_security_key);
     match broker_key(name).or_else(of_listener) {
         Some(key) => {
             let is_default = value.is_empty() || key.parse(value).ok() == key.default_value();

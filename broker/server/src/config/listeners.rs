@@ -1,4 +1,5 @@
-//! `process.roles`, `listeners`, `advertised.listeners` and the keys that say what each listener is for, by Kafka's rules.
+//! Reads `process.roles`, `listeners`, `advertised.listeners` and the keys that give each listener its role, by Kafka's
+//! rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -30,11 +31,11 @@ fn protocol_named(name: &str) -> Option<SecurityProtocol> {
 /// The listeners of a node, and those that it connects to.
 #[derive(Debug)]
 pub(super) struct Listeners {
-    /// Its own, in the order given.
+    /// The node's own listeners, in configuration order.
     pub(super) own: Vec<ListenerConfig>,
-    /// The name of the one among brokers; empty for a node that is none.
+    /// The name of the inter-broker listener; empty on a controller-only node.
     pub(super) inter_broker: String,
-    /// The name of the one by which controllers are asked.
+    /// The name of the listener used to connect to controllers.
     pub(super) controller: String,
     /// The security protocols of its own listeners and of the controllers'.
     pub(super) protocols: BTreeMap<String, SecurityProtocol>,
@@ -42,7 +43,7 @@ pub(super) struct Listeners {
     pub(super) mapped_names: BTreeSet<String>,
 }
 
-/// The role of a node that has one alone.
+/// The node's role, or `None` in combined mode.
 pub(super) fn only_role(entries: &Entries<'_>) -> Result<Option<ListenerRole>, ConfigError> {
     Ok(match node_properties::roles(entries.properties)? {
         Roles::Combined => None,
@@ -51,7 +52,7 @@ pub(super) fn only_role(entries: &Entries<'_>) -> Result<Option<ListenerRole>, C
     })
 }
 
-/// The listeners. `host_name` gives this machine's name, which is advertised for those on all addresses.
+/// Reads the listeners. `host_name` returns the name to advertise for a listener that is bound to all interfaces.
 pub(super) fn read(
     entries: &Entries<'_>,
     only_role: Option<ListenerRole>,
@@ -72,7 +73,7 @@ pub(super) fn read(
     let advertised = node_properties::endpoints(entries.properties, ADVERTISED)?;
     for endpoint in &advertised {
         if !bound.iter().any(|bound| bound.name == endpoint.name) {
-            let message = format!("{ADVERTISED} has listener {}, which {LISTENERS} has not", endpoint.name);
+            let message = format!("{ADVERTISED} has listener {}, which is not in {LISTENERS}", endpoint.name);
             return Err(entries.error(ADVERTISED, message));
         }
     }
@@ -98,11 +99,11 @@ pub(super) fn read(
     if let Some(role) = only_role
         && let Some(other) = own.iter().find(|listener| listener.role != role)
     {
-        let (own, whose) = match role {
+        let (own, other_role) = match role {
             ListenerRole::Broker => ("broker", "controllers"),
             ListenerRole::Controller => ("controller", "brokers"),
         };
-        let message = format!("{LISTENERS} has {}, which is for {whose}, but {ROLES}={own}", other.name);
+        let message = format!("{LISTENERS} has {}, which is for {other_role}, but {ROLES}={own}", other.name);
         return Err(entries.error(LISTENERS, message));
     }
     if only_role.is_none() && !own.iter().any(|listener| listener.role == ListenerRole::Controller) {
@@ -110,7 +111,7 @@ pub(super) fn read(
         return Err(entries.error(CONTROLLERS, message));
     }
     let inter_broker = match only_role {
-        // Nobody else's partitions are followed.
+        // A controller-only node replicates no partitions.
         Some(ListenerRole::Controller) => String::new(),
         _ => inter_broker_name(entries, &own)?,
     };
@@ -147,8 +148,8 @@ fn controller_names(entries: &Entries<'_>) -> Result<BTreeSet<String>, ConfigErr
     Ok(node_properties::controller_listener_names(entries.properties).into_iter().collect())
 }
 
-/// The security protocol of each listener name. When the map is not given, controller listeners are plain text too,
-/// unless some listener is called after TLS or SASL.
+/// The security protocol of each listener name. If the map is not set, controller listeners default to PLAINTEXT, unless
+/// some listener is named after a TLS or SASL protocol.
 fn security_protocols(
     entries: &Entries<'_>,
     listeners: &[Endpoint],
@@ -157,12 +158,13 @@ fn security_protocols(
     let text = entries.text(PROTOCOLS).unwrap_or_default();
     let mut protocols = BTreeMap::new();
     for entry in text.split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
-        let wrong = |reason: &str| Err(entries.error(PROTOCOLS, format!("{PROTOCOLS}: '{entry}' {reason}")));
+        let invalid =
+            |reason: &str| Err(entries.error(PROTOCOLS, format!("{PROTOCOLS}: '{entry}' {reason}")));
         let Some((name, protocol)) = entry.rsplit_once(':') else {
-            return wrong("is not of the form NAME:PROTOCOL");
+            return invalid("is not of the form NAME:PROTOCOL");
         };
         let Some(protocol) = protocol_named(&protocol.trim().to_uppercase()) else {
-            return wrong("is none of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL");
+            return invalid("must use one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL");
         };
         protocols.insert(name.trim().to_uppercase(), protocol);
     }
@@ -178,7 +180,7 @@ fn security_protocols(
     Ok(protocols)
 }
 
-/// What clients are told of a listener; an empty host stands for this machine's name.
+/// The advertised address of a listener. An empty host stands for this machine's name.
 fn advertise(
     entries: &Entries<'_>,
     endpoint: &Endpoint,
@@ -188,7 +190,7 @@ fn advertise(
     let given = advertised.iter().find(|advertised| advertised.name == endpoint.name);
     let any_address = |key: &str| {
         let message = format!(
-            "{key}: clients cannot connect to 0.0.0.0; set {ADVERTISED} of {} to an address that they reach",
+            "{key}: clients cannot connect to 0.0.0.0; set {ADVERTISED} of {} to an address that they can reach",
             endpoint.name
         );
         Err(entries.error(key, message))
@@ -201,7 +203,7 @@ fn advertise(
         }
         (None, ListenerRole::Broker) if !advertised.is_empty() => {
             let message = format!(
-                "listener {} is not in {ADVERTISED}; listeners that are not advertised are not served so far",
+                "listener {} is not in {ADVERTISED}; add it, because unadvertised broker listeners are not supported",
                 endpoint.name
             );
             Err(entries.error(ADVERTISED, message))
@@ -211,7 +213,7 @@ fn advertise(
     }
 }
 
-/// The listener among brokers: named, or the one that is called like its security protocol.
+/// The inter-broker listener: the configured one, or else the one named after the inter-broker security protocol.
 fn inter_broker_name(entries: &Entries<'_>, listeners: &[ListenerConfig]) -> Result<String, ConfigError> {
     let protocol_key = "security.inter.broker.protocol";
     let (key, name) = match entries.text(INTER_BROKER) {
@@ -227,16 +229,19 @@ fn inter_broker_name(entries: &Entries<'_>, listeners: &[ListenerConfig]) -> Res
         return Ok(name);
     }
     let Some(first) = brokers.next() else {
-        return Err(entries.error(LISTENERS, format!("{LISTENERS} has none for clients")));
+        return Err(entries.error(
+            LISTENERS,
+            format!("{LISTENERS} has no broker listener; add one that is not in {CONTROLLERS}"),
+        ));
     };
     let message = match key {
-        INTER_BROKER => format!("{INTER_BROKER}={name} is not one of the listeners for clients"),
-        _ => format!("no listener is called {name}; set {INTER_BROKER}, for example to {}", first.name),
+        INTER_BROKER => format!("{INTER_BROKER}={name} is not one of the broker listeners in {LISTENERS}"),
+        _ => format!("no listener is named {name}; set {INTER_BROKER}, for example to {}", first.name),
     };
     Err(entries.error(key, message))
 }
 
-/// This machine's name, with its domain where `/etc/hosts` says so.
+/// This machine's host name, fully qualified if `/etc/hosts` has it.
 pub(super) fn local_host_name() -> String {
     let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
     let hosts = std::fs::read_to_string("/etc/hosts").unwrap_or_default();

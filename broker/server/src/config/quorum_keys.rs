@@ -1,4 +1,4 @@
-//! The keys of the metadata quorum and its log, and of how nodes wait for each other.
+//! The keys of the metadata quorum, its log, and the timeouts between nodes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,7 +29,7 @@ pub(super) fn retention_policy(entries: &Entries<'_>) -> RetentionPolicy {
     }
 }
 
-/// Kafka's own tests use the internal key for segments below the smallest size of the other.
+/// Kafka's own tests use the internal key for segments smaller than `metadata.log.segment.bytes` allows.
 pub(super) fn segment_bytes(entries: &Entries<'_>) -> Result<u32, ConfigError> {
     let internal = "internal.metadata.log.segment.bytes";
     if !entries.is_given(internal) {
@@ -41,7 +41,7 @@ pub(super) fn segment_bytes(entries: &Entries<'_>) -> Result<u32, ConfigError> {
         .ok_or_else(|| entries.error(internal, format!("{internal} must be at least 1")))
 }
 
-/// Who may know the quorum.
+/// The controllers from which a node discovers the quorum.
 pub(super) fn bootstrap_controllers(entries: &Entries<'_>) -> Result<Vec<ControllerAddress>, ConfigError> {
     let address = |server: String| match HostAndPort::parse(&server) {
         Some(HostAndPort { host, port }) if !host.is_empty() => Ok(ControllerAddress { host, port }),
@@ -50,8 +50,7 @@ pub(super) fn bootstrap_controllers(entries: &Entries<'_>) -> Result<Vec<Control
     entries.list(SERVERS).into_iter().filter(|server| !server.is_empty()).map(address).collect()
 }
 
-/// The voters of a directory that was formatted for static voters: this node alone when the configuration names nobody at
-/// all.
+/// The voters of a static quorum. If the configuration names no controllers at all, this node is the only voter.
 pub(super) fn static_voters(
     entries: &Entries<'_>,
     node_id: NodeId,
@@ -78,22 +77,28 @@ pub(super) fn static_voters(
             _ if !bootstrap_controllers.is_empty() => Ok(voters),
             true => Ok(BTreeMap::from([(node_id, ControllerAddress::default())])),
             false => {
-                let message = format!("{SERVERS} is missing: a broker must be told where controllers are");
+                let message = format!(
+                    "{SERVERS} is missing: a broker-only node needs the addresses of the controllers"
+                );
                 Err(entries.error("process.roles", message))
             }
         };
     }
     if voters.contains_key(&node_id) != is_controller {
         let message = match is_controller {
-            true => format!("{VOTERS} does not name this node, {node_id}, which has the role controller"),
-            false => format!("{VOTERS} names this node, {node_id}, which has not the role controller"),
+            true => {
+                format!("{VOTERS} must include node {node_id}, because its process.roles includes controller")
+            }
+            false => format!(
+                "{VOTERS} must not include node {node_id}, because its process.roles lacks controller"
+            ),
         };
         return Err(entries.error(VOTERS, message));
     }
     Ok(voters)
 }
 
-/// How long nodes wait for each other.
+/// The timeouts between nodes, and whether this node joins the quorum automatically.
 pub(super) fn cluster(entries: &Entries<'_>) -> Result<ClusterConfig, ConfigError> {
     Ok(ClusterConfig {
         joins_quorum: entries.boolean("controller.quorum.auto.join.enable"),

@@ -1,4 +1,5 @@
-//! The keys of TLS, SASL, authorization and quotas. A configuration that would be less strict than it reads is refused.
+//! The keys of TLS, SASL, authorization and quotas. A configuration that would be less strict than it appears is
+//! rejected.
 
 mod keys;
 mod sasl;
@@ -133,16 +134,17 @@ fn tls(
     if keys.text("ssl.cipher.suites").is_some() {
         return Err(keys.error(
             "ssl.cipher.suites",
-            "cannot be changed; remove it: only suites with forward secrecy and AEAD are served",
+            "cannot be changed; remove it: only suites with forward secrecy and AEAD are enabled",
         ));
     }
     if keys
         .text("ssl.enabled.protocols")
         .is_some_and(|list| !split(&list, ',').any(|version| version == "TLSv1.2"))
     {
-        return Err(
-            keys.error("ssl.enabled.protocols", "cannot be changed; remove it: TLS 1.3 and 1.2 are served")
-        );
+        return Err(keys.error(
+            "ssl.enabled.protocols",
+            "cannot be changed; remove it: TLS 1.3 and 1.2 are always enabled",
+        ));
     }
     // As in Kafka, a SASL listener asks for certificates only if its own key says so.
     let client_auth = keys

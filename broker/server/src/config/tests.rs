@@ -1,9 +1,9 @@
-//! Goal: what `server.properties` may and may not say. Method: texts in, settings or the one line of the error out.
+//! Valid and invalid `server.properties` files, each with the resulting settings or error.
 
 use super::*;
 use crate::properties::{self, Place};
 
-/// The least that a node must be told.
+/// The smallest valid configuration.
 const MINIMAL: &str = "\
 process.roles=broker,controller
 node.id=1
@@ -20,9 +20,9 @@ fn with(lines: &str) -> Settings {
     read(&format!("{MINIMAL}{lines}")).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// The error of a configuration with these lines, the first of which is line 5.
+/// Asserts the error of a configuration with these extra lines, the first of which is line 5.
 #[track_caller]
-fn refuse(lines: &str, expected: &str) {
+fn assert_rejected(lines: &str, expected: &str) {
     match read(&format!("{MINIMAL}{lines}")) {
         Ok(_) => panic!("'{lines}' is accepted"),
         Err(error) => assert_eq!(error.to_string(), expected),
@@ -43,46 +43,55 @@ fn defaults_are_kafkas() {
 
 #[test]
 fn names_and_values() {
-    refuse(
+    assert_rejected(
         "log.retention.hour=1",
         "line 5: unknown key 'log.retention.hour'; did you mean 'log.retention.hours'?",
     );
-    refuse("\n\nnum.partition=1", "line 7: unknown key 'num.partition'; did you mean 'num.partitions'?");
-    refuse(
+    assert_rejected(
+        "\n\nnum.partition=1",
+        "line 7: unknown key 'num.partition'; did you mean 'num.partitions'?",
+    );
+    assert_rejected(
         "zookeeper.connect=a:2181",
         "line 5: unknown key 'zookeeper.connect': for ZooKeeper mode, which is not supported; remove it",
     );
-    refuse(
+    assert_rejected(
         "retention.ms=1",
         "line 5: unknown key 'retention.ms': a topic config, whose default for all topics is log.retention.ms",
     );
-    refuse(
+    assert_rejected(
         "listener.name.ext.max.connection=5",
         "line 5: unknown key 'listener.name.ext.max.connection'; did you mean 'listener.name.ext.max.connections'?",
     );
-    refuse(
+    assert_rejected(
         "ottla.http.listner=:1",
         "line 5: unknown key 'ottla.http.listner'; did you mean 'ottla.http.listener'?",
     );
-    refuse(
+    assert_rejected(
         "num.partitions=many",
         "line 5: invalid value 'many' for num.partitions: not a number of type INT",
     );
-    refuse("num.partitions=0", "line 5: invalid value '0' for num.partitions: must be at least 1");
-    refuse("log.retention.ms=", "line 5: invalid value '' for log.retention.ms: not a number of type LONG");
-    refuse(
+    assert_rejected("num.partitions=0", "line 5: invalid value '0' for num.partitions: must be at least 1");
+    assert_rejected(
+        "log.retention.ms=",
+        "line 5: invalid value '' for log.retention.ms: not a number of type LONG",
+    );
+    assert_rejected(
         "auto.create.topics.enable=yes",
         "line 5: invalid value 'yes' for auto.create.topics.enable: not 'true' or 'false'",
     );
-    refuse(
+    assert_rejected(
         "log.cleanup.policy=remove",
         "line 5: invalid value 'remove' for log.cleanup.policy: 'remove' is not one of: compact, delete",
     );
-    refuse("x=1", "line 5: unknown key 'x'; remove it");
+    assert_rejected("x=1", "line 5: unknown key 'x'; remove it");
     with("ssl.key.password=hush");
-    // A default for topics must suit topics.
-    refuse("log.retention.ms=-2", "line 5: invalid value '-2' for log.retention.ms: must be at least -1");
-    refuse(
+    // A topic default must be valid as a topic config.
+    assert_rejected(
+        "log.retention.ms=-2",
+        "line 5: invalid value '-2' for log.retention.ms: must be at least -1",
+    );
+    assert_rejected(
         "log.retention.hours=0",
         "line 5: invalid value '0' for log.retention.hours: must be at least 1, or -1 for no limit",
     );
@@ -91,7 +100,7 @@ fn names_and_values() {
 
 #[test]
 fn all_unknown_keys_and_invalid_values_are_named_at_once() {
-    refuse(
+    assert_rejected(
         "confluent.license.topic.replication.factor=1\nmax.request.size=1\nconfluent.balancer.enable=false\n\
          num.partitions=3 # three\ninter.broker.protocol.version=3.6\nzookeeper.connect=a:2181\nnum.partition=1\n\
          redpanda.developer_mode=true\nstrimzi.authorization.client.id=a\nmy.plugin.secret=hush\nlog.retention.ms=\"5\"",
@@ -134,31 +143,31 @@ fn ids() {
     assert_eq!(old.static_config["node.id"], "7");
     let both = with("broker.id=1").node;
     assert_eq!((both.node_id, both.static_config["broker.id"].as_str()), (NodeId(1), "1"));
-    refuse("broker.id=2", "line 5: broker.id=2 is another id than node.id=1");
-    refuse("node.id=-1", "line 5: invalid value '-1' for node.id: must be at least 0");
+    assert_rejected("broker.id=2", "line 5: broker.id=2 is another id than node.id=1");
+    assert_rejected("node.id=-1", "line 5: invalid value '-1' for node.id: must be at least 0");
     let negative = read(&format!("{without_id}broker.id=-3")).unwrap_err();
     assert_eq!(negative.to_string(), "line 4: broker.id must be at least 0");
 }
 
 #[test]
-fn a_node_with_one_role_knows_where_controllers_are() {
+fn a_single_role_node_needs_controller_addresses() {
     let broker = |lines: &str| {
         read(&format!(
             "process.roles=broker\nnode.id=4\nlisteners=PLAINTEXT://h:9092\ncontroller.listener.names=C\n{lines}"
         ))
     };
-    let refused = |lines| broker(lines).unwrap_err().to_string();
+    let error_of = |lines| broker(lines).unwrap_err().to_string();
     assert_eq!(
-        refused(""),
-        "line 1: controller.quorum.bootstrap.servers is missing: a broker must be told where controllers are"
+        error_of(""),
+        "line 1: controller.quorum.bootstrap.servers is missing: a broker-only node needs the addresses of the controllers"
     );
     assert_eq!(
-        refused("controller.quorum.bootstrap.servers=a"),
+        error_of("controller.quorum.bootstrap.servers=a"),
         "line 5: controller.quorum.bootstrap.servers: 'a' is not of the form host:port"
     );
     assert_eq!(
-        refused("controller.quorum.voters=4@a:9093"),
-        "line 5: controller.quorum.voters names this node, 4, which has not the role controller"
+        error_of("controller.quorum.voters=4@a:9093"),
+        "line 5: controller.quorum.voters must not include node 4, because its process.roles lacks controller"
     );
     let node = broker("controller.quorum.bootstrap.servers=a:9093,[::1]:9093").unwrap().node;
     assert_eq!((node.static_voters.len(), node.bootstrap_controllers.len()), (0, 2));
@@ -169,41 +178,47 @@ fn a_node_with_one_role_knows_where_controllers_are() {
 }
 
 #[test]
-fn what_is_not_served_is_refused() {
+fn unsupported_settings_are_rejected() {
     with("process.roles=controller, broker");
-    refuse("config.providers=file", "line 5: config.providers: values from elsewhere are not served so far");
-    refuse(
+    assert_rejected(
+        "config.providers=file",
+        "line 5: config.providers: config providers are not supported; remove this key",
+    );
+    assert_rejected(
         "create.topic.policy.class.name=A",
-        "line 5: create.topic.policy.class.name: policies are not served so far",
+        "line 5: create.topic.policy.class.name: policies are not supported; remove this key",
     );
-    refuse("config.providers=file", "line 5: config.providers: values from elsewhere are not served so far");
-    refuse(
+    assert_rejected(
+        "config.providers=file",
+        "line 5: config.providers: config providers are not supported; remove this key",
+    );
+    assert_rejected(
         "remote.log.storage.system.enable=TRUE",
-        "line 5: remote.log.storage.system.enable: tiered storage is not served so far",
+        "line 5: remote.log.storage.system.enable: tiered storage is not supported; remove this key",
     );
-    refuse("log.dirs=/a,/a/b", "line 5: log.dirs names /a and /a/b; none may be in another");
-    refuse(
+    assert_rejected("log.dirs=/a,/a/b", "line 5: log.dirs names /a and /a/b; none may be in another");
+    assert_rejected(
         "log.dirs=/a\nmetadata.log.dir=/b",
         "line 6: a broker does not support a metadata.log.dir that is not one of log.dirs; add it to log.dirs",
     );
     let voters = "controller.quorum.voters";
-    refuse(
+    assert_rejected(
         &format!("{voters}=2@b:1,3@c:1"),
-        "line 5: controller.quorum.voters does not name this node, 1, which has the role controller",
+        "line 5: controller.quorum.voters must include node 1, because its process.roles includes controller",
     );
-    refuse(
+    assert_rejected(
         &format!("{voters}=b:1"),
         "line 5: controller.quorum.voters: 'b:1' is not of the form id@host:port",
     );
     assert_eq!(with(&format!("{voters}=1@a:9093,2@b:9093")).node.static_voters.len(), 2);
-    refuse(
+    assert_rejected(
         "max.connections.per.ip.overrides=a:1",
-        "line 5: max.connections.per.ip.overrides: limits for single addresses are not served so far",
+        "line 5: max.connections.per.ip.overrides: per-address connection limits are not supported; remove this key",
     );
 }
 
 #[test]
-fn directories_and_their_older_name() {
+fn log_dirs_overrides_log_dir() {
     assert_eq!(with("log.dir=/a").node.log_dirs, [Path::new("/a")]);
     assert_eq!(
         with("log.dirs=/a,/b,/c\nmetadata.log.dir=/c").node.log_dirs,
@@ -211,12 +226,12 @@ fn directories_and_their_older_name() {
     );
     let both = with("log.dir=/a\nlog.dirs=/b\nmetadata.log.dir=/b");
     assert_eq!(both.node.log_dirs, [Path::new("/b")]);
-    assert_eq!(both.remarks, [Remark::Warning("log.dir is not used: log.dirs is set".into())]);
-    refuse("log.dirs=", "line 5: log.dirs names no directory");
+    assert_eq!(both.remarks, [Remark::Warning("log.dir is ignored because log.dirs is set".into())]);
+    assert_rejected("log.dirs=", "line 5: log.dirs names no directory");
 }
 
 #[test]
-fn numbers_with_a_meaning_of_their_own() {
+fn special_numeric_values() {
     let node = with(
         "connections.max.idle.ms=-1\nmetadata.log.max.snapshot.interval.ms=0\nmetadata.max.retention.bytes=-1\n\
          metadata.max.retention.ms=-1\nlog.flush.scheduler.interval.ms=200\nqueued.max.request.bytes=200000000\n\
@@ -229,13 +244,19 @@ fn numbers_with_a_meaning_of_their_own() {
     assert_eq!(node.flush_check_interval, Duration::from_millis(200));
     assert_eq!(node.request_memory_bytes, 200_000_000);
     assert_eq!(node.metadata_segment_bytes, 1000);
-    refuse(
+    assert_rejected(
         "queued.max.request.bytes=5",
         "line 5: queued.max.request.bytes must be at least socket.request.max.bytes=104857600",
     );
-    refuse("max.connections.per.ip=0", "line 5: max.connections.per.ip=0 lets nobody connect");
-    refuse("default.replication.factor=40000", "line 5: default.replication.factor must be at most 32767");
-    refuse("request.timeout.ms=-5", "line 5: request.timeout.ms must be at least 0");
+    assert_rejected(
+        "max.connections.per.ip=0",
+        "line 5: max.connections.per.ip=0 would reject every connection; set it to at least 1",
+    );
+    assert_rejected(
+        "default.replication.factor=40000",
+        "line 5: default.replication.factor must be at most 32767",
+    );
+    assert_rejected("request.timeout.ms=-5", "line 5: request.timeout.ms must be at least 0");
 }
 
 #[test]
@@ -246,9 +267,9 @@ fn http_listener() {
     assert_eq!(listener(":9404"), at("", 9404));
     assert_eq!(listener("127.0.0.1:0"), at("127.0.0.1", 0));
     assert_eq!(listener("[::1]:80"), at("::1", 80));
-    for wrong in ["9404", "a:", "a:99999", "a:b", "http://a:1", "[::1:1"] {
-        refuse(
-            &format!("ottla.http.listener={wrong}"),
+    for invalid in ["9404", "a:", "a:99999", "a:b", "http://a:1", "[::1:1"] {
+        assert_rejected(
+            &format!("ottla.http.listener={invalid}"),
             "line 5: ottla.http.listener must be host:port, or empty",
         );
     }
@@ -256,7 +277,7 @@ fn http_listener() {
 
 /// Kafka's own example must start without a warning.
 #[test]
-fn the_configuration_that_comes_with_kafka() {
+fn kafkas_example_configuration() {
     let text = "\
         process.roles=broker,controller\nnode.id=1\ncontroller.quorum.bootstrap.servers=localhost:9093\n\
         listeners=PLAINTEXT://:9092,CONTROLLER://:9093\ninter.broker.listener.name=PLAINTEXT\n\
@@ -270,7 +291,7 @@ fn the_configuration_that_comes_with_kafka() {
         transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\nlog.retention.hours=168\n\
         log.segment.bytes=1073741824\nlog.retention.check.interval.ms=300000\n";
     let settings = read(text).unwrap();
-    let notice = "keys without a meaning here: share.coordinator.state.topic.replication.factor, \
+    let notice = "ignoring keys of unsupported features: share.coordinator.state.topic.replication.factor, \
                   share.coordinator.state.topic.min.isr, transaction.state.log.replication.factor, \
                   transaction.state.log.min.isr";
     assert_eq!(settings.remarks, [Remark::Notice(notice.into())]);
@@ -283,13 +304,13 @@ fn remarks() {
     let warning = |text: &str| vec![Remark::Warning(text.to_owned())];
     assert_eq!(
         remarks("num.partitions=2\nnum.partitions=3"),
-        warning("num.partitions at line 5 is replaced at line 6")
+        warning("num.partitions at line 5 is overridden at line 6")
     );
     assert_eq!(
         remarks("log.retention.hours=1\nlog.retention.ms=5\nlog.retention.minutes=3"),
         [
-            Remark::Warning("log.retention.minutes is not used: log.retention.ms is set".into()),
-            Remark::Warning("log.retention.hours is not used: log.retention.ms is set".into()),
+            Remark::Warning("log.retention.minutes is ignored because log.retention.ms is set".into()),
+            Remark::Warning("log.retention.hours is ignored because log.retention.ms is set".into()),
         ]
     );
     assert_eq!(
@@ -303,7 +324,7 @@ fn remarks() {
     );
 }
 
-/// An override replaces the file's value without a word, and its mistakes are told as its own.
+/// An override replaces the file's value without a warning, and its errors name `--override` as the source.
 #[test]
 fn overrides() {
     let mut entries = properties::parse(format!("{MINIMAL}num.partitions=2").as_bytes()).unwrap();

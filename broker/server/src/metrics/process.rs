@@ -1,5 +1,5 @@
-//! What the system counts of this process, by the names that every Prometheus client uses, and Kafka's two about its
-//! disk. A number that the system does not give is left out.
+//! The operating system's statistics of this process: the standard Prometheus `process_*` metrics, and Kafka's two disk
+//! I/O metrics. A value that the system does not provide is omitted.
 
 use ::process::metrics::Text;
 
@@ -10,33 +10,37 @@ pub(super) fn write(text: &mut Text) {
         }
     };
     let status = read("status");
-    gauge("process_resident_memory_bytes", "Memory in use.", kib(&status, "VmRSS:"));
-    gauge("process_virtual_memory_bytes", "Address space.", kib(&status, "VmSize:"));
+    gauge("process_resident_memory_bytes", "Resident memory in bytes.", kib(&status, "VmRSS:"));
+    gauge("process_virtual_memory_bytes", "Virtual memory in bytes.", kib(&status, "VmSize:"));
     gauge("process_threads", "Threads.", field(&status, "Threads:"));
     gauge(
         "ottla_process_resident_anonymous_memory_bytes",
-        "Memory in use that is not of files.",
+        "Resident memory that is not file-backed, in bytes.",
         kib(&status, "RssAnon:"),
     );
     let open_files = std::fs::read_dir("/proc/self/fd").ok().map(|files| files.count() as u64);
-    gauge("process_open_fds", "Open file handles.", open_files);
+    gauge("process_open_fds", "Open file descriptors.", open_files);
     let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile);
-    gauge("process_max_fds", "Upper bound of open file handles.", limit.current);
+    gauge("process_max_fds", "The limit on open file descriptors.", limit.current);
     let io = read("io");
     gauge(
         "kafka_server_kafkaserver_linux_disk_read_bytes",
-        "Bytes that this process made the disk read.",
+        "Bytes that this process has read from disk.",
         field(&io, "read_bytes:"),
     );
     gauge(
         "kafka_server_kafkaserver_linux_disk_write_bytes",
-        "Bytes that this process made the disk write.",
+        "Bytes that this process has written to disk.",
         field(&io, "write_bytes:"),
     );
     if let Some((cpu_seconds, start_seconds)) = times() {
-        text.counter("process_cpu_seconds_total", "Processor time.").sample(&[], cpu_seconds);
-        text.gauge("process_start_time_seconds", "When the process started, since 1970.")
-            .sample(&[], start_seconds);
+        text.counter("process_cpu_seconds_total", "User and system CPU time in seconds.")
+            .sample(&[], cpu_seconds);
+        text.gauge(
+            "process_start_time_seconds",
+            "The start time of the process, in seconds since the Unix epoch.",
+        )
+        .sample(&[], start_seconds);
     }
 }
 
@@ -44,7 +48,7 @@ fn read(file: &str) -> String {
     std::fs::read_to_string(format!("/proc/self/{file}")).unwrap_or_default()
 }
 
-/// The number after a name, of lines such as `VmRSS:   123 kB`.
+/// The number after `name` in lines such as `VmRSS:   123 kB`.
 fn field(lines: &str, name: &str) -> Option<u64> {
     let rest = lines.lines().find_map(|line| line.strip_prefix(name))?;
     rest.split_whitespace().next()?.parse().ok()
@@ -54,13 +58,13 @@ fn kib(lines: &str, name: &str) -> Option<u64> {
     Some(field(lines, name)? * 1024)
 }
 
-/// Processor time used, and when the process started, in seconds.
+/// The CPU time and the start time of the process, in seconds.
 fn times() -> Option<(f64, f64)> {
     let stat = read("stat");
-    // The program's name stands in parentheses and may contain anything.
+    // The program's name is in parentheses and may contain any character.
     let (_, rest) = stat.rsplit_once(')')?;
     let fields: Vec<&str> = rest.split_whitespace().collect();
-    // Fields 14, 15 and 22 of the manual, which counts from 1 and has two before these.
+    // Fields 14, 15 and 22 of proc(5), which counts from 1. `fields` starts at field 3.
     let ticks = |number: usize| fields.get(number - 3)?.parse::<f64>().ok();
     let ticks_per_second = rustix::param::clock_ticks_per_second() as f64;
     let boot_seconds = field(&std::fs::read_to_string("/proc/stat").ok()?, "btime ")? as f64;

@@ -1,4 +1,4 @@
-//! Goal: every page is well-formed, and says what the node's numbers say. Method: a parser of the text form.
+//! Parses each metrics page, and checks that it is well-formed and matches the node's state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use node::{Metrics, NodeView, PartitionView, QuorumPlace, QuorumRole, Traffic, T
 use quorum::{QuorumDescription, ReplicaDescription, ReplicaKey};
 use wire::ApiKey;
 
-use super::{Bounds, BrokerState, Sources, render, render_process};
+use super::{BrokerState, Limits, Sources, render, render_process};
 use ::process::metrics::Text;
 
 /// A page: its families' types, and its samples by name and labels.
@@ -19,7 +19,7 @@ struct Page {
     samples: BTreeMap<String, f64>,
 }
 
-/// Reads a page and holds it against the rules of the text form.
+/// Parses a page, asserting the rules of the text format.
 fn parse(text: &str) -> Page {
     let mut page = Page::default();
     let mut family = String::new();
@@ -39,13 +39,13 @@ fn parse(text: &str) -> Page {
             let kind = page.kinds[&family].as_str();
             assert!(
                 name == family || (kind == "summary" && name == format!("{family}_count")),
-                "{name} is among those of {family}"
+                "{name} does not belong to the family {family}"
             );
             assert_eq!(kind == "counter", name.ends_with("_total"), "{name} is a {kind}");
             let is_name_char = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
             assert!(name.chars().all(is_name_char), "{name}");
             let value = value.parse().unwrap_or_else(|error| panic!("{line}: {error}"));
-            assert!(page.samples.insert(series.to_owned(), value).is_none(), "{series} is there twice");
+            assert!(page.samples.insert(series.to_owned(), value).is_none(), "{series} appears twice");
         }
     }
     assert!(text.ends_with('\n'));
@@ -57,7 +57,7 @@ impl Page {
     fn check(&self, series: &str, value: f64) {
         match self.samples.get(series) {
             Some(found) => assert_eq!(*found, value, "{series}"),
-            None => panic!("{series} is not there; there are:\n{:#?}", self.samples.keys()),
+            None => panic!("{series} is missing; the page has:\n{:#?}", self.samples.keys()),
         }
     }
 
@@ -148,8 +148,8 @@ fn view() -> NodeView {
 }
 
 fn page(view: &NodeView, metrics: &Metrics) -> Page {
-    let bounds = Bounds { request_memory_bytes: 2000, connection_count: 10, fetch_session_count: 5 };
-    parse(&render(&Sources { view, metrics, bounds: &bounds, idle: Some(0.75) }))
+    let limits = Limits { request_memory_bytes: 2000, connection_count: 10, fetch_session_count: 5 };
+    parse(&render(&Sources { view, metrics, limits: &limits, idle: Some(0.75) }))
 }
 
 #[test]
@@ -170,7 +170,7 @@ fn a_busy_node() {
     page.check("kafka_server_brokertopicmetrics_bytesout_total{topic=\"orders\"}", 300.0);
     page.check("kafka_network_requestmetrics_requests_total{request=\"Fetch\",version=\"17\"}", 5.0);
     page.check("kafka_network_requestmetrics_totaltimems{request=\"Fetch\",quantile=\"0.99\"}", 0.0);
-    assert_eq!(page.count("kafka_network_requestmetrics_requests_total"), 2, "only what was asked for");
+    assert_eq!(page.count("kafka_network_requestmetrics_requests_total"), 2, "only versions that were used");
     page.check("kafka_server_socket_server_metrics_connection_count", 7.0);
     page.check("kafka_network_socketserver_networkprocessoravgidle_percent", 0.75);
     page.check("kafka_server_delayedoperationpurgatory_purgatorysize{delayedOperation=\"Fetch\"}", 0.0);
@@ -203,7 +203,7 @@ fn a_busy_node() {
     page.check("ottla_request_memory_bytes_max", 2000.0);
 }
 
-/// kafka-exporter's: partitions by their leaders, and the lag where the end is known.
+/// kafka-exporter's series: leaders report their partitions, and lag is reported where the high watermark is known.
 #[test]
 fn offsets_and_lag() {
     let page = page(&view(), &Metrics::default());
@@ -220,11 +220,11 @@ fn offsets_and_lag() {
     page.check(&lag(0), 40.0);
     page.check(&lag(1), 0.0);
     page.check(&format!("kafka_consumergroup_lag_sum{{{group},topic=\"orders\"}}"), 40.0);
-    assert_eq!(page.count("kafka_consumergroup_lag"), 2, "not of partitions led elsewhere or gone");
+    assert_eq!(page.count("kafka_consumergroup_lag"), 2, "none for followed or deleted partitions");
     assert_eq!(page.count("kafka_consumergroup_current_offset"), 4);
 }
 
-/// What belongs to the cluster is told by the active controller alone.
+/// Only the active controller reports cluster-wide values.
 #[test]
 fn a_node_that_is_not_the_active_controller() {
     let place = QuorumPlace { role: QuorumRole::Follower, voted: None, ..view().place };
@@ -239,7 +239,7 @@ fn a_node_that_is_not_the_active_controller() {
 }
 
 #[test]
-fn the_process() {
+fn process_metrics() {
     let page = parse(&render_process(BrokerState::Starting));
     page.check("kafka_server_kafkaserver_brokerstate", 1.0);
     for name in [
@@ -258,7 +258,7 @@ fn the_process() {
 }
 
 #[test]
-fn what_stands_in_labels_is_escaped() {
+fn label_values_are_escaped() {
     let mut text = Text::default();
     text.gauge("g", "help").sample(&[("a", &"\\ \" \n é"), ("b", &1)], 2);
     assert_eq!(text.into_string(), "# HELP g help\n# TYPE g gauge\ng{a=\"\\\\ \\\" \\n é\",b=\"1\"} 2\n");

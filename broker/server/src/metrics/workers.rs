@@ -1,32 +1,32 @@
-//! How busy the threads are that handle requests.
+//! The idle ratio of the worker threads.
 
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use tokio::runtime::{Handle, RuntimeMetrics};
 
-/// Looks closer together than this are answered as the one before.
+/// Scrapes closer together than this get the previous value.
 const INTERVAL_MIN: Duration = Duration::from_secs(1);
 
-/// The share of time that the runtime's threads have nothing to do, between one look and the next.
+/// The share of time that the runtime's worker threads are idle between two scrapes.
 #[derive(Debug)]
 pub struct WorkerIdle {
     runtime: RuntimeMetrics,
-    last: Mutex<Look>,
+    last: Mutex<Sample>,
 }
 
 #[derive(Debug)]
-struct Look {
+struct Sample {
     at: Instant,
     busy: Duration,
     idle: Option<f64>,
 }
 
 impl WorkerIdle {
-    /// From now on; to be called on the runtime.
+    /// Starts measuring. Must be called on the runtime.
     pub fn new() -> Self {
         let runtime = Handle::current().metrics();
-        let last = Look { at: Instant::now(), busy: busy(&runtime), idle: None };
+        let last = Sample { at: Instant::now(), busy: busy(&runtime), idle: None };
         Self { runtime, last: Mutex::new(last) }
     }
 
@@ -38,7 +38,7 @@ impl WorkerIdle {
             let busy = busy(&self.runtime);
             let share =
                 (busy - last.busy).as_secs_f64() / elapsed.as_secs_f64() / self.runtime.num_workers() as f64;
-            *last = Look { at: last.at + elapsed, busy, idle: Some((1.0 - share).clamp(0.0, 1.0)) };
+            *last = Sample { at: last.at + elapsed, busy, idle: Some((1.0 - share).clamp(0.0, 1.0)) };
         }
         last.idle
     }

@@ -8,7 +8,7 @@ use futures::FutureExt;
 
 use super::*;
 use crate::machine::tests::check;
-use crate::machine::{Machine, WAITING_THREADS_MAX};
+use crate::machine::{BLOCKING_THREADS_MAX, Machine};
 use crate::{Disk, Env, File, Listener, Net, OpenMode};
 
 /// Resolves every name to the loopback address, except `unknown`. Names that start with `silent` block until `respond`.
@@ -51,13 +51,13 @@ fn loopback(port: u16) -> SocketAddr {
 }
 
 #[test]
-fn silent_lookups_delay_neither_fsync_nor_other_hosts() {
+fn hung_lookups_delay_neither_fsync_nor_other_hosts() {
     check(|mut machine: Machine, dir: PathBuf| async move {
         let server = Arc::<NameServer>::default();
         machine.net.resolver = server.resolver(LOOKUP_THREADS_MAX);
         let mut listener = machine.net().listen("healthy", 0).await.unwrap();
         let port = listener.local_addr().unwrap().port();
-        for index in 0..2 * WAITING_THREADS_MAX {
+        for index in 0..2 * BLOCKING_THREADS_MAX {
             // The caller gives up, and the lookup keeps its thread.
             assert!(machine.net().connect(&format!("silent-{index}"), port).now_or_never().is_none());
         }
@@ -68,7 +68,7 @@ fn silent_lookups_delay_neither_fsync_nor_other_hosts() {
             let _near = machine.net().connect(host, port).await.unwrap();
             listener.accept().await.unwrap();
         }
-        assert_eq!(machine.net.resolver.in_flight().len(), 2 * WAITING_THREADS_MAX);
+        assert_eq!(machine.net.resolver.in_flight().len(), 2 * BLOCKING_THREADS_MAX);
         server.respond();
     });
 }

@@ -19,7 +19,7 @@ const OAUTH: &str =
     "sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=https://idp/keys\n";
 
 #[test]
-fn the_most_specific_key_counts() {
+fn the_most_specific_key_wins() {
     let client_auth = |protocol, lines: &str| {
         let settings =
             read(protocol, &format!("{STORES}sasl.enabled.mechanisms=SCRAM-SHA-512\n{lines}")).unwrap();
@@ -84,7 +84,7 @@ fn unsigned_tokens_need_an_explicit_request() {
 }
 
 #[test]
-fn what_would_be_less_strict_than_it_reads_is_refused() {
+fn a_configuration_less_strict_than_it_appears_is_rejected() {
     let scram = "sasl.enabled.mechanisms=SCRAM-SHA-512\n";
     for (protocol, lines, expected) in [
         ("SSL", String::new(), "ssl.keystore.location: is not set, but listener APPS uses TLS"),
