@@ -10,7 +10,7 @@ use node::Belief;
 use parking_lot::Mutex;
 
 use crate::plan::Plan;
-use crate::witness::Witness;
+use crate::invariants::Witness;
 
 /// How many offsets are remembered with their metadata: more than nodes can be apart for long.
 const IMAGES_MAX: usize = 500;

@@ -15,7 +15,7 @@ use crate::agreement::Agreement;
 use crate::history::History;
 use crate::plan::Plan;
 use crate::sim_env::SimEnv;
-use crate::witness::Witness;
+use crate::invariants::Witness;
 use crate::{Host, World};
 
 pub(crate) const PORT: u16 = 9092;

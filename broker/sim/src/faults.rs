@@ -13,7 +13,7 @@ use model::{Instant, NodeId};
 use crate::cluster::{Cluster, LOG_DIR, Member};
 use crate::plan::{Flush, Plan};
 use crate::rng::Rng;
-use crate::witness::Witness;
+use crate::invariants::Witness;
 use crate::{DiskFault, Host, World};
 
 /// What can go wrong.

@@ -49,7 +49,7 @@ mod timers;
 mod trace;
 mod value;
 #[cfg(feature = "node")]
-mod witness;
+mod invariants;
 #[cfg(feature = "node")]
 mod workload;
 mod world;
