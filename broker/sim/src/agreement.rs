@@ -1,5 +1,5 @@
-//! What nodes say of their cluster, and the verdicts on it: there is one leader of the quorum in an epoch, one leader of a
-//! partition in an epoch, never fewer replicas than it was created with, and the same metadata behind the same offset.
+//! Checks that the nodes agree about their cluster: the quorum and each partition have one leader per epoch, a partition
+//! never has fewer replicas than it was created with, and all nodes have the same metadata at the same offset.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,147 +9,147 @@ use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicParti
 use node::Belief;
 use parking_lot::Mutex;
 
+use crate::invariants::InvariantChecker;
 use crate::plan::Plan;
-use crate::invariants::Witness;
 
-/// How many offsets are remembered with their metadata: more than nodes can be apart for long.
+/// How many metadata images are kept: more than nodes can lag behind each other for long.
 const IMAGES_MAX: usize = 500;
 
-/// How many replicas of a partition are in sync, and since when.
+/// The ISR size of a partition at one partition epoch.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct InSync {
     pub(crate) count: usize,
-    /// Another one after each change of the partition.
+    /// Incremented by every change of the partition.
     pub(crate) partition_epoch: i32,
 }
 
-/// What all nodes have said. Clones share it.
+/// The states that all nodes have reported. Clones share them.
 #[derive(Clone)]
 pub(crate) struct Agreement {
-    /// How many replicas each partition has at any time.
+    /// The replication factor, which no partition may fall below.
     replicas_count: usize,
-    said: Arc<Mutex<Said>>,
-    /// What they were seen to do.
-    pub(crate) witness: Arc<Witness>,
+    reports: Arc<Mutex<Reports>>,
+    /// Checks each state change as it happens.
+    pub(crate) checker: Arc<InvariantChecker>,
 }
 
 #[derive(Default)]
-struct Said {
+struct Reports {
     quorum_leaders: BTreeMap<LeaderEpoch, NodeId>,
     partition_leaders: BTreeMap<(Uuid, PartitionIndex, LeaderEpoch), NodeId>,
     metadata: BTreeMap<Offset, Arc<MetadataImage>>,
-    /// How far each node's metadata went when it was heard last, and as which process it was registered.
-    heard: BTreeMap<NodeId, (Offset, BrokerEpoch)>,
+    /// Each node's metadata offset and broker epoch in its latest report.
+    latest: BTreeMap<NodeId, (Offset, BrokerEpoch)>,
 }
 
 impl Agreement {
     pub(crate) fn new(plan: &Plan) -> Self {
-        let witness = Arc::<Witness>::default();
-        witness.partitions.lock().may_lose = plan.may_lose;
-        Self { replicas_count: plan.replicas_count as usize, said: Arc::default(), witness }
+        let checker = Arc::<InvariantChecker>::default();
+        checker.partitions.lock().allows_data_loss = plan.allows_data_loss;
+        Self { replicas_count: plan.replicas_count as usize, reports: Arc::default(), checker }
     }
 
-    /// A node says what it takes for true.
-    pub(crate) fn hear(&self, node: NodeId, belief: &Belief) {
-        let mut said = self.said.lock();
-        let said = &mut *said;
-        if let (epoch, Some(leader)) = belief.quorum_leader {
-            let other = *said.quorum_leaders.entry(epoch).or_insert(leader);
+    /// Records a node's view of the cluster, and checks it against all earlier ones.
+    pub(crate) fn record_view(&self, node: NodeId, view: &Belief) {
+        let mut reports = self.reports.lock();
+        let reports = &mut *reports;
+        if let (epoch, Some(leader)) = view.quorum_leader {
+            let other = *reports.quorum_leaders.entry(epoch).or_insert(leader);
             assert!(
                 other == leader,
-                "two leaders: of the quorum in epoch {epoch}, {other} and, as {node} says, {leader}"
+                "two leaders: nodes {other} and {leader} lead the quorum in epoch {epoch} (reported by node {node})"
             );
         }
-        for led in &belief.led {
-            let other = *said.partition_leaders.entry(*led).or_insert(node);
+        for led in &view.led {
+            let other = *reports.partition_leaders.entry(*led).or_insert(node);
             let (topic, partition, epoch) = led;
             assert!(
                 other == node,
-                "two leaders: of {topic}-{partition} in epoch {epoch}, {other} and {node}"
+                "two leaders: nodes {other} and {node} lead {topic}-{partition} in epoch {epoch}"
             );
         }
-        let heard = (belief.metadata_end, belief.broker_epoch);
-        if said.heard.insert(node, heard) == Some(heard) {
+        let latest = (view.metadata_end, view.broker_epoch);
+        if reports.latest.insert(node, latest) == Some(latest) {
             return;
         }
         if tracing::enabled!(tracing::Level::DEBUG)
-            && let Some((_, newest)) = said.metadata.range(..belief.metadata_end).next_back()
+            && let Some((_, newest)) = reports.metadata.range(..view.metadata_end).next_back()
         {
-            log_changes(newest, belief);
+            log_changes(newest, view);
         }
-        let known = said.metadata.entry(belief.metadata_end).or_insert_with(|| Arc::clone(&belief.metadata));
-        // What a snapshot leaves out may differ.
+        let known = reports.metadata.entry(view.metadata_end).or_insert_with(|| Arc::clone(&view.metadata));
+        // State that a snapshot omits may differ.
         assert!(
-            *known == belief.metadata || known.to_records() == belief.metadata.to_records(),
-            "metadata: {node} has another image at {} than others",
-            belief.metadata_end
+            *known == view.metadata || known.to_records() == view.metadata.to_records(),
+            "metadata: the image of node {node} at offset {} differs from other nodes'",
+            view.metadata_end
         );
-        for (topic, index, partition) in belief.metadata.topics.partitions() {
+        for (topic, index, partition) in view.metadata.topics.partitions() {
             let count = partition.replicas.len();
             assert!(
                 count >= self.replicas_count,
-                "only {count} replicas: {}-{index}, {partition:?}",
+                "replica count: {}-{index} has only {count} replicas: {partition:?}",
                 topic.name
             );
         }
-        while said.metadata.len() > IMAGES_MAX {
-            said.metadata.pop_first();
+        while reports.metadata.len() > IMAGES_MAX {
+            reports.metadata.pop_first();
         }
     }
 
-    /// Nobody counts as running until it is heard again.
-    pub(crate) fn forget_all(&self) {
-        self.said.lock().heard.clear();
+    /// No node counts as running until it reports again.
+    pub(crate) fn reset_liveness(&self) {
+        self.reports.lock().latest.clear();
     }
 
     /// The newest metadata that is known to be committed.
     fn newest(&self) -> Option<Arc<MetadataImage>> {
-        self.said.lock().metadata.last_key_value().map(|(_, image)| Arc::clone(image))
+        self.reports.lock().metadata.last_key_value().map(|(_, image)| Arc::clone(image))
     }
 
-    /// How many replicas of a partition are in sync, by the newest metadata that its leader knows.
+    /// The ISR size of a partition in the newest metadata that its leader has.
     pub(crate) fn in_sync(&self, at: &TopicPartition) -> Option<InSync> {
-        let said = self.said.lock();
-        let (_, newest) = said.metadata.last_key_value()?;
+        let reports = self.reports.lock();
+        let (_, newest) = reports.metadata.last_key_value()?;
         let leader = newest.topic(&at.topic)?.partitions.get(&at.partition)?.leader;
-        let image = said.metadata.get(&said.heard.get(&leader)?.0)?;
+        let image = reports.metadata.get(&reports.latest.get(&leader)?.0)?;
         let partition = image.topic(&at.topic)?.partitions.get(&at.partition)?;
         Some(InSync { count: partition.isr.len(), partition_epoch: partition.partition_epoch })
     }
 
-    /// How far the newest metadata goes that anybody knows, and the partition's number by it; see [`InSync`].
+    /// The newest metadata offset of any node, and the partition epoch at that offset; see [`InSync`].
     pub(crate) fn partition_epoch(&self, at: &TopicPartition) -> Option<(Offset, i32)> {
-        let said = self.said.lock();
-        let (end, image) = said.metadata.last_key_value()?;
+        let reports = self.reports.lock();
+        let (end, image) = reports.metadata.last_key_value()?;
         Some((*end, image.topic(&at.topic)?.partitions.get(&at.partition)?.partition_epoch))
     }
 
-    /// Where a partition's replicas are, by the newest metadata.
+    /// A partition's replicas in the newest metadata.
     pub(crate) fn replicas(&self, at: &TopicPartition) -> Option<Vec<NodeId>> {
         Some(self.newest()?.topic(&at.topic)?.partitions.get(&at.partition)?.replicas.clone())
     }
 
-    /// The newest leader epoch of a partition that anybody knows of.
+    /// The newest leader epoch of a partition that any node knows.
     pub(crate) fn leader_epoch(&self, at: &TopicPartition) -> Option<LeaderEpoch> {
         let metadata = self.newest()?;
         Some(metadata.topic(&at.topic)?.partitions.get(&at.partition)?.leader_epoch)
     }
 
-    /// What is not as it should be in a healthy cluster of so many nodes, of which the first are brokers: who is away, which
-    /// replicas are not in sync.
-    pub(crate) fn missing(&self, nodes_count: usize, brokers_count: usize) -> Option<String> {
+    /// Why the cluster is not healthy, if it is not: a node is down or fenced, or a partition is not fully in sync. The
+    /// first `brokers_count` nodes are brokers.
+    pub(crate) fn unhealthy_reason(&self, nodes_count: usize, brokers_count: usize) -> Option<String> {
         let Some(image) = self.newest() else { return Some("no metadata".to_owned()) };
-        let heard = self.said.lock().heard.clone();
-        if heard.len() < nodes_count {
-            return Some(format!("{} of {nodes_count} nodes run", heard.len()));
+        let latest = self.reports.lock().latest.clone();
+        if latest.len() < nodes_count {
+            return Some(format!("{} of {nodes_count} nodes are running", latest.len()));
         }
-        let is_there = |(id, (_, epoch)): &(&NodeId, &(Offset, BrokerEpoch))| {
+        let is_active = |(id, (_, epoch)): &(&NodeId, &(Offset, BrokerEpoch))| {
             let registered = image.cluster.brokers.get(*id);
             registered.is_some_and(|broker| broker.is_active() && broker.epoch == *epoch)
         };
-        let mut brokers = heard.iter().filter(|(id, _)| id.0 as usize <= brokers_count);
-        if let Some((away, _)) = brokers.find(|heard| !is_there(heard)) {
-            return Some(format!("broker {away} is not registered, or fenced"));
+        let mut brokers = latest.iter().filter(|(id, _)| id.0 as usize <= brokers_count);
+        if let Some((inactive, _)) = brokers.find(|latest| !is_active(latest)) {
+            return Some(format!("broker {inactive} is unregistered or fenced"));
         }
         let mut partitions = image.topics.partitions();
         let lagging = partitions.find(|(_, _, partition)| {
@@ -161,14 +161,14 @@ impl Agreement {
     }
 }
 
-/// Says what has become of partitions, for who looks into a failure.
-fn log_changes(before: &MetadataImage, belief: &Belief) {
-    for (topic, index, now) in belief.metadata.topics.partitions() {
+/// Logs the partitions that changed, for debugging a failed seed.
+fn log_changes(before: &MetadataImage, view: &Belief) {
+    for (topic, index, now) in view.metadata.topics.partitions() {
         let known = before.topic(&topic.name).and_then(|topic| topic.partitions.get(&index));
         if known.is_some_and(|known| known.partition_epoch != now.partition_epoch) {
-            tracing::debug!(at = belief.metadata_end.0, partition = format!("{}-{index}", topic.name),
+            tracing::debug!(at = view.metadata_end.0, partition = format!("{}-{index}", topic.name),
                 leader = now.leader.0, epoch = now.leader_epoch.0, isr = ?now.isr, elr = ?now.elr,
-                replicas = ?now.replicas, "partition");
+                replicas = ?now.replicas, "partition changed");
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The nodes of a run: formatted once, kept running by a supervisor each, as an operator would, and stopped in order when
-//! asked.
+//! The nodes of a run. Each is formatted once and has a supervisor that restarts it, as Kubernetes would. A node shuts
+//! down gracefully on request.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,33 +13,33 @@ use storage::{ControllerEndpoint, Format, InitialController, InitialControllers}
 
 use crate::agreement::Agreement;
 use crate::history::History;
+use crate::invariants::InvariantChecker;
 use crate::plan::Plan;
 use crate::sim_env::SimEnv;
-use crate::invariants::Witness;
 use crate::{Host, World};
 
 pub(crate) const PORT: u16 = 9092;
 pub(crate) const CONTROLLER_PORT: u16 = 9093;
-/// The log directory with the metadata, and all that a node may have.
+/// The log directory that holds the metadata log. `LOG_DIRS` lists all directories that a node may have.
 pub(crate) const LOG_DIR: &str = "/data";
 pub(crate) const LOG_DIRS: [&str; 3] = [LOG_DIR, "/more", "/most"];
 
 /// `metadata.version` 4.3-IV0.
 const METADATA_VERSION: i16 = 30;
 
-/// How often a node is asked what it takes for true, and looks for a request to stop.
-pub(crate) const LOOK: Duration = Duration::from_millis(100);
+/// How often a node reports its view and checks for a stop request.
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How much faster or slower a node's clocks may run, in parts of a million: far more than real ones, so that it shows.
+/// The maximum clock drift in parts per million. It is far larger than real drift, so that its effects show.
 const DRIFT_MAX: i32 = 50_000;
 
-/// How long a supervisor waits before it starts its node again.
-const RESTART: std::ops::Range<Duration> = Duration::from_millis(50)..Duration::from_millis(800);
+/// How long a supervisor waits before it restarts its node.
+const RESTART_DELAY: std::ops::Range<Duration> = Duration::from_millis(50)..Duration::from_millis(800);
 
 /// How long a healthy cluster may take until all replicas are in sync.
 pub(crate) const SYNC_LIMIT: Duration = Duration::from_secs(10);
 
-/// Nodes, each on a host of its own. They run until stopped, whatever happens to them.
+/// The nodes, each on its own host. They are restarted after any failure until the cluster is stopped.
 #[derive(Clone)]
 pub(crate) struct Cluster {
     world: World,
@@ -48,32 +48,32 @@ pub(crate) struct Cluster {
     agreement: Agreement,
 }
 
-/// A node's host, and what its supervisor is asked for.
+/// A node's host, and the flags that control its supervisor.
 pub(crate) struct Member {
     pub(crate) id: NodeId,
     pub(crate) host: Host,
-    /// The running process shall stop.
+    /// Requests a graceful shutdown of the running process.
     stop: AtomicBool,
-    /// No other process shall be started for now.
-    away: AtomicBool,
-    /// No other process shall be started.
-    rest: AtomicBool,
-    /// How many processes have stopped when they were asked to, and how many of them in order, with everything closed.
+    /// Delays the restart while it is set.
+    is_held_down: AtomicBool,
+    /// Disables restarts permanently.
+    is_retired: AtomicBool,
+    /// How many processes have stopped on request, and how many of them shut down cleanly.
     stopped_count: AtomicU64,
-    closed_count: AtomicU64,
+    clean_stop_count: AtomicU64,
 }
 
 impl Cluster {
-    /// Formats the hosts' disks and starts the nodes, which all speak to `agreement`.
+    /// Formats the hosts' disks and starts the nodes, which all report to `agreement`.
     pub(crate) async fn start(world: &World, plan: &Plan, history: &History, agreement: &Agreement) -> Self {
         let members = plan.nodes().map(|id| Member {
             id,
             host: world.host(&host_name(id)),
             stop: AtomicBool::default(),
-            away: AtomicBool::default(),
-            rest: AtomicBool::default(),
+            is_held_down: AtomicBool::default(),
+            is_retired: AtomicBool::default(),
             stopped_count: AtomicU64::default(),
-            closed_count: AtomicU64::default(),
+            clean_stop_count: AtomicU64::default(),
         });
         let cluster = Self {
             world: world.clone(),
@@ -87,8 +87,8 @@ impl Cluster {
                 member.host.drift_clocks(drift);
             }
             let formatted = format(plan, member.id).run(&member.host.boot()).await;
-            formatted.unwrap_or_else(|error| panic!("a healthy disk cannot be formatted: {error}"));
-            agreement.witness.watch(member.id, &member.host);
+            formatted.unwrap_or_else(|error| panic!("failed to format a healthy disk: {error}"));
+            agreement.checker.watch(member.id, &member.host);
             cluster.supervise(index, plan.node_config(world, member.id), history.clone());
         }
         cluster
@@ -98,106 +98,108 @@ impl Cluster {
         &self.members
     }
 
-    pub(crate) fn witness(&self) -> &Witness {
-        &self.agreement.witness
+    pub(crate) fn checker(&self) -> &InvariantChecker {
+        &self.agreement.checker
     }
 
     fn supervise(&self, index: usize, config: NodeConfig, history: History) {
         let cluster = self.clone();
         self.world.host("supervisor").start(move |env| async move {
             let member = &cluster.members[index];
-            while !member.rest.load(Ordering::Relaxed) {
-                let closed_before = member.closed_count.load(Ordering::Relaxed);
+            while !member.is_retired.load(Ordering::Relaxed) {
+                let clean_stops_before = member.clean_stop_count.load(Ordering::Relaxed);
                 let (config, cluster) = (config.clone(), cluster.clone());
-                let process = member.host.start(|env| async move { cluster.serve(index, env, config).await });
+                let process =
+                    member.host.start(|env| async move { cluster.run_node(index, env, config).await });
                 process.ended().await;
-                if member.closed_count.load(Ordering::Relaxed) == closed_before {
+                if member.clean_stop_count.load(Ordering::Relaxed) == clean_stops_before {
                     history.crashed();
                 }
-                let pause = env.random_u64() % RESTART.end.saturating_sub(RESTART.start).as_nanos() as u64;
-                env.sleep(RESTART.start + Duration::from_nanos(pause)).await;
-                while member.away.load(Ordering::Relaxed) {
-                    env.sleep(LOOK).await;
+                let pause = env.random_u64()
+                    % RESTART_DELAY.end.saturating_sub(RESTART_DELAY.start).as_nanos() as u64;
+                env.sleep(RESTART_DELAY.start + Duration::from_nanos(pause)).await;
+                while member.is_held_down.load(Ordering::Relaxed) {
+                    env.sleep(POLL_INTERVAL).await;
                 }
             }
         });
     }
 
-    /// A node's process.
-    async fn serve(&self, index: usize, env: SimEnv, config: NodeConfig) {
+    /// The main task of a node's process.
+    async fn run_node(&self, index: usize, env: SimEnv, config: NodeConfig) {
         let member = &self.members[index];
         let node = match Node::start(env.clone(), config).await {
             Ok(node) => node,
             Err(error) => {
-                tracing::info!(node = member.id.0, %error, "the node does not start");
+                tracing::info!(node = member.id.0, %error, "the node failed to start");
                 return;
             }
         };
-        let mark = env.disk().read(&Path::new(LOG_DIR).join(".kafka_cleanshutdown")).await;
-        assert!(mark.is_err(), "marked as closed: the logs of {}, which runs", member.id);
+        let marker = env.disk().read(&Path::new(LOG_DIR).join(".kafka_cleanshutdown")).await;
+        assert!(marker.is_err(), "clean shutdown marker: running node {} still has it", member.id);
         loop {
-            if let Some(reason) = env::timeout(&env, LOOK, node.failed()).await {
-                tracing::info!(node = member.id.0, reason, "the node gives up");
+            if let Some(reason) = env::timeout(&env, POLL_INTERVAL, node.failed()).await {
+                tracing::info!(node = member.id.0, reason, "the node failed; exiting");
                 return;
             }
-            let belief = node.belief();
-            self.agreement.hear(member.id, &belief);
+            let view = node.belief();
+            self.agreement.record_view(member.id, &view);
             if member.stop.swap(false, Ordering::Relaxed) {
-                self.witness().partitions.lock().stops(member.id, belief.broker_epoch);
-                let is_closed = node.stop().await;
-                member.closed_count.fetch_add(u64::from(is_closed), Ordering::Relaxed);
+                self.checker().partitions.lock().record_graceful_stop(member.id, view.broker_epoch);
+                let is_clean = node.stop().await;
+                member.clean_stop_count.fetch_add(u64::from(is_clean), Ordering::Relaxed);
                 member.stopped_count.fetch_add(1, Ordering::Relaxed);
                 return;
             }
         }
     }
 
-    /// Waits until every node is there, and every replica in sync.
+    /// Waits until every node is running and every replica is in sync.
     ///
     /// # Errors
-    /// With what is missing still after `limit`.
+    /// The reason why the cluster is still unhealthy after `limit`.
     pub(crate) async fn in_sync(&self, limit: Duration) -> Result<(), String> {
         let began = self.world.now();
-        // Each has to say that it is there, and not to have been.
-        self.agreement.forget_all();
+        // Only reports from now on show that a node is running.
+        self.agreement.reset_liveness();
         loop {
-            let Some(missing) = self.agreement.missing(self.members.len(), self.brokers_count) else {
+            let Some(reason) = self.agreement.unhealthy_reason(self.members.len(), self.brokers_count) else {
                 return Ok(());
             };
             if self.world.now().saturating_since(began) > limit {
-                return Err(missing);
+                return Err(reason);
             }
-            self.world.sleep(LOOK).await;
+            self.world.sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Keeps a node from being started again, or lets it.
-    pub(crate) fn keep_away(&self, index: usize, is_away: bool) {
-        self.members[index].away.store(is_away, Ordering::Relaxed);
+    /// Blocks or unblocks the restart of a node.
+    pub(crate) fn set_held_down(&self, index: usize, is_held_down: bool) {
+        self.members[index].is_held_down.store(is_held_down, Ordering::Relaxed);
     }
 
-    /// Stops the nodes in order, one after the other; each is started again.
+    /// Gracefully restarts the nodes one at a time.
     ///
     /// # Panics
-    /// When one does not close everything, or the cluster is not what it was soon after.
-    pub(crate) async fn roll(&self) {
+    /// If a node does not shut down cleanly, or the cluster is not in sync soon after a restart.
+    pub(crate) async fn rolling_restart(&self) {
         for member in self.members.iter() {
-            let before = member.closed_count.load(Ordering::Relaxed);
+            let before = member.clean_stop_count.load(Ordering::Relaxed);
             self.stop_one(member).await;
             assert!(
-                member.closed_count.load(Ordering::Relaxed) > before,
-                "a healthy node stops in order, and {} did not",
+                member.clean_stop_count.load(Ordering::Relaxed) > before,
+                "unclean shutdown: healthy node {} did not shut down cleanly",
                 member.id
             );
-            if let Err(missing) = self.in_sync(SYNC_LIMIT).await {
-                panic!("not in sync {SYNC_LIMIT:?} after {} was restarted: {missing}", member.id);
+            if let Err(reason) = self.in_sync(SYNC_LIMIT).await {
+                panic!("not in sync {SYNC_LIMIT:?} after node {} was restarted: {reason}", member.id);
             }
         }
     }
 
-    /// Stops all nodes for good.
+    /// Stops all nodes permanently.
     pub(crate) async fn stop(&self) {
-        self.members.iter().for_each(|member| member.rest.store(true, Ordering::Relaxed));
+        self.members.iter().for_each(|member| member.is_retired.store(true, Ordering::Relaxed));
         for member in self.members.iter() {
             self.stop_one(member).await;
         }
@@ -205,22 +207,22 @@ impl Cluster {
 
     async fn stop_one(&self, member: &Member) {
         let before = member.stopped_count.load(Ordering::Relaxed);
-        member.ask_to_stop();
+        member.request_stop();
         while member.stopped_count.load(Ordering::Relaxed) == before {
-            self.world.sleep(LOOK).await;
+            self.world.sleep(POLL_INTERVAL).await;
         }
-        tracing::info!(at = ?self.world.now().since_origin(), node = member.id.0, "has stopped");
+        tracing::info!(at = ?self.world.now().since_origin(), node = member.id.0, "the node stopped");
     }
 }
 
 impl Member {
-    /// Lets the running process stop in order; another is started.
-    pub(crate) fn ask_to_stop(&self) {
+    /// Requests a graceful shutdown of the running process. The supervisor then restarts it.
+    pub(crate) fn request_stop(&self) {
         self.stop.store(true, Ordering::Relaxed);
     }
 }
 
-/// Where others find a node.
+/// The host name of a node.
 pub(crate) fn host_name(id: NodeId) -> String {
     format!("node-{id}")
 }
@@ -242,7 +244,7 @@ fn format(plan: &Plan, node_id: NodeId) -> Format {
         metadata_log_dir: PathBuf::from(LOG_DIR),
         feature_levels: [
             ("metadata.version".to_owned(), METADATA_VERSION),
-            ("eligible.leader.replicas.version".to_owned(), i16::from(plan.has_eligible_leaders)),
+            ("eligible.leader.replicas.version".to_owned(), i16::from(plan.has_elr)),
         ]
         .into(),
         controllers: match plan.controllers().any(|id| id == node_id) && !plan.has_static_voters {

@@ -1,4 +1,4 @@
-//! A host's disk as its processes use it: the file system, with the time that calls take and the faults that hit them.
+//! A host's disk as its processes see it: the file system, plus call latencies and injected faults.
 
 use std::collections::BTreeMap;
 use std::io::{self, IoSlice};
@@ -17,44 +17,44 @@ use crate::rng::Rng;
 use crate::timers::Sleep;
 use crate::world::{HostId, ProcessId, Shared, State};
 
-/// An inline call costs so much, and more by its bytes.
+/// The base latency of an inline call; the transfer time is added to it.
 const INLINE: Duration = Duration::from_micros(3);
 
-/// What a waiting call costs, before its bytes.
-const WAITING: Range<Duration> = Duration::from_micros(60)..Duration::from_micros(400);
+/// The base latency of a blocking call.
+const BLOCKING: Range<Duration> = Duration::from_micros(60)..Duration::from_micros(400);
 
-/// What a sync costs, before its bytes.
+/// The base latency of an fsync.
 const SYNC: Range<Duration> = Duration::from_micros(150)..Duration::from_millis(3);
 
-/// Bytes a second to and from memory.
+/// The throughput of the page cache.
 const MEMORY_BYTES_PER_SECOND: u64 = 5_000_000_000;
 
-/// Bytes a second to and from the disk.
+/// The throughput of the disk.
 const DISK_BYTES_PER_SECOND: u64 = 500_000_000;
 
-/// One cached read of so many finds that the bytes have left the memory.
+/// One in this many cached reads finds its range evicted from the page cache.
 const EVICTED_ONE_IN: u64 = 32;
 
-/// One write of so many is lost where writes get lost.
+/// One in this many writes to a lossy file is dropped.
 const LOST_ONE_IN: u64 = 50;
 
-/// What writing to a file that is open for reading gets (`EBADF`).
+/// `EBADF`: a write to a read-only file.
 const BAD_DESCRIPTOR: i32 = 9;
 
-/// What opening a file gets when the process has too many (`EMFILE`).
-const OUT_OF_HANDLES: i32 = 24;
+/// `EMFILE`: the process is out of file descriptors.
+const TOO_MANY_OPEN_FILES: i32 = 24;
 
-/// What a read of a bad sector gets (`EIO`).
+/// `EIO`: a read of a bad sector.
 const INPUT_OUTPUT_ERROR: i32 = 5;
 
 /// A kind of call that can be made to fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DiskFault {
-    /// Writes, after part of the bytes.
+    /// Writes fail after writing a random prefix.
     Write,
     /// Reads.
     Read,
-    /// Syncs of files: what they were to make durable never will be, though the file shows it until power is lost.
+    /// File syncs fail. The affected data never becomes durable, but stays readable until a power loss.
     Sync,
 }
 
@@ -65,16 +65,16 @@ pub(crate) struct DiskState {
     hung: bool,
     hung_wakers: Vec<Waker>,
     faults: BTreeMap<DiskFault, u32>,
-    /// So many opens find no handle left, in directories whose names begin so.
+    /// How many more opens fail with `EMFILE`, in directories whose names have this prefix.
     refused_opens: Option<(&'static str, u32)>,
     /// Syncs do nothing.
-    lies: bool,
-    /// Writes get lost in logs whose directory begins so.
+    ignores_syncs: bool,
+    /// Writes are dropped at random in logs whose directory name has this prefix.
     lossy_dirs: Option<&'static str>,
     locks: BTreeMap<PathBuf, ProcessId>,
     /// Ranges of files that cannot be read until they are overwritten.
     bad_sectors: Vec<(FileId, Range<u64>)>,
-    /// Open files of an earlier boot are dead.
+    /// The boot count. Files opened before a power loss are invalid.
     boots: u64,
 }
 
@@ -87,7 +87,7 @@ impl DiskState {
             hung_wakers: Vec::new(),
             faults: BTreeMap::new(),
             refused_opens: None,
-            lies: false,
+            ignores_syncs: false,
             lossy_dirs: None,
             locks: BTreeMap::new(),
             bad_sectors: Vec::new(),
@@ -112,7 +112,7 @@ impl DiskState {
         self.hung = true;
     }
 
-    /// Goes on; returns who waited.
+    /// Ends a hang, and returns the wakers of the blocked calls.
     pub(crate) fn resume(&mut self) -> Vec<Waker> {
         self.hung = false;
         std::mem::take(&mut self.hung_wakers)
@@ -135,15 +135,15 @@ impl DiskState {
         match &mut self.refused_opens {
             Some((prefix, count)) if *count > 0 && dir.starts_with(*prefix) => {
                 *count -= 1;
-                Err(io::Error::from_raw_os_error(OUT_OF_HANDLES))
+                Err(io::Error::from_raw_os_error(TOO_MANY_OPEN_FILES))
             }
             _ => Ok(()),
         }
     }
 
     #[cfg(feature = "node")]
-    pub(crate) fn lie_about_syncs(&mut self) {
-        self.lies = true;
+    pub(crate) fn ignore_syncs(&mut self) {
+        self.ignores_syncs = true;
     }
 
     #[cfg(feature = "node")]
@@ -170,8 +170,8 @@ impl DiskState {
         self.files.lose_dirs(path, is_lost);
     }
 
-    pub(crate) fn rot(&mut self, is_chosen: impl Fn(&str, &str) -> bool, rng: &mut Rng) -> bool {
-        self.files.rot(is_chosen, rng)
+    pub(crate) fn flip_random_bit(&mut self, is_chosen: impl Fn(&str, &str) -> bool, rng: &mut Rng) -> bool {
+        self.files.flip_random_bit(is_chosen, rng)
     }
 
     pub(crate) fn damage(&mut self, is_chosen: impl Fn(&str, &str) -> bool, rng: &mut Rng) -> bool {
@@ -192,7 +192,7 @@ impl DiskState {
     }
 
     /// Whether a call of this kind fails now.
-    fn takes_fault(&mut self, fault: DiskFault) -> bool {
+    fn take_fault(&mut self, fault: DiskFault) -> bool {
         match self.faults.get_mut(&fault) {
             Some(count) if *count > 0 => {
                 *count -= 1;
@@ -221,13 +221,13 @@ pub struct SimDisk {
 }
 
 impl SimDisk {
-    /// Makes a call that waits for the disk: time passes, then `call` runs, unless the process is gone.
-    async fn waiting<T>(
+    /// Makes a blocking call: waits for its latency, then runs `call` unless the process has exited.
+    async fn blocking<T>(
         &self,
         kind: &'static str,
         call: impl FnOnce(&mut FileSystem) -> io::Result<T>,
     ) -> io::Result<T> {
-        self.pass_time(WAITING, 0).await;
+        self.pass_time(BLOCKING, 0).await;
         let mut state = self.shared.lock();
         let disk = self.alive(&mut state)?;
         let output = call(&mut disk.files);
@@ -235,15 +235,15 @@ impl SimDisk {
         output
     }
 
-    /// The disk, unless the process is gone.
+    /// The disk, unless the process has exited.
     fn alive<'a>(&self, state: &'a mut State) -> io::Result<&'a mut DiskState> {
         if !state.processes.contains_key(&self.process) {
-            return Err(io::Error::other("the process has ended"));
+            return Err(io::Error::other("the process has exited"));
         }
         Ok(&mut state.hosts[self.host].disk)
     }
 
-    /// Waits while the disk hangs, and as long as a call takes.
+    /// Waits for the latency of a call, and for as long as the disk is hung.
     async fn pass_time(&self, base: Range<Duration>, size_bytes: u64) {
         self.while_hung().await;
         let deadline = {
@@ -267,7 +267,7 @@ impl SimDisk {
         .await;
     }
 
-    /// Makes an inline call: it happens at once, and the process owes its time.
+    /// Makes an inline call. It takes effect immediately, and its latency is charged to the process.
     fn inline<T>(
         &self,
         kind: &'static str,
@@ -286,14 +286,14 @@ impl SimDisk {
         output
     }
 
-    /// Ends once the time of the inline calls has passed.
+    /// Waits out the latency charged for inline calls.
     pub(crate) async fn settle(&self) {
         self.while_hung().await;
         let deadline = {
             let mut state = self.shared.lock();
             let now = state.now;
             let Some(process) = state.processes.get_mut(&self.process) else { return };
-            now + std::mem::take(&mut process.debt)
+            now + std::mem::take(&mut process.pending_latency)
         };
         Sleep::new(Arc::clone(&self.shared), deadline).await;
     }
@@ -334,7 +334,7 @@ impl Disk for SimDisk {
 
     async fn list(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
         self.shared.lock().hosts[self.host].disk.check_handles(Some(dir))?;
-        self.waiting("list", |files| files.list(dir)).await
+        self.blocking("list", |files| files.list(dir)).await
     }
 
     async fn read(&self, path: &Path) -> io::Result<Bytes> {
@@ -343,7 +343,7 @@ impl Disk for SimDisk {
             let id = files.resolve(path)?;
             Ok((id, Bytes::copy_from_slice(files.read_path(path)?)))
         };
-        let (id, bytes) = self.waiting("read-file", read).await?;
+        let (id, bytes) = self.blocking("read-file", read).await?;
         self.shared.lock().hosts[self.host].disk.check_readable(id, 0, bytes.len())?;
         Ok(bytes)
     }
@@ -369,30 +369,30 @@ impl Disk for SimDisk {
     }
 
     async fn create_dir_all(&self, dir: &Path) -> io::Result<()> {
-        self.waiting("create-dir", |files| files.create_dir_all(dir)).await
+        self.blocking("create-dir", |files| files.create_dir_all(dir)).await
     }
 
     async fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        self.waiting("rename", |files| files.rename(from, to)).await
+        self.blocking("rename", |files| files.rename(from, to)).await
     }
 
     async fn remove_file(&self, path: &Path) -> io::Result<()> {
-        self.waiting("remove-file", |files| files.remove_file(path)).await
+        self.blocking("remove-file", |files| files.remove_file(path)).await
     }
 
     async fn remove_dir_all(&self, dir: &Path) -> io::Result<()> {
-        self.waiting("remove-dir", |files| files.remove_dir_all(dir)).await
+        self.blocking("remove-dir", |files| files.remove_dir_all(dir)).await
     }
 
     async fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         self.shared.lock().hosts[self.host].disk.check_handles(Some(dir))?;
         self.pass_time(SYNC, 0).await;
-        let lies = self.shared.lock().hosts[self.host].disk.lies;
-        self.waiting("sync-dir", |files| if lies { Ok(()) } else { files.sync_dir(dir) }).await
+        let ignores_syncs = self.shared.lock().hosts[self.host].disk.ignores_syncs;
+        self.blocking("sync-dir", |files| if ignores_syncs { Ok(()) } else { files.sync_dir(dir) }).await
     }
 
     async fn lock(&self, path: &Path) -> io::Result<SimLock> {
-        self.waiting("lock", |_| Ok(())).await?;
+        self.blocking("lock", |_| Ok(())).await?;
         let mut state = self.shared.lock();
         let disk = self.alive(&mut state)?;
         if disk.locks.contains_key(path) {
@@ -405,11 +405,11 @@ impl Disk for SimDisk {
     }
 
     async fn usage(&self, dir: &Path) -> io::Result<DiskUsage> {
-        self.waiting("usage", |files| files.list(dir).map(|_| files.usage())).await
+        self.blocking("usage", |files| files.list(dir).map(|_| files.usage())).await
     }
 }
 
-/// A lock file that is held.
+/// A held lock file.
 pub struct SimLock {
     disk: SimDisk,
     path: PathBuf,
@@ -429,7 +429,7 @@ pub struct SimFile {
     disk: SimDisk,
     id: FileId,
     writable: bool,
-    /// Writes get lost now and then.
+    /// Whether writes are dropped at random.
     lossy: bool,
     boots: u64,
 }
@@ -450,8 +450,8 @@ impl Drop for SimFile {
 }
 
 impl SimFile {
-    fn require_writable(&self, refusal: impl FnOnce() -> io::Error) -> io::Result<()> {
-        if self.writable { Ok(()) } else { Err(refusal()) }
+    fn require_writable(&self, error: impl FnOnce() -> io::Error) -> io::Result<()> {
+        if self.writable { Ok(()) } else { Err(error()) }
     }
 
     fn note_modified(&self) {
@@ -462,10 +462,10 @@ impl SimFile {
         }
     }
 
-    /// Notes a fault in the trace, where the disk has one of this kind waiting.
+    /// Consumes a pending fault of this kind, if there is one, and records it in the trace.
     fn injected(&self, fault: DiskFault) -> bool {
         let mut state = self.disk.shared.lock();
-        let takes = state.hosts[self.disk.host].disk.takes_fault(fault);
+        let takes = state.hosts[self.disk.host].disk.take_fault(fault);
         if takes {
             state.fault("disk-error", &[self.disk.process, fault as u64]);
         }
@@ -525,7 +525,7 @@ impl File for SimFile {
     }
 
     fn reserve(&self, size_bytes: u64) {
-        // A hint: without effect when the process is gone.
+        // Only a hint, so the error of an exited process is ignored.
         let _ = self.disk.inline("reserve", 0, |disk, _| {
             disk.files.reserve(self.id, size_bytes);
             Ok(())
@@ -533,11 +533,11 @@ impl File for SimFile {
     }
 
     fn start_write_back(&self, _position: u64, _size_bytes: u64) {
-        // A loss of power may keep any part of what is not synced, whether its writing had begun or not.
+        // A power loss may keep any part of the unsynced data, whether or not its write-back has started.
     }
 
     async fn read_at(&self, position: u64, size_bytes: usize) -> io::Result<Bytes> {
-        self.disk.pass_time(WAITING, size_bytes as u64).await;
+        self.disk.pass_time(BLOCKING, size_bytes as u64).await;
         if self.injected(DiskFault::Read) {
             return Err(input_output_error("read"));
         }
@@ -564,7 +564,7 @@ impl File for SimFile {
             disk.files.fail_sync(self.id, point);
             return Err(input_output_error("sync"));
         }
-        let synced = if disk.lies { Ok(()) } else { disk.files.end_sync(self.id, point) };
+        let synced = if disk.ignores_syncs { Ok(()) } else { disk.files.end_sync(self.id, point) };
         state.event("sync", &[self.disk.process, dirty_bytes]);
         synced
     }

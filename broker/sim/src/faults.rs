@@ -1,9 +1,9 @@
-//! What goes wrong in a run: faults begin at random times, last for a while, and may overlap.
+//! Fault injection. Faults start at random times, last for a while, and may overlap.
 //!
-//! Where the system decides what is durable, fewer brokers than `min.insync.replicas` may lose their power among any other
-//! faults, until their partitions are in sync again. Without eligible leader replicas, or where one replica commits alone, one
-//! node may, while all replicas are in sync and nothing else happens until they are again. So it is with disks that are replaced
-//! or have damaged records, always.
+//! If flushing is left to the OS, fewer than `min.insync.replicas` brokers may lose power, combined with any other
+//! faults; a broker counts until its partitions are in sync again. Without eligible leader replicas, or if one replica
+//! can commit alone, one node may lose power, only while all replicas are in sync and with no other fault until they are
+//! again. The same restriction always applies to replaced disks and corrupt records.
 
 use std::path::Path;
 use std::time::Duration;
@@ -11,78 +11,77 @@ use std::time::Duration;
 use model::{Instant, NodeId};
 
 use crate::cluster::{Cluster, LOG_DIR, Member};
+use crate::invariants::InvariantChecker;
 use crate::plan::{Flush, Plan};
 use crate::rng::Rng;
-use crate::invariants::Witness;
 use crate::{DiskFault, Host, World};
 
-/// What can go wrong.
+/// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fault {
     Kill,
     /// All nodes at once.
     KillAll,
-    /// Killed, and not started again for a while.
-    StayAway,
+    /// A node is killed, and not restarted for a while.
+    DelayedRestart,
     PowerLoss,
     /// All nodes at once.
     PowerLossOfAll,
-    /// Stopped as an operator does it.
-    Stop,
-    /// Nothing of the process runs for a while.
+    GracefulShutdown,
+    /// The process is suspended for a while.
     Pause,
-    /// The same while all else is well, until the others do without it.
-    Silence,
+    /// A node of a healthy cluster is paused until the others have failed over.
+    PauseUntilFailover,
     ResetConnections,
-    /// Cut off from all others and from clients.
+    /// A node is partitioned from all other nodes and from clients.
     Isolated,
-    /// Cut off from all others; clients get through.
+    /// A node is partitioned from all other nodes, but reachable by clients.
     IsolatedFromNodes,
-    /// The same for the leader of the quorum, and then for whoever has just taken over instead.
-    Seesaw,
-    /// Clients get through to none of the others.
-    CutFromClients,
-    /// Two nodes do not hear each other, others hear both.
-    PairCut,
-    /// One node does not hear another, which hears it.
-    OneWayCut,
+    /// The quorum leader is partitioned from all other nodes, and then its successor instead.
+    IsolateSuccessiveLeaders,
+    /// Clients can reach only one node.
+    OthersIsolatedFromClients,
+    /// Two nodes are partitioned from each other, but both reach all others.
+    PairPartition,
+    /// Traffic between two nodes is blocked in one direction.
+    OneWayPartition,
     SlowNetwork,
     SlowDisk,
     HungDisk,
     FullDisk,
     DiskErrors(DiskFault),
-    /// A bit of an index is another one.
+    /// A bit flips in an index file.
     BitRot,
-    /// A sector of the records of a partition is another one.
-    DamagedRecords,
-    /// Another disk takes the place of one that had partitions.
+    /// A sector of a log segment is overwritten.
+    CorruptRecords,
+    /// A disk that held partitions is replaced with an empty one.
     EmptyDisk,
     ClockJump,
 }
 
-/// All of them, the important ones more often.
+/// All faults, with the important ones repeated to give them more weight.
 pub(crate) const FAULTS: [Fault; 31] = [
     Fault::Kill,
     Fault::Kill,
     Fault::KillAll,
-    Fault::StayAway,
-    Fault::StayAway,
+    Fault::DelayedRestart,
+    Fault::DelayedRestart,
     Fault::PowerLoss,
     Fault::PowerLoss,
     Fault::PowerLossOfAll,
-    Fault::Stop,
+    Fault::GracefulShutdown,
     Fault::Pause,
     Fault::Pause,
-    Fault::Silence,
+    Fault::PauseUntilFailover,
     Fault::ResetConnections,
     Fault::Isolated,
     Fault::Isolated,
     Fault::IsolatedFromNodes,
-    Fault::Seesaw,
-    Fault::Seesaw,
-    Fault::CutFromClients,
-    Fault::PairCut,
-    Fault::OneWayCut,
+    Fault::IsolateSuccessiveLeaders,
+    Fault::IsolateSuccessiveLeaders,
+    Fault::OthersIsolatedFromClients,
+    Fault::PairPartition,
+    Fault::OneWayPartition,
     Fault::SlowNetwork,
     Fault::SlowDisk,
     Fault::HungDisk,
@@ -90,57 +89,57 @@ pub(crate) const FAULTS: [Fault; 31] = [
     Fault::DiskErrors(DiskFault::Write),
     Fault::DiskErrors(DiskFault::Sync),
     Fault::BitRot,
-    Fault::DamagedRecords,
+    Fault::CorruptRecords,
     Fault::EmptyDisk,
     Fault::ClockJump,
 ];
 
-/// How long the cluster is left alone before the next fault begins.
-const QUIET: std::ops::Range<Duration> = Duration::from_millis(200)..Duration::from_secs(8);
-/// One time in four no longer than this: the next fault meets what the last one has set off.
-const QUIET_SHORT: std::ops::Range<Duration> = Duration::ZERO..Duration::from_millis(1500);
+/// The time between the starts of two faults.
+const FAULT_GAP: std::ops::Range<Duration> = Duration::from_millis(200)..Duration::from_secs(8);
+/// The gap one time in four, so that the next fault hits the recovery from the previous one.
+const FAULT_GAP_SHORT: std::ops::Range<Duration> = Duration::ZERO..Duration::from_millis(1500);
 
-/// How long a fault lasts: as often between one and two seconds as between four and eight.
+/// Fault durations are log-uniform: one to two seconds is as likely as four to eight.
 const LENGTH_MIN: Duration = Duration::from_millis(100);
 const DOUBLINGS_MAX: u64 = 7;
 
-/// How long all has to have been well before one node may lose its power, alone: what a leader has asked the controller for
-/// before, and given up, may be granted as late.
-const CALM: Duration = Duration::from_secs(3);
-/// How often it is looked whether damaged records are still there.
-const LOOK: Duration = Duration::from_millis(500);
+/// How long the cluster must have been healthy before a node may lose data. An ISR change that a leader requested
+/// earlier, and has given up on, can still be applied this late.
+const SETTLE_TIME: Duration = Duration::from_secs(3);
+/// How often to check whether a fault's effect has ended.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// How long one node may take to come back from a loss of power, alone.
+/// How long the cluster may take to recover from a fault that runs alone.
 const RECOVERY_LIMIT: Duration = Duration::from_secs(30);
 
 impl Fault {
-    /// Whether it also happens to a node that is alone.
-    pub(crate) fn hits_one_node(self) -> bool {
+    /// Whether the fault applies to a cluster with one broker.
+    pub(crate) fn applies_to_single_node(self) -> bool {
         !matches!(
             self,
             Fault::KillAll
                 | Fault::PowerLossOfAll
-                | Fault::Silence
-                | Fault::Seesaw
+                | Fault::PauseUntilFailover
+                | Fault::IsolateSuccessiveLeaders
                 | Fault::IsolatedFromNodes
-                | Fault::PairCut
-                | Fault::OneWayCut
-                | Fault::CutFromClients
-                | Fault::DamagedRecords
+                | Fault::PairPartition
+                | Fault::OneWayPartition
+                | Fault::OthersIsolatedFromClients
+                | Fault::CorruptRecords
                 | Fault::EmptyDisk
         )
     }
 }
 
-/// Who is struck again and again as a whole would do no work in between.
-const REST_AFTER_ALL: Duration = Duration::from_secs(5);
+/// The extra gap after an outage of all nodes. Without it, repeated outages would leave no time for any work.
+const GAP_AFTER_FULL_OUTAGE: Duration = Duration::from_secs(5);
 
-/// What ends a fault, and when.
+/// When a fault ends, and the action that ends it.
 type End = (Instant, Box<dyn FnOnce() + Send>);
 
-/// Makes faults. All is well when this ends, but for what the last ones broke for good. `read_damaged` sets a reader on a
-/// node with damaged records.
-pub(crate) async fn strike(
+/// Injects faults for `duration`. On return no fault is active, though permanent damage remains. `read_damaged` starts a
+/// reader on a node with corrupt records.
+pub(crate) async fn inject_faults(
     world: &World,
     cluster: &Cluster,
     clients: &Host,
@@ -166,41 +165,42 @@ pub(crate) async fn strike(
             break;
         }
         let fault = *rng.choose(&plan.faults);
-        let quiet = if rng.one_in(4) { QUIET_SHORT } else { QUIET };
-        let mut quiet = rng.duration(quiet);
+        let gap = if rng.one_in(4) { FAULT_GAP_SHORT } else { FAULT_GAP };
+        let mut gap = rng.duration(gap);
         let loses_records = match fault {
-            Fault::PowerLoss if plan.may_lose || plan.flush == Flush::EveryRecord => false,
-            Fault::PowerLoss => plan.losers_max() == 0 || rng.one_in(3),
-            Fault::DamagedRecords | Fault::EmptyDisk => true,
+            Fault::PowerLoss if plan.allows_data_loss || plan.flush == Flush::EveryRecord => false,
+            Fault::PowerLoss => plan.lossy_brokers_max() == 0 || rng.one_in(3),
+            Fault::CorruptRecords | Fault::EmptyDisk => true,
             _ => false,
         };
         if loses_records && plan.brokers_count > 1 {
             ends.drain(..).for_each(|(_, undo)| undo());
-            lose_one(world, cluster, plan, fault, &mut rng, &read_damaged).await;
-        } else if fault == Fault::Silence {
+            lose_data_on_one_node(world, cluster, plan, fault, &mut rng, &read_damaged).await;
+        } else if fault == Fault::PauseUntilFailover {
             ends.drain(..).for_each(|(_, undo)| undo());
-            silence_one(world, cluster, &mut rng).await;
+            pause_until_failover(world, cluster, &mut rng).await;
         } else {
-            if fault == Fault::Seesaw {
+            if fault == Fault::IsolateSuccessiveLeaders {
                 ends.drain(..).for_each(|(_, undo)| undo());
-                seesaw(world, cluster, &mut rng).await;
+                isolate_successive_leaders(world, cluster, &mut rng).await;
             }
             let length = LENGTH_MIN * (1 << rng.below(DOUBLINGS_MAX)) as u32;
             let length = rng.duration(length..length * 2);
-            tracing::info!(at = ?world.now().since_origin(), ?fault, ?length, "strike");
-            let undo = begin(world, cluster, clients, plan, fault, &mut rng);
+            tracing::info!(at = ?world.now().since_origin(), ?fault, ?length, "injecting a fault");
+            let undo = start_fault(world, cluster, clients, plan, fault, &mut rng);
             ends.push((world.now() + length, undo));
             if matches!(fault, Fault::KillAll | Fault::PowerLossOfAll) {
-                quiet += REST_AFTER_ALL;
+                gap += GAP_AFTER_FULL_OUTAGE;
             }
         }
-        next = world.now() + quiet;
+        next = world.now() + gap;
     }
     ends.drain(..).for_each(|(_, undo)| undo());
 }
 
-/// Lets one node lose power while all is well, and perhaps some records or all partitions, and waits until all is well again.
-async fn lose_one(
+/// Cuts the power of one node of a healthy cluster, also corrupts records or empties a disk if `fault` says so, and waits
+/// until the cluster is in sync again.
+async fn lose_data_on_one_node(
     world: &World,
     cluster: &Cluster,
     plan: &Plan,
@@ -211,60 +211,69 @@ async fn lose_one(
     if cluster.in_sync(RECOVERY_LIMIT).await.is_err() {
         return;
     }
-    // A leader may have asked for a smaller ISR before all was well.
-    world.sleep(CALM).await;
+    // A leader may have requested a smaller ISR before the cluster became healthy.
+    world.sleep(SETTLE_TIME).await;
     if cluster.in_sync(RECOVERY_LIMIT).await.is_ok() {
         let member = rng.choose(cluster.members());
-        // The worst moment, if it comes soon.
-        let latest = world.now() + LOOK;
-        while world.now() < latest && !cluster.witness().partitions.lock().has_just_rolled(member.id) {
+        // Wait briefly for the worst moment: just after a segment roll.
+        let latest = world.now() + POLL_INTERVAL;
+        while world.now() < latest && !cluster.checker().partitions.lock().has_just_rolled(member.id) {
             world.sleep(Duration::from_millis(1)).await;
         }
-        tracing::info!(at = ?world.now().since_origin(), node = member.id.0, ?fault, "lose power, alone");
+        tracing::info!(at = ?world.now().since_origin(), node = member.id.0, ?fault, "cutting the power of one node of a healthy cluster");
         member.host.lose_power();
-        cluster.witness().partitions.lock().may_have_lost(member.id, fault == Fault::PowerLoss);
+        cluster.checker().partitions.lock().record_possible_loss(member.id, fault == Fault::PowerLoss);
         if fault == Fault::EmptyDisk {
             let metadata = storage::metadata_partition_dir(Path::new(LOG_DIR));
             member.host.lose_dirs(Path::new(rng.choose(plan.log_dirs)), |name| !metadata.ends_with(name));
         }
-        if fault == Fault::DamagedRecords {
-            member.host.damage(are_records);
+        if fault == Fault::CorruptRecords {
+            member.host.damage(is_partition_segment);
         }
         let began = world.now();
-        while member.host.is_damaged(are_records) {
+        while member.host.is_damaged(is_partition_segment) {
             let waited = world.now().saturating_since(began);
-            assert!(waited < RECOVERY_LIMIT, "damaged for {RECOVERY_LIMIT:?}: records of {}", member.id);
+            assert!(
+                waited < RECOVERY_LIMIT,
+                "not repaired: node {} still has corrupt records after {RECOVERY_LIMIT:?}",
+                member.id
+            );
             if rng.one_in(3) {
                 read_damaged(member.id);
             }
-            world.sleep(LOOK).await;
+            world.sleep(POLL_INTERVAL).await;
         }
-        if let Err(missing) = cluster.in_sync(RECOVERY_LIMIT).await {
-            panic!("not in sync {RECOVERY_LIMIT:?} after {} lost power: {missing}", member.id);
+        if let Err(reason) = cluster.in_sync(RECOVERY_LIMIT).await {
+            panic!("not in sync {RECOVERY_LIMIT:?} after node {} lost power: {reason}", member.id);
         }
     }
 }
 
-/// Pauses one node while all is well. The others have to get on without it: a fault need not end.
-async fn silence_one(world: &World, cluster: &Cluster, rng: &mut Rng) {
+/// Pauses one node of a healthy cluster. The others must fail over, because a real fault may never end.
+async fn pause_until_failover(world: &World, cluster: &Cluster, rng: &mut Rng) {
     if cluster.in_sync(RECOVERY_LIMIT).await.is_err() {
         return;
     }
     let (member, began) = (&cluster.members()[victim(cluster, rng)], world.now());
-    tracing::info!(at = ?began.since_origin(), node = member.id.0, "fall silent, alone");
+    tracing::info!(at = ?began.since_origin(), node = member.id.0, "pausing one node of a healthy cluster");
     member.host.pause();
-    let Witness { voters, partitions } = cluster.witness();
-    let is_replaced = || voters.lock().do_without(member.id) && partitions.lock().is_fenced(member.id);
-    while !is_replaced() && voters.lock().can_spare_one() {
-        assert!(world.now() < began + RECOVERY_LIMIT, "waited for: {}, which is silent", member.id);
-        world.sleep(LOOK).await;
+    let InvariantChecker { voters, partitions } = cluster.checker();
+    let is_replaced =
+        || voters.lock().has_failed_over_from(member.id) && partitions.lock().is_fenced(member.id);
+    while !is_replaced() && voters.lock().tolerates_one_failure() {
+        assert!(
+            world.now() < began + RECOVERY_LIMIT,
+            "no failover: the cluster still depends on paused node {}",
+            member.id
+        );
+        world.sleep(POLL_INTERVAL).await;
     }
     member.host.resume();
 }
 
-/// Leaves two nodes with records that only they have, of two epochs, and the second one cut off.
-async fn seesaw(world: &World, cluster: &Cluster, rng: &mut Rng) {
-    let Witness { voters, partitions } = cluster.witness();
+/// Leaves two nodes with unreplicated records from two different epochs, and the second node isolated.
+async fn isolate_successive_leaders(world: &World, cluster: &Cluster, rng: &mut Rng) {
+    let InvariantChecker { voters, partitions } = cluster.checker();
     let isolate_leader = || {
         let leader = voters.lock().leader()?;
         let (own, others): (Vec<_>, Vec<_>) =
@@ -274,33 +283,33 @@ async fn seesaw(world: &World, cluster: &Cluster, rng: &mut Rng) {
         Some(leader)
     };
     let Some(first) = isolate_leader() else { return };
-    let (with_partitions, deadline) = (rng.one_in(2), world.now() + QUIET.end);
+    let (with_partitions, deadline) = (rng.one_in(2), world.now() + FAULT_GAP.end);
     let is_replaced =
         || voters.lock().leader() != Some(first) && (!with_partitions || partitions.lock().is_fenced(first));
-    while !is_replaced() && voters.lock().can_spare_one() && world.now() < deadline {
+    while !is_replaced() && voters.lock().tolerates_one_failure() && world.now() < deadline {
         world.sleep(LENGTH_MIN).await;
     }
     if with_partitions {
-        world.sleep(rng.duration(QUIET_SHORT)).await;
+        world.sleep(rng.duration(FAULT_GAP_SHORT)).await;
     }
     isolate_leader();
 }
 
-/// The index of a member; of the quorum's leader more often.
+/// The index of a random member, biased towards the quorum leader.
 fn victim(cluster: &Cluster, rng: &mut Rng) -> usize {
-    let leader = cluster.witness().voters.lock().leader().filter(|_| rng.one_in(4));
+    let leader = cluster.checker().voters.lock().leader().filter(|_| rng.one_in(4));
     let index = cluster.members().iter().position(|member| Some(member.id) == leader);
     index.unwrap_or_else(|| rng.below(cluster.members().len() as u64) as usize)
 }
 
-/// Whether a file has records of a partition that is there; the metadata log is none.
-fn are_records(dir: &str, file: &str) -> bool {
+/// Whether a file is a segment of a live partition, other than the metadata log.
+fn is_partition_segment(dir: &str, file: &str) -> bool {
     let is_partition = !storage::metadata_partition_dir(Path::new("")).ends_with(dir);
     is_partition && !dir.ends_with("-delete") && !dir.ends_with("-stray") && file.ends_with(".log")
 }
 
-/// Begins a fault; what ends it.
-fn begin(
+/// Starts a fault, and returns the action that ends it.
+fn start_fault(
     world: &World,
     cluster: &Cluster,
     clients: &Host,
@@ -315,11 +324,11 @@ fn begin(
         let others = cluster.members().iter().filter(|other| other.id != member.id);
         others.map(|other| other.host.clone()).collect::<Vec<Host>>()
     };
-    // Where it may not lose its power, it is killed.
+    // A node that must not lose data is killed instead.
     let cut_power = |member: &Member| {
-        let may = plan.flush == Flush::EveryRecord
-            || cluster.witness().partitions.lock().lets_lose(member.id, plan.losers_max());
-        if may { member.host.lose_power() } else { member.host.kill() }
+        let is_allowed = plan.flush == Flush::EveryRecord
+            || cluster.checker().partitions.lock().try_allow_loss(member.id, plan.lossy_brokers_max());
+        if is_allowed { member.host.lose_power() } else { member.host.kill() }
     };
     let heal = {
         let world = world.clone();
@@ -333,16 +342,16 @@ fn begin(
             let (before, from) = cluster.members().split_at(index);
             from.iter().chain(before).for_each(cut_power);
         }
-        Fault::StayAway => {
-            cluster.keep_away(index, true);
+        Fault::DelayedRestart => {
+            cluster.set_held_down(index, true);
             match rng.one_in(2) {
                 true => cut_power(member),
                 false => host.kill(),
             }
             let cluster = cluster.clone();
-            return Box::new(move || cluster.keep_away(index, false));
+            return Box::new(move || cluster.set_held_down(index, false));
         }
-        Fault::Stop => member.ask_to_stop(),
+        Fault::GracefulShutdown => member.request_stop(),
         Fault::Pause => {
             host.pause();
             return Box::new(move || host.resume());
@@ -356,16 +365,16 @@ fn begin(
             others().iter().for_each(|other| world.partition(&host, other));
             return heal;
         }
-        Fault::Seesaw => return heal,
-        Fault::CutFromClients => {
+        Fault::IsolateSuccessiveLeaders => return heal,
+        Fault::OthersIsolatedFromClients => {
             others().iter().for_each(|other| world.partition(other, clients));
             return heal;
         }
-        Fault::PairCut | Fault::OneWayCut => {
+        Fault::PairPartition | Fault::OneWayPartition => {
             let others = others();
             let other = rng.choose(&others);
             match fault {
-                Fault::PairCut => world.partition(&host, other),
+                Fault::PairPartition => world.partition(&host, other),
                 _ => world.partition_one_way(&host, other),
             }
             return heal;
@@ -391,9 +400,9 @@ fn begin(
             host.fail_disk(kind, rng.range(1..4) as u32);
             return Box::new(move || host.fail_disk(kind, 0));
         }
-        Fault::BitRot => host.rot(|_, name| name.ends_with("index")),
-        // Only without others; see `strike`.
-        Fault::Silence | Fault::DamagedRecords | Fault::EmptyDisk => {}
+        Fault::BitRot => host.flip_random_bit(|_, name| name.ends_with("index")),
+        // These run without other faults; see `inject_faults`.
+        Fault::PauseUntilFailover | Fault::CorruptRecords | Fault::EmptyDisk => {}
         Fault::ClockJump => host.jump_clock(rng.range(0..7_200_000) as i64 - 3_600_000),
     }
     Box::new(|| {})

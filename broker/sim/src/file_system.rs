@@ -1,12 +1,13 @@
-//! The files of one simulated disk: what processes see, and what would survive a loss of power.
+//! The file system of one simulated disk: what processes see, and what would survive a power loss.
 //!
-//! A file has its bytes in the page cache and its durable bytes; what was written since the last sync is remembered in
-//! order. A directory has its names and its durable names; changes of names are remembered in order. A sync of a file
-//! makes durable what was written before the sync began; a sync of a directory makes its names durable. When power is
-//! lost, any part of the rest may survive: bytes sector by sector, names so that no change survives which an earlier
-//! lost change of the same directory came before.
+//! A file has its contents in the page cache, its durable contents, and an ordered list of the writes since the last
+//! sync. A directory likewise has its current and its durable entries, and changes of entries are kept in order. Syncing
+//! a file makes durable what was written before the sync began; syncing a directory makes its entries durable. Any subset
+//! of the rest may survive a power loss: data sector by sector, and entry changes only if no earlier change in the same
+//! directory was lost.
 //!
-//! Knows no time and no faults but the loss of power and lack of room.
+//! This module has no notion of time, and no call fails by injection: the faults here are power loss, a full disk and
+//! corruption.
 
 #[cfg(test)]
 mod tests;
@@ -22,14 +23,14 @@ use model::TimestampMs;
 
 use crate::rng::{Rng, sorted};
 
-/// What the disk writes as a whole.
+/// The unit that the disk writes atomically.
 const SECTOR_BYTES: usize = 512;
 
-/// Room is taken in blocks.
+/// The unit of space allocation.
 const BLOCK_BYTES: u64 = 4096;
 
-/// So many files without a name may await their removal.
-const ZOMBIES_MAX: usize = 64;
+/// How many unlinked files may accumulate before they are swept.
+const UNLINKED_MAX: usize = 64;
 
 pub(crate) type FileId = u64;
 
@@ -40,15 +41,15 @@ const ROOT: FileId = 0;
 pub(crate) struct FileSystem {
     nodes: HashMap<FileId, Node>,
     nodes_next: FileId,
-    /// Changes of names that are not durable, oldest first.
+    /// The directory changes that are not durable yet, oldest first.
     changes: Vec<NameChange>,
     capacity_bytes: u64,
     used_bytes: u64,
-    zombies_count: usize,
+    unlinked_count: usize,
     damage: Option<Damage>,
 }
 
-/// Bytes of a file that are not those that were written.
+/// A corrupted range of a file.
 #[derive(Debug)]
 struct Damage {
     file: FileId,
@@ -68,7 +69,7 @@ struct Dir {
     durable: HashMap<String, FileId>,
 }
 
-/// One change of names that happens as a whole: each name of a directory gets a new meaning.
+/// An atomic change of directory entries: each (directory, name) gets a new target, or is removed.
 #[derive(Debug)]
 struct NameChange {
     names: Vec<(FileId, String, Option<FileId>)>,
@@ -78,18 +79,18 @@ struct NameChange {
 struct FileBytes {
     bytes: Vec<u8>,
     durable: Vec<u8>,
-    /// What differs from `durable`, in the order written, each with the count of syncs that had begun by then.
+    /// The unsynced ranges in write order, each with the number of syncs that had begun before it.
     dirty: Vec<(u64, Range<usize>)>,
     syncs_begun: u64,
-    /// Room taken, in whole blocks: for the bytes, or reserved.
-    room_bytes: u64,
-    /// How many names it has.
+    /// The allocated space in whole blocks, including preallocated space.
+    allocated_bytes: u64,
+    /// The link count.
     names_count: u32,
-    /// How many times it is open.
+    /// The number of open handles.
     opens_count: u32,
-    /// Whether none of it is in memory.
+    /// Whether the file is absent from the page cache.
     cold: bool,
-    /// When it was written to last.
+    /// The time of the last write.
     modified: TimestampMs,
 }
 
@@ -100,16 +101,16 @@ pub(crate) struct SyncPoint {
     size: usize,
 }
 
-/// What a loss of power took.
+/// What a power loss destroyed.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Lost {
-    /// Bytes that were written and are gone or older.
+    /// Written bytes that were lost or reverted.
     pub(crate) bytes: u64,
-    /// Changes of names that are gone.
+    /// Directory changes that were lost.
     pub(crate) names: u64,
 }
 
-fn room_for(size: u64) -> u64 {
+fn round_up_to_blocks(size: u64) -> u64 {
     size.div_ceil(BLOCK_BYTES) * BLOCK_BYTES
 }
 
@@ -126,7 +127,7 @@ impl FileSystem {
             changes: Vec::new(),
             capacity_bytes: u64::MAX,
             used_bytes: 0,
-            zombies_count: 0,
+            unlinked_count: 0,
             damage: None,
         }
     }
@@ -140,7 +141,7 @@ impl FileSystem {
         DiskUsage { total_bytes: self.capacity_bytes, usable_bytes }
     }
 
-    // Names.
+    // Directory entries.
 
     fn dir(&self, id: FileId) -> Option<&Dir> {
         match self.nodes.get(&id) {
@@ -173,17 +174,17 @@ impl FileSystem {
         id
     }
 
-    /// Changes names for all to see; durable later.
+    /// Applies a change of entries, which is visible immediately and durable after a sync.
     fn change(&mut self, names: Vec<(FileId, String, Option<FileId>)>) {
-        for (dir, name, meaning) in &names {
+        for (dir, name, target) in &names {
             let Some(Node::Dir(dir)) = self.nodes.get_mut(dir) else {
                 unreachable!("names are in directories")
             };
-            let before = match meaning {
+            let before = match target {
                 Some(id) => dir.names.insert(name.clone(), *id),
                 None => dir.names.remove(name),
             };
-            if let Some(Node::File(file)) = meaning.and_then(|id| self.nodes.get_mut(&id)) {
+            if let Some(Node::File(file)) = target.and_then(|id| self.nodes.get_mut(&id)) {
                 file.names_count += 1;
             }
             if let Some(before) = before {
@@ -193,21 +194,21 @@ impl FileSystem {
         self.changes.push(NameChange { names });
     }
 
-    /// Takes away a name or an open handle; the room of a file without either is free again.
+    /// Drops a link or an open handle, and frees the space of a file that has neither.
     fn drop_reference(&mut self, id: FileId, take: impl FnOnce(&mut FileBytes)) {
         let Some(Node::File(file)) = self.nodes.get_mut(&id) else { return };
         take(file);
         if file.names_count == 0 && file.opens_count == 0 {
-            self.used_bytes -= file.room_bytes;
-            file.room_bytes = 0;
-            self.zombies_count += 1;
-            if self.zombies_count > ZOMBIES_MAX {
+            self.used_bytes -= file.allocated_bytes;
+            file.allocated_bytes = 0;
+            self.unlinked_count += 1;
+            if self.unlinked_count > UNLINKED_MAX {
                 self.sweep();
             }
         }
     }
 
-    /// Forgets what no name means, now or after a loss of power, and nobody holds open.
+    /// Drops the nodes that are not open and that no entry refers to, now or after a power loss.
     fn sweep(&mut self) {
         let mut used = HashSet::with_capacity_and_hasher(self.nodes.len(), Default::default());
         let mut open: Vec<FileId> = vec![ROOT];
@@ -221,7 +222,7 @@ impl FileSystem {
         }
         self.nodes
             .retain(|id, node| used.contains(id) || matches!(node, Node::File(file) if file.opens_count > 0));
-        self.zombies_count = 0;
+        self.unlinked_count = 0;
     }
 
     pub(crate) fn list(&self, path: &Path) -> io::Result<Vec<DirEntry>> {
@@ -295,7 +296,7 @@ impl FileSystem {
         let id = self.resolve(path)?;
         let (parent, name) = self.resolve_parent(path)?;
         let dir = self.dir(id).ok_or_else(|| io::Error::from(io::ErrorKind::NotADirectory))?;
-        // One by one, as the real thing does: part of it may survive a loss of power.
+        // Entry by entry, like a real file system, so that a power loss can leave part of the directory.
         for (inner, inner_id) in sorted(dir.names.clone()) {
             if self.dir(inner_id).is_some() {
                 self.remove_dir_all(&path.join(inner))?;
@@ -307,7 +308,7 @@ impl FileSystem {
         Ok(())
     }
 
-    /// Makes the names of a directory durable, and every change that has to come before.
+    /// Makes a directory's entries durable, with every earlier change that they depend on.
     pub(crate) fn sync_dir(&mut self, path: &Path) -> io::Result<()> {
         let id = self.resolve(path)?;
         self.dir(id).ok_or_else(|| io::Error::from(io::ErrorKind::NotADirectory))?;
@@ -329,16 +330,16 @@ impl FileSystem {
     }
 
     fn make_durable(&mut self, change: NameChange) {
-        for (dir, name, meaning) in change.names {
+        for (dir, name, target) in change.names {
             let Some(Node::Dir(dir)) = self.nodes.get_mut(&dir) else { continue };
-            match meaning {
+            match target {
                 Some(id) => dir.durable.insert(name, id),
                 None => dir.durable.remove(&name),
             };
         }
     }
 
-    // Bytes.
+    // File contents.
 
     fn file(&self, id: FileId) -> io::Result<&FileBytes> {
         match self.nodes.get(&id) {
@@ -387,12 +388,12 @@ impl FileSystem {
         Ok(&bytes[start..end])
     }
 
-    /// The whole file of that name.
+    /// The contents of the file at `path`.
     pub(crate) fn read_path(&self, path: &Path) -> io::Result<&[u8]> {
         Ok(&self.file(self.resolve(path)?)?.bytes)
     }
 
-    /// When the file was written to last.
+    /// The time of the last write.
     pub(crate) fn modified(&self, id: FileId) -> io::Result<TimestampMs> {
         Ok(self.file(id)?.modified)
     }
@@ -403,7 +404,7 @@ impl FileSystem {
         }
     }
 
-    /// Whether none of the file is in memory since the last boot.
+    /// Whether the file has not been read from disk since the last power loss.
     pub(crate) fn is_cold(&self, id: FileId) -> bool {
         self.file(id).is_ok_and(|file| file.cold)
     }
@@ -414,16 +415,16 @@ impl FileSystem {
         }
     }
 
-    /// Writes all; what there is room for when the disk is full.
+    /// Writes all buffers. If the disk is full, writes what fits and fails.
     pub(crate) fn write(&mut self, id: FileId, position: u64, buffers: &[IoSlice<'_>]) -> io::Result<()> {
         let size: usize = buffers.iter().map(|buffer| buffer.len()).sum();
         if size == 0 {
             return Ok(());
         }
         let start = usize::try_from(position).map_err(|_| io::ErrorKind::FileTooLarge)?;
-        let room = self.take_room(id, position + size as u64)?;
+        let allocated = self.allocate(id, position + size as u64)?;
         let file = self.file_mut(id)?;
-        let end = (start + size).min(usize::try_from(room).unwrap_or(usize::MAX));
+        let end = (start + size).min(usize::try_from(allocated).unwrap_or(usize::MAX));
         if end > start {
             if file.bytes.len() < end {
                 file.bytes.resize(end, 0);
@@ -434,54 +435,54 @@ impl FileSystem {
                 file.bytes[at..at + part.len()].copy_from_slice(part);
                 at += part.len();
             }
-            file.touch(start..end);
+            file.mark_dirty(start..end);
         }
         if end < start + size { Err(io::ErrorKind::StorageFull.into()) } else { Ok(()) }
     }
 
-    /// Takes room so that the file may be `size` long, or as much as there is; returns how long it may be.
-    fn take_room(&mut self, id: FileId, size: u64) -> io::Result<u64> {
+    /// Allocates space for a file of `size` bytes, or as much as is free. Returns the file's allocated size.
+    fn allocate(&mut self, id: FileId, size: u64) -> io::Result<u64> {
         let free = self.capacity_bytes.saturating_sub(self.used_bytes) / BLOCK_BYTES * BLOCK_BYTES;
         let file = self.file_mut(id)?;
-        let taken = room_for(size).saturating_sub(file.room_bytes).min(free);
-        file.room_bytes += taken;
-        let room = file.room_bytes;
+        let taken = round_up_to_blocks(size).saturating_sub(file.allocated_bytes).min(free);
+        file.allocated_bytes += taken;
+        let allocated = file.allocated_bytes;
         self.used_bytes += taken;
-        Ok(room)
+        Ok(allocated)
     }
 
     pub(crate) fn reserve(&mut self, id: FileId, size: u64) {
         let free = self.capacity_bytes.saturating_sub(self.used_bytes);
-        let has = self.file(id).map_or(0, |file| file.room_bytes);
-        if room_for(size).saturating_sub(has) <= free {
-            let _ = self.take_room(id, size);
+        let allocated = self.file(id).map_or(0, |file| file.allocated_bytes);
+        if round_up_to_blocks(size).saturating_sub(allocated) <= free {
+            let _ = self.allocate(id, size);
         }
     }
 
-    /// Cuts or extends a file; gives back reserved room.
+    /// Truncates or extends a file, and frees its preallocated space.
     pub(crate) fn set_size(&mut self, id: FileId, size: u64) -> io::Result<()> {
         let size = usize::try_from(size).map_err(|_| io::ErrorKind::FileTooLarge)?;
-        if size as u64 > self.take_room(id, size as u64)? {
+        if size as u64 > self.allocate(id, size as u64)? {
             return Err(io::ErrorKind::StorageFull.into());
         }
         let file = self.file_mut(id)?;
         let before = file.bytes.len();
         file.bytes.resize(size, 0);
-        file.touch(before.min(size)..before.max(size));
-        let unused = file.room_bytes - room_for(size as u64);
-        file.room_bytes -= unused;
+        file.mark_dirty(before.min(size)..before.max(size));
+        let unused = file.allocated_bytes - round_up_to_blocks(size as u64);
+        file.allocated_bytes -= unused;
         self.used_bytes -= unused;
         Ok(())
     }
 
-    /// Begins a sync of all that is written by now.
+    /// Begins a sync of everything written so far.
     pub(crate) fn begin_sync(&mut self, id: FileId) -> io::Result<SyncPoint> {
         let file = self.file_mut(id)?;
         file.syncs_begun += 1;
         Ok(SyncPoint { syncs_begun: file.syncs_begun, size: file.bytes.len() })
     }
 
-    /// What a sync has to write.
+    /// How many bytes a sync has to write.
     pub(crate) fn dirty_bytes(&self, id: FileId) -> u64 {
         self.file(id).map_or(0, |file| file.dirty.iter().map(|(_, range)| range.len() as u64).sum())
     }
@@ -499,23 +500,23 @@ impl FileSystem {
         Ok(())
     }
 
-    /// Ends a sync that failed: the cache calls clean what never reached the disk, so no later sync writes it.
+    /// Ends a failed sync. As on Linux, the unwritten pages are marked clean, so no later sync writes them.
     pub(crate) fn fail_sync(&mut self, id: FileId, point: SyncPoint) {
         if let Ok(file) = self.file_mut(id) {
             file.take_dirty(point);
         }
     }
 
-    // Loss of power.
+    // Power loss.
 
-    /// Goes back to what is durable, and any part of what is not.
+    /// Reverts to the durable state plus a random subset of the unsynced changes.
     pub(crate) fn lose_power(&mut self, rng: &mut Rng) -> Lost {
         let mut lost = Lost::default();
         let survive_of_four = rng.below(5);
         let mut lost_dirs = BTreeSet::new();
         for change in std::mem::take(&mut self.changes) {
-            let held_up = change.names.iter().any(|name| lost_dirs.contains(&name.0));
-            if held_up || rng.below(4) >= survive_of_four {
+            let follows_lost_change = change.names.iter().any(|name| lost_dirs.contains(&name.0));
+            if follows_lost_change || rng.below(4) >= survive_of_four {
                 lost_dirs.extend(change.names.iter().map(|name| name.0));
                 lost.names += 1;
             } else {
@@ -552,13 +553,13 @@ impl FileSystem {
             .nodes
             .values()
             .filter_map(|node| if let Node::File(file) = node { Some(file) } else { None });
-        self.used_bytes = files.map(|file| file.room_bytes).sum();
+        self.used_bytes = files.map(|file| file.allocated_bytes).sum();
     }
 
-    // Damage.
+    // Corruption.
 
-    /// Takes the directories that are chosen by name out of one, with all that is in them. For a disk that nobody uses, after
-    /// a loss of power.
+    /// Removes the subdirectories of `path` that `is_lost` selects, with their contents. Only for an unused disk after a
+    /// power loss.
     pub(crate) fn lose_dirs(&mut self, path: &Path, is_lost: impl Fn(&str) -> bool) {
         let Ok(id) = self.resolve(path) else { return };
         let dirs: BTreeSet<FileId> =
@@ -571,7 +572,7 @@ impl FileSystem {
         self.count_used();
     }
 
-    /// The files with something in them that are chosen by the names of their directory and their own.
+    /// The non-empty files that `is_chosen` selects by directory name and file name.
     fn chosen(&self, is_chosen: impl Fn(&str, &str) -> bool) -> Vec<FileId> {
         let dirs = sorted(self.nodes.keys()).into_iter().filter_map(|id| self.dir(*id));
         let dirs =
@@ -582,16 +583,16 @@ impl FileSystem {
         files.filter(|id| self.file(*id).is_ok_and(|file| !file.bytes.is_empty())).collect()
     }
 
-    /// Puts other bytes in the place of a sector of a chosen file, in memory and on the disk: those of another sector, as a
-    /// write that went elsewhere does, or any. Never those that another file begins with: nobody could tell that they are
-    /// another's. Whether there was one.
+    /// Overwrites one sector of a chosen file, in the cache and on disk, with random bytes or with another sector, as a
+    /// misdirected write does. It never copies the first sector of a file, because that would be undetectable. Returns
+    /// whether there was a file to corrupt.
     pub(crate) fn damage(&mut self, is_chosen: impl Fn(&str, &str) -> bool, rng: &mut Rng) -> bool {
         let files = self.chosen(is_chosen);
         if files.is_empty() {
             return false;
         }
         let (id, other) = (*rng.choose(&files), *rng.choose(&files));
-        let strays = match self.file(other) {
+        let misdirected = match self.file(other) {
             Ok(file) if rng.one_in(2) => {
                 file.bytes.iter().skip(SECTOR_BYTES).take(SECTOR_BYTES).copied().collect()
             }
@@ -602,8 +603,8 @@ impl FileSystem {
         let position = rng.below(sectors_count as u64) as usize * SECTOR_BYTES;
         let end = file.bytes.len().min(position + SECTOR_BYTES);
         let mut bytes: Vec<u8> = (position..end).map(|_| rng.below(256) as u8).collect();
-        if strays.len() >= bytes.len() && strays[..bytes.len()] != file.bytes[position..end] {
-            bytes = strays[..bytes.len()].to_vec();
+        if misdirected.len() >= bytes.len() && misdirected[..bytes.len()] != file.bytes[position..end] {
+            bytes = misdirected[..bytes.len()].to_vec();
         }
         file.bytes[position..end].copy_from_slice(&bytes);
         let durable_end = file.durable.len().min(end);
@@ -614,7 +615,7 @@ impl FileSystem {
         true
     }
 
-    /// Whether the last damage is still there, in a file that is chosen as then.
+    /// Whether the last corruption is still present, in a file that `is_chosen` still selects.
     pub(crate) fn is_damaged(&self, is_chosen: impl Fn(&str, &str) -> bool) -> bool {
         self.damage.as_ref().is_some_and(|Damage { file: id, position, bytes }| {
             let is_same = |file: &FileBytes| {
@@ -635,8 +636,8 @@ impl FileSystem {
         }
     }
 
-    /// Flips a bit of a chosen file, in memory and on the disk. Whether there was one.
-    pub(crate) fn rot(&mut self, is_chosen: impl Fn(&str, &str) -> bool, rng: &mut Rng) -> bool {
+    /// Flips a bit of a chosen file, in the cache and on disk. Returns whether there was such a file.
+    pub(crate) fn flip_random_bit(&mut self, is_chosen: impl Fn(&str, &str) -> bool, rng: &mut Rng) -> bool {
         let files = self.chosen(is_chosen);
         if files.is_empty() {
             return false;
@@ -653,8 +654,8 @@ impl FileSystem {
 }
 
 impl FileBytes {
-    /// Notes that `range` is no longer what is durable.
-    fn touch(&mut self, range: Range<usize>) {
+    /// Marks `range` as dirty.
+    fn mark_dirty(&mut self, range: Range<usize>) {
         match self.dirty.last_mut() {
             Some((syncs, last)) if *syncs == self.syncs_begun && last.end == range.start => {
                 last.end = range.end
@@ -663,7 +664,7 @@ impl FileBytes {
         }
     }
 
-    /// Takes out what was written before the sync began.
+    /// Removes and returns the ranges that were written before the sync began.
     fn take_dirty(&mut self, point: SyncPoint) -> Vec<Range<usize>> {
         let (before, since): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.dirty).into_iter().partition(|(syncs, _)| *syncs < point.syncs_begun);
@@ -671,7 +672,7 @@ impl FileBytes {
         before.into_iter().map(|(_, range)| range).collect()
     }
 
-    /// Returns how many bytes differ from what was there before.
+    /// Returns how many bytes the power loss changed.
     fn lose_power(&mut self, rng: &mut Rng) -> u64 {
         let dirty = std::mem::take(&mut self.dirty);
         let total: usize = dirty.iter().map(|(_, range)| range.len()).sum();
@@ -680,7 +681,7 @@ impl FileBytes {
         } else {
             match rng.below(4) {
                 0 => self.durable.clone(),
-                // In order, torn anywhere.
+                // A prefix of the writes, torn anywhere.
                 1 => self.with_prefix(&dirty, rng.below(total as u64 + 1) as usize),
                 2 => self.with_prefix(&dirty, total),
                 _ => self.with_sectors(&dirty, rng),
@@ -690,12 +691,12 @@ impl FileBytes {
         let lost = self.bytes.len().max(survived.len()) - same;
         self.bytes.clone_from(&survived);
         self.durable = survived;
-        self.room_bytes = room_for(self.bytes.len() as u64);
+        self.allocated_bytes = round_up_to_blocks(self.bytes.len() as u64);
         self.cold = true;
         lost as u64
     }
 
-    /// The durable bytes and the first `count` of those written since, cut at a sector.
+    /// The durable contents plus the first `count` dirty bytes, torn at a sector boundary.
     fn with_prefix(&self, dirty: &[(u64, Range<usize>)], mut count: usize) -> Vec<u8> {
         let mut survived = self.durable.clone();
         for (_, range) in dirty {
@@ -705,7 +706,7 @@ impl FileBytes {
             }
             count -= (end - range.start).min(count);
             if end == range.end && range.end > self.bytes.len() {
-                // It was cut here, or cut later: the cut came through.
+                // The file was truncated by this change or a later one, and the truncation survived.
                 survived.resize(self.bytes.len().max(range.start), 0);
             }
             self.copy(&mut survived, range.start..end);
@@ -716,7 +717,7 @@ impl FileBytes {
         survived
     }
 
-    /// The durable bytes and any of the sectors written since, at any length between.
+    /// The durable contents plus a random subset of the dirty sectors, at any length between the old and the new.
     fn with_sectors(&self, dirty: &[(u64, Range<usize>)], rng: &mut Rng) -> Vec<u8> {
         let mut survived = self.durable.clone();
         let (least, most) =
@@ -740,7 +741,7 @@ impl FileBytes {
         survived
     }
 
-    /// Copies what exists of `range` to where it belongs.
+    /// Copies the part of `range` that exists from the cache to `survived`.
     fn copy(&self, survived: &mut Vec<u8>, range: Range<usize>) {
         let end = range.end.min(self.bytes.len());
         if range.start < end {
@@ -752,7 +753,7 @@ impl FileBytes {
     }
 }
 
-/// The names along a path, which may be relative to the root.
+/// The components of a path. A relative path starts at the root.
 fn components(path: &Path) -> impl Iterator<Item = io::Result<&str>> {
     path.components().filter_map(|component| match component {
         Component::RootDir | Component::CurDir => None,

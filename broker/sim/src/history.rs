@@ -1,11 +1,13 @@
-//! What clients were told, and the verdicts on it. Every method takes in one observation, and panics when it
-//! contradicts an earlier one: the broker has broken a promise.
+//! The history of what clients observed. Each method records one observation, and panics if it contradicts an earlier
+//! one, which means that the broker has violated a guarantee. The guarantees are:
 //!
-//! The promises: an acknowledged record stays at its offset with its value; so does every record that a reader saw; an
-//! idempotent record is at one offset only; acknowledged records of one writer are in its order; ends of logs never go
-//! back, and starts only when a broker ends in disorder (as Kafka's do: they are written down now and then) or another
-//! one leads; a partition has one owner in a generation of its group; a committed offset never goes back, and everything
-//! before it was handed to some member; topics, partitions and configs are what was acknowledged last.
+//! - A record that was acknowledged or read keeps its offset and value.
+//! - An idempotent producer's record is stored once, and each producer's acknowledged records are in its order.
+//! - A log's end offset never decreases. Its start offset decreases only after an unclean shutdown (it is checkpointed
+//!   periodically, as in Kafka) or a leader change.
+//! - A partition has one owner per group generation.
+//! - A committed offset never decreases, and every record before it was delivered to a member.
+//! - Topics, partitions and configs match the last acknowledged change.
 
 #[cfg(test)]
 mod tests;
@@ -29,16 +31,16 @@ pub struct History {
 #[derive(Default)]
 struct Inner {
     partitions: HashMap<TopicPartition, Partition>,
-    /// Writers whose records may be written once only.
-    once_writers: BTreeSet<u32>,
-    /// Where each of their values is.
-    places: HashMap<Value, (TopicPartition, Offset)>,
+    /// The idempotent writers, whose records must be stored only once.
+    idempotent_writers: BTreeSet<u32>,
+    /// The location of each of their values.
+    locations: HashMap<Value, (TopicPartition, Offset)>,
     /// The last acknowledged offset of a writer in a partition.
     last_acknowledged: BTreeMap<(u32, TopicPartition), Offset>,
     groups: BTreeMap<String, Group>,
-    /// How many brokers ended in disorder.
+    /// The number of unclean shutdowns.
     crashes_count: u64,
-    starts_may_go_back: bool,
+    allows_start_regression: bool,
     topic_ids: BTreeMap<Uuid, String>,
     /// How many operations of each kind were acknowledged, and when the last one was.
     operations: BTreeMap<&'static str, (u64, Instant)>,
@@ -48,17 +50,17 @@ struct Inner {
 
 #[derive(Default)]
 struct Partition {
-    /// What is known to be at each offset.
+    /// The known value at each offset.
     values: BTreeMap<Offset, Value>,
-    /// Acknowledged without an offset.
-    somewhere: BTreeSet<Value>,
+    /// Values that were acknowledged without an offset.
+    unlocated: BTreeSet<Value>,
     start: Offset,
     end: Offset,
-    /// The end of what was acknowledged.
+    /// The offset after the last acknowledged record.
     acknowledged_end: Offset,
-    /// Records before this were asked to be deleted.
-    trimmed: Offset,
-    /// Records before this were deleted on every replica since the last broker ended in disorder.
+    /// The highest offset sent in a DeleteRecords request.
+    delete_requested_to: Offset,
+    /// Records before this offset were deleted on every replica since the last unclean shutdown.
     deleted: Offset,
 }
 
@@ -70,19 +72,19 @@ struct Group {
     committed: BTreeMap<TopicPartition, Offset>,
 }
 
-/// What is known of where a log starts and ends.
+/// The known start and end offsets of a log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bounds {
-    /// Its first offset.
+    /// The log start offset.
     pub start: Offset,
-    /// The offset after its last.
+    /// The offset after the last record.
     pub end: Offset,
-    /// When it was known.
+    /// The number of unclean shutdowns when these bounds were taken.
     crashes_count: u64,
 }
 
 impl History {
-    /// No observations.
+    /// An empty history.
     pub fn new() -> Self {
         Self::default()
     }
@@ -107,12 +109,12 @@ impl History {
         self.inner.lock().operations.values().map(|(count, _)| count).sum()
     }
 
-    /// Operations of this kind will be tried all the time.
+    /// Declares that operations of this kind are attempted continuously and must make progress.
     pub fn expect(&self, kind: &'static str) {
         self.inner.lock().expected.insert(kind);
     }
 
-    /// The kinds that are tried all the time, and of which none was acknowledged after `since`.
+    /// The expected kinds that have had no acknowledged operation after `since`.
     pub fn stuck(&self, since: Instant) -> Vec<&'static str> {
         let inner = self.inner.lock();
         let is_stuck =
@@ -122,17 +124,17 @@ impl History {
 
     // Records.
 
-    /// Every value of this writer may be written once only.
-    pub fn writes_once(&self, writer: u32) {
-        self.inner.lock().once_writers.insert(writer);
+    /// Declares that each value of this writer must be stored only once.
+    pub fn mark_idempotent(&self, writer: u32) {
+        self.inner.lock().idempotent_writers.insert(writer);
     }
 
-    /// A write was acknowledged: `values` are in `partition` from `base` on. `None` for an idempotent write that an
-    /// earlier attempt had done.
+    /// Records an acknowledged write of `values` to `partition` at offset `base`. `base` is `None` for an idempotent
+    /// write that an earlier attempt had already stored.
     pub fn acknowledged(&self, partition: &TopicPartition, base: Option<Offset>, values: &[Value]) {
         let mut inner = self.inner.lock();
         let Some(base) = base else {
-            inner.partitions.entry(partition.clone()).or_default().somewhere.extend(values);
+            inner.partitions.entry(partition.clone()).or_default().unlocated.extend(values);
             return;
         };
         let Some(first) = values.first() else { return };
@@ -147,7 +149,7 @@ impl History {
             );
         }
         for (index, value) in values.iter().enumerate() {
-            inner.place(partition, Offset(base.0 + index as i64), *value, "acknowledged");
+            inner.record_value(partition, Offset(base.0 + index as i64), *value, "acknowledged");
         }
         let known = inner.partitions.entry(partition.clone()).or_default();
         known.acknowledged_end = known.acknowledged_end.max(base.plus(values.len() as i64));
@@ -156,37 +158,39 @@ impl History {
     /// A reader saw a record.
     pub fn read(&self, partition: &TopicPartition, offset: Offset, value: Option<&[u8]>) -> Value {
         let Some(value) = value.and_then(Value::decode) else {
-            panic!("changed: nobody wrote what is at {partition}@{offset}: {value:?}");
+            panic!("changed: no producer wrote the value at {partition}@{offset}: {value:?}");
         };
-        self.inner.lock().place(partition, offset, value, "read");
+        self.inner.lock().record_value(partition, offset, value, "read");
         value
     }
 
-    /// A reader that stood at `position` got `next` as the next record. Where records were deleted it may have been
-    /// sent to the start of the log.
-    pub fn read_on(&self, partition: &TopicPartition, position: Offset, next: Offset) {
+    /// Checks that a reader at `position` got the record at `next` without a gap. If records were deleted, the reader may
+    /// have been reset to the log start offset.
+    pub fn check_next_offset(&self, partition: &TopicPartition, position: Offset, next: Offset) {
         if next == position {
             return;
         }
-        let trimmed = self.inner.lock().partitions.entry(partition.clone()).or_default().trimmed;
-        if trimmed == Offset(0) || next > trimmed {
+        let delete_requested_to =
+            self.inner.lock().partitions.entry(partition.clone()).or_default().delete_requested_to;
+        if delete_requested_to == Offset(0) || next > delete_requested_to {
             panic!("skipped: a reader of {partition} at {position} got {next}");
         }
     }
 
-    /// Logs have several replicas, of which only the leader deletes records before it says so.
-    pub fn starts_may_go_back(&self) {
-        self.inner.lock().starts_may_go_back = true;
+    /// Allows log start offsets to decrease: with replication, DeleteRecords may have reached only the leader when
+    /// another replica takes over.
+    pub fn allow_start_regression(&self) {
+        self.inner.lock().allows_start_regression = true;
     }
 
-    /// Records before `offset` are asked to be deleted.
-    pub fn trims(&self, partition: &TopicPartition, offset: Offset) {
+    /// Records a request to delete the records before `offset`.
+    pub fn delete_requested(&self, partition: &TopicPartition, offset: Offset) {
         let mut inner = self.inner.lock();
         let partition = inner.partitions.entry(partition.clone()).or_default();
-        partition.trimmed = partition.trimmed.max(offset);
+        partition.delete_requested_to = partition.delete_requested_to.max(offset);
     }
 
-    /// What is known of where a log starts and ends: a question asked from now on gets no less.
+    /// The known bounds of a log. Any later request must return at least these.
     pub fn known_bounds(&self, partition: &TopicPartition) -> Bounds {
         let inner = self.inner.lock();
         let crashes_count = inner.crashes_count;
@@ -197,27 +201,30 @@ impl History {
         Bounds { start: known.start, end: known.end.max(after_last), crashes_count }
     }
 
-    /// The log starts at `start`, as a broker said; `known` was known before the question was asked.
+    /// A broker reported the log start offset `start`. `known` was taken before the request.
     pub fn started_at(&self, partition: &TopicPartition, known: Bounds, start: Offset) {
         let mut inner = self.inner.lock();
-        let (crashes_count, may_go_back) = (inner.crashes_count, inner.starts_may_go_back);
+        let (crashes_count, may_go_back) = (inner.crashes_count, inner.allows_start_regression);
         let partition_known = inner.partitions.entry(partition.clone()).or_default();
-        // What was known before a crash is no bound for an answer that may be newer than it.
+        // Bounds from before a crash do not apply to a response that may come from after it.
         let known_start = if known.crashes_count == crashes_count { known.start } else { Offset(0) };
         let least = known_start.min(partition_known.start);
         if start < least && !may_go_back {
-            panic!("log start: {partition} starts at {start}, and did at {least}");
+            panic!("log start: {partition} starts at {start}, but started at {least} before");
         }
-        if start > partition_known.trimmed {
-            panic!("lost: {partition} starts at {start}, deleted was up to {}", partition_known.trimmed);
+        if start > partition_known.delete_requested_to {
+            panic!(
+                "lost: {partition} starts at {start}, but deletion was requested only up to {}",
+                partition_known.delete_requested_to
+            );
         }
-        // An answer may be older than a crash that it arrives after.
+        // A response that arrives after a crash may have been produced before it.
         if known.crashes_count == crashes_count {
             partition_known.start = partition_known.start.max(start);
         }
     }
 
-    /// Records before `start` are deleted, as a broker said when it was asked to do so; `known` was known before.
+    /// A DeleteRecords response reported the log start offset `start`. `known` was taken before the request.
     pub fn deleted(&self, partition: &TopicPartition, known: Bounds, start: Offset) {
         self.started_at(partition, known, start);
         let mut inner = self.inner.lock();
@@ -227,33 +234,33 @@ impl History {
         }
     }
 
-    /// Where every replica starts at least.
+    /// The minimum log start offset that every replica must have.
     pub fn deleted_to(&self, partition: &TopicPartition) -> Offset {
         self.inner.lock().partitions.get(partition).map_or(Offset(0), |partition| partition.deleted)
     }
 
-    /// A broker ended in disorder.
+    /// A broker had an unclean shutdown.
     pub fn crashed(&self) {
         let mut inner = self.inner.lock();
         inner.crashes_count += 1;
         inner.partitions.values_mut().for_each(|known| (known.start, known.deleted) = (Offset(0), Offset(0)));
     }
 
-    /// The log ends at `end`, as a broker said; `known` was known before the question was asked.
+    /// A broker reported the end offset `end`. `known` was taken before the request.
     pub fn ended_at(&self, partition: &TopicPartition, known: Bounds, end: Offset) {
         let mut inner = self.inner.lock();
         let now_known = inner.partitions.entry(partition.clone()).or_default();
         if end < known.end {
             let acknowledged = now_known.acknowledged_end;
             panic!(
-                "lost: {partition} ends at {end}, and did at {}, acknowledged up to {acknowledged}",
+                "lost: {partition} ends at {end}, but ended at {} before; writes were acknowledged up to {acknowledged}",
                 known.end
             );
         }
         now_known.end = now_known.end.max(end);
     }
 
-    /// The whole partition was read, in the end: it holds exactly what is known of it, and acknowledged writes.
+    /// Checks a final read of the whole partition: it has no gaps, and holds every known and every acknowledged record.
     pub fn drained(&self, partition: &TopicPartition, start: Offset, records: &BTreeMap<Offset, Value>) {
         self.started_at(partition, self.known_bounds(partition), start);
         let inner = self.inner.lock();
@@ -269,7 +276,7 @@ impl History {
             }
         }
         let present: HashSet<&Value> = records.values().collect();
-        if let Some(value) = known.somewhere.iter().find(|value| !present.contains(value)) {
+        if let Some(value) = known.unlocated.iter().find(|value| !present.contains(value)) {
             panic!("lost: {value} was acknowledged and is not in {partition}");
         }
     }
@@ -281,7 +288,7 @@ impl History {
 
     // Groups.
 
-    /// A member got partitions in a generation.
+    /// A member was assigned partitions in a generation.
     pub fn assigned(&self, group: &str, generation: i32, member: &str, partitions: &[TopicPartition]) {
         let mut inner = self.inner.lock();
         let group = inner.groups.entry(group.to_owned()).or_default();
@@ -290,27 +297,29 @@ impl History {
             let owner =
                 group.owners.entry((generation, partition.clone())).or_insert_with(|| member.to_owned());
             if owner != member {
-                panic!("two owners: {partition} is of {owner} and of {member} in generation {generation}");
+                panic!(
+                    "two owners: {partition} is assigned to both {owner} and {member} in generation {generation}"
+                );
             }
         }
     }
 
-    /// A member was handed a record.
+    /// A record was delivered to a member.
     pub fn group_read(&self, group: &str, partition: &TopicPartition, offset: Offset) {
         let mut inner = self.inner.lock();
         let group = inner.groups.entry(group.to_owned()).or_default();
         group.read.entry(partition.clone()).or_default().insert(offset);
     }
 
-    /// The newest generation of a group that a member was told.
+    /// The newest generation of a group that any member has joined.
     pub fn known_generation(&self, group: &str) -> i32 {
         self.inner.lock().groups.get(group).map_or(0, |group| group.generation)
     }
 
-    /// A member of `generation` was allowed to commit; `newest` was known before it tried.
+    /// A commit from a member of `generation` was accepted. `newest` was the newest known generation before the request.
     pub fn committed_in(&self, generation: i32, newest: i32) {
         if generation < newest {
-            panic!("former member: one of generation {generation} commits, and {newest} has begun");
+            panic!("former member: a commit of generation {generation} was accepted in generation {newest}");
         }
     }
 
@@ -325,12 +334,12 @@ impl History {
         *known = offset;
     }
 
-    /// What was committed at least, for [`History::commit_fetched`].
+    /// The lower bounds of the group's committed offsets, for [`History::commit_fetched`].
     pub fn known_commits(&self, group: &str) -> BTreeMap<TopicPartition, Offset> {
         self.inner.lock().groups.get(group).map(|group| group.committed.clone()).unwrap_or_default()
     }
 
-    /// The group's offset, as a broker said; `known` was committed before the question was asked.
+    /// A broker reported the group's committed offset. `known` was committed before the request.
     pub fn commit_fetched(
         &self,
         group: &str,
@@ -340,22 +349,22 @@ impl History {
     ) {
         if fetched.is_none_or(|fetched| fetched < known) {
             panic!(
-                "committed offset: {group} committed {known} in {partition}, and the broker says {fetched:?}"
+                "committed offset: {group} committed {known} in {partition}, but the broker returned {fetched:?}"
             );
         }
         let mut inner = self.inner.lock();
         let group = inner.groups.entry(group.to_owned()).or_default();
-        // What a broker has told once stays so, whoever committed it.
+        // An offset that a broker has reported must not decrease, whichever member committed it.
         if let Some(fetched) = fetched {
             let known = group.committed.entry(partition.clone()).or_default();
             *known = fetched.max(*known);
         }
         let read = group.read.get(partition);
-        // All that is behind a commit was handed out.
+        // Every record before a committed offset was delivered.
         let unread = (0..fetched.map_or(0, |offset| offset.0))
             .find(|at| !read.is_some_and(|read| read.contains(&Offset(*at))));
         if let Some(unread) = unread {
-            panic!("skipped: {fetched:?} is committed in {partition}, and nobody read {unread}");
+            panic!("skipped: {fetched:?} is committed in {partition}, but no member read offset {unread}");
         }
     }
 
@@ -371,8 +380,8 @@ impl History {
 }
 
 impl Inner {
-    /// `value` is at an offset, and nothing else may ever be there.
-    fn place(&mut self, partition: &TopicPartition, offset: Offset, value: Value, how: &str) {
+    /// Records that `value` is at `offset`, which must never hold another value.
+    fn record_value(&mut self, partition: &TopicPartition, offset: Offset, value: Value, how: &str) {
         let known = match self.partitions.get_mut(partition) {
             Some(known) => known,
             None => self.partitions.entry(partition.clone()).or_default(),
@@ -384,8 +393,8 @@ impl Inner {
             Some(_) => return,
             None => known.values.insert(offset, value),
         };
-        if self.once_writers.contains(&value.writer)
-            && let Some((other, at)) = self.places.insert(value, (partition.clone(), offset))
+        if self.idempotent_writers.contains(&value.writer)
+            && let Some((other, at)) = self.locations.insert(value, (partition.clone(), offset))
         {
             panic!("duplicate: {value} is {how} at {partition}@{offset}, and was at {other}@{at}");
         }

@@ -1,6 +1,7 @@
-//! What has to hold between all nodes at every moment, judged whenever one of them [exposes](env::Env::expose) a change.
+//! Cluster-wide invariants, checked whenever a node [exposes](env::Env::expose) a state change.
 //!
-//! Clients notice a replica that is trusted wrongly only if just the right node fails next. Here it is wrong at once.
+//! Clients would notice a wrong ISR or ELR only if the right node happened to fail next. This checker detects it
+//! immediately.
 
 mod partitions;
 mod voters;
@@ -20,28 +21,28 @@ use crate::{Host, SimEnv};
 use partitions::Partitions;
 use voters::Voters;
 
-/// See the module.
+/// Checks the invariants of the metadata quorum and of the partitions.
 #[derive(Default)]
-pub(crate) struct Witness {
+pub(crate) struct InvariantChecker {
     pub(crate) voters: Mutex<Voters>,
     pub(crate) partitions: Mutex<Partitions>,
 }
 
-impl Witness {
-    /// Judges a node from now on.
+impl InvariantChecker {
+    /// Starts checking a node's state changes.
     pub(crate) fn watch(self: &Arc<Self>, node: NodeId, host: &Host) {
-        let (witness, metadata_dir) = (Arc::clone(self), storage::metadata_partition_dir(Path::new(LOG_DIR)));
+        let (checker, metadata_dir) = (Arc::clone(self), storage::metadata_partition_dir(Path::new(LOG_DIR)));
         host.watch(move |process, state: &dyn Any| {
             if let Some(log) = state.downcast_ref::<Log<SimEnv>>() {
                 match log.dir().as_os_str() == metadata_dir.as_os_str() {
-                    true => witness.voters.lock().see_log(node, log),
-                    false => witness.partitions.lock().see_log(node, process, log),
+                    true => checker.voters.lock().check_log(node, log),
+                    false => checker.partitions.lock().check_log(node, process, log),
                 }
             } else if let Some(quorum) = state.downcast_ref::<Quorum>() {
-                witness.voters.lock().see_quorum(node, quorum);
+                checker.voters.lock().check_quorum(node, quorum);
             } else {
                 let committed = state.downcast_ref::<(Offset, Arc<MetadataImage>)>();
-                witness.partitions.lock().see_metadata(committed.expect("a log, a quorum or metadata"));
+                checker.partitions.lock().check_metadata(committed.expect("a log, a quorum or metadata"));
             }
         });
     }

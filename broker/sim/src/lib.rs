@@ -1,4 +1,4 @@
-//! A simulated world: hosts with processors, disks and a network, on one thread, in virtual time, from one seed.
+//! A deterministic simulator: hosts with processes, disks and a network, on one thread, in virtual time, from one seed.
 //!
 //! ```
 //! use env::{Disk, Env, File, OpenMode};
@@ -15,13 +15,12 @@
 //! host.lose_power();
 //! let env = host.boot();
 //! let lost = world.block_on(async { env.disk().read(Path::new("/log")).await });
-//! // Nobody synced the directory: whether the file is there, and how much of it, is the seed's choice.
+//! // The directory was not synced: the seed decides whether the file exists, and how much of it.
 //! assert!(lost.is_err() || lost.unwrap().len() <= 12);
 //! ```
 //!
-//! Promises: everything that can happen is decided by the seed, so the same seed takes the same steps in every process
-//! ([`World::trace_hash`]), as long as the code on top keeps to the seam (no wall clock, no threads, no order taken
-//! from a randomly seeded map).
+//! The seed decides everything, so the same seed takes the same steps in every process ([`World::trace_hash`]), provided
+//! that the simulated code uses only `Env`: no real clock, no threads, and no iteration over a randomly seeded map.
 
 #[cfg(feature = "node")]
 mod agreement;
@@ -32,6 +31,8 @@ mod disk;
 mod faults;
 mod file_system;
 mod history;
+#[cfg(feature = "node")]
+mod invariants;
 mod net;
 #[cfg(feature = "node")]
 mod plan;
@@ -48,8 +49,6 @@ mod sim_env;
 mod timers;
 mod trace;
 mod value;
-#[cfg(feature = "node")]
-mod invariants;
 #[cfg(feature = "node")]
 mod workload;
 mod world;

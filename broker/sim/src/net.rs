@@ -1,8 +1,8 @@
-//! The network between hosts: connections that deliver bytes in order and late, or not at all.
+//! The simulated network: connections deliver bytes in order, late, or not at all.
 //!
-//! Each direction of a connection holds a bounded count of bytes. A partition holds back what is on its way, as a
-//! network that drops packets does to TCP. A killed process closes its sockets, orderly or by a reset; a host that
-//! loses power says nothing, and answers with resets once it is up again.
+//! Each direction of a connection buffers a bounded number of bytes. A partition delays the data in flight, as packet
+//! loss does to TCP. A killed process closes its sockets, gracefully or with a reset. A host that loses power sends
+//! nothing, and responds with resets once it has rebooted.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
@@ -22,32 +22,32 @@ use crate::timers::Sleep;
 use crate::trace::TraceHash;
 use crate::world::{HostId, ProcessId, Shared, State};
 
-/// How many bytes one direction of a connection holds.
+/// The buffer size of one direction of a connection.
 const SOCKET_BYTES_MAX: usize = 256 * 1024;
 
-/// Connections that wait to be accepted.
+/// The maximum number of connections that wait to be accepted.
 const BACKLOG_MAX: usize = 128;
 
-/// The longest piece that arrives at once.
+/// The maximum size of a segment, which arrives as a whole.
 const SEGMENT_BYTES_MAX: u64 = 64 * 1024;
 
-/// One segment of so many is cut at a random place.
-const CUT_ONE_IN: u64 = 8;
+/// One in this many segments is split at a random position.
+const SPLIT_ONE_IN: u64 = 8;
 
-/// When a connect tries again, in seconds after the try before; then it gives up.
+/// The delays in seconds between connection attempts. After the last attempt, `connect` times out.
 const CONNECT_RETRY_SECONDS: [u64; 7] = [1, 2, 4, 8, 16, 32, 64];
 
-/// The first port that is given out.
+/// The first ephemeral port.
 const EPHEMERAL_PORT_MIN: u16 = 32_768;
 
 type ConnId = u64;
 
-/// How long bytes travel.
+/// The network latency.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Timing {
     pub(crate) least: Duration,
     pub(crate) most: Duration,
-    /// So many times as long as usual.
+    /// The multiplier of a slow network; 1 is healthy.
     pub(crate) factor: u32,
 }
 
@@ -56,7 +56,7 @@ pub(crate) struct NetState {
     conns: HashMap<ConnId, ConnState>,
     conns_next: ConnId,
     listeners: BTreeMap<(HostId, u16), ListenerState>,
-    /// Bytes from the first host to the second do not pass.
+    /// The (from, to) pairs between which no bytes pass.
     blocked: BTreeSet<(HostId, HostId)>,
     pub(crate) timing: Timing,
     port_next: u16,
@@ -92,12 +92,12 @@ struct End {
     addr: SocketAddr,
     reader_open: bool,
     writer_open: bool,
-    /// Its host lost power: it says nothing, until the host is up again and answers with a reset.
+    /// Its host lost power: it sends nothing until the host has rebooted, and then responds with a reset.
     forgotten: bool,
     inbound: Pipe,
 }
 
-/// What is on its way to one end.
+/// The data in flight to one end.
 #[derive(Default)]
 struct Pipe {
     segments: VecDeque<(Instant, Bytes)>,
@@ -106,7 +106,7 @@ struct Pipe {
     end_at: Option<Instant>,
     reset_at: Option<Instant>,
     reader: Option<Waker>,
-    /// The writer at the other end, waiting for room.
+    /// The writer at the other end, waiting for buffer space.
     writer: Option<Waker>,
 }
 
@@ -148,7 +148,7 @@ impl State {
         usual * factor
     }
 
-    /// Lets whoever waits at `pipe` look again when `at` comes.
+    /// Wakes the waiting reader of `end` at time `at`.
     fn wake_reader_at(&mut self, at: Instant, conn: ConnId, end: usize) {
         let waker = self.net.conns.get_mut(&conn).and_then(|conn| conn.ends[end].inbound.reader.clone());
         if let Some(waker) = waker {
@@ -166,7 +166,7 @@ impl State {
         }
     }
 
-    /// Sends a reset to `end`; what is on its way there is lost.
+    /// Sends a reset to `end`; the data in flight to it is lost.
     fn send_reset(&mut self, id: ConnId, end: usize) {
         let at = self.now + self.latency();
         let Some(conn) = self.net.conns.get_mut(&id) else { return };
@@ -178,14 +178,14 @@ impl State {
         let writer = conn.ends[1 - end].inbound.writer.clone();
         self.event("reset", &[id, end as u64]);
         self.wake_reader_at(at, id, end);
-        // The writer of that end may wait for room at the other.
+        // The writer of that end may be waiting for buffer space at the other end.
         if let Some(writer) = writer {
             self.timers.wake_at(at, writer);
         }
     }
 
     /// Sends the end of the stream to `end`.
-    fn send_end(&mut self, id: ConnId, end: usize) {
+    fn send_fin(&mut self, id: ConnId, end: usize) {
         let at = self.now + self.latency();
         let Some(conn) = self.net.conns.get_mut(&id) else { return };
         let pipe = &mut conn.ends[end].inbound;
@@ -197,7 +197,7 @@ impl State {
     fn close_writer(&mut self, id: ConnId, end: usize) {
         let Some(conn) = self.net.conns.get_mut(&id) else { return };
         if std::mem::replace(&mut conn.ends[end].writer_open, false) && !conn.ends[end].forgotten {
-            self.send_end(id, 1 - end);
+            self.send_fin(id, 1 - end);
         }
         self.remove_if_closed(id);
     }
@@ -219,7 +219,7 @@ impl State {
         }
     }
 
-    /// Closes all that a process held, as the kernel does when it ends.
+    /// Closes all sockets of a process, as the kernel does when it exits.
     pub(crate) fn close_sockets(&mut self, process: ProcessId) {
         let listeners: Vec<_> = self
             .net
@@ -249,7 +249,7 @@ impl State {
         }
     }
 
-    /// The host is without power: its ends say nothing any more.
+    /// The host lost power: its connections become unresponsive.
     pub(crate) fn forget_connections(&mut self, host: HostId) {
         for (id, end) in self.ends(|end| end.host == host) {
             if let Some(conn) = self.net.conns.get_mut(&id) {
@@ -260,7 +260,7 @@ impl State {
         self.net.listeners.retain(|(at, _), _| *at != host);
     }
 
-    /// The host is up again, and answers what is being sent to forgotten connections.
+    /// The host has rebooted, and resets the old connections that have data in flight to it.
     pub(crate) fn reset_forgotten_connections(&mut self, host: HostId) {
         for (id, end) in self.ends(|end| end.host == host && end.forgotten && end.inbound.size_bytes > 0) {
             self.send_reset(id, 1 - end);
@@ -280,7 +280,7 @@ impl State {
         sorted(ends.filter(|(_, _, end)| wanted(end)).map(|(id, end, _)| (id, end)))
     }
 
-    /// What the kernel does with bytes for `end`: takes some, or none while there is no room.
+    /// Like the `send` system call: accepts some of the bytes for the end `to`, or none while the buffer is full.
     fn send(
         &mut self,
         id: ConnId,
@@ -290,7 +290,7 @@ impl State {
     ) -> Poll<io::Result<()>> {
         let now = self.now;
         let latency = self.latency();
-        let segment_bytes_max = if self.rng.one_in(CUT_ONE_IN) {
+        let segment_bytes_max = if self.rng.one_in(SPLIT_ONE_IN) {
             self.rng.range(1..SEGMENT_BYTES_MAX)
         } else {
             SEGMENT_BYTES_MAX
@@ -305,17 +305,17 @@ impl State {
         let far = &mut conn.ends[to];
         let (gone, powered) = (!far.reader_open, self.hosts[far.host].powered);
         if far.forgotten && powered || gone && !far.forgotten {
-            // Nobody is there to take them: they vanish, and a reset comes back.
+            // The peer is closed: the bytes are discarded, and a reset comes back.
             bytes.clear();
             self.send_reset(id, 1 - to);
             return Poll::Ready(Ok(()));
         }
-        let room = SOCKET_BYTES_MAX - far.inbound.size_bytes;
-        if room == 0 {
+        let free_bytes = SOCKET_BYTES_MAX - far.inbound.size_bytes;
+        if free_bytes == 0 {
             far.inbound.writer = Some(context.waker().clone());
             return Poll::Pending;
         }
-        let piece = bytes.split_to(bytes.len().min(room).min(segment_bytes_max as usize));
+        let piece = bytes.split_to(bytes.len().min(free_bytes).min(segment_bytes_max as usize));
         let arrival = (now + latency).max(far.inbound.last_arrival);
         far.inbound.last_arrival = arrival;
         far.inbound.size_bytes += piece.len();
@@ -400,7 +400,7 @@ impl SimNet {
             .ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, format!("unknown host {name}")))
     }
 
-    async fn travel(&self) {
+    async fn wait_latency(&self) {
         let deadline = {
             let mut state = self.shared.lock();
             state.now + state.latency()
@@ -408,13 +408,13 @@ impl SimNet {
         Sleep::new(Arc::clone(&self.shared), deadline).await;
     }
 
-    /// One try: `None` when no answer came.
+    /// One connection attempt; `None` if it got no response.
     fn try_connect(&self, to: HostId, port: u16) -> Option<io::Result<SimConn>> {
         let mut state = self.shared.lock();
-        let silent = state.net.is_blocked(self.host, to)
+        let is_unreachable = state.net.is_blocked(self.host, to)
             || state.net.is_blocked(to, self.host)
             || !state.hosts[to].powered;
-        if silent {
+        if is_unreachable {
             return None;
         }
         let near_port = state.net.free_port(self.host);
@@ -451,12 +451,12 @@ impl Net<SimFile> for SimNet {
 
     async fn listen(&self, host: &str, port: u16) -> io::Result<SimListener> {
         let mut state = self.shared.lock();
-        let every = host.is_empty() || host == "0.0.0.0" || host == "::";
-        if !every && self.resolve(&state, host)? != self.host {
+        let is_wildcard = host.is_empty() || host == "0.0.0.0" || host == "::";
+        if !is_wildcard && self.resolve(&state, host)? != self.host {
             return Err(io::ErrorKind::AddrNotAvailable.into());
         }
         if !state.processes.contains_key(&self.process) {
-            return Err(io::Error::other("the process has ended"));
+            return Err(io::Error::other("the process has exited"));
         }
         let port = if port == 0 { state.net.free_port(self.host) } else { port };
         let key = (self.host, port);
@@ -472,10 +472,10 @@ impl Net<SimFile> for SimNet {
         let to = self.resolve(&self.shared.lock(), host)?;
         let mut retries = CONNECT_RETRY_SECONDS.into_iter();
         loop {
-            self.travel().await;
-            if let Some(answer) = self.try_connect(to, port) {
-                self.travel().await;
-                return answer;
+            self.wait_latency().await;
+            if let Some(result) = self.try_connect(to, port) {
+                self.wait_latency().await;
+                return result;
             }
             let Some(seconds) = retries.next() else { return Err(io::ErrorKind::TimedOut.into()) };
             let deadline = self.shared.lock().now + Duration::from_secs(seconds);
@@ -502,7 +502,7 @@ impl Listener<SimConn> for SimListener {
             let Some(listener) =
                 state.net.listeners.get_mut(&self.key).filter(|at| at.process == self.process)
             else {
-                return Poll::Ready(Err(io::Error::other("the process has ended")));
+                return Poll::Ready(Err(io::Error::other("the process has exited")));
             };
             match listener.waiting.pop_front() {
                 Some(id) => Poll::Ready(Ok(id)),
@@ -592,13 +592,13 @@ impl ConnWriter<SimFile> for SimWriter {
         if let [Part::Bytes(bytes)] = &parts[..] {
             return self.send(bytes.clone()).await;
         }
-        // Headers and what follows them leave together, as the machine sends them.
+        // Headers are sent together with the data after them, as on a real machine.
         let mut gathered = BytesMut::new();
         for part in parts {
             match part {
                 Part::Bytes(bytes) => gathered.extend_from_slice(&bytes),
                 Part::File { file, position, size_bytes } => {
-                    let bytes = file.read_at_leisure(position, size_bytes as usize).await?;
+                    let bytes = file.read_range(position, size_bytes as usize).await?;
                     gathered.extend_from_slice(&bytes);
                 }
             }
@@ -628,8 +628,8 @@ impl Drop for SimWriter {
 }
 
 impl SimFile {
-    /// The range of a file that is sent: from memory, or from the disk when it is not there.
-    async fn read_at_leisure(&self, position: u64, size_bytes: usize) -> io::Result<Bytes> {
+    /// Reads a file range for sending: from the page cache, or else from disk.
+    async fn read_range(&self, position: u64, size_bytes: usize) -> io::Result<Bytes> {
         let mut buffer = BytesMut::zeroed(size_bytes);
         let bytes = match self.read_cached_at(&mut buffer, position)? {
             Some(count) => {
@@ -639,7 +639,10 @@ impl SimFile {
             None => self.read_at(position, size_bytes).await?,
         };
         if bytes.len() < size_bytes {
-            return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the file was cut while it was sent"));
+            return Err(io::Error::new(
+                io::ErrorKind::UnexpectedEof,
+                "the file was truncated while it was being sent",
+            ));
         }
         Ok(bytes)
     }

@@ -1,5 +1,6 @@
-//! What a seed draws before anything happens: how many nodes there are and what each is, how they are set up, and which faults they meet.
-//! Each run has a few kinds of faults and not all, since some hide what others would show.
+//! The configuration that a seed selects before the run starts: the nodes, their roles and settings, and the faults.
+//!
+//! Each run uses only some kinds of faults, because some faults mask the effects of others.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -14,66 +15,67 @@ use crate::cluster::{CONTROLLER_PORT, LOG_DIR, LOG_DIRS, PORT, host_name};
 use crate::faults::{FAULTS, Fault};
 use crate::rng::Rng;
 
-/// How many brokers a seed may have; three most often.
+/// The broker counts to choose from, weighted towards three.
 const BROKERS_COUNTS: [i32; 8] = [1, 2, 3, 3, 3, 3, 4, 5];
 
-/// How many log directories its nodes may have; one most often.
+/// The log directory counts to choose from, weighted towards one.
 const LOG_DIRS_COUNTS: [usize; 8] = [1, 1, 1, 1, 1, 1, 2, 3];
 
-/// How many controllers there are where they are nodes of their own.
+/// The number of dedicated controllers, in runs that have them.
 const CONTROLLERS_COUNT: i32 = 3;
 
-/// How many operations a second a seed may aim at: few most often, since many seeds see more than busy ones.
-const PACES: [u64; 8] = [110, 110, 110, 110, 110, 110, 200, 400];
+/// The target operations per second to choose from. Low rates dominate, because many cheap seeds find more bugs than a
+/// few busy ones.
+const TARGET_RATES: [u64; 8] = [110, 110, 110, 110, 110, 110, 200, 400];
 
-/// What [`Plan::leisure`] may be.
-const LEISURES: [u32; 12] = [1, 4, 4, 8, 8, 8, 8, 16, 16, 16, 16, 16];
+/// The choices for [`Plan::pause_factor`].
+const PAUSE_FACTORS: [u32; 12] = [1, 4, 4, 8, 8, 8, 8, 16, 16, 16, 16, 16];
 
-/// How nodes make records durable, which decides which faults may lose none.
+/// The flush policy, which determines the faults that must lose no records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flush {
-    /// Every record is synced before it is acknowledged: nothing is lost with the power.
+    /// Every record is synced before it is acknowledged, so a power loss loses nothing.
     EveryRecord,
-    /// Kafka's default, the operating system decides: nothing is lost with processes, nor with the power of fewer nodes than
-    /// `min.insync.replicas`.
-    ByTheSystem,
+    /// Kafka's default: the operating system decides. Nothing is lost by process kills, or by a power loss on fewer than
+    /// `min.insync.replicas` nodes.
+    ByOs,
 }
 
-/// See the module.
+/// The configuration of one run.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// How many brokers there are.
+    /// The number of brokers.
     pub brokers_count: i32,
-    /// How many controllers there are that are no brokers; none where all brokers are controllers too.
-    pub lone_controllers_count: i32,
-    /// How they make records durable.
+    /// The number of dedicated controllers; 0 in combined mode.
+    pub dedicated_controllers_count: i32,
+    /// The flush policy.
     pub flush: Flush,
-    /// How many replicas a partition has.
+    /// The replication factor.
     pub(crate) replicas_count: i16,
     /// `min.insync.replicas`.
     pub(crate) isr_min: i16,
-    /// Whether replicas that left the ISR last may lead (KIP-966).
-    pub(crate) has_eligible_leaders: bool,
-    /// Whether any node may lose what it has not flushed, at any time. Records may be lost then; replicas must still be alike.
-    pub may_lose: bool,
-    /// Whether replicas that lack records may lead.
+    /// Whether eligible leader replicas (ELR, KIP-966) are enabled.
+    pub(crate) has_elr: bool,
+    /// Whether any node may lose unflushed data at any time. Records may then be lost, but replicas must not diverge.
+    pub allows_data_loss: bool,
+    /// `unclean.leader.election.enable`.
     has_unclean_elections: bool,
-    /// Whether snapshots of the metadata are written all the time, or hardly ever.
+    /// Whether metadata snapshots are frequent, or almost never taken.
     pub(crate) has_snapshots: bool,
-    /// The faults that may come, some more often than others.
+    /// The faults to choose from; repeated entries have more weight.
     pub(crate) faults: Vec<Fault>,
-    /// How long bytes travel at most.
+    /// The maximum network latency.
     pub(crate) latency_max: Duration,
-    /// How many operations a second the clients aim at.
-    pub(crate) pace: u64,
-    /// How many times as long clients pause as busy ones do. Most runs have leisure: their clients write more at once, so that
-    /// there is time for more runs, and more faults.
-    pub(crate) leisure: u32,
-    /// Whether the nodes' clocks run at other rates than the clients' one.
+    /// The clients' target for operations per second.
+    pub(crate) target_rate: u64,
+    /// The multiplier of the clients' pauses. In most runs it is above 1: clients then send larger batches, which costs
+    /// less CPU and leaves time for more runs and more faults.
+    pub(crate) pause_factor: u32,
+    /// Whether the nodes' clocks drift relative to the clients' clock.
     pub(crate) has_drifting_clocks: bool,
-    /// Whether rare things happen in the nodes' own code; see [`Env::buggify`](env::Env::buggify).
+    /// Whether rare events are forced in the nodes' code; see [`Env::buggify`](env::Env::buggify).
     pub(crate) buggifies: bool,
-    /// Whether the configuration names the voters, as before KIP-853, and not the metadata log.
+    /// Whether the quorum is static (configured, as before KIP-853) instead of recorded in the metadata log.
     pub(crate) has_static_voters: bool,
     /// Whether all listeners use SASL, with an authorizer.
     pub(crate) is_secured: bool,
@@ -83,13 +85,13 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Draws everything but the count of brokers, if that is given.
+    /// Draws a random plan. `brokers_count` overrides the number of brokers.
     pub(crate) fn draw(rng: &mut Rng, brokers_count: Option<i32>) -> Self {
         let drawn = *rng.choose(&BROKERS_COUNTS);
         let brokers_count = brokers_count.unwrap_or(drawn);
         let replicas_count = brokers_count.min(if rng.one_in(5) { 2 } else { 3 }) as i16;
         let mut faults: Vec<Fault> =
-            FAULTS.into_iter().filter(|fault| brokers_count > 1 || fault.hits_one_node()).collect();
+            FAULTS.into_iter().filter(|fault| brokers_count > 1 || fault.applies_to_single_node()).collect();
         for _ in 0..faults.len() * 2 / 3 {
             let out = rng.below(faults.len() as u64) as usize;
             faults.swap_remove(out);
@@ -109,39 +111,43 @@ impl Plan {
             ..ClusterConfig::default()
         };
         let latency_max = millis(1..6);
-        let flush = if rng.one_in(2) { Flush::EveryRecord } else { Flush::ByTheSystem };
-        let may_lose = flush == Flush::ByTheSystem && replicas_count > 1 && rng.one_in(8);
-        if may_lose {
+        let flush = if rng.one_in(2) { Flush::EveryRecord } else { Flush::ByOs };
+        let allows_data_loss = flush == Flush::ByOs && replicas_count > 1 && rng.one_in(8);
+        if allows_data_loss {
             faults.extend([Fault::PowerLoss, Fault::PowerLossOfAll]);
         }
         let log_dirs = &LOG_DIRS[..*rng.choose(&LOG_DIRS_COUNTS)];
         if log_dirs.len() > 1 {
-            // Damage moves with its log, where the disk does not know of it.
+            // Corruption would move with its log to another directory, where the simulated disk cannot track it.
             faults
                 .iter_mut()
-                .filter(|fault| **fault == Fault::DamagedRecords)
+                .filter(|fault| **fault == Fault::CorruptRecords)
                 .for_each(|fault| *fault = Fault::EmptyDisk);
         }
         Self {
             log_dirs,
             brokers_count,
-            lone_controllers_count: if brokers_count > 2 && rng.one_in(4) { CONTROLLERS_COUNT } else { 0 },
+            dedicated_controllers_count: if brokers_count > 2 && rng.one_in(4) {
+                CONTROLLERS_COUNT
+            } else {
+                0
+            },
             flush,
             replicas_count,
             isr_min: match rng.below(5) {
                 0 => 1,
-                // Then every fault leaves too few.
+                // Then any node fault puts partitions below the minimum ISR.
                 1 => replicas_count,
                 _ => (replicas_count - 1).max(1),
             },
-            has_eligible_leaders: !rng.one_in(4),
-            may_lose,
-            has_unclean_elections: may_lose && rng.one_in(2),
+            has_elr: !rng.one_in(4),
+            allows_data_loss,
+            has_unclean_elections: allows_data_loss && rng.one_in(2),
             has_snapshots: !rng.one_in(3),
             faults,
             latency_max,
-            pace: *rng.choose(&PACES),
-            leisure: *rng.choose(&LEISURES),
+            target_rate: *rng.choose(&TARGET_RATES),
+            pause_factor: *rng.choose(&PAUSE_FACTORS),
             has_drifting_clocks: rng.one_in(3),
             buggifies: rng.one_in(2),
             has_static_voters: rng.one_in(5),
@@ -152,15 +158,16 @@ impl Plan {
 
     /// All nodes, the brokers first.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> + use<> {
-        (1..=self.brokers_count + self.lone_controllers_count).map(NodeId)
+        (1..=self.brokers_count + self.dedicated_controllers_count).map(NodeId)
     }
 
-    /// How many brokers may lose what they have not flushed, among any other faults, until their partitions are in sync again.
-    pub(crate) fn losers_max(&self) -> usize {
+    /// How many brokers at a time may lose unflushed data, combined with any other faults. A broker counts until its
+    /// partitions are in sync again.
+    pub(crate) fn lossy_brokers_max(&self) -> usize {
         let loses_power =
             self.faults.iter().any(|fault| matches!(fault, Fault::PowerLoss | Fault::PowerLossOfAll));
         match self.flush {
-            Flush::ByTheSystem if self.has_eligible_leaders && loses_power => self.isr_min as usize - 1,
+            Flush::ByOs if self.has_elr && loses_power => self.isr_min as usize - 1,
             _ => 0,
         }
     }
@@ -170,11 +177,11 @@ impl Plan {
     }
 
     pub(crate) fn controllers(&self) -> impl Iterator<Item = NodeId> + use<> {
-        let others_count = if self.lone_controllers_count > 0 { self.brokers_count as usize } else { 0 };
+        let others_count = if self.dedicated_controllers_count > 0 { self.brokers_count as usize } else { 0 };
         self.nodes().skip(others_count)
     }
 
-    /// Kafka's defaults where they matter to what is tested; what happens once an hour happens every few seconds.
+    /// Uses Kafka's defaults where they matter to the invariants, but runs hourly background work every few seconds.
     pub(crate) fn node_config(&self, world: &World, node_id: NodeId) -> NodeConfig {
         let listener = |name: &str, role, port| ListenerConfig {
             name: name.to_owned(),
@@ -195,7 +202,7 @@ impl Plan {
             // A run rolls and cleans many segments.
             ("log.roll.ms".to_owned(), "3000".to_owned()),
             ("log.cleaner.min.cleanable.ratio".to_owned(), "0.01".to_owned()),
-            // Clocks jump: neither new records nor old ones may suffer from that.
+            // Clock jumps must neither reject new records nor expire old ones.
             ("log.retention.ms".to_owned(), "-1".to_owned()),
             ("log.message.timestamp.after.max.ms".to_owned(), i64::MAX.to_string()),
         ]);

@@ -1,26 +1,26 @@
-//! Planted bugs: what a broken broker or client would do, done by the world around sound ones. They show that a verdict
-//! is reached when it should be.
+//! Planted bugs: the environment makes correct brokers or clients behave like broken ones, to show that the checks detect
+//! it.
 
 use crate::Host;
 
 /// A bug to plant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Planted {
-    /// Flushes do nothing, and say that all is well.
+    /// Flushes report success but do nothing.
     NoFlush,
-    /// A batch of records is acknowledged now and then that was never written.
+    /// Some record batches are acknowledged but never written.
     LostRecords,
-    /// The same with what groups commit.
+    /// Some offset commits are acknowledged but never written.
     LostCommits,
-    /// A producer sends what may have failed once more as if it were new.
+    /// A producer resends a record with an unknown outcome as a new record.
     BlindRetry,
 }
 
 impl Planted {
-    /// Plants what goes into the broker's disk.
+    /// Plants the bug in a broker's disk, if it is a disk bug.
     pub(crate) fn plant(self, broker: &Host) {
         match self {
-            Planted::NoFlush => broker.lie_about_syncs(),
+            Planted::NoFlush => broker.ignore_syncs(),
             Planted::LostRecords => broker.lose_writes("events-"),
             Planted::LostCommits => broker.lose_writes("__consumer_offsets-"),
             Planted::BlindRetry => {}

@@ -1,6 +1,6 @@
-//! The verdict on what replicas have on their disks, once all nodes have stopped: up to where all of them know it to be
-//! committed, the batches are the same, byte for byte; of a compacted topic each key's newest value is. What was deleted is
-//! deleted on each.
+//! Compares the replicas on disk after all nodes have stopped. Up to the lowest high watermark, their batches must be
+//! byte-identical; for a compacted topic, the latest value of each key must be. Deleted records must be deleted on every
+//! replica.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -19,17 +19,17 @@ use crate::run::COMPACTED_TOPIC;
 use crate::sim_env::SimEnv;
 use crate::trace::TraceHash;
 
-/// How much is shown of a value that differs.
+/// How much of a differing value is printed.
 const SHOWN_BYTES: usize = 16;
 
 /// One replica's log.
 struct Replica {
     node: NodeId,
-    /// Up to where the node knows it to be committed.
+    /// The node's checkpointed high watermark.
     high_watermark: Offset,
-    /// Up to where records were asked to be deleted.
+    /// The node's checkpointed log start offset.
     deleted_to: Offset,
-    /// Where its first segment begins; what was there may be deleted already.
+    /// The base offset of the first segment, whose first records may already be deleted.
     start: Offset,
     batches: Vec<Bytes>,
 }
@@ -37,7 +37,7 @@ struct Replica {
 /// Compares all replicas of all partitions. Returns how many partitions have more than one.
 ///
 /// # Panics
-/// When two differ.
+/// If two replicas differ.
 pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -> usize {
     let mut partitions: BTreeMap<(TopicPartition, Uuid), Vec<Replica>> = BTreeMap::new();
     let members = cluster.members().iter();
@@ -63,7 +63,7 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
             let replicas = partitions.entry((found.partition, topic_id)).or_default();
             assert!(
                 replicas.iter().all(|other| other.node != member.id),
-                "twice on {}: {}",
+                "duplicate replica: node {} has {} twice",
                 member.id,
                 found.name
             );
@@ -76,7 +76,7 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
         let start = replicas.iter().map(|replica| replica.start).max();
         let bounds = start.unwrap_or_default()..committed;
         let is_compacted = model::is_internal_topic(&at.topic) || at.topic == COMPACTED_TOPIC;
-        // Where a newer value follows, replicas may have dropped the older one already.
+        // If a key has a newer uncommitted value, a replica may already have compacted the older one away.
         let newer = replicas.iter().filter(|_| is_compacted);
         let newer = newer.flat_map(|replica| records(replica, committed..Offset(i64::MAX)));
         let replaced: BTreeSet<Vec<u8>> = newer.map(|(key, _)| key).collect();
@@ -88,11 +88,14 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
             }
             false => hashes(replica, bounds.clone()),
         };
-        // More may be deleted on some, by a leader that did not come to tell the others.
+        // Some replicas may have deleted more, if their leader failed before the others learned of it.
         let deleted_to = history.deleted_to(at);
         if replicas.iter().any(|replica| replica.deleted_to < deleted_to) {
             let starts = replicas.iter().map(|replica| (replica.node, replica.deleted_to));
-            panic!("replicas differ: {at} was deleted up to {deleted_to}: {:?}", starts.collect::<Vec<_>>());
+            panic!(
+                "replicas differ: {at} was deleted up to {deleted_to}, but its log start offsets are {:?}",
+                starts.collect::<Vec<_>>()
+            );
         }
         let first = content(&replicas[0]);
         for other in &replicas[1..] {
@@ -106,7 +109,7 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
                     format!("{} on {node}", value.unwrap_or(b"nothing").escape_ascii())
                 });
                 panic!(
-                    "replicas differ: {at} within {bounds:?} has at {} {}",
+                    "replicas differ: {at} within {bounds:?} has at key {}: {}",
                     key.escape_ascii(),
                     shown.join(", ")
                 );
@@ -120,8 +123,8 @@ fn base_offset(batch: &Bytes) -> Offset {
     Offset(i64::from_be_bytes(batch[..8].try_into().expect("a batch begins with its offset")))
 }
 
-/// Where a log's first segment begins, and all batches in order. A segment that the log cleaner has made is one of them as soon
-/// as its name says so, though its node may have stopped before it had its last name.
+/// A log's first base offset, and all its batches in order. A cleaned segment counts once it has the `.swap` suffix,
+/// because the node may have stopped before the final rename.
 async fn read(env: &SimEnv, dir: &Path) -> (Offset, Vec<Bytes>) {
     let mut names: Vec<String> =
         env.disk().list(dir).await.unwrap_or_default().into_iter().map(|entry| entry.name).collect();
@@ -137,12 +140,12 @@ async fn read(env: &SimEnv, dir: &Path) -> (Offset, Vec<Bytes>) {
             all.push(segment.slice_ref(batch.bytes));
         }
     }
-    // What such a segment takes the place of may be there still.
+    // The segments that a `.swap` file replaces may still exist.
     all.sort_by_key(base_offset);
     (Offset(start), all)
 }
 
-/// Each batch within `bounds` by its offset.
+/// The hash of each batch within `bounds`, by offset.
 fn hashes(replica: &Replica, bounds: Range<Offset>) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let within = replica.batches.iter().filter(|batch| bounds.contains(&base_offset(batch)));
     let entry = |batch: &Bytes| {
@@ -152,7 +155,7 @@ fn hashes(replica: &Replica, bounds: Range<Offset>) -> BTreeMap<Vec<u8>, Vec<u8>
     within.map(entry).collect()
 }
 
-/// What is before `end`, by key, without what was deleted.
+/// The latest value of each key before `end`, omitting deleted keys.
 fn newest_values(replica: &Replica, end: Offset) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let newest: BTreeMap<_, _> = records(replica, Offset(0)..end).collect();
     newest.into_iter().filter_map(|(key, value)| Some((key, value?))).collect()

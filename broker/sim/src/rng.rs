@@ -1,4 +1,4 @@
-//! Random numbers from a seed: the one source of chance in a simulated world (xoshiro256**, seeded by splitmix64).
+//! The seeded random number generator (xoshiro256**, seeded by splitmix64): a simulation's only source of randomness.
 //!
 //! Not for secrets. The same seed gives the same numbers on every machine.
 
@@ -39,34 +39,34 @@ impl Rng {
         output
     }
 
-    /// A number below `bound`, which is not 0.
+    /// A number below `bound`, which must not be 0.
     pub fn below(&mut self, bound: u64) -> u64 {
-        assert!(bound > 0, "no number is below 0");
+        assert!(bound > 0, "the bound must be positive");
         ((u128::from(self.next_u64()) * u128::from(bound)) >> 64) as u64
     }
 
-    /// A number of the range, which is not empty.
+    /// A number in the range, which must not be empty.
     pub fn range(&mut self, range: Range<u64>) -> u64 {
         range.start + self.below(range.end - range.start)
     }
 
-    /// True once in `count` times.
+    /// True with probability `1 / count`.
     pub fn one_in(&mut self, count: u64) -> bool {
         self.below(count) == 0
     }
 
-    /// A time span of the range, in nanoseconds.
+    /// A duration in the range, with nanosecond resolution.
     pub fn duration(&mut self, range: Range<Duration>) -> Duration {
         Duration::from_nanos(self.range(range.start.as_nanos() as u64..range.end.as_nanos() as u64))
     }
 
-    /// One of `items`, which are not none.
+    /// One of `items`, which must not be empty.
     pub fn choose<'a, T>(&mut self, items: &'a [T]) -> &'a T {
         &items[self.below(items.len() as u64) as usize]
     }
 }
 
-/// What comes out of a hash table, in an order that is the same in every run.
+/// Sorts the items of a hash table, so that their order is the same in every run.
 pub(crate) fn sorted<T: Ord>(items: impl IntoIterator<Item = T>) -> Vec<T> {
     let mut items = Vec::from_iter(items);
     items.sort_unstable();

@@ -1,8 +1,8 @@
-//! One run: a cluster, its clients, its faults, and the verdict, all from one seed.
+//! One run: a cluster, its clients, its faults and the checks, all from one seed.
 //!
-//! The steps: draw a plan; format and start the nodes; let clients work while faults strike; end the faults and demand that
-//! all replicas are in sync soon, and progress of every kind of work; stop the clients; read everything, restart the
-//! nodes one by one, and read everything again; stop them and compare their disks. A broken promise panics.
+//! The steps are: draw a plan; format and start the nodes; run the clients while injecting faults; end the faults, and
+//! require that all replicas get in sync and every workload makes progress; stop the clients; read everything, do a
+//! rolling restart, and read everything again; stop the nodes and compare their disks. A violated invariant panics.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,25 +14,26 @@ use model::Instant;
 use crate::World;
 use crate::agreement::Agreement;
 use crate::cluster::{Cluster, SYNC_LIMIT};
-use crate::faults::strike;
+use crate::faults::inject_faults;
 use crate::history::History;
 use crate::plan::Plan;
 use crate::planted::Planted;
 use crate::replicas;
 use crate::trace::TraceHash;
 use crate::workload::{
-    Desk, Moves, SharedTopic, Table, Topics, change_topics, change_voters, commit_and_peek, consume_in_group,
-    drain, group_offsets_are_kept, hand_over, move_logs, move_replicas, nobody_is_left, overtake, read_along,
-    read_replicas, relax_isr_min, trim, watch_bounds, write_once, write_plain,
+    Reassignments, SharedTopic, Table, Topics, WorkloadContext, await_empty_group, change_topics,
+    change_voters, check_group_offsets, check_rebalances, check_sequence_gap_is_rejected, commit_and_peek,
+    consume_in_group, delete_old_records, drain, move_logs, poll_log_offsets, read_replicas,
+    reassign_replicas, relax_isr_min, tail_partitions, write_idempotent, write_plain,
 };
 
-/// How long faults strike.
-const STRUCK: std::ops::Range<Duration> = Duration::from_secs(65)..Duration::from_secs(75);
+/// How long faults are injected.
+const FAULT_PHASE: std::ops::Range<Duration> = Duration::from_secs(65)..Duration::from_secs(75);
 
-/// How long clients work at least.
-const WORKED_MIN: Duration = Duration::from_secs(87);
+/// The minimum duration of the workload.
+const WORKLOAD_DURATION_MIN: Duration = Duration::from_secs(87);
 
-/// How soon after the last fault every kind of work has to get on.
+/// How soon after the last fault every workload must make progress.
 const PROGRESS_LIMIT: Duration = Duration::from_secs(30);
 
 /// The time that a whole run may take.
@@ -41,16 +42,16 @@ const RUN_LIMIT: Duration = Duration::from_secs(900);
 /// How long healthy nodes may take to start for the first time.
 const START_LIMIT: Duration = Duration::from_secs(30);
 
-/// Fewer acknowledged operations a simulated second mean that a run shows too little.
+/// A run with fewer acknowledged operations per simulated second tests too little.
 const OPERATIONS_PER_SECOND_MIN: f64 = 100.0;
 
-/// Fewer faults mean the same.
+/// A run with fewer faults tests too little.
 const FAULTS_MIN: u64 = 5;
 
 const GROUP: &str = "readers";
 const QUIET_GROUP: &str = "pair";
 
-/// A topic that keeps the newest value of each key.
+/// The name of the compacted topic.
 pub(crate) const COMPACTED_TOPIC: &str = "table";
 
 /// What a run did.
@@ -60,9 +61,9 @@ pub struct RunReport {
     pub seed: u64,
     /// The hash of everything that happened.
     pub hash: TraceHash,
-    /// What it was made of.
+    /// Its configuration.
     pub plan: Plan,
-    /// The time that passed in the world.
+    /// The simulated duration.
     pub simulated: Duration,
     /// How many steps were taken.
     pub events_count: u64,
@@ -70,120 +71,121 @@ pub struct RunReport {
     pub faults: BTreeMap<&'static str, u64>,
     /// The acknowledged operations, by kind.
     pub operations: BTreeMap<&'static str, u64>,
-    /// Acknowledged operations a simulated second while the clients worked.
+    /// Acknowledged operations per simulated second while the clients ran.
     pub operations_per_second: f64,
 }
 
 impl RunReport {
-    /// All faults.
+    /// The total number of faults.
     pub fn faults_count(&self) -> u64 {
         self.faults.values().sum()
     }
 
-    /// All acknowledged operations.
+    /// The total number of acknowledged operations.
     pub fn operations_count(&self) -> u64 {
         self.operations.values().sum()
     }
 }
 
-/// Runs in a world without hosts, with so many brokers if that is said; the world's trace can be looked at afterwards.
+/// Runs one simulation in an empty world, whose trace can be inspected afterwards. `brokers_count` overrides the seed's
+/// choice.
 ///
 /// # Panics
-/// When the cluster breaks a promise, or makes no progress; that is what a planted bug is for.
+/// If the cluster violates an invariant or makes no progress, as a planted bug should cause.
 pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted>) -> RunReport {
     world.limit_time(RUN_LIMIT);
     let plan = world.random(|rng| Plan::draw(rng, brokers_count));
-    tracing::info!(?plan, "run");
+    tracing::info!(?plan, "starting a run");
     if plan.buggifies {
         world.buggify();
     }
     world.set_latency(Duration::from_micros(20), plan.latency_max);
     let history = History::new();
     if plan.replicas_count > 1 {
-        history.starts_may_go_back();
+        history.allow_start_regression();
     }
     let clients = world.host("clients");
     let agreement = Agreement::new(&plan);
-    let desk = Desk::new(clients.boot(), history.clone(), agreement.clone(), &plan, planted);
+    let context = WorkloadContext::new(clients.boot(), history.clone(), agreement.clone(), &plan, planted);
     let rate = world.block_on(async {
         let cluster = Cluster::start(world, &plan, &history, &agreement).await;
-        if let Err(missing) = cluster.in_sync(START_LIMIT).await {
-            panic!("healthy nodes do not start: {missing}");
+        if let Err(reason) = cluster.in_sync(START_LIMIT).await {
+            panic!("healthy nodes failed to start: {reason}");
         }
         let events = SharedTopic { name: "events".to_owned(), partitions_count: 3 };
         let trimmed = SharedTopic { name: "trimmed".to_owned(), partitions_count: 1 };
         let shared = [events.clone(), trimmed.clone()];
         let compacted = SharedTopic { name: COMPACTED_TOPIC.to_owned(), partitions_count: 1 };
-        create(&desk, &shared, "delete").await;
-        create(&desk, std::slice::from_ref(&compacted), "compact").await;
+        create(&context, &shared, "delete").await;
+        create(&context, std::slice::from_ref(&compacted), "compact").await;
         if let Some(planted) = planted {
             cluster.members().iter().for_each(|member| planted.plant(&member.host));
         }
-        let kept = Kept { topics: Topics::new(&desk), tables: compacted.partitions().map(Table::new).collect() };
-        begin_writing(&desk, &events, &trimmed);
-        // Where records may be lost, nothing is promised to who reads.
-        let is_read = !plan.may_lose;
-        if is_read {
-            begin_other_work(&desk, &kept, &events, &trimmed);
+        let expected = ExpectedState { topics: Topics::new(&context), tables: compacted.partitions().map(Table::new).collect() };
+        start_producers(&context, &events, &trimmed);
+        // If records may be lost, readers have no guarantees to check.
+        let checks_reads = !plan.allows_data_loss;
+        if checks_reads {
+            start_other_workloads(&context, &expected, &events, &trimmed);
         }
-        if is_read && plan.losers_max() == 0 {
-            desk.env.spawn("relax", relax_isr_min(desk.clone(), COMPACTED_TOPIC));
+        if checks_reads && plan.lossy_brokers_max() == 0 {
+            context.env.spawn("relax", relax_isr_min(context.clone(), COMPACTED_TOPIC));
         }
         if plan.controllers().count() > 2 && !plan.has_static_voters {
-            desk.begin("change-voters", change_voters(desk.clone(), plan.controllers().collect()));
+            context.start("change-voters", change_voters(context.clone(), plan.controllers().collect()));
         }
-        let moves = Moves::default();
+        let reassignments = Reassignments::default();
         let groups = SharedTopic { name: "__consumer_offsets".to_owned(), partitions_count: 4 };
         let mut moved = vec![events.clone(), trimmed.clone(), compacted];
-        moved.extend(is_read.then_some(groups));
+        moved.extend(checks_reads.then_some(groups));
         if plan.log_dirs.len() > 1 {
             let brokers = plan.brokers().collect();
-            desk.begin("move-logs", move_logs(desk.clone(), moved.clone(), brokers, plan.log_dirs));
+            context.start("move-logs", move_logs(context.clone(), moved.clone(), brokers, plan.log_dirs));
         }
         if plan.brokers_count > 1 {
             let brokers = plan.brokers().collect();
-            desk.begin("move-replicas", move_replicas(desk.clone(), moved, brokers, moves.clone()));
+            context.start("move-replicas", reassign_replicas(context.clone(), moved, brokers, reassignments.clone()));
         }
 
         let began = world.now();
-        let length = world.random(|rng| rng.duration(STRUCK));
+        let length = world.random(|rng| rng.duration(FAULT_PHASE));
         let read_damaged = |node| {
-            if !is_read {
+            if !checks_reads {
                 return;
             }
-            let read = read_replicas(desk.clone(), node, events.clone());
-            desk.env.spawn("read-replicas", async { read.await.unwrap_or_default() });
+            let read = read_replicas(context.clone(), node, events.clone());
+            context.env.spawn("read-replicas", async { read.await.unwrap_or_default() });
         };
-        strike(world, &cluster, &clients, &plan, length, read_damaged).await;
+        inject_faults(world, &cluster, &clients, &plan, length, read_damaged).await;
         let healed = world.now();
-        tracing::info!(at = ?healed.since_origin(), "all is well again");
-        if let Err(missing) = cluster.in_sync(SYNC_LIMIT).await {
-            panic!("not in sync {SYNC_LIMIT:?} after the last fault: {missing}");
+        tracing::info!(at = ?healed.since_origin(), "all faults have ended");
+        if let Err(reason) = cluster.in_sync(SYNC_LIMIT).await {
+            panic!("not in sync {SYNC_LIMIT:?} after the last fault: {reason}");
         }
-        demand_progress(world, &history, healed).await;
-        overtake(&desk, 30, &events).await;
-        let hands_over = is_read && world.random(|rng| rng.one_in(4));
-        if hands_over {
-            hand_over(&desk, QUIET_GROUP, &events).await;
+        await_progress(world, &history, healed).await;
+        check_sequence_gap_is_rejected(&context, 30, &events).await;
+        let checks_rebalances = checks_reads && world.random(|rng| rng.one_in(4));
+        if checks_rebalances {
+            check_rebalances(&context, QUIET_GROUP, &events).await;
         }
-        let rate = make_up(world, &history, began).await;
-        desk.stop().await;
+        let rate = reach_minimum_rate(world, &history, began).await;
+        context.stop().await;
         tracing::info!(at = ?world.now().since_origin(), operations = ?history.operations(), "clients have stopped");
 
-        if is_read {
-            read_everything(&desk, &shared, &kept).await;
-            nobody_is_left(&desk, GROUP).await;
+        if checks_reads {
+            read_everything(&context, &shared, &expected).await;
+            await_empty_group(&context, GROUP).await;
         }
-        if hands_over {
-            nobody_is_left(&desk, QUIET_GROUP).await;
+        if checks_rebalances {
+            await_empty_group(&context, QUIET_GROUP).await;
         }
-        if let Err(missing) = cluster.in_sync(SYNC_LIMIT).await {
-            panic!("not in sync after the clients have stopped: {missing}");
+        if let Err(reason) = cluster.in_sync(SYNC_LIMIT).await {
+            panic!("not in sync after the clients have stopped: {reason}");
         }
-        moves.have_ended(&agreement);
-        cluster.roll().await;
-        if is_read {
-            read_everything(&desk, &shared, &kept).await;
+        reassignments.assert_completed(&agreement);
+        cluster.rolling_restart().await;
+        if checks_reads {
+            read_everything(&context, &shared, &expected).await;
         }
         cluster.stop().await;
         replicas::compare(&cluster, &plan, &history).await;
@@ -202,88 +204,93 @@ pub fn run_in(world: &World, brokers_count: Option<i32>, planted: Option<Planted
     let shown = format!("seed {}: {} faults, {rate:.0} operations/s", report.seed, report.faults_count());
     assert!(
         report.faults_count() >= FAULTS_MIN && rate >= OPERATIONS_PER_SECOND_MIN,
-        "shows too little: {shown}"
+        "too little activity: {shown}"
     );
     report
 }
 
-/// What holds what was written last.
-struct Kept {
+/// The expected state of the transient topics and of the compacted topic.
+struct ExpectedState {
     topics: Topics,
     tables: Vec<Table>,
 }
 
-async fn read_everything(desk: &Desk, shared: &[SharedTopic], kept: &Kept) {
-    drain(desk, shared).await;
-    kept.topics.look_at_all(desk).await;
-    for table in &kept.tables {
-        table.look_at_all(desk).await;
+async fn read_everything(context: &WorkloadContext, shared: &[SharedTopic], expected: &ExpectedState) {
+    drain(context, shared).await;
+    expected.topics.check_all(context).await;
+    for table in &expected.tables {
+        table.check_all(context).await;
     }
-    group_offsets_are_kept(desk, GROUP, &shared[0]).await;
+    check_group_offsets(context, GROUP, &shared[0]).await;
 }
 
-async fn create(desk: &Desk, topics: &[SharedTopic], cleanup_policy: &str) {
-    let client = desk.client();
+async fn create(context: &WorkloadContext, topics: &[SharedTopic], cleanup_policy: &str) {
+    let client = context.client();
     let configs = BTreeMap::from([("cleanup.policy".to_owned(), cleanup_policy.to_owned())]);
     let wanted: Vec<CreateTopic> = topics
         .iter()
         .map(|topic| CreateTopic {
             name: topic.name.clone(),
             partition_count: Some(topic.partitions_count),
-            replication_factor: Some(desk.replicas_count),
+            replication_factor: Some(context.replicas_count),
             configs: configs.clone(),
             ..CreateTopic::default()
         })
         .collect();
     for (name, created) in client.create_topics(&wanted, false).await {
-        created.unwrap_or_else(|error| panic!("{name} cannot be created in a healthy cluster: {error}"));
+        created.unwrap_or_else(|error| panic!("failed to create topic {name} in a healthy cluster: {error}"));
     }
 }
 
-fn begin_writing(desk: &Desk, events: &SharedTopic, trimmed: &SharedTopic) {
+fn start_producers(context: &WorkloadContext, events: &SharedTopic, trimmed: &SharedTopic) {
     for writer in 0..3 {
-        desk.begin("produce", write_plain(desk.clone(), writer, events.clone()));
+        context.start("produce", write_plain(context.clone(), writer, events.clone()));
     }
     for writer in 10..12 {
-        desk.begin("produce-once", write_once(desk.clone(), writer, events.clone()));
+        context.start("produce-once", write_idempotent(context.clone(), writer, events.clone()));
     }
-    desk.begin("produce", write_plain(desk.clone(), 20, trimmed.clone()));
+    context.start("produce", write_plain(context.clone(), 20, trimmed.clone()));
 }
 
-fn begin_other_work(desk: &Desk, kept: &Kept, events: &SharedTopic, trimmed: &SharedTopic) {
-    desk.begin("delete-records", trim(desk.clone(), trimmed.clone()));
+fn start_other_workloads(
+    context: &WorkloadContext,
+    expected: &ExpectedState,
+    events: &SharedTopic,
+    trimmed: &SharedTopic,
+) {
+    context.start("delete-records", delete_old_records(context.clone(), trimmed.clone()));
     let both = vec![events.clone(), trimmed.clone()];
-    desk.begin("fetch", read_along(desk.clone(), both.clone()));
-    desk.begin("list-offsets", watch_bounds(desk.clone(), both));
+    context.start("fetch", tail_partitions(context.clone(), both.clone()));
+    context.start("list-offsets", poll_log_offsets(context.clone(), both));
     for _ in 0..2 {
-        desk.begin("group-fetch", consume_in_group(desk.clone(), GROUP.to_owned(), events.clone()));
+        context.start("group-fetch", consume_in_group(context.clone(), GROUP.to_owned(), events.clone()));
     }
-    desk.history.expect("commit-offset");
-    if desk.replicas_count > 1 && desk.env.random_u64().is_multiple_of(3) {
-        desk.begin("commit-and-peek", commit_and_peek(desk.clone(), events.clone()));
+    context.history.expect("commit-offset");
+    if context.replicas_count > 1 && context.env.random_u64().is_multiple_of(3) {
+        context.start("commit-and-peek", commit_and_peek(context.clone(), events.clone()));
     }
-    desk.begin("change-topic", change_topics(desk.clone(), kept.topics.clone()));
-    for table in &kept.tables {
-        desk.begin("write-table", table.clone().keep(desk.clone()));
+    context.start("change-topic", change_topics(context.clone(), expected.topics.clone()));
+    for table in &expected.tables {
+        context.start("write-table", table.clone().run(context.clone()));
     }
 }
 
-/// Lets the clients make up for what long outages have kept them from, for as long again at most, and go on for a while in any
-/// case. Returns how many operations a second there were.
-async fn make_up(world: &World, history: &History, began: Instant) -> f64 {
-    let worked = || world.now().saturating_since(began);
-    let latest = worked() * 2;
+/// Keeps the clients running until they reach the minimum duration and the minimum rate, which long outages may have
+/// lowered, but for at most as long again. Returns the operations per second.
+async fn reach_minimum_rate(world: &World, history: &History, began: Instant) -> f64 {
+    let elapsed = || world.now().saturating_since(began);
+    let latest = elapsed() * 2;
     loop {
-        let rate = history.operations_count() as f64 / worked().as_secs_f64();
-        if rate >= OPERATIONS_PER_SECOND_MIN && worked() >= WORKED_MIN || worked() > latest {
+        let rate = history.operations_count() as f64 / elapsed().as_secs_f64();
+        if rate >= OPERATIONS_PER_SECOND_MIN && elapsed() >= WORKLOAD_DURATION_MIN || elapsed() > latest {
             return rate;
         }
         world.sleep(Duration::from_millis(100)).await;
     }
 }
 
-/// Waits until every kind of work has had a success since the last fault.
-async fn demand_progress(world: &World, history: &History, healed: Instant) {
+/// Waits until every workload has had a successful operation since the last fault.
+async fn await_progress(world: &World, history: &History, healed: Instant) {
     loop {
         let stuck = history.stuck(healed);
         if stuck.is_empty() {

@@ -1,4 +1,4 @@
-//! The world as one process of a host sees it.
+//! The environment of one simulated process.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -64,9 +64,9 @@ impl Env for SimEnv {
     }
 
     fn expose(&self, state: &dyn Any) {
-        let onlooker = self.disk.shared.lock().hosts[self.disk.host].onlooker.clone();
-        if let Some(onlooker) = onlooker {
-            onlooker(self.disk.process, state);
+        let observer = self.disk.shared.lock().hosts[self.disk.host].observer.clone();
+        if let Some(observer) = observer {
+            observer(self.disk.process, state);
         }
     }
 

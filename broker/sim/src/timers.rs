@@ -1,4 +1,4 @@
-//! Who is to be woken when, in the world's time.
+//! Timers in virtual time.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -11,20 +11,20 @@ use model::Instant;
 
 use crate::world::Shared;
 
-/// So many sleeps end in no poll but that of a task that never lets another run, nor time pass.
+/// This many sleeps complete at one instant only if a task spins without yielding or letting time pass.
 const SLEEP_COUNT_MAX: u32 = 1_000_000;
 
-/// A timer that fires within this time is a near one.
+/// A timer that fires within this time is stored in `near`.
 const NEAR_NANOS: u64 = 20_000_000;
 
-/// When a timer fires, in nanoseconds, and a number that tells apart those of the same time.
+/// A timer's deadline in nanoseconds, and a sequence number that breaks ties.
 pub(crate) type TimerKey = (u64, u64);
 
-/// Most timers are for bytes on their way and for disk calls: few at a time, and soon over. They are kept apart from the many
+/// Most timers are for network and disk latency: few at a time, and short. They are stored separately from the many long
 /// timeouts.
 #[derive(Default)]
 pub(crate) struct Timers {
-    /// The next one last.
+    /// Sorted so that the next timer is last.
     near: Vec<(TimerKey, Waker)>,
     far: BTreeMap<TimerKey, Waker>,
     set_count: u64,
@@ -55,14 +55,14 @@ impl Timers {
         })
     }
 
-    /// When the next one fires.
+    /// The earliest deadline.
     pub(crate) fn next_deadline(&self) -> Option<Instant> {
         let near = self.near.last().map(|(key, _)| key.0);
         let next = near.into_iter().chain(self.far.first_key_value().map(|(key, _)| key.0)).min()?;
         Some(Instant::from_origin(Duration::from_nanos(next)))
     }
 
-    /// Wakes all whose time has come.
+    /// Wakes all timers that are due.
     pub(crate) fn fire(&mut self, now: Instant) {
         self.now_nanos = nanos(now);
         while let Some((_, waker)) = self.near.pop_if(|(key, _)| key.0 <= self.now_nanos) {
@@ -74,7 +74,7 @@ impl Timers {
     }
 }
 
-/// Ends at a time.
+/// A future that completes at a deadline.
 pub(crate) struct Sleep {
     shared: Arc<Shared>,
     deadline: Instant,
@@ -98,7 +98,10 @@ impl Future for Sleep {
             sleep.timer = None;
             let (now, (at, count)) = (state.now, state.ended_sleeps);
             state.ended_sleeps = (now, if at == now { count + 1 } else { 1 });
-            assert!(count < SLEEP_COUNT_MAX, "a task spins: it sleeps until now, again and again");
+            assert!(
+                count < SLEEP_COUNT_MAX,
+                "a task spins: it keeps sleeping until a deadline that has passed"
+            );
             return Poll::Ready(());
         }
         match &sleep.timer {
@@ -118,7 +121,7 @@ impl Future for Sleep {
 impl Drop for Sleep {
     fn drop(&mut self) {
         if let Some((key, _)) = self.timer.take() {
-            // The waker leaves the lock first: it may be the last to hold a task.
+            // Drop the waker outside the lock: it may hold the last reference to a task.
             let waker = self.shared.lock().timers.cancel(key);
             drop(waker);
         }

@@ -1,18 +1,18 @@
-//! What happened, as a hash: two runs with the same hash took the same steps.
+//! A hash of all events of a run: two runs with the same hash took the same steps.
 
 use std::collections::BTreeMap;
 
 use model::Instant;
 
-/// As FNV-1a, but over eight bytes at a time: simple, ours to keep stable, and the same in every process.
+/// Like FNV-1a, but over eight bytes at a time. It is our own so that it is stable across versions and processes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TraceHash(u64);
 
 impl TraceHash {
-    /// The hash of nothing.
+    /// The hash of no input.
     pub const EMPTY: TraceHash = TraceHash(0xcbf2_9ce4_8422_2325);
 
-    /// This hash, and then `bytes`.
+    /// This hash extended with `bytes`.
     #[must_use]
     pub fn with(self, bytes: &[u8]) -> Self {
         let mut words = bytes.chunks_exact(8);
@@ -24,7 +24,7 @@ impl TraceHash {
 
     fn with_word(self, word: u64) -> Self {
         let mixed = (self.0 ^ word).wrapping_mul(0x0100_0000_01b3);
-        // The product's high bits know of all others, its low ones do not.
+        // Only the product's high bits depend on all input bits, so fold them into the low bits.
         Self(mixed ^ (mixed >> 32))
     }
 
@@ -40,7 +40,7 @@ impl std::fmt::Display for TraceHash {
     }
 }
 
-/// The running record of a world.
+/// The event trace of a world.
 #[derive(Debug)]
 pub(crate) struct Trace {
     hash: TraceHash,
@@ -54,7 +54,7 @@ impl Trace {
         Self { hash: TraceHash::EMPTY, events_count: 0, faults: BTreeMap::new(), lines: None }
     }
 
-    /// Keeps every event as a line of text from now on, to find where two runs part.
+    /// Keeps every further event as a line of text, to find where two runs diverge.
     pub(crate) fn keep_lines(&mut self) {
         self.lines.get_or_insert_default();
     }
@@ -63,7 +63,7 @@ impl Trace {
         self.lines.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
-    /// Something happened.
+    /// Records an event.
     pub(crate) fn event(&mut self, now: Instant, kind: &'static str, values: &[u64]) {
         self.events_count += 1;
         let mut hash = self.hash.with(kind.as_bytes()).with_word(now.since_origin().as_nanos() as u64);
@@ -76,7 +76,7 @@ impl Trace {
         }
     }
 
-    /// Something went wrong on purpose.
+    /// Records an injected fault.
     pub(crate) fn fault(&mut self, now: Instant, kind: &'static str, values: &[u64]) {
         *self.faults.entry(kind).or_default() += 1;
         self.event(now, kind, values);

@@ -1,4 +1,4 @@
-//! Values that say who wrote them: no two records of a run are the same, and a damaged one is told apart.
+//! Self-describing record values: each is unique in its run, and corruption is detectable.
 
 use std::io::Write;
 
@@ -9,13 +9,13 @@ use crate::trace::TraceHash;
 /// A record's value, unique in its run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Value {
-    /// Who wrote it.
+    /// The id of the writer.
     pub writer: u32,
-    /// The writer's count.
+    /// The writer's sequence number.
     pub number: u32,
 }
 
-/// Two numbers, each with a sign behind it.
+/// Two `u32` in decimal, each followed by a separator.
 const NAME_BYTES_MAX: usize = 22;
 
 /// The most bytes that follow the name in a value.
@@ -25,7 +25,7 @@ impl Value {
     /// The bytes of the record.
     pub fn encode(self) -> Bytes {
         let mut bytes = Vec::with_capacity(NAME_BYTES_MAX + FILLER_BYTES_MAX as usize);
-        write!(bytes, "{self};").expect("memory takes all");
+        write!(bytes, "{self};").expect("writing to a Vec cannot fail");
         let (size, filler) = filler(&bytes);
         filler.for_each(|word| bytes.extend_from_slice(&word));
         bytes.truncate(size);
@@ -39,15 +39,15 @@ impl Value {
         let (writer, number) = std::str::from_utf8(&name[..name_end]).ok()?.split_once(':')?;
         let value = Self { writer: writer.parse().ok()?, number: number.parse().ok()? };
         let (size, mut filler) = filler(name);
-        let (words, cut) = rest.as_chunks::<8>();
+        let (words, tail) = rest.as_chunks::<8>();
         let is_whole = bytes.len() == size
             && words.iter().all(|word| filler.next() == Some(*word))
-            && filler.next().is_none_or(|word| word.starts_with(cut));
+            && filler.next().is_none_or(|word| word.starts_with(tail));
         is_whole.then_some(value)
     }
 }
 
-/// How long the value of that name is, and the words that follow the name; the last is cut.
+/// The total length of the value with this name, and the filler words after the name. The last word is truncated.
 fn filler(name: &[u8]) -> (usize, impl Iterator<Item = [u8; 8]> + use<>) {
     let mut hash = TraceHash::EMPTY.with(name);
     let size = (hash.value() % FILLER_BYTES_MAX) as usize;

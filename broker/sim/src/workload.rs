@@ -1,12 +1,12 @@
-//! Clients at work: what they do until they are stopped, each told apart by its kind in the run's totals.
+//! The client workloads. Each runs until it is stopped, and its operations are counted by kind in the run's totals.
 //!
-//! An operation that fails has an unknown outcome, unless the error says that nothing was done; a workload then goes on
-//! with the next. What was acknowledged goes into the [`History`], which knows the promises.
+//! A failed operation has an unknown outcome, unless the error says that it had no effect; the workload then continues
+//! with the next one. Acknowledged operations are recorded in the [`History`], which checks the guarantees.
 
-mod balance;
 mod group;
-mod handover;
 mod read;
+mod reassign;
+mod rebalance;
 mod table;
 mod topics;
 mod voters;
@@ -20,14 +20,14 @@ use client::{Client, ClientConfig, ConnectionConfig};
 use env::Env;
 use model::{Instant, LeaderEpoch, Offset, PartitionIndex, TopicPartition};
 
-pub(crate) use balance::{Moves, move_logs, move_replicas};
-pub(crate) use group::{commit_and_peek, consume_in_group, group_offsets_are_kept, nobody_is_left};
-pub(crate) use handover::hand_over;
-pub(crate) use read::{drain, read_along, read_replicas, watch_bounds};
+pub(crate) use group::{await_empty_group, check_group_offsets, commit_and_peek, consume_in_group};
+pub(crate) use read::{drain, poll_log_offsets, read_replicas, tail_partitions};
+pub(crate) use reassign::{Reassignments, move_logs, reassign_replicas};
+pub(crate) use rebalance::check_rebalances;
 pub(crate) use table::Table;
-pub(crate) use topics::{PASSING_PREFIX, Topics, change_topics, relax_isr_min};
+pub(crate) use topics::{TRANSIENT_TOPIC_PREFIX, Topics, change_topics, relax_isr_min};
 pub(crate) use voters::change_voters;
-pub(crate) use write::{overtake, trim, write_once, write_plain};
+pub(crate) use write::{check_sequence_gap_is_rejected, delete_old_records, write_idempotent, write_plain};
 
 use crate::agreement::{Agreement, InSync};
 use crate::cluster::{self, PORT, host_name};
@@ -44,20 +44,20 @@ pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a call with all its retries may take.
 const DEADLINE: Duration = Duration::from_secs(6);
 
-/// How long a writer rests between two writes, at most, before [`Plan::leisure`].
-const REST_MAX: Duration = Duration::from_millis(600);
+/// A writer's maximum pause between two writes, before scaling by [`Plan::pause_factor`].
+const WRITE_PAUSE_MAX: Duration = Duration::from_millis(600);
 
-/// The longest pause that leisure makes of a shorter one: every kind of work has to get on soon after the last fault.
-const LEISURE_PAUSE_MAX: Duration = Duration::from_secs(4);
+/// The cap on a scaled pause, because every workload must make progress soon after the last fault.
+const SCALED_PAUSE_MAX: Duration = Duration::from_secs(4);
 
-/// How many records a writer sends at once, at most: as a rule, and to make up for what the clients are behind their pace.
+/// The maximum number of records in one write, and the maximum extra while the clients are behind their target rate.
 const RECORDS_MAX: u64 = 5;
 const MORE_RECORDS_MAX: u64 = 200;
 
 /// How long a node may take to act on metadata that it knows.
 const REACTION_MAX: Duration = Duration::from_secs(1);
 
-/// How many records of metadata may be committed without being known to [`Agreement`].
+/// How many metadata records may be committed before [`Agreement`] sees them.
 const METADATA_LAG_MAX: i64 = 5;
 
 /// A topic that workloads share.
@@ -78,30 +78,30 @@ impl SharedTopic {
     }
 }
 
-/// What every workload is given.
+/// The state that all workloads share.
 #[derive(Clone)]
-pub(crate) struct Desk {
+pub(crate) struct WorkloadContext {
     pub(crate) env: SimEnv,
     pub(crate) history: History,
     bootstrap: Vec<String>,
     is_secured: bool,
     agreement: Agreement,
-    /// How many replicas partitions have.
+    /// The replication factor.
     pub(crate) replicas_count: i16,
-    /// How many of them have to have a write with `acks=all`.
+    /// `min.insync.replicas`.
     isr_min: usize,
-    /// See [`Plan::may_lose`].
-    may_lose: bool,
+    /// See [`Plan::allows_data_loss`].
+    allows_data_loss: bool,
     planted: Option<Planted>,
-    /// When the clients began, and how many operations a second they aim at since.
-    pace: (Instant, u64),
-    /// See [`Plan::leisure`].
-    leisure: u32,
+    /// When the clients started, and their target for operations per second.
+    target_rate: (Instant, u64),
+    /// See [`Plan::pause_factor`].
+    pause_factor: u32,
     stopped: Arc<AtomicBool>,
-    at_work: Arc<AtomicUsize>,
+    running_count: Arc<AtomicUsize>,
 }
 
-impl Desk {
+impl WorkloadContext {
     pub(crate) fn new(
         env: SimEnv,
         history: History,
@@ -110,10 +110,10 @@ impl Desk {
         planted: Option<Planted>,
     ) -> Self {
         let bootstrap = plan.brokers().map(|id| format!("{}:{PORT}", host_name(id))).collect();
-        let (stopped, at_work) = Default::default();
+        let (stopped, running_count) = Default::default();
         let (replicas_count, isr_min) = (plan.replicas_count, plan.isr_min as usize);
-        let pace = (env.now(), plan.pace);
-        let leisure = plan.leisure;
+        let target_rate = (env.now(), plan.target_rate);
+        let pause_factor = plan.pause_factor;
         Self {
             env,
             history,
@@ -122,22 +122,22 @@ impl Desk {
             agreement,
             replicas_count,
             isr_min,
-            may_lose: plan.may_lose,
+            allows_data_loss: plan.allows_data_loss,
             planted,
-            pace,
-            leisure,
+            target_rate,
+            pause_factor,
             stopped,
-            at_work,
+            running_count,
         }
     }
 
-    /// A client of its own.
+    /// A new client.
     pub(crate) fn client(&self) -> Client<SimEnv> {
         self.client_with(|_| {})
     }
 
-    /// A client that tries everything once. What was sent and not answered may be done much later, by a node that was
-    /// paused or cut off: also after what was done next, had that been tried again.
+    /// A client that never retries. A paused or partitioned node may execute an unanswered request much later, so with
+    /// retries an old attempt could take effect after the next operation.
     pub(crate) fn client_without_retries(&self) -> Client<SimEnv> {
         self.client_with(|config| {
             config.deadline = REQUEST_TIMEOUT;
@@ -159,7 +159,7 @@ impl Desk {
             retry_backoff_min: Duration::from_millis(20),
             retry_backoff_max: Duration::from_millis(200),
             metadata_age_max: Duration::from_secs(5),
-            // Topics that were deleted are looked at as well.
+            // The workloads also query deleted topics.
             unknown_topic_patience: Duration::from_millis(100),
             ..ClientConfig::default()
         };
@@ -167,77 +167,77 @@ impl Desk {
         Client::new(self.env.clone(), config).expect("the bootstrap address is host:port")
     }
 
-    /// Lets a workload of this kind run until it is stopped. Each kind has to make progress.
-    pub(crate) fn begin(&self, kind: &'static str, work: impl Future<Output = ()> + Send + 'static) {
+    /// Spawns a workload that runs until it is stopped. Each kind must make progress.
+    pub(crate) fn start(&self, kind: &'static str, work: impl Future<Output = ()> + Send + 'static) {
         self.history.expect(kind);
-        self.at_work.fetch_add(1, Ordering::Relaxed);
-        let at_work = Arc::clone(&self.at_work);
+        self.running_count.fetch_add(1, Ordering::Relaxed);
+        let running_count = Arc::clone(&self.running_count);
         self.env.spawn(kind, async move {
             work.await;
-            at_work.fetch_sub(1, Ordering::Relaxed);
+            running_count.fetch_sub(1, Ordering::Relaxed);
         });
     }
 
     /// Asks the workloads to stop, and waits until they have.
     pub(crate) async fn stop(&self) {
         self.stopped.store(true, Ordering::Relaxed);
-        while self.at_work.load(Ordering::Relaxed) > 0 {
+        while self.running_count.load(Ordering::Relaxed) > 0 {
             self.env.sleep(Duration::from_millis(50)).await;
         }
     }
 
-    /// Whether an answer of the leader in `epoch` says nothing of what there is: another one has taken over, of which
-    /// that one has not heard. Kafka's clients may ask such a leader, too.
-    async fn is_outdated(&self, partition: &TopicPartition, epoch: LeaderEpoch) -> bool {
-        // Until every node that runs has said what it knows by now.
-        self.env.sleep(2 * cluster::LOOK).await;
+    /// Whether a response from the leader of `epoch` may be stale because it has been deposed without knowing it. Kafka's
+    /// clients can get such responses too.
+    async fn is_deposed(&self, partition: &TopicPartition, epoch: LeaderEpoch) -> bool {
+        // Wait until every running node has reported its current state.
+        self.env.sleep(2 * cluster::POLL_INTERVAL).await;
         self.replicas_count > 1 && self.agreement.leader_epoch(partition).is_some_and(|newest| newest > epoch)
     }
 
-    /// Whether too few replicas are in sync to write to a partition, and its leader has had the time to act on that.
-    async fn lacks_replicas(&self, partition: &TopicPartition) -> Option<InSync> {
+    /// The ISR state if the partition is below its minimum ISR and its leader has had time to act on that.
+    async fn under_min_isr(&self, partition: &TopicPartition) -> Option<InSync> {
         let lacks = || self.agreement.in_sync(partition).filter(|known| known.count < self.isr_min);
         let known = lacks()?;
         self.env.sleep(REACTION_MAX).await;
         lacks().filter(|now| now.partition_epoch == known.partition_epoch)
     }
 
-    /// A write with `acks=all` was acknowledged though the partition lacked replicas before: they have to have come in the
-    /// meantime. It takes a while until that is known.
-    fn taken_without_replicas(&self, partition: &TopicPartition, before: InSync) {
+    /// Checks an `acks=all` write that was acknowledged although the partition was below its minimum ISR before: the ISR
+    /// must have changed in between. That takes a while to become visible here.
+    fn check_isr_changed(&self, partition: &TopicPartition, before: InSync) {
         let (agreement, env, partition) = (self.agreement.clone(), self.env.clone(), partition.clone());
         let Some((end, _)) = agreement.partition_epoch(&partition) else { return };
-        self.env.spawn("judge", async move {
+        self.env.spawn("check-min-isr", async move {
             while let Some((now_end, partition_epoch)) = agreement.partition_epoch(&partition)
                 && partition_epoch == before.partition_epoch
             {
                 let is_known = now_end > end.plus(METADATA_LAG_MAX);
                 assert!(
                     !is_known,
-                    "too few replicas: {partition} took a write, and {} were in sync",
+                    "too few replicas: {partition} accepted an acks=all write with an ISR of {}",
                     before.count
                 );
-                env.sleep(cluster::LOOK).await;
+                env.sleep(cluster::POLL_INTERVAL).await;
             }
         });
     }
 
-    /// A write was acknowledged for good, so it is committed; see [`History::acknowledged`].
+    /// Records a durably acknowledged write, and checks that it is committed; see [`History::acknowledged`].
     fn acknowledged(&self, partition: &TopicPartition, base: Option<Offset>, values: &[Value]) {
-        if self.may_lose {
+        if self.allows_data_loss {
             return;
         }
         self.history.acknowledged(partition, base, values);
         let end = self.committed_count(|at| at == partition);
-        let is_alone = self.replicas_count == 1;
+        let is_unreplicated = self.replicas_count == 1;
         assert!(
-            is_alone || base < Some(Offset(end)),
-            "told too early: of {base:?} in {partition}, committed up to {end}"
+            is_unreplicated || base < Some(Offset(end)),
+            "acknowledged before commit: {base:?} in {partition}, which is committed up to {end}"
         );
     }
 
     fn committed_count(&self, is_chosen: impl Fn(&TopicPartition) -> bool) -> i64 {
-        self.agreement.witness.partitions.lock().committed_count(is_chosen)
+        self.agreement.checker.partitions.lock().committed_count(is_chosen)
     }
 
     fn is_running(&self) -> bool {
@@ -252,17 +252,17 @@ impl Desk {
         Rng::new(self.env.random_u64())
     }
 
-    /// How many records to write next: more while the clients are behind their pace.
+    /// How many records to write next: more while the clients are behind their target rate.
     fn records_count(&self, rng: &mut Rng) -> u64 {
-        let (began, per_second) = self.pace;
+        let (began, per_second) = self.target_rate;
         let expected = (per_second as f64 * self.env.now().saturating_since(began).as_secs_f64()) as u64;
         let behind = expected.saturating_sub(self.history.operations_count());
         rng.range(1..RECORDS_MAX + (behind / 4).min(MORE_RECORDS_MAX))
     }
 
-    /// Sleeps for a time up to `most`, or longer in a run of leisure.
+    /// Sleeps for a random time of up to `most`, scaled by the run's pause factor.
     async fn pause(&self, rng: &mut Rng, most: Duration) {
-        let longer = (most * self.leisure).min(LEISURE_PAUSE_MAX).max(most);
+        let longer = (most * self.pause_factor).min(SCALED_PAUSE_MAX).max(most);
         self.env.sleep(rng.duration(Duration::ZERO..longer)).await;
     }
 }

@@ -1,12 +1,12 @@
-//! The world: virtual time, tasks, and the hosts that run them.
+//! The simulated world: virtual time, tasks, and the hosts that run them.
 //!
-//! One thread polls one task at a time. Which of the ready ones comes next is the seed's choice. A poll costs a few
-//! microseconds of virtual time, so that a busy loop cannot stop the clock; when nobody is ready the clock jumps to the
-//! next timer. A task that panics fails the run, and the seed is printed.
+//! One thread polls one task at a time, and the seed chooses which ready task is next. A poll costs a few microseconds of
+//! virtual time, so that a busy loop cannot stop the clock. When no task is ready, the clock jumps to the next timer. A
+//! panic in a task fails the run and prints the seed.
 //!
-//! A host holds a disk and an address, and runs processes; a process holds tasks, sockets and locks. Killing a process
-//! drops its tasks and resets its sockets, and loses nothing that it wrote. Losing power does that to all processes of
-//! the host, without a word to the other side of its connections, and takes what the disk had not made durable.
+//! A host has a disk and an address, and runs processes; a process owns tasks, sockets and locks. Killing a process drops
+//! its tasks and closes its sockets, but loses no written data. A power loss kills all processes of the host without
+//! notifying their peers, and may lose any data that was not durable.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,15 +37,15 @@ const POLL_NANOS: std::ops::Range<u64> = 500..5_000;
 /// How much time may pass in a world before it counts as stuck.
 const TIME_LIMIT: Duration = Duration::from_secs(3600);
 
-/// The future that [`World::block_on`] runs, among the tasks.
+/// The task id of the future that [`World::block_on`] runs.
 const MAIN: TaskId = 0;
 
 type TaskId = u64;
 pub(crate) type HostId = usize;
 pub(crate) type ProcessId = u64;
 type TaskFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
-/// Is shown what a process [exposes](env::Env::expose).
-type Onlooker = Arc<dyn Fn(ProcessId, &dyn Any) + Send + Sync>;
+/// Receives the state that a process [exposes](env::Env::expose).
+type Observer = Arc<dyn Fn(ProcessId, &dyn Any) + Send + Sync>;
 
 /// A simulated world. Clones share it.
 #[derive(Clone)]
@@ -59,7 +59,7 @@ pub(crate) struct Shared {
     state: Mutex<State>,
 }
 
-/// Everything that changes. Futures are polled and dropped outside its lock.
+/// All mutable state. Futures are polled and dropped outside its lock.
 pub(crate) struct State {
     pub(crate) now: Instant,
     pub(crate) rng: Rng,
@@ -68,13 +68,13 @@ pub(crate) struct State {
     pub(crate) hosts: Vec<HostState>,
     pub(crate) processes: BTreeMap<ProcessId, ProcessState>,
     processes_next: ProcessId,
-    /// Whether [`Env::buggify`](env::Env::buggify) ever says yes.
+    /// Whether [`Env::buggify`](env::Env::buggify) can return true.
     pub(crate) buggifies: bool,
-    /// Never gone through, so that its order does not matter.
+    /// Never iterated, so its order does not matter.
     tasks: HashMap<TaskId, Task>,
     tasks_next: TaskId,
     pub(crate) timers: Timers,
-    /// When a sleep ended last, and how many did then.
+    /// The last instant at which a sleep completed, and how many completed then.
     pub(crate) ended_sleeps: (Instant, u32),
     time_limit: Instant,
 }
@@ -82,24 +82,24 @@ pub(crate) struct State {
 pub(crate) struct HostState {
     pub(crate) name: String,
     pub(crate) disk: DiskState,
-    /// False from the loss of power to the next start of a process.
+    /// False from a power loss until the next process starts.
     pub(crate) powered: bool,
     /// How far the wall clock is ahead.
     pub(crate) clock_ahead_ms: i64,
-    /// How many nanoseconds its clocks count while a million pass.
+    /// How many nanoseconds its clocks advance per million nanoseconds of virtual time.
     clock_rate: u64,
-    pub(crate) onlooker: Option<Onlooker>,
+    pub(crate) observer: Option<Observer>,
 }
 
-/// The rate of a clock that is right.
+/// The rate of a clock without drift.
 const CLOCK_RATE: u64 = 1_000_000;
 
 pub(crate) struct ProcessState {
     pub(crate) host: HostId,
     tasks: BTreeSet<TaskId>,
-    /// Inline disk calls that nobody has paid for yet.
-    pub(crate) debt: Duration,
-    /// Ready tasks of a process that hangs in an inline disk call.
+    /// The latency of inline disk calls that has not been waited out yet.
+    pub(crate) pending_latency: Duration,
+    /// While the process is paused or stuck in an inline disk call, its tasks that are ready.
     held: Option<BTreeSet<TaskId>>,
     exit_wakers: Vec<Waker>,
 }
@@ -112,7 +112,7 @@ struct Task {
     handle: Arc<TaskWaker>,
 }
 
-/// Tasks that were woken, until the scheduler looks.
+/// Woken tasks that the scheduler has not collected yet.
 #[derive(Default)]
 struct Woken {
     tasks: Mutex<Vec<TaskId>>,
@@ -164,7 +164,7 @@ impl World {
         self.shared.seed
     }
 
-    /// The host called `name`, which is also how others connect to it; made when it does not exist.
+    /// The host called `name`, which is also its DNS name. It is created if it does not exist.
     pub fn host(&self, name: &str) -> Host {
         let mut state = self.shared.lock();
         let id = state.hosts.iter().position(|host| host.name == name).unwrap_or_else(|| {
@@ -175,7 +175,7 @@ impl World {
                 powered: true,
                 clock_ahead_ms: 0,
                 clock_rate: CLOCK_RATE,
-                onlooker: None,
+                observer: None,
             });
             state.hosts.len() - 1
         });
@@ -183,10 +183,10 @@ impl World {
         Host { shared: Arc::clone(&self.shared), id }
     }
 
-    /// Runs the world until `main` ends. `main` stands outside of it: it has no host, and faults do not touch it.
+    /// Runs the world until `main` completes. `main` runs on no host, so faults do not affect it.
     ///
     /// # Panics
-    /// When a task panics, when nothing is left that could happen, and when the time limit passes.
+    /// If a task panics, on a deadlock, and when the time limit passes.
     pub fn block_on<T>(&self, main: impl Future<Output = T>) -> T {
         let _printer = SeedPrinter { world: self };
         let mut main = std::pin::pin!(main);
@@ -211,29 +211,29 @@ impl World {
                 self.shared.poll_task(task);
             }
         };
-        // Tasks that were ready stay so for the next call.
+        // Tasks that were ready stay ready for the next call.
         self.shared.woken.tasks.lock().extend(ready.into_iter().filter(|task| *task != MAIN));
         output
     }
 
-    /// Ends every process. Until then a world keeps itself in memory, as its processes hold on to it.
+    /// Terminates every process. Until then the world is never freed, because its processes hold references to it.
     pub fn end(&self) {
         let processes: Vec<_> = self.shared.lock().processes.keys().copied().collect();
         processes.into_iter().for_each(|process| self.shared.end_process(process, "end"));
     }
 
-    /// Waits in the world's time; for code that stands outside.
+    /// Sleeps in virtual time; for code that runs on no host.
     pub fn sleep(&self, duration: Duration) -> impl Future<Output = ()> + Send + use<> {
         let deadline = self.now() + duration;
         Sleep::new(Arc::clone(&self.shared), deadline)
     }
 
-    /// The time in the world.
+    /// The current virtual time.
     pub fn now(&self) -> Instant {
         self.shared.lock().now
     }
 
-    /// Lets rare things happen where the code says that they may; see [`Env::buggify`](env::Env::buggify).
+    /// Enables the rare events of [`Env::buggify`](env::Env::buggify).
     pub fn buggify(&self) {
         self.shared.lock().buggifies = true;
     }
@@ -244,7 +244,7 @@ impl World {
         state.time_limit = state.now + limit;
     }
 
-    /// Uses the world's random numbers; for faults and workloads.
+    /// Draws from the world's random number generator; for faults and workloads.
     pub fn random<T>(&self, draw: impl FnOnce(&mut Rng) -> T) -> T {
         draw(&mut self.shared.lock().rng)
     }
@@ -254,7 +254,7 @@ impl World {
         self.shared.lock().trace.hash()
     }
 
-    /// Notes that something happened on top of the world, so that it counts in the hash.
+    /// Records an application-level event, so that it is part of the trace hash.
     pub fn note(&self, kind: &'static str, values: &[u64]) {
         let mut state = self.shared.lock();
         let now = state.now;
@@ -266,7 +266,7 @@ impl World {
         self.shared.lock().trace.events_count()
     }
 
-    /// How many faults of each kind were made.
+    /// How many faults of each kind were injected.
     pub fn faults(&self) -> BTreeMap<&'static str, u64> {
         self.shared.lock().trace.faults().clone()
     }
@@ -281,7 +281,7 @@ impl World {
         self.shared.lock().trace.take_lines()
     }
 
-    /// Lets no bytes pass between two hosts, in both directions, until [`World::heal`]. Connections stay open.
+    /// Blocks traffic between two hosts in both directions until [`World::heal`]. Connections stay open.
     pub fn partition(&self, a: &Host, b: &Host) {
         let mut state = self.shared.lock();
         state.fault("partition", &[a.id as u64, b.id as u64]);
@@ -289,26 +289,26 @@ impl World {
         state.net.block(b.id, a.id);
     }
 
-    /// Lets no bytes pass from one host to the other until [`World::heal`].
+    /// Blocks traffic from one host to the other until [`World::heal`].
     pub fn partition_one_way(&self, from: &Host, to: &Host) {
         let mut state = self.shared.lock();
         state.fault("partition-one-way", &[from.id as u64, to.id as u64]);
         state.net.block(from.id, to.id);
     }
 
-    /// Ends all partitions; what was on its way arrives.
+    /// Ends all partitions; the data in flight is delivered.
     pub fn heal(&self) {
         let mut state = self.shared.lock();
         state.event("heal", &[]);
         state.heal_net();
     }
 
-    /// How long bytes travel from now on: the least and the most.
+    /// Sets the minimum and maximum network latency.
     pub fn set_latency(&self, least: Duration, most: Duration) {
         self.shared.lock().net.timing = Timing { least, most, factor: 1 };
     }
 
-    /// Lets bytes travel so many times as long; 1 is healthy.
+    /// Multiplies the network latency by `factor`; 1 is healthy.
     pub fn slow_network(&self, factor: u32) {
         let mut state = self.shared.lock();
         if factor > 1 {
@@ -318,7 +318,7 @@ impl World {
     }
 }
 
-/// Prints how to repeat a run that panics.
+/// Prints the seed of a run that panics.
 struct SeedPrinter<'a> {
     world: &'a World,
 }
@@ -333,7 +333,7 @@ impl Drop for SeedPrinter<'_> {
     }
 }
 
-/// One simulated machine. Clones mean the same one.
+/// One simulated machine. Clones refer to the same one.
 #[derive(Clone)]
 pub struct Host {
     pub(crate) shared: Arc<Shared>,
@@ -346,12 +346,12 @@ impl Host {
         self.shared.lock().hosts[self.id].name.clone()
     }
 
-    /// Shows `onlooker` all that the host's processes [expose](env::Env::expose), each with a number of its own.
-    pub fn watch(&self, onlooker: impl Fn(u64, &dyn Any) + Send + Sync + 'static) {
-        self.shared.lock().hosts[self.id].onlooker = Some(Arc::new(onlooker));
+    /// Calls `observer` with the process id and every state that the host's processes [expose](env::Env::expose).
+    pub fn watch(&self, observer: impl Fn(u64, &dyn Any) + Send + Sync + 'static) {
+        self.shared.lock().hosts[self.id].observer = Some(Arc::new(observer));
     }
 
-    /// Starts a process whose first task is `main`; it ends when that does.
+    /// Starts a process whose first task is `main`. The process exits when `main` completes.
     pub fn start<F>(&self, main: impl FnOnce(SimEnv) -> F) -> Process
     where
         F: Future<Output = ()> + Send + 'static,
@@ -367,7 +367,7 @@ impl Host {
         process
     }
 
-    /// Starts a process without a first task, whose environment may be used from outside; it ends by
+    /// Starts a process without a main task, and returns its environment for use from outside. It runs until
     /// [`Host::kill`] or [`Host::lose_power`].
     pub fn boot(&self) -> SimEnv {
         let process = self.new_process();
@@ -384,8 +384,13 @@ impl Host {
             state.reset_forgotten_connections(self.id);
         }
         let tasks = BTreeSet::new();
-        let process =
-            ProcessState { host: self.id, tasks, debt: Duration::ZERO, held: None, exit_wakers: vec![] };
+        let process = ProcessState {
+            host: self.id,
+            tasks,
+            pending_latency: Duration::ZERO,
+            held: None,
+            exit_wakers: vec![],
+        };
         state.processes.insert(id, process);
         drop(state);
         Process { shared: Arc::clone(&self.shared), id }
@@ -399,8 +404,8 @@ impl Host {
         }
     }
 
-    /// Cuts the power: every process is gone without a word to anybody, and of what the disk had not made durable
-    /// any part may be lost. The next start of a process boots the host again.
+    /// Cuts the power: every process stops without notifying its peers, and any data that was not durable may be lost.
+    /// Starting a process boots the host again.
     pub fn lose_power(&self) {
         let mut state = self.shared.lock();
         state.fault("power-loss", &[self.id as u64]);
@@ -416,16 +421,16 @@ impl Host {
         state.event("disk-lost", &[lost.bytes, lost.names]);
     }
 
-    /// Takes the directories that are chosen by name out of one, for good, as when another disk takes the place of a failed
-    /// one. For a host that has just lost its power.
+    /// Permanently removes the subdirectories of `path` that `is_lost` selects, as when a failed disk is replaced. Only
+    /// for a host that has just lost power.
     pub fn lose_dirs(&self, path: &Path, is_lost: impl Fn(&str) -> bool) {
         let mut state = self.shared.lock();
         state.fault("lost-directories", &[self.id as u64]);
         state.hosts[self.id].disk.lose_dirs(path, is_lost);
     }
 
-    /// Puts other bytes in the place of a sector of some file that is chosen by the names of its directory and its own. For
-    /// a host that runs nothing: who has written a file may count on what is in memory.
+    /// Overwrites a sector of a random file that `is_chosen` selects by directory name and file name. Only for a host
+    /// without processes, because a process may rely on the page cache holding what it wrote.
     pub fn damage(&self, is_chosen: impl Fn(&str, &str) -> bool) {
         let mut state = self.shared.lock();
         let state = &mut *state;
@@ -434,16 +439,16 @@ impl Host {
         }
     }
 
-    /// Whether what [`Host::damage`] did last is still there.
+    /// Whether the last corruption by [`Host::damage`] is still present.
     pub fn is_damaged(&self, is_chosen: impl Fn(&str, &str) -> bool) -> bool {
         self.shared.lock().hosts[self.id].disk.is_damaged(is_chosen)
     }
 
-    /// Flips a bit of some file that is chosen by the names of its directory and its own.
-    pub fn rot(&self, is_chosen: impl Fn(&str, &str) -> bool) {
+    /// Flips a bit of a random file that `is_chosen` selects by directory name and file name.
+    pub fn flip_random_bit(&self, is_chosen: impl Fn(&str, &str) -> bool) {
         let mut state = self.shared.lock();
         let state = &mut *state;
-        if state.hosts[self.id].disk.rot(is_chosen, &mut state.rng) {
+        if state.hosts[self.id].disk.flip_random_bit(is_chosen, &mut state.rng) {
             state.fault("bit-rot", &[self.id as u64]);
         }
     }
@@ -460,8 +465,8 @@ impl Host {
         state.reset_connections(self.id);
     }
 
-    /// Lets the host's clocks run faster, or slower, by so many parts of a million. For hosts that run nothing yet: the
-    /// time that they have counted changes, too.
+    /// Makes the host's clocks run faster or slower. Only for a host without processes, because the time that has already
+    /// elapsed is rescaled too.
     pub fn drift_clocks(&self, parts_per_million: i32) {
         let mut state = self.shared.lock();
         state.fault("clock-drift", &[self.id as u64, parts_per_million as u64]);
@@ -475,7 +480,7 @@ impl Host {
         state.hosts[self.id].clock_ahead_ms += milliseconds;
     }
 
-    /// Limits the disk; [`u64::MAX`] is no limit. What is written already stays.
+    /// Limits the disk's capacity; [`u64::MAX`] is no limit. Existing data stays.
     pub fn set_disk_capacity(&self, capacity_bytes: u64) {
         let mut state = self.shared.lock();
         if capacity_bytes == u64::MAX {
@@ -491,7 +496,7 @@ impl Host {
         self.shared.lock().hosts[self.id].disk.used_bytes()
     }
 
-    /// Makes every disk call take so many times as long; 1 is healthy.
+    /// Multiplies the latency of every disk call by `factor`; 1 is healthy.
     pub fn slow_disk(&self, factor: u32) {
         let mut state = self.shared.lock();
         if factor > 1 {
@@ -500,8 +505,8 @@ impl Host {
         state.hosts[self.id].disk.slow(factor);
     }
 
-    /// Lets every disk call wait until [`Host::resume_disk`]: waiting calls do not end, and an inline one stops the
-    /// whole process.
+    /// Hangs the disk until [`Host::resume_disk`]: blocking calls do not complete, and an inline call stalls the whole
+    /// process.
     pub fn hang_disk(&self) {
         let mut state = self.shared.lock();
         state.fault("hung-disk", &[self.id as u64]);
@@ -519,8 +524,7 @@ impl Host {
         self.release();
     }
 
-    /// Lets nothing of the running processes go on until [`Host::resume`], as a stopped or starved process does. Its
-    /// sockets stay.
+    /// Suspends the running processes until [`Host::resume`], like SIGSTOP or CPU starvation. Their sockets stay open.
     pub fn pause(&self) {
         let mut state = self.shared.lock();
         state.fault("pause", &[self.id as u64]);
@@ -544,29 +548,29 @@ impl Host {
         self.shared.woken.tasks.lock().extend(released);
     }
 
-    /// Lets the next `count` calls of a kind fail with an I/O error.
+    /// Makes the next `count` calls of a kind fail with an I/O error.
     pub fn fail_disk(&self, fault: crate::DiskFault, count: u32) {
         self.shared.lock().hosts[self.id].disk.fail(fault, count);
     }
 
-    /// Lets the next `count` opens, of directories whose names begin with `dir_prefix` and of files in them, find that the
-    /// process has no file handle left.
+    /// Makes the next `count` opens fail with `EMFILE`, for directories whose names start with `dir_prefix` and for the
+    /// files in them.
     pub fn refuse_opens(&self, dir_prefix: &'static str, count: u32) {
         self.shared.lock().hosts[self.id].disk.refuse_opens(dir_prefix, count);
     }
 
-    /// How many of the opens that [`Host::refuse_opens`] asked for have still to come.
+    /// How many of the failures set by [`Host::refuse_opens`] are still pending.
     pub fn refused_opens_left(&self) -> u32 {
         self.shared.lock().hosts[self.id].disk.refused_opens_left()
     }
 
-    /// Lets syncs do nothing from now on, and say that they did.
+    /// Makes all further syncs report success without doing anything.
     #[cfg(feature = "node")]
-    pub(crate) fn lie_about_syncs(&self) {
-        self.shared.lock().hosts[self.id].disk.lie_about_syncs();
+    pub(crate) fn ignore_syncs(&self) {
+        self.shared.lock().hosts[self.id].disk.ignore_syncs();
     }
 
-    /// Lets writes get lost now and then, and say that they did not: to logs in directories of this name.
+    /// Silently drops some writes to the logs whose directory names start with `dir_prefix`.
     #[cfg(feature = "node")]
     pub(crate) fn lose_writes(&self, dir_prefix: &'static str) {
         self.shared.lock().hosts[self.id].disk.lose_writes(dir_prefix);
@@ -581,12 +585,12 @@ pub struct Process {
 }
 
 impl Process {
-    /// Whether it runs.
+    /// Whether the process is running.
     pub fn is_running(&self) -> bool {
         self.shared.lock().processes.contains_key(&self.id)
     }
 
-    /// Ends when the process has ended.
+    /// Completes when the process has exited.
     pub async fn ended(&self) {
         std::future::poll_fn(|context| match self.shared.lock().processes.get_mut(&self.id) {
             None => Poll::Ready(()),
@@ -604,7 +608,7 @@ impl Shared {
         self.state.lock()
     }
 
-    /// Adds a task to a process; nothing when that has ended.
+    /// Adds a task to a process. Does nothing if the process has exited.
     pub(crate) fn spawn(&self, process: ProcessId, task: impl Future<Output = ()> + Send + 'static) {
         let mut state = self.lock();
         let id = state.tasks_next;
@@ -621,7 +625,7 @@ impl Shared {
         state.tasks.insert(id, Task { process, future: Some(Box::pin(task)), waker, handle });
     }
 
-    /// The task to poll next; the clock jumps when none is ready. `None` when nothing can happen any more.
+    /// The next task to poll, advancing the clock if none is ready. `None` on a deadlock.
     fn next_ready(&self, ready: &mut Vec<TaskId>) -> Option<TaskId> {
         let mut state = self.lock();
         loop {
@@ -637,7 +641,7 @@ impl Shared {
                 continue;
             }
             assert!(state.now <= state.time_limit, "the time limit has passed: no progress");
-            // The order in which they were woken is not the seed's choice.
+            // The wake-up order must not influence the seed's choice.
             ready.sort_unstable();
             ready.dedup();
             let task = ready.remove(state.rng.below(ready.len() as u64) as usize);
@@ -648,11 +652,11 @@ impl Shared {
         }
     }
 
-    /// Polls a task, outside the lock, if it is still there.
+    /// Polls a task outside the lock, if it still exists.
     fn poll_task(&self, id: TaskId) {
         let mut state = self.lock();
         let Some(task) = state.tasks.get_mut(&id) else { return };
-        let mut future = task.future.take().expect("a task is polled by one");
+        let mut future = task.future.take().expect("a task is not polled re-entrantly");
         let waker = task.waker.clone();
         task.handle.queued.store(false, Ordering::Relaxed);
         #[cfg(feature = "node")]
@@ -676,11 +680,11 @@ impl Shared {
             return;
         }
         drop(state);
-        // Ended, or its process was killed meanwhile: dropped without the lock, which its parts take.
+        // The task completed or its process was killed. Drop it outside the lock, which its destructors take.
         drop(future);
     }
 
-    /// Takes a process and all it held out of the world; nothing when it has ended.
+    /// Removes a process and releases everything it held. Does nothing if it has already exited.
     fn end_process(&self, id: ProcessId, how: &'static str) {
         let mut state = self.lock();
         let Some(process) = state.processes.remove(&id) else { return };
@@ -697,12 +701,12 @@ impl Shared {
 }
 
 impl State {
-    /// What a host takes for the time that has passed.
+    /// The monotonic time on a host's clock.
     pub(crate) fn now_at(&self, host: HostId) -> Instant {
         rescaled(self.now, self.hosts[host].clock_rate, CLOCK_RATE)
     }
 
-    /// When a host takes it for `time`.
+    /// The virtual time at which a host's clock shows `time`.
     pub(crate) fn when_at(&self, host: HostId, time: Instant) -> Instant {
         rescaled(time, CLOCK_RATE, self.hosts[host].clock_rate)
     }
@@ -721,7 +725,7 @@ impl State {
         self.trace.fault(self.now, kind, values);
     }
 
-    /// Whether the task belongs to a process that hangs in the disk; it is kept until that is over.
+    /// Whether the task's process is paused or stuck on the disk. If so, the task is held until the process resumes.
     fn hold_back(&mut self, task: TaskId) -> bool {
         let Some(process) = self.tasks.get(&task).map(|task| task.process) else { return false };
         match self.processes.get_mut(&process).and_then(|process| process.held.as_mut()) {
@@ -733,10 +737,10 @@ impl State {
         }
     }
 
-    /// Charges an inline disk call to the process; a hung disk stops it.
+    /// Charges an inline disk call to the process. A hung disk stalls the process.
     pub(crate) fn charge(&mut self, process: ProcessId, cost: Duration, hung: bool) {
         if let Some(process) = self.processes.get_mut(&process) {
-            process.debt += cost;
+            process.pending_latency += cost;
             if hung {
                 process.held.get_or_insert_default();
             }
@@ -744,7 +748,7 @@ impl State {
     }
 }
 
-/// The time by a clock of another rate, rounded up: who wakes then finds that it is late enough.
+/// Converts a time to a clock with another rate. It rounds up, so that a task never wakes before its deadline.
 fn rescaled(time: Instant, rate: u64, by: u64) -> Instant {
     if rate == by {
         return time;

@@ -1,5 +1,5 @@
-//! The simulated disk and network do what the machine's do, as long as nothing fails: the same random calls get the
-//! same answers, down to the kind of error.
+//! Without faults, the simulated disk and network behave like the real ones: the same random calls have the same results,
+//! including the error kinds.
 
 use std::io::{self, IoSlice};
 use std::path::{Path, PathBuf};
@@ -9,9 +9,9 @@ use bytes::{Bytes, BytesMut};
 use env::{Conn, ConnReader, ConnWriter, Disk, Env, File, FileOf, Listener, Net, OpenMode, Part, machine};
 use ottla_sim::{Rng, World};
 
-/// What a call answered.
+/// The result of a call.
 #[derive(Debug, PartialEq, Eq)]
-enum Answer {
+enum Outcome {
     Failed(io::ErrorKind),
     Size(u64),
     Bytes(Bytes),
@@ -19,8 +19,8 @@ enum Answer {
     Done,
 }
 
-fn answer<T>(result: io::Result<T>, as_answer: impl FnOnce(T) -> Answer) -> Answer {
-    result.map_or_else(|error| Answer::Failed(error.kind()), as_answer)
+fn outcome<T>(result: io::Result<T>, to_outcome: impl FnOnce(T) -> Outcome) -> Outcome {
+    result.map_or_else(|error| Outcome::Failed(error.kind()), to_outcome)
 }
 
 fn any_path(rng: &mut Rng, root: &Path) -> PathBuf {
@@ -32,10 +32,10 @@ fn any_path(rng: &mut Rng, root: &Path) -> PathBuf {
     path
 }
 
-/// Makes the calls of `seed` below `root`, which is a directory.
-async fn use_disk<E: Env>(env: E, seed: u64, root: PathBuf) -> Vec<(String, Answer)> {
+/// Makes the random calls of `seed` in the directory `root`.
+async fn use_disk<E: Env>(env: E, seed: u64, root: PathBuf) -> Vec<(String, Outcome)> {
     let mut rng = Rng::new(seed);
-    let mut answers = Vec::new();
+    let mut outcomes = Vec::new();
     let mut files: Vec<FileOf<E>> = Vec::new();
     let disk = env.disk();
     for _ in 0..200 {
@@ -46,60 +46,60 @@ async fn use_disk<E: Env>(env: E, seed: u64, root: PathBuf) -> Vec<(String, Answ
             (0 | 1, _) => {
                 let mode = *rng.choose(&[OpenMode::Read, OpenMode::Write, OpenMode::Create]);
                 let opened = disk.open(&path, mode);
-                // A directory may be opened for reading, where the simulator is stricter; nobody does.
+                // A real directory can be opened for reading. The simulator rejects that, and no caller does it.
                 let is_dir = disk.list(&path).await.is_ok();
                 if is_dir {
                     continue;
                 }
                 (
                     "open",
-                    answer(opened, |file| {
+                    outcome(opened, |file| {
                         files.push(file);
-                        Answer::Done
+                        Outcome::Done
                     }),
                 )
             }
-            (2, _) => ("create_dir_all", answer(disk.create_dir_all(&path).await, |()| Answer::Done)),
-            (3, _) => ("remove_file", answer(disk.remove_file(&path).await, |()| Answer::Done)),
+            (2, _) => ("create_dir_all", outcome(disk.create_dir_all(&path).await, |()| Outcome::Done)),
+            (3, _) => ("remove_file", outcome(disk.remove_file(&path).await, |()| Outcome::Done)),
             (4, _) if rng.one_in(3) => {
-                ("remove_dir_all", answer(disk.remove_dir_all(&path).await, |()| Answer::Done))
+                ("remove_dir_all", outcome(disk.remove_dir_all(&path).await, |()| Outcome::Done))
             }
-            (5, _) => ("rename", answer(disk.rename(&path, &other).await, |()| Answer::Done)),
+            (5, _) => ("rename", outcome(disk.rename(&path, &other).await, |()| Outcome::Done)),
             (6, _) => {
                 let contents = Bytes::from(vec![7; size as usize]);
-                ("write_atomic", answer(disk.write_atomic(&path, contents).await, |()| Answer::Done))
+                ("write_atomic", outcome(disk.write_atomic(&path, contents).await, |()| Outcome::Done))
             }
-            (7, _) => ("read", answer(disk.read(&path).await, Answer::Bytes)),
+            (7, _) => ("read", outcome(disk.read(&path).await, Outcome::Bytes)),
             (8, Some(index)) => {
                 let bytes = vec![rng.next_u64() as u8; size as usize];
                 let mut slices = [IoSlice::new(&bytes), IoSlice::new(b"tail")];
-                ("write_at", answer(files[index].write_at(&mut slices, position), |()| Answer::Done))
+                ("write_at", outcome(files[index].write_at(&mut slices, position), |()| Outcome::Done))
             }
             (9, Some(index)) => {
-                ("read_at", answer(files[index].read_at(position, size as usize).await, Answer::Bytes))
+                ("read_at", outcome(files[index].read_at(position, size as usize).await, Outcome::Bytes))
             }
-            (10, Some(index)) => ("set_size", answer(files[index].set_size(size), |()| Answer::Done)),
+            (10, Some(index)) => ("set_size", outcome(files[index].set_size(size), |()| Outcome::Done)),
             (11, Some(index)) => {
                 files[index].reserve(1 << 16);
-                ("size", answer(files[index].size_bytes(), Answer::Size))
+                ("size", outcome(files[index].size_bytes(), Outcome::Size))
             }
             (12, Some(index)) if files.len() > 5 => {
                 files.swap_remove(index);
-                ("close", Answer::Done)
+                ("close", Outcome::Done)
             }
             _ => (
                 "list",
-                answer(disk.list(&path).await, |entries| {
+                outcome(disk.list(&path).await, |entries| {
                     let entries =
                         entries.into_iter().map(|entry| (entry.name, entry.is_dir, entry.size_bytes));
-                    Answer::Names(entries.collect())
+                    Outcome::Names(entries.collect())
                 }),
             ),
         };
         let name = |path: &Path| path.strip_prefix(&root).unwrap_or(path).display().to_string();
-        answers.push((format!("{call} {} {} {position} {size}", name(&path), name(&other)), got));
+        outcomes.push((format!("{call} {} {} {position} {size}", name(&path), name(&other)), got));
     }
-    answers
+    outcomes
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn disks() {
     }
 }
 
-/// A connection's life: refused, opened, used in both directions, half closed, closed; and an address in use.
+/// A connection's life cycle: refused, opened, used in both directions, half closed and closed; and an address in use.
 async fn use_net<E: Env>(env: E, root: PathBuf) -> Vec<String> {
     let mut seen = Vec::new();
     let mut listener = env.net().listen("localhost", 0).await.unwrap();
@@ -144,7 +144,7 @@ async fn use_net<E: Env>(env: E, root: PathBuf) -> Vec<String> {
         assert!(far_reader.read(&mut buffer).await.unwrap() > 0);
     }
     seen.push(format!("{:?} {}", &buffer[..4], buffer[4..].iter().all(|byte| *byte == 5)));
-    // The near side ends its direction, and still hears the other.
+    // The near side shuts down its writer, and can still read.
     drop(writer);
     seen.push(format!("end {:?}", far_reader.read(&mut buffer).await));
     far_writer.write(vec![Part::Bytes(Bytes::from_static(b"answer"))]).await.unwrap();

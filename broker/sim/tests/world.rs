@@ -1,4 +1,4 @@
-//! The simulated world by itself: time, processes, the network and the disk under faults, and that a seed repeats.
+//! The simulated world without brokers: time, processes, the network and the disk under faults, and determinism.
 
 use std::io::{self, IoSlice};
 use std::path::Path;
@@ -13,7 +13,7 @@ use ottla_sim::{DiskFault, Host, SimConn, SimEnv, SimFile, World};
 
 const PORT: u16 = 9092;
 
-/// Answers every connection with what it sends.
+/// Echoes every connection.
 async fn echo_server(env: SimEnv) {
     let mut listener = env.net().listen("", PORT).await.unwrap();
     loop {
@@ -21,8 +21,8 @@ async fn echo_server(env: SimEnv) {
         env.spawn("echo", async move {
             let mut buffer = BytesMut::with_capacity(4096);
             while reader.read(&mut buffer).await.is_ok_and(|count| count > 0) {
-                let answer = Part::Bytes(buffer.split().freeze());
-                if writer.write(vec![answer]).await.is_err() {
+                let response = Part::Bytes(buffer.split().freeze());
+                if writer.write(vec![response]).await.is_err() {
                     return;
                 }
                 buffer.reserve(4096);
@@ -36,17 +36,17 @@ async fn connect(env: &SimEnv, host: &str) -> SimConn {
 }
 
 /// Sends `bytes` and reads as many back.
-async fn ask(conn: SimConn, bytes: Bytes) -> io::Result<Bytes> {
+async fn round_trip(conn: SimConn, bytes: Bytes) -> io::Result<Bytes> {
     let (mut reader, mut writer) = conn.split();
     let size = bytes.len();
     writer.write(vec![Part::Bytes(bytes)]).await?;
-    let mut answer = BytesMut::with_capacity(size);
-    while answer.len() < size {
-        if reader.read(&mut answer).await? == 0 {
+    let mut response = BytesMut::with_capacity(size);
+    while response.len() < size {
+        if reader.read(&mut response).await? == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
     }
-    Ok(answer.freeze())
+    Ok(response.freeze())
 }
 
 async fn write(env: &SimEnv, file: &SimFile, bytes: &[u8], position: u64) {
@@ -54,7 +54,7 @@ async fn write(env: &SimEnv, file: &SimFile, bytes: &[u8], position: u64) {
     env.settle().await;
 }
 
-/// A process that appends and syncs, a server, a client, kills and losses of power: a little of everything.
+/// A mixed run: a process that appends and syncs, a server, a client, kills and power losses.
 fn busy_run(seed: u64) -> World {
     let world = World::new(seed);
     let (server, client) = (world.host("server"), world.host("client"));
@@ -75,19 +75,19 @@ fn busy_run(seed: u64) -> World {
         })
     };
     start_server(&server);
-    let asker = client.boot();
+    let client_env = client.boot();
     world.block_on(async {
         for round in 0..20u64 {
             for _ in 0..5 {
-                let question = Bytes::from(vec![round as u8; 3000]);
-                let asked = timeout(&asker, Duration::from_secs(3), async {
-                    let conn = asker.net().connect("server", PORT).await?;
-                    ask(conn, question.clone()).await
+                let request = Bytes::from(vec![round as u8; 3000]);
+                let exchange = timeout(&client_env, Duration::from_secs(3), async {
+                    let conn = client_env.net().connect("server", PORT).await?;
+                    round_trip(conn, request.clone()).await
                 });
-                if let Some(Ok(answer)) = asked.await {
-                    assert_eq!(answer, question);
+                if let Some(Ok(response)) = exchange.await {
+                    assert_eq!(response, request);
                 }
-                asker.sleep(Duration::from_millis(2)).await;
+                client_env.sleep(Duration::from_millis(2)).await;
             }
             match world.random(|rng| rng.below(4)) {
                 0 => server.kill(),
@@ -104,7 +104,7 @@ fn busy_run(seed: u64) -> World {
     world
 }
 
-/// A host with a fast clock finds that a second has passed before it has, and its timers agree with it.
+/// On a host with a fast clock, sleeps complete early in virtual time but on time by the host's clock.
 #[test]
 fn a_clock_that_drifts_agrees_with_its_timers() {
     let world = World::new(1);
@@ -121,7 +121,7 @@ fn a_clock_that_drifts_agrees_with_its_timers() {
 }
 
 #[test]
-fn a_seed_repeats_to_the_last_step() {
+fn a_seed_is_deterministic() {
     let (first, second, other) = (busy_run(3), busy_run(3), busy_run(4));
     assert_eq!(first.trace_hash(), second.trace_hash());
     assert_eq!(first.events_count(), second.events_count());
@@ -129,7 +129,7 @@ fn a_seed_repeats_to_the_last_step() {
     assert!(first.faults().values().sum::<u64>() > 3, "{:?}", first.faults());
 }
 
-/// Run by the test below in a process of its own.
+/// Set when the test below runs itself as a child process.
 const CHILD: &str = "SIM_TEST_CHILD";
 
 #[test]
@@ -152,7 +152,7 @@ fn a_seed_repeats_in_another_process() {
 }
 
 #[test]
-fn time_jumps_while_all_sleep() {
+fn time_jumps_while_all_tasks_sleep() {
     let world = World::new(1);
     let env = world.host("a").boot();
     world.block_on(async {
@@ -209,29 +209,29 @@ fn large_messages_pass_bounded_buffers_in_order() {
         let world = World::new(seed);
         world.host("server").start(echo_server);
         let client = world.host("client").boot();
-        let (reading, question) =
+        let (reading, request) =
             (client.clone(), Bytes::from_iter((0..1_000_000u32).map(|i| (i % 251) as u8)));
         world.block_on(async {
             let (mut reader, mut writer) = connect(&client, "server").await.split();
-            let sent = question.clone();
+            let sent = request.clone();
             client.spawn("writer", async move {
                 let parts = vec![Part::Bytes(sent.slice(..7)), Part::Bytes(sent.slice(7..))];
                 writer.write(parts).await.unwrap();
-                // The answer is read while it is held open.
+                // Keep the writer open while the response is read.
                 std::future::pending::<()>().await;
             });
-            let mut answer = BytesMut::with_capacity(question.len());
-            while answer.len() < question.len() {
-                assert!(reader.read(&mut answer).await.unwrap() > 0);
+            let mut response = BytesMut::with_capacity(request.len());
+            while response.len() < request.len() {
+                assert!(reader.read(&mut response).await.unwrap() > 0);
                 reading.sleep(Duration::from_micros(50)).await;
             }
-            assert!(answer == question);
+            assert!(response == request);
         });
     }
 }
 
 #[test]
-fn a_file_range_is_sent_as_it_is_and_a_cut_one_is_an_error() {
+fn a_file_range_is_sent_and_a_truncated_one_is_an_error() {
     let world = World::new(5);
     let (a, b) = (world.host("a").boot(), world.host("b").boot());
     world.block_on(async {
@@ -256,10 +256,10 @@ fn a_file_range_is_sent_as_it_is_and_a_cut_one_is_an_error() {
     });
 }
 
-/// After a kill the other side learns of it at once, and nobody listens; after a loss of power it hears nothing until
-/// the host is back.
+/// After a kill, the peer sees the connection close immediately, and new connections are refused. After a power loss, the
+/// peer gets nothing until the host has rebooted.
 #[test]
-fn what_the_other_side_sees_of_an_ended_process() {
+fn a_peer_sees_a_kill_but_not_a_power_loss() {
     for seed in 0..50 {
         let world = World::new(seed);
         let server = world.host("server");
@@ -270,7 +270,8 @@ fn what_the_other_side_sees_of_an_ended_process() {
             let (mut reader, _writer) = connect(&client, "server").await.split();
             server.kill();
             let mut buffer = BytesMut::with_capacity(10);
-            let read = timeout(&client, limit, reader.read(&mut buffer)).await.expect("is told");
+            let read =
+                timeout(&client, limit, reader.read(&mut buffer)).await.expect("the peer sees the close");
             assert!(!matches!(read, Ok(1..)), "{read:?}");
             let refused = client.net().connect("server", PORT).await.err().unwrap();
             assert_eq!(refused.kind(), io::ErrorKind::ConnectionRefused);
@@ -279,18 +280,19 @@ fn what_the_other_side_sees_of_an_ended_process() {
             client.sleep(Duration::from_millis(1)).await;
             let (mut reader, mut writer) = connect(&client, "server").await.split();
             server.lose_power();
-            assert!(timeout(&client, limit, reader.read(&mut buffer)).await.is_none(), "silence");
+            assert!(timeout(&client, limit, reader.read(&mut buffer)).await.is_none(), "nothing arrives");
             assert!(timeout(&client, limit, client.net().connect("server", PORT)).await.is_none());
             server.start(echo_server);
             let _ = writer.write(vec![Part::Bytes(Bytes::from_static(b"?"))]).await;
-            let read = timeout(&client, limit, reader.read(&mut buffer)).await.expect("is told");
+            let read =
+                timeout(&client, limit, reader.read(&mut buffer)).await.expect("the peer sees the reset");
             assert_eq!(read.unwrap_err().kind(), io::ErrorKind::ConnectionReset);
         });
     }
 }
 
 #[test]
-fn a_partition_holds_back_and_heals() {
+fn a_partition_delays_data_until_it_heals() {
     let world = World::new(9);
     let (server, client) = (world.host("server"), world.host("client"));
     server.start(echo_server);
@@ -298,11 +300,11 @@ fn a_partition_holds_back_and_heals() {
     world.block_on(async {
         let conn = connect(&env, "server").await;
         world.partition(&server, &client);
-        let asked = ask(conn, Bytes::from_static(b"held back"));
-        let mut asked = std::pin::pin!(asked);
-        assert!(timeout(&env, Duration::from_secs(5), &mut asked).await.is_none());
+        let exchange = round_trip(conn, Bytes::from_static(b"held back"));
+        let mut exchange = std::pin::pin!(exchange);
+        assert!(timeout(&env, Duration::from_secs(5), &mut exchange).await.is_none());
         world.heal();
-        assert_eq!(timeout(&env, Duration::from_secs(1), asked).await.unwrap().unwrap(), "held back");
+        assert_eq!(timeout(&env, Duration::from_secs(1), exchange).await.unwrap().unwrap(), "held back");
     });
 }
 
@@ -331,15 +333,15 @@ fn a_killed_process_runs_no_further_and_loses_nothing_written() {
         assert_eq!(steps.load(Ordering::Relaxed), at_kill);
         let env = host.boot();
         assert_eq!(env.disk().read(Path::new("/log")).await.unwrap().len() as u64, at_kill);
-        env.disk().lock(Path::new("/.lock")).await.expect("locks end with their process");
+        env.disk().lock(Path::new("/.lock")).await.expect("a lock is released when its process exits");
     });
 }
 
-/// What was synced, bytes and names, is there after every loss of power; what was not may be there in parts, and over
-/// many seeds all of these happen.
+/// Synced data and directory entries survive every power loss. Unsynced ones may be lost, kept or torn, and over many
+/// seeds each of these happens.
 #[test]
-fn a_loss_of_power_takes_only_what_was_not_synced() {
-    let (mut lost_all, mut kept_all, mut torn, mut nameless) = (0, 0, 0, 0);
+fn a_power_loss_loses_only_unsynced_data() {
+    let (mut lost_all, mut kept_all, mut torn, mut unlinked) = (0, 0, 0, 0);
     for seed in 0..300 {
         let world = World::new(seed);
         let host = world.host("a");
@@ -355,10 +357,10 @@ fn a_loss_of_power_takes_only_what_was_not_synced() {
             file.sync().await.unwrap();
             disk.sync_dir(Path::new("/dir")).await.unwrap();
             write(&env, &file, &later, 1000).await;
-            let nameless = disk.open(Path::new("/dir/new"), OpenMode::Create).unwrap();
-            write(&env, &nameless, &synced, 0).await;
-            nameless.sync().await.unwrap();
-            drop((file, nameless));
+            let unlinked = disk.open(Path::new("/dir/new"), OpenMode::Create).unwrap();
+            write(&env, &unlinked, &synced, 0).await;
+            unlinked.sync().await.unwrap();
+            drop((file, unlinked));
             host.lose_power();
             assert!(env.disk().read(Path::new("/dir/log")).await.is_err(), "that process is gone");
         });
@@ -375,16 +377,16 @@ fn a_loss_of_power_takes_only_what_was_not_synced() {
             }
             match env.disk().read(Path::new("/dir/new")).await {
                 Ok(bytes) => assert_eq!(bytes, &synced[..]),
-                Err(_) => nameless += 1,
+                Err(_) => unlinked += 1,
             }
         });
     }
-    assert!(lost_all > 20 && kept_all > 20 && torn > 20 && nameless > 20 && nameless < 280);
+    assert!(lost_all > 20 && kept_all > 20 && torn > 20 && unlinked > 20 && unlinked < 280);
 }
 
-/// An atomic write is the old or the new file whenever power is lost, and the new one once it returned.
+/// After a power loss, an atomic write leaves the old or the new file, and the new one if the call had returned.
 #[test]
-fn an_atomic_write_is_never_half_there() {
+fn an_atomic_write_is_never_torn() {
     let mut old = 0;
     for seed in 0..200 {
         let world = World::new(seed);
@@ -406,7 +408,7 @@ fn an_atomic_write_is_never_half_there() {
 }
 
 #[test]
-fn a_full_disk_refuses_and_takes_again() {
+fn a_full_disk_rejects_writes_until_space_is_freed() {
     let world = World::new(1);
     let host = world.host("a");
     let env = host.boot();
@@ -417,7 +419,7 @@ fn a_full_disk_refuses_and_takes_again() {
         write(&env, &file, &[1; 6000], 0).await;
         let error = file.write_at(&mut [IoSlice::new(&[2; 6000])], 6000).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::StorageFull);
-        assert_eq!(file.size_bytes().unwrap(), 8192, "what fitted was written");
+        assert_eq!(file.size_bytes().unwrap(), 8192, "the part that fits is written");
         assert_eq!(env.disk().usage(Path::new("/")).await.unwrap().usable_bytes, 0);
         let error = env.disk().write_atomic(Path::new("/x"), Bytes::from_static(b"x")).await.unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::StorageFull);
@@ -430,9 +432,9 @@ fn a_full_disk_refuses_and_takes_again() {
     });
 }
 
-/// A sync that failed leaves bytes that are seen, and that no later sync makes durable.
+/// After a failed sync the data stays readable, but no later sync makes it durable.
 #[test]
-fn a_failed_sync_is_never_made_good() {
+fn a_later_sync_does_not_repair_a_failed_one() {
     for seed in 0..20 {
         let world = World::new(seed);
         let host = world.host("a");

@@ -1,6 +1,6 @@
-//! Runs seeds of the simulation, on every core, and prints what each did; the last line is a summary as JSON.
+//! Runs simulation seeds on all cores and prints one line for each. The last line is a JSON summary.
 //!
-//! Exits with 1 when a seed failed, and prints the command that repeats it.
+//! If a seed fails, prints the command that reproduces it and exits with 1.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -15,7 +15,7 @@ use ottla_sim::{Flush, Planted, RunReport, World, run_in};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Runs whole clusters with their clients in simulated worlds, each made from a seed, and checks what clients were told.
+/// Runs whole clusters and their clients in a deterministic simulation with faults, and checks their invariants.
 #[derive(Parser)]
 #[command(
     version,
@@ -26,38 +26,38 @@ struct Arguments {
     /// How many seeds to run.
     #[arg(long, default_value_t = 100)]
     seeds: u64,
-    /// The first of them; the others follow.
+    /// The first seed; the others are consecutive.
     #[arg(long, default_value_t = 0)]
     first_seed: u64,
-    /// Begin no other seed after so many hours, instead of after so many seeds.
+    /// Run for this many hours of real time instead of a fixed number of seeds.
     #[arg(long, conflicts_with = "seeds")]
     hours: Option<f64>,
-    /// How many nodes each cluster has; drawn by the seed unless given.
+    /// The number of brokers in each cluster. By default the seed selects it.
     #[arg(long, value_parser = clap::value_parser!(i32).range(1..=9))]
     nodes: Option<i32>,
-    /// How many worlds to run at a time; one a core unless given.
+    /// How many seeds to run in parallel. Defaults to the number of cores.
     #[arg(long)]
     threads: Option<usize>,
     /// Write every step to a file, to compare two runs of one seed.
     #[arg(long, value_name = "FILE")]
     trace: Option<std::path::PathBuf>,
-    /// Plant a bug, which should be found.
+    /// Plant a bug in the nodes' environment, which the run should detect.
     #[arg(long, value_name = "BUG")]
     plant: Option<Planted>,
-    /// Let the nodes make a deliberate mistake, which should be noticed.
+    /// Enable a deliberate bug in the nodes' code, which the run should detect.
     #[arg(long)]
     mistake: Option<Mistake>,
-    /// Begin no other seed after one that failed.
+    /// Start no more seeds after the first failure.
     #[arg(long)]
     until_failure: bool,
-    /// Show the nodes' logs on stderr, from this level on.
+    /// Print the nodes' logs at this level and above on stderr.
     #[arg(long, value_name = "LEVEL")]
     log: Option<tracing::Level>,
 }
 
 impl Arguments {
-    /// The command that repeats a seed.
-    fn repeat(&self, seed: u64) -> String {
+    /// The command that reproduces a seed.
+    fn reproduce_command(&self, seed: u64) -> String {
         let mut command = format!("ottla-sim --seeds 1 --first-seed {seed}");
         if let Some(nodes) = self.nodes {
             command += &format!(" --nodes {nodes}");
@@ -72,7 +72,7 @@ impl Arguments {
     }
 }
 
-#[allow(clippy::print_stdout, clippy::print_stderr)] // a program for people and for the verify command
+#[allow(clippy::print_stdout, clippy::print_stderr)] // the output is read by users and by `cargo verify`
 fn main() -> std::process::ExitCode {
     let arguments = Arguments::parse();
     if let Some(level) = arguments.log {
@@ -109,21 +109,21 @@ fn main() -> std::process::ExitCode {
                         world.keep_trace_lines();
                     }
                     let run = || run_in(&world, arguments.nodes, arguments.plant);
-                    let ended = catch_unwind(AssertUnwindSafe(run));
+                    let result = catch_unwind(AssertUnwindSafe(run));
                     world.end();
                     if let Some(path) = &arguments.trace
                         && let Err(error) = std::fs::write(path, world.take_trace_lines().join("\n"))
                     {
-                        eprintln!("{}: {error}", path.display());
+                        eprintln!("failed to write the trace to {}: {error}", path.display());
                     }
-                    match ended {
+                    match result {
                         Ok(report) => {
                             println!("{} in {:.2} s", line(&report), began.elapsed().as_secs_f64());
                             reports.lock().expect("no panic while held").push(report);
                         }
                         Err(panic) => {
                             println!("seed {seed} FAILED: {}", message(&*panic));
-                            println!("  repeat it: {}", arguments.repeat(seed));
+                            println!("  to reproduce: {}", arguments.reproduce_command(seed));
                             failed.lock().expect("no panic while held").push(seed);
                         }
                     }
@@ -138,7 +138,7 @@ fn main() -> std::process::ExitCode {
     if failed.is_empty() { std::process::ExitCode::SUCCESS } else { std::process::ExitCode::FAILURE }
 }
 
-/// What a panic said: the verdict.
+/// The message of a panic, which names the violated invariant.
 fn message(panic: &(dyn std::any::Any + Send)) -> &str {
     let text = panic.downcast_ref::<String>().map(String::as_str);
     text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("panicked")
@@ -147,8 +147,8 @@ fn message(panic: &(dyn std::any::Any + Send)) -> &str {
 fn line(report: &RunReport) -> String {
     let flush = match report.plan.flush {
         Flush::EveryRecord => "flush every record",
-        Flush::ByTheSystem if report.plan.may_lose => "flush by the system, any loss",
-        Flush::ByTheSystem => "flush by the system",
+        Flush::ByOs if report.plan.allows_data_loss => "flush by the OS, data loss allowed",
+        Flush::ByOs => "flush by the OS",
     };
     format!(
         "seed {} hash {}: {} nodes, {flush}, {:.1} s simulated, {} operations ({:.0}/s), {} faults, {} steps",

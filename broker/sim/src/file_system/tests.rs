@@ -1,4 +1,4 @@
-//! The promises of the file system over random operations, against models that are too simple to be wrong.
+//! Checks the file system's guarantees under random operations, against trivially simple models.
 
 use super::*;
 
@@ -7,7 +7,7 @@ fn write(files: &mut FileSystem, id: FileId, start: usize, size: usize, value: u
     files.write(id, start as u64, &[IoSlice::new(&vec![value; size])]).unwrap();
 }
 
-/// What each byte of a file may be after a loss of power, and how long the file may be.
+/// The possible values of each byte after a power loss, and the possible file sizes.
 #[derive(Clone)]
 struct Possible {
     /// Past the end a byte counts as 0.
@@ -17,10 +17,10 @@ struct Possible {
 
 const SIZE_MAX: usize = 3000;
 
-/// Goal: synced bytes survive, and nothing appears that was never written. Method: remember for each byte all values
-/// since the last sync that began and ended; a file loses power at a random moment.
+/// Synced bytes survive, and no byte appears that was never written. The model keeps all values of each byte since the
+/// last completed sync, and the power fails at a random moment.
 #[test]
-fn bytes_after_a_loss_of_power_are_synced_or_later_ones() {
+fn a_power_loss_leaves_synced_or_newer_bytes() {
     for seed in 0..300 {
         let mut rng = Rng::new(seed);
         let mut files = FileSystem::new();
@@ -29,7 +29,7 @@ fn bytes_after_a_loss_of_power_are_synced_or_later_ones() {
         let mut current = vec![0; SIZE_MAX];
         let mut size = 0;
         let mut possible = Possible { bytes: vec![BTreeSet::from([0]); SIZE_MAX], sizes: (0, 0) };
-        // A sync that has begun: where, what the file was, and what has been possible since.
+        // A sync in progress, with the states that are possible once it completes.
         let mut sync: Option<(SyncPoint, Possible)> = None;
         for step in 0..rng.range(1..30) {
             let value = step as u8 + 1;
@@ -98,10 +98,10 @@ fn tree(files: &FileSystem, dir: &str) -> Vec<String> {
     names
 }
 
-/// Goal: names survive once their directory is synced, and a rename is never half done. Method: random changes in two
-/// directories, with all directories synced at a random moment before the loss of power.
+/// Entries survive once their directory is synced, and a rename is atomic. The test makes random changes in two
+/// directories, and syncs both at random moments before the power loss.
 #[test]
-fn names_after_a_loss_of_power_are_synced_or_later_ones() {
+fn a_power_loss_leaves_synced_or_newer_entries() {
     for seed in 0..2000 {
         let mut rng = Rng::new(seed);
         let mut files = FileSystem::new();
@@ -136,14 +136,14 @@ fn names_after_a_loss_of_power_are_synced_or_later_ones() {
                 tree.iter().filter(|path| path.starts_with(dir)).cloned().collect()
             };
             let known = states.iter().any(|state| of_dir(state) == of_dir(&after));
-            assert!(known, "seed {seed}: {after:?} was never there");
+            assert!(known, "seed {seed}: {after:?} is not an earlier state");
         }
-        assert_eq!(files.used_bytes, 0, "empty files take no room");
+        assert_eq!(files.used_bytes, 0, "empty files use no space");
     }
 }
 
 #[test]
-fn room_is_accounted_for() {
+fn used_space_is_accounted_for() {
     let mut files = FileSystem::new();
     for round in 0..500 {
         let mut rng = Rng::new(round);
@@ -162,18 +162,18 @@ fn room_is_accounted_for() {
         let named: u64 = files
             .nodes
             .values()
-            .map(|node| if let Node::File(file) = node { file.room_bytes } else { 0 })
+            .map(|node| if let Node::File(file) = node { file.allocated_bytes } else { 0 })
             .sum();
         assert_eq!(files.used_bytes, named);
         if rng.one_in(20) {
             files.lose_power(&mut rng);
         }
     }
-    assert!(files.nodes.len() < 5 + ZOMBIES_MAX + 10, "what has no name is forgotten");
+    assert!(files.nodes.len() < 5 + UNLINKED_MAX + 10, "unlinked files are swept");
 }
 
 #[test]
-fn a_directory_is_removed_with_all_in_it() {
+fn a_directory_is_removed_with_its_contents() {
     let mut files = FileSystem::new();
     files.create_dir_all(Path::new("/a/b/c")).unwrap();
     let id = files.open(Path::new("/a/b/f"), OpenMode::Create).unwrap();
@@ -186,13 +186,13 @@ fn a_directory_is_removed_with_all_in_it() {
     assert_eq!((tree(&files, "").len(), files.used_bytes), (1, 0));
 }
 
-/// What is broken on purpose is so in memory and on the disk, and where it was asked for.
+/// Corruption affects both the cache and the disk, and only the chosen files.
 #[test]
-fn damage_is_there_until_it_is_written_over() {
+fn corruption_persists_until_overwritten() {
     let mut rng = Rng::new(1);
     let mut files = FileSystem::new();
     let is_log = |dir: &str, name: &str| dir == "a" && name == "log";
-    assert!(!files.damage(is_log, &mut rng) && !files.rot(is_log, &mut rng), "there is no file");
+    assert!(!files.damage(is_log, &mut rng) && !files.flip_random_bit(is_log, &mut rng), "there is no file");
     for dir in ["/a", "/b"] {
         files.create_dir_all(Path::new(dir)).unwrap();
         let id = files.open(Path::new(&format!("{dir}/log")), OpenMode::Create).unwrap();
@@ -206,7 +206,7 @@ fn damage_is_there_until_it_is_written_over() {
         assert_eq!(file.bytes, file.durable);
         file.bytes.iter().filter(|byte| **byte != 7).count()
     };
-    assert!(files.rot(is_log, &mut rng));
+    assert!(files.flip_random_bit(is_log, &mut rng));
     assert_eq!((changed(&files, "/a/log"), changed(&files, "/b/log")), (1, 0));
     assert!(!files.is_damaged(is_log));
     assert!(files.damage(is_log, &mut rng) && files.is_damaged(is_log));
@@ -217,7 +217,7 @@ fn damage_is_there_until_it_is_written_over() {
     assert!(!files.is_damaged(is_log));
 }
 
-/// A disk that takes the place of another one has nothing of it, whatever happens next.
+/// The directories of a replaced disk stay lost across further power losses.
 #[test]
 fn lost_directories_do_not_come_back() {
     let mut files = FileSystem::new();

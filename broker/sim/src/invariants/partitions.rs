@@ -1,5 +1,5 @@
-//! Whoever may lead a partition next, as a member of its ISR or ELR, has all that was ever committed (KIP-966), and a partition
-//! is led if one of them can. What a log has flushed, the next process finds, and what is committed is never cut off.
+//! Partition invariants: every ISR and ELR member (KIP-966) has all committed records, and a partition has a leader if
+//! one of them can lead. Flushed records survive a restart, and committed records are never truncated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,23 +9,23 @@ use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicParti
 use storage::Log;
 
 use crate::SimEnv;
-use crate::workload::PASSING_PREFIX;
+use crate::workload::TRANSIENT_TOPIC_PREFIX;
 
-/// What was seen of partitions.
+/// The observed state of all partitions.
 #[derive(Default)]
 pub(crate) struct Partitions {
-    /// The newest that is committed, and the offset behind it.
+    /// The newest committed metadata image, and its end offset.
     metadata: (Offset, Arc<MetadataImage>),
-    /// By the name of their directories, and so only of topics whose names are never given again.
+    /// By directory name, and therefore only for topics whose names are never reused.
     logs: BTreeMap<String, Logs>,
-    /// The processes that were asked to stop in order.
+    /// The processes that were asked to shut down gracefully.
     stopped: BTreeSet<(NodeId, BrokerEpoch)>,
-    /// The nodes that may have lost records, of which the controller cannot know before they register again.
-    robbed: BTreeSet<NodeId>,
-    /// The same brokers, until all replicas of their partitions are in sync again.
-    losers: BTreeSet<NodeId>,
-    /// See [`Plan::may_lose`](crate::plan::Plan::may_lose).
-    pub(crate) may_lose: bool,
+    /// The nodes that may have lost records, which the controller cannot know until they register again.
+    undetected_losses: BTreeSet<NodeId>,
+    /// The brokers that may have lost records, until all replicas of their partitions are in sync again.
+    lossy_brokers: BTreeSet<NodeId>,
+    /// See [`Plan::allows_data_loss`](crate::plan::Plan::may_lose).
+    pub(crate) allows_data_loss: bool,
 }
 
 /// The replicas of one partition.
@@ -39,19 +39,19 @@ struct Logs {
 struct Replica {
     process: u64,
     end: Offset,
-    /// How much of the log some process of this node knew to be committed.
+    /// The highest offset that any process of this node knew to be committed.
     committed: Offset,
-    /// The last record that is on disk for good.
+    /// The offset and epoch of the last durable record.
     flushed: Option<(Offset, LeaderEpoch)>,
-    /// Whether more than the last segment is not.
+    /// Whether a segment before the active one has unflushed records.
     has_just_rolled: bool,
 }
 
 impl Partitions {
-    pub(super) fn see_log(&mut self, node: NodeId, process: u64, log: &Log<SimEnv>) {
+    pub(super) fn check_log(&mut self, node: NodeId, process: u64, log: &Log<SimEnv>) {
         let name =
             log.dir().to_str().and_then(|dir| dir.rsplit('/').next()).expect("a partition's directory");
-        if name.starts_with(PASSING_PREFIX) {
+        if name.starts_with(TRANSIENT_TOPIC_PREFIX) {
             return;
         }
         let logs = match self.logs.get_mut(name) {
@@ -68,29 +68,29 @@ impl Partitions {
             logs.replicas.insert(node, Replica { process, end, committed, flushed, has_just_rolled });
         if before.as_ref().is_some_and(|before| before.process == process) && end > log.log_start_offset() {
             assert!(
-                end >= known || self.may_lose,
-                "lost: {node} cuts {name} to {end}, and had {known} committed"
+                end >= known || self.allows_data_loss,
+                "lost: node {node} truncated {name} to {end}, below the committed offset {known}"
             );
         }
-        // One without files may have been moved away, and back.
+        // A log without files may have been reassigned away and back.
         let reopened = before.as_ref().filter(|before| before.process != process && log.has_files());
         if let Some((last, epoch)) = reopened.and_then(|before| before.flushed) {
-            assert!(end > last, "lost: {name}@{last} was flushed on {node}, whose log ends at {end}");
+            assert!(end > last, "lost: {name}@{last} was flushed on node {node}, whose log ends at {end}");
             let now = log.leader_epochs().epoch_of(last);
             assert!(
                 now == Some(epoch),
-                "changed: {name}@{last} on {node} was of epoch {epoch}, and is of {now:?}"
+                "changed: {name}@{last} on node {node} had leader epoch {epoch}, and now has {now:?}"
             );
         }
         if log.high_watermark() > logs.committed || before.is_some_and(|before| end < before.end) {
             logs.committed = logs.committed.max(log.high_watermark());
-            if !self.may_lose {
-                logs.are_trusted_rightly(&self.metadata.1, &self.robbed);
+            if !self.allows_data_loss {
+                logs.check_leader_candidates(&self.metadata.1, &self.undetected_losses);
             }
         }
     }
 
-    pub(super) fn see_metadata(&mut self, committed @ (end, image): &(Offset, Arc<MetadataImage>)) {
+    pub(super) fn check_metadata(&mut self, committed @ (end, image): &(Offset, Arc<MetadataImage>)) {
         if *end <= self.metadata.0 {
             return;
         }
@@ -98,56 +98,59 @@ impl Partitions {
         let mut crashed = Vec::new();
         for (id, was) in &before.cluster.brokers {
             if image.cluster.brokers.get(id).is_some_and(|broker| broker.epoch != was.epoch) {
-                self.robbed.remove(id);
+                self.undetected_losses.remove(id);
                 crashed.extend(Some(*id).filter(|id| !self.stopped.contains(&(*id, was.epoch))));
             }
         }
         let is_active = |id| image.cluster.brokers.get(id).is_some_and(|broker| broker.is_active());
         for (topic, index, partition) in image.topics.partitions() {
-            let have_all_crashed = trusted(partition).next().is_none();
-            let wrong = match partition.leader {
-                _ if partition.elr.iter().any(|id| crashed.contains(id)) => "eligible after a crash",
-                NodeId::NONE if trusted(partition).any(is_active) => "needlessly without a leader",
+            let have_all_crashed = leader_candidates(partition).next().is_none();
+            let violation = match partition.leader {
+                _ if partition.elr.iter().any(|id| crashed.contains(id)) => "crashed broker in the ELR",
+                NodeId::NONE if leader_candidates(partition).any(is_active) => {
+                    "no leader despite a candidate"
+                }
                 NodeId::NONE if have_all_crashed && partition.last_known_elr.iter().all(is_active) => {
-                    "needlessly without a leader"
+                    "no leader despite a candidate"
                 }
                 NodeId::NONE => continue,
-                _ if partition.isr.iter().any(|id| self.is_fenced(*id)) => "fenced and in sync",
+                _ if partition.isr.iter().any(|id| self.is_fenced(*id)) => "fenced broker in the ISR",
                 _ => continue,
             };
-            panic!("{wrong}: {}-{index} at {end}, {partition:?}", topic.name);
+            panic!("{violation}: {}-{index} at {end}, {partition:?}", topic.name);
         }
-        if !self.may_lose {
-            self.logs.values().for_each(|logs| logs.are_trusted_rightly(image, &self.robbed));
+        if !self.allows_data_loss {
+            self.logs.values().for_each(|logs| logs.check_leader_candidates(image, &self.undetected_losses));
         }
-        self.losers.retain(|id| {
+        self.lossy_brokers.retain(|id| {
             let mut own = image.topics.partitions().filter(|(.., partition)| partition.replicas.contains(id));
-            self.robbed.contains(id)
+            self.undetected_losses.contains(id)
                 || own.any(|(.., partition)| partition.isr.len() < partition.replicas.len())
         });
     }
 
-    /// Whether a node may lose what it has not flushed now, where so many brokers may at a time; it counts as one then.
-    pub(crate) fn lets_lose(&mut self, node: NodeId, losers_max: usize) -> bool {
-        if self.may_lose || !self.metadata.1.cluster.brokers.contains_key(&node) {
+    /// Whether a node may lose its unflushed data now, given the limit on such brokers. If so, it counts towards the
+    /// limit.
+    pub(crate) fn try_allow_loss(&mut self, node: NodeId, lossy_brokers_max: usize) -> bool {
+        if self.allows_data_loss || !self.metadata.1.cluster.brokers.contains_key(&node) {
             return true;
         }
-        let may = self.losers.contains(&node) || self.losers.len() < losers_max;
-        if may {
-            self.losers.insert(node);
-            self.robbed.insert(node);
+        let is_allowed = self.lossy_brokers.contains(&node) || self.lossy_brokers.len() < lossy_brokers_max;
+        if is_allowed {
+            self.lossy_brokers.insert(node);
+            self.undetected_losses.insert(node);
         }
-        may
+        is_allowed
     }
 
-    /// A process is asked to stop in order.
-    pub(crate) fn stops(&mut self, node: NodeId, epoch: BrokerEpoch) {
+    /// Records that a process was asked to shut down gracefully.
+    pub(crate) fn record_graceful_stop(&mut self, node: NodeId, epoch: BrokerEpoch) {
         self.stopped.insert((node, epoch));
     }
 
-    /// A node's process has ended, and what it had not flushed may be gone; anything, unless its disk `is_intact`.
-    pub(crate) fn may_have_lost(&mut self, node: NodeId, is_intact: bool) {
-        self.robbed.insert(node);
+    /// Records that a node may have lost its unflushed data, or any data unless its disk `is_intact`.
+    pub(crate) fn record_possible_loss(&mut self, node: NodeId, is_intact: bool) {
+        self.undetected_losses.insert(node);
         if !is_intact {
             for logs in self.logs.values_mut() {
                 logs.replicas.remove(&node);
@@ -155,23 +158,23 @@ impl Partitions {
         }
     }
 
-    /// How many offsets are committed in the partitions that are chosen.
+    /// The sum of the high watermarks of the chosen partitions.
     pub(crate) fn committed_count(&self, is_chosen: impl Fn(&TopicPartition) -> bool) -> i64 {
         self.logs.values().filter(|logs| is_chosen(&logs.at)).map(|logs| logs.committed.0).sum()
     }
 
-    /// Whether a node has begun a segment, and not flushed the one before.
+    /// Whether a node has rolled a segment and not flushed the previous one.
     pub(crate) fn has_just_rolled(&self, node: NodeId) -> bool {
         self.logs.values().any(|logs| logs.replicas.get(&node).is_some_and(|replica| replica.has_just_rolled))
     }
 
-    /// Whether a node is no broker that serves.
+    /// Whether a node is fenced or is not a registered broker.
     pub(crate) fn is_fenced(&self, node: NodeId) -> bool {
         self.metadata.1.cluster.brokers.get(&node).is_none_or(|broker| broker.fenced)
     }
 
-    /// Whether some replica of a topic may lead without being in sync.
-    pub(crate) fn has_eligible(&self, topic: &str) -> bool {
+    /// Whether any partition of a topic has a non-empty ELR.
+    pub(crate) fn has_elr_members(&self, topic: &str) -> bool {
         let topic = self.metadata.1.topic(topic);
         topic.is_some_and(|topic| topic.partitions.values().any(|partition| !partition.elr.is_empty()))
     }
@@ -188,21 +191,24 @@ impl Logs {
         }
     }
 
-    fn are_trusted_rightly(&self, image: &MetadataImage, robbed: &BTreeSet<NodeId>) {
+    fn check_leader_candidates(&self, image: &MetadataImage, undetected_losses: &BTreeSet<NodeId>) {
         let Self { at, committed, replicas } = self;
         let partition = image.topic(&at.topic).and_then(|topic| topic.partitions.get(&at.partition));
-        for id in
-            partition.into_iter().flat_map(|partition| trusted(partition)).filter(|id| !robbed.contains(id))
+        for id in partition
+            .into_iter()
+            .flat_map(|partition| leader_candidates(partition))
+            .filter(|id| !undetected_losses.contains(id))
         {
             let end = replicas.get(id).map_or(Offset(0), |replica| replica.end);
             assert!(
                 end >= *committed,
-                "trusted wrongly: {id} has {end} of {committed} in {at}, {partition:?}"
+                "incomplete ISR or ELR member: {at} on node {id} ends at {end}, \
+                 below the committed offset {committed}: {partition:?}"
             );
         }
     }
 }
 
-fn trusted(partition: &PartitionRegistration) -> impl Iterator<Item = &NodeId> {
+fn leader_candidates(partition: &PartitionRegistration) -> impl Iterator<Item = &NodeId> {
     partition.isr.iter().filter(|_| !partition.is_comparing_logs()).chain(&partition.elr)
 }

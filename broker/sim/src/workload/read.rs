@@ -1,5 +1,5 @@
-//! Readers outside of groups: one that follows the logs, one that watches their bounds, and the last one of a run,
-//! which reads everything.
+//! Consumers without a group: one tails the logs, one polls their start and end offsets, and a final one reads
+//! everything.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -12,50 +12,50 @@ use records::Batches;
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::{FetchRequest, Records};
 
-use super::{Desk, REQUEST_TIMEOUT, SharedTopic};
+use super::{REQUEST_TIMEOUT, SharedTopic, WorkloadContext};
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
 use crate::value::Value;
 
-/// How long a reader rests between two polls, at most.
+/// A reader's maximum pause between two polls.
 pub(super) const PAUSE_MAX: Duration = Duration::from_millis(250);
 
-/// How long the last reader waits for something that it can read.
+/// How long the final reader waits for more records.
 const DRAIN_LIMIT: Duration = Duration::from_secs(30);
 
-/// Reads all partitions from some place on, and from another once in a while.
-pub(crate) async fn read_along(desk: Desk, topics: Vec<SharedTopic>) {
-    let mut rng = desk.rng();
-    let client = desk.client();
+/// Reads all partitions from random offsets, and occasionally restarts from new ones.
+pub(crate) async fn tail_partitions(context: WorkloadContext, topics: Vec<SharedTopic>) {
+    let mut rng = context.rng();
+    let client = context.client();
     let partitions: Vec<TopicPartition> = topics.iter().flat_map(SharedTopic::partitions).collect();
-    while desk.is_running() {
+    while context.is_running() {
         let mut fetcher = Fetcher::new(client.clone(), fetcher_config(&mut rng));
         let mut positions = BTreeMap::new();
         for partition in &partitions {
-            let known = desk.history.known_bounds(partition);
+            let known = context.history.known_bounds(partition);
             let start = Offset(rng.range(known.start.0 as u64..known.end.0 as u64 + 1) as i64);
             fetcher.assign(partition.clone(), start);
             positions.insert(partition.clone(), start);
         }
-        while desk.is_running() && !rng.one_in(300) {
+        while context.is_running() && !rng.one_in(300) {
             let fetched = fetcher.poll(Duration::from_millis(500)).await;
             for partition in &fetched.partitions {
-                take_in(&desk, partition, &mut positions, |_, _| {});
-                desk.succeeded("fetch");
+                check_fetched(&context, partition, &mut positions, |_, _| {});
+                context.succeeded("fetch");
             }
-            // Records were deleted; or a former leader answers, which does not know yet how far the log goes.
+            // Records were deleted, or the response is from a deposed leader with a stale log end offset.
             if !fetched.errors.is_empty() {
-                desk.pause(&mut rng, Duration::from_millis(100)).await;
+                context.pause(&mut rng, Duration::from_millis(100)).await;
                 break;
             }
-            desk.pause(&mut rng, PAUSE_MAX).await;
+            context.pause(&mut rng, PAUSE_MAX).await;
         }
     }
 }
 
-/// Reads a topic from one node, be it leader or follower, as far as that gives it away: no batch may be damaged.
-pub(crate) async fn read_replicas(desk: Desk, node: NodeId, topic: SharedTopic) -> Option<()> {
-    let client = desk.client();
+/// Reads as much of a topic as one node serves, whether leader or follower, and checks that no batch is corrupt.
+pub(crate) async fn read_replicas(context: WorkloadContext, node: NodeId, topic: SharedTopic) -> Option<()> {
+    let client = context.client();
     let topic_id = client.topic(&topic.name).await.ok()?.id;
     let connection = client.broker(node, Lane::Produce).await.ok()?;
     let from_start =
@@ -72,14 +72,14 @@ pub(crate) async fn read_replicas(desk: Desk, node: NodeId, topic: SharedTopic) 
         for batch in Batches::new(&bytes) {
             let next = batch.and_then(|batch| batch.verify_crc().map(|()| batch.header.next_offset()));
             wanted.fetch_offset =
-                next.unwrap_or_else(|error| panic!("changed: {node} serves damage: {error}")).0;
+                next.unwrap_or_else(|error| panic!("changed: node {node} served a corrupt batch: {error}")).0;
         }
         open.extend((!bytes.is_empty()).then_some(wanted));
     }
     Some(())
 }
 
-/// Settings that hit the limits of single answers now and then.
+/// Random settings that sometimes hit the size limits of a response.
 pub(super) fn fetcher_config(rng: &mut Rng) -> FetcherConfig {
     FetcherConfig {
         wait_max: rng.duration(Duration::from_millis(1)..Duration::from_millis(500)),
@@ -90,9 +90,9 @@ pub(super) fn fetcher_config(rng: &mut Rng) -> FetcherConfig {
     }
 }
 
-/// Observes each record of an answer, and that none was left out.
-pub(super) fn take_in(
-    desk: &Desk,
+/// Records each fetched record in the history, and checks that none was skipped.
+pub(super) fn check_fetched(
+    context: &WorkloadContext,
     fetched: &FetchedPartition,
     positions: &mut BTreeMap<TopicPartition, Offset>,
     mut each: impl FnMut(Offset, Value),
@@ -101,87 +101,87 @@ pub(super) fn take_in(
     for record in fetched.records() {
         let record = record.unwrap_or_else(|error| panic!("changed: {error}"));
         let position = positions.entry(partition.clone()).or_default();
-        desk.history.read_on(partition, *position, record.offset);
+        context.history.check_next_offset(partition, *position, record.offset);
         *position = record.offset.plus(1);
-        let value = desk.history.read(partition, record.offset, record.value.as_deref());
+        let value = context.history.read(partition, record.offset, record.value.as_deref());
         each(record.offset, value);
     }
 }
 
-/// Asks where logs start and end, again and again.
-pub(crate) async fn watch_bounds(desk: Desk, topics: Vec<SharedTopic>) {
-    let mut rng = desk.rng();
-    let client = desk.client();
+/// Repeatedly lists the start and end offsets of the logs.
+pub(crate) async fn poll_log_offsets(context: WorkloadContext, topics: Vec<SharedTopic>) {
+    let mut rng = context.rng();
+    let client = context.client();
     let partitions: Vec<TopicPartition> = topics.iter().flat_map(SharedTopic::partitions).collect();
-    while desk.is_running() {
+    while context.is_running() {
         for partition in &partitions {
-            if bounds(&desk, &client, partition).await.is_some() {
-                desk.succeeded("list-offsets");
+            if bounds(&context, &client, partition).await.is_some() {
+                context.succeeded("list-offsets");
             }
-            desk.pause(&mut rng, PAUSE_MAX).await;
+            context.pause(&mut rng, PAUSE_MAX).await;
         }
     }
 }
 
-/// The offsets that a log has; `None` when no answer came.
+/// The offset range of a log; `None` if a request failed or the leader was deposed.
 pub(super) async fn bounds(
-    desk: &Desk,
+    context: &WorkloadContext,
     client: &Client<SimEnv>,
     partition: &TopicPartition,
 ) -> Option<Range<Offset>> {
-    let known = desk.history.known_bounds(partition);
+    let known = context.history.known_bounds(partition);
     let (start, _) = offset_of(client, partition, OffsetSpec::Earliest).await?;
-    desk.history.started_at(partition, known, start);
+    context.history.started_at(partition, known, start);
     let (end, epoch) = offset_of(client, partition, OffsetSpec::Latest).await?;
-    if end < known.end && desk.is_outdated(partition, epoch).await {
+    if end < known.end && context.is_deposed(partition, epoch).await {
         return None;
     }
-    desk.history.ended_at(partition, known, end);
+    context.history.ended_at(partition, known, end);
     Some(start..end)
 }
 
-/// An offset, and the epoch of the leader that says so.
+/// An offset, and the epoch of the leader that reported it.
 async fn offset_of(
     client: &Client<SimEnv>,
     partition: &TopicPartition,
     spec: OffsetSpec,
 ) -> Option<(Offset, LeaderEpoch)> {
     let wanted = BTreeMap::from([(partition.clone(), spec)]);
-    let answers = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
-    let (_, answer) = answers.into_iter().next()?;
-    let answer = answer.ok()?;
-    Some((answer.offset?, answer.leader_epoch))
+    let results = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+    let (_, result) = results.into_iter().next()?;
+    let result = result.ok()?;
+    Some((result.offset?, result.leader_epoch))
 }
 
-/// Reads everything that there is, and gives the verdict on it.
-pub(crate) async fn drain(desk: &Desk, topics: &[SharedTopic]) {
-    let client = desk.client();
+/// Reads every partition to its end, and checks it against the history.
+pub(crate) async fn drain(context: &WorkloadContext, topics: &[SharedTopic]) {
+    let client = context.client();
     for partition in topics.iter().flat_map(SharedTopic::partitions) {
         let offsets = loop {
-            match bounds(desk, &client, &partition).await {
+            match bounds(context, &client, &partition).await {
                 Some(offsets) => break offsets,
-                None => desk.env.sleep(Duration::from_millis(100)).await,
+                None => context.env.sleep(Duration::from_millis(100)).await,
             }
         };
         let start = offsets.start;
         let mut positions = BTreeMap::from([(partition.clone(), start)]);
         let mut records = BTreeMap::new();
-        let read = read_to_end(desk, &client, &partition, offsets, |fetched| {
-            take_in(desk, fetched, &mut positions, |offset, value| {
+        let read = read_to_end(context, &client, &partition, offsets, |fetched| {
+            check_fetched(context, fetched, &mut positions, |offset, value| {
                 records.insert(offset, value);
             });
         });
         read.await.unwrap_or_else(|reason| panic!("unreadable: {partition} {reason}"));
-        desk.history.drained(&partition, start, &records);
+        context.history.drained(&partition, start, &records);
     }
 }
 
-/// Reads these offsets of a partition, and what may be behind them.
+/// Reads these offsets of a partition, and possibly some after them.
 ///
 /// # Errors
-/// Where it stands when nothing has come for a while.
+/// The current position, if no records have arrived for a while.
 pub(super) async fn read_to_end(
-    desk: &Desk,
+    context: &WorkloadContext,
     client: &Client<SimEnv>,
     partition: &TopicPartition,
     offsets: Range<Offset>,
@@ -189,17 +189,17 @@ pub(super) async fn read_to_end(
 ) -> Result<(), String> {
     let mut fetcher = Fetcher::new(client.clone(), FetcherConfig { reset: None, ..FetcherConfig::default() });
     fetcher.assign(partition.clone(), offsets.start);
-    let mut read_at = desk.env.now();
+    let mut read_at = context.env.now();
     while fetcher.position(partition).is_some_and(|position| position < offsets.end) {
         let fetched = fetcher.poll(Duration::from_millis(500)).await;
         if !fetched.partitions.is_empty() {
-            read_at = desk.env.now();
-        } else if desk.env.now().saturating_since(read_at) > DRAIN_LIMIT {
+            read_at = context.env.now();
+        } else if context.env.now().saturating_since(read_at) > DRAIN_LIMIT {
             let position = fetcher.position(partition);
             return Err(format!("at {position:?} of {offsets:?}: {:?}", fetched.errors));
         }
         if !fetched.errors.is_empty() {
-            desk.env.sleep(PAUSE_MAX).await;
+            context.env.sleep(PAUSE_MAX).await;
         }
         fetched.partitions.iter().for_each(&mut each);
     }

@@ -1,7 +1,7 @@
-//! A compacted topic holds the newest value of each key, however often it is cleaned.
+//! Checks that a compacted topic holds the latest value of each key, however often it is cleaned.
 //!
-//! A write whose outcome is unknown may still happen much later, so its key is looked at no more, and another takes its
-//! place.
+//! A write with an unknown outcome may still be applied much later, so its key is no longer checked, and a new key
+//! replaces it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use model::TopicPartition;
 use parking_lot::Mutex;
 use records::{BatchBuilder, Compression};
 
-use super::Desk;
+use super::WorkloadContext;
 use super::read::{bounds, read_to_end};
 use super::write::produce;
 use crate::sim_env::SimEnv;
@@ -22,10 +22,10 @@ use crate::value::Value;
 /// How many keys there are at a time.
 const KEYS_MAX: usize = 6;
 
-/// Who writes to the table.
+/// The writer id of the table's values.
 const WRITER: u32 = 50;
 
-/// What is known of the newest values, by key; `None` for those that were deleted.
+/// The expected latest value of each key; `None` for a deleted key.
 #[derive(Clone)]
 pub(crate) struct Table {
     partition: TopicPartition,
@@ -33,21 +33,21 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    /// An empty one, in a partition of a compacted topic.
+    /// An empty table in a partition of a compacted topic.
     pub(crate) fn new(partition: TopicPartition) -> Self {
         Self { partition, known: Arc::default() }
     }
 
-    /// Writes, deletes and reads, again and again.
-    pub(crate) async fn keep(self, desk: Desk) {
-        let mut rng = desk.rng();
-        let client = desk.client();
+    /// Repeatedly writes, deletes and checks keys.
+    pub(crate) async fn run(self, context: WorkloadContext) {
+        let mut rng = context.rng();
+        let client = context.client();
         let mut number = 0;
-        while desk.is_running() {
-            desk.pause(&mut rng, Duration::from_millis(300)).await;
+        while context.is_running() {
+            context.pause(&mut rng, Duration::from_millis(300)).await;
             if rng.one_in(20) {
-                if self.look(&desk, &client).await {
-                    desk.succeeded("read-table");
+                if self.check(&context, &client).await {
+                    context.succeeded("read-table");
                 }
                 continue;
             }
@@ -55,7 +55,7 @@ impl Table {
             let keys: Vec<String> = self.known.lock().keys().cloned().collect();
             let key = if keys.len() < KEYS_MAX { format!("key-{number}") } else { rng.choose(&keys).clone() };
             let value = (!rng.one_in(8)).then_some(Value { writer: WRITER, number });
-            let is_written = self.write(&desk, &client, &key, value).await;
+            let is_written = self.write(&context, &client, &key, value).await;
             let mut known = self.known.lock();
             match is_written {
                 true => known.insert(key, value),
@@ -63,37 +63,43 @@ impl Table {
             };
             drop(known);
             if is_written {
-                desk.succeeded("write-table");
+                context.succeeded("write-table");
             }
         }
     }
 
-    async fn write(&self, desk: &Desk, client: &Client<SimEnv>, key: &str, value: Option<Value>) -> bool {
+    async fn write(
+        &self,
+        context: &WorkloadContext,
+        client: &Client<SimEnv>,
+        key: &str,
+        value: Option<Value>,
+    ) -> bool {
         let mut batch = BatchBuilder::new().compression(Compression::None, None);
         let value = value.map(Value::encode);
-        batch.push(desk.env.wall_clock(), Some(key.as_bytes()), value.as_deref(), &[]);
-        let known = desk.history.known_bounds(&self.partition);
+        batch.push(context.env.wall_clock(), Some(key.as_bytes()), value.as_deref(), &[]);
+        let known = context.history.known_bounds(&self.partition);
         let Ok(offset) = produce(client, &self.partition, None, batch.build(), -1).await else {
             return false;
         };
-        desk.history.ended_at(&self.partition, known, offset.plus(1));
+        context.history.ended_at(&self.partition, known, offset.plus(1));
         true
     }
 
-    /// Reads the table, in the end.
-    pub(crate) async fn look_at_all(&self, desk: &Desk) {
-        let client = desk.client();
-        while !self.look(desk, &client).await {
-            desk.env.sleep(Duration::from_millis(100)).await;
+    /// The final check of the table.
+    pub(crate) async fn check_all(&self, context: &WorkloadContext) {
+        let client = context.client();
+        while !self.check(context, &client).await {
+            context.env.sleep(Duration::from_millis(100)).await;
         }
     }
 
-    /// Whether the newest values were seen to be what was written; `false` when no answer came.
-    async fn look(&self, desk: &Desk, client: &Client<SimEnv>) -> bool {
+    /// Checks the latest values against the expected ones. Returns `false` if the read failed.
+    async fn check(&self, context: &WorkloadContext, client: &Client<SimEnv>) -> bool {
         let known = self.known.lock().clone();
         let mut newest = BTreeMap::new();
-        let Some(offsets) = bounds(desk, client, &self.partition).await else { return false };
-        let read = read_to_end(desk, client, &self.partition, offsets, |fetched| {
+        let Some(offsets) = bounds(context, client, &self.partition).await else { return false };
+        let read = read_to_end(context, client, &self.partition, offsets, |fetched| {
             for record in fetched.records() {
                 let record = record.unwrap_or_else(|error| panic!("changed: {error}"));
                 let key = String::from_utf8_lossy(&record.key.unwrap_or_default()).into_owned();

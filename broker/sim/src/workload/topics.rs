@@ -1,8 +1,8 @@
-//! Topics come, change and go, also under names that there were before, and are what was acknowledged last whenever they are
-//! looked at: partitions, configuration, how many records there are, and what a group has committed.
+//! Creates, alters, deletes and recreates topics, and checks that each matches the last acknowledged change: its
+//! partitions, config, end offset and committed group offset.
 //!
-//! A change whose outcome is unknown may still happen much later, so its topic is looked at no more, and another name
-//! takes its place.
+//! A change with an unknown outcome may still be applied much later, so its topic is no longer checked, and a new name
+//! replaces it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,24 +17,24 @@ use model::{ErrorCode, Offset, PartitionIndex, TopicPartition, Uuid};
 use parking_lot::Mutex;
 use records::Compression;
 
-use super::Desk;
+use super::WorkloadContext;
 use super::write::{batch_of, produce};
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
 use crate::value::Value;
 
-/// How the names of these topics begin.
-pub(crate) const PASSING_PREFIX: &str = "topic-";
+/// The name prefix of these topics.
+pub(crate) const TRANSIENT_TOPIC_PREFIX: &str = "topic-";
 
 /// How many topics there are at a time.
 const TOPICS_MAX: usize = 4;
 
-/// How many partitions a topic gets at most: followers ask for each of them again and again.
+/// The maximum number of partitions of a topic, kept low because followers fetch each of them continuously.
 const PARTITIONS_MAX: i32 = 4;
 
-/// Brokers learn of a change after it is acknowledged, and one that is cut off may answer clients still: so often an old
-/// answer is taken for one that is late.
-const OLD_ANSWERS_MAX: u32 = 300;
+/// How many stale responses a check tolerates. Brokers learn of a change after it is acknowledged, and a partitioned
+/// broker may still respond to clients.
+const STALE_RESPONSES_MAX: u32 = 300;
 
 /// The config that is changed.
 const CONFIG: &str = "max.message.bytes";
@@ -42,14 +42,15 @@ const CONFIG: &str = "max.message.bytes";
 /// The group that commits offsets of these topics; it has no members.
 const GROUP: &str = "notes";
 
-/// Who writes to them.
+/// The writer id of these topics' values.
 const WRITER: u32 = 40;
 
-/// What is known of the topics, by name; `None` for those that were deleted.
+/// The expected state of each topic, by name; `None` for a deleted topic.
 #[derive(Clone)]
 pub(crate) struct Topics {
     known: Arc<Mutex<BTreeMap<String, Option<Topic>>>>,
-    /// Who looks: it may know other leaders and coordinators than who changes, and asks them as long as they answer.
+    /// The client that checks. It may have cached other leaders and coordinators than the client that makes changes, and
+    /// uses them for as long as they respond.
     observer: Client<SimEnv>,
 }
 
@@ -58,64 +59,65 @@ struct Topic {
     id: Uuid,
     partitions_count: i32,
     config: Option<String>,
-    /// Where its first partition ends.
+    /// The end offset of its first partition.
     end: Offset,
-    /// What the group has committed there.
+    /// The group's committed offset in that partition.
     committed: Option<Offset>,
 }
 
-/// Creates, changes, deletes and looks.
-pub(crate) async fn change_topics(desk: Desk, topics: Topics) {
-    let mut rng = desk.rng();
-    let client = desk.client_without_retries();
+/// Repeatedly creates, alters, deletes and checks topics.
+pub(crate) async fn change_topics(context: WorkloadContext, topics: Topics) {
+    let mut rng = context.rng();
+    let client = context.client_without_retries();
     let mut names_count = 0;
-    while desk.is_running() {
-        desk.pause(&mut rng, Duration::from_millis(200)).await;
+    while context.is_running() {
+        context.pause(&mut rng, Duration::from_millis(200)).await;
         let known = topics.known.lock().clone();
-        let (present, gone): (Vec<_>, Vec<_>) = known.into_iter().partition(|(_, topic)| topic.is_some());
-        // A name that is free is soon taken again, while some node may not have heard of what it stood for.
-        if present.is_empty() || present.len() < TOPICS_MAX && rng.one_in(if gone.is_empty() { 4 } else { 2 })
+        let (present, deleted): (Vec<_>, Vec<_>) = known.into_iter().partition(|(_, topic)| topic.is_some());
+        // A deleted name is reused soon, while some node may not know of the deletion yet.
+        if present.is_empty()
+            || present.len() < TOPICS_MAX && rng.one_in(if deleted.is_empty() { 4 } else { 2 })
         {
-            let name = match gone.is_empty() {
+            let name = match deleted.is_empty() {
                 true => {
                     names_count += 1;
-                    format!("{PASSING_PREFIX}{names_count}")
+                    format!("{TRANSIENT_TOPIC_PREFIX}{names_count}")
                 }
-                false => rng.choose(&gone).0.clone(),
+                false => rng.choose(&deleted).0.clone(),
             };
-            let created = create(&desk, &client, &name, &mut rng).await;
-            topics.learn(&desk, name, created.map(Some));
+            let created = create(&context, &client, &name, &mut rng).await;
+            topics.record_outcome(&context, name, created.map(Some));
             continue;
         }
         let (name, Some(topic)) = rng.choose(&present).clone() else { continue };
         if rng.one_in(4) {
-            if topics.look(&desk, &name).await {
-                desk.succeeded("describe-topic");
+            if topics.check(&context, &name).await {
+                context.succeeded("describe-topic");
             }
             continue;
         }
-        let changed = change(&desk, &client, &name, topic, &mut rng).await;
+        let changed = change(&context, &client, &name, topic, &mut rng).await;
         if changed.is_none() {
-            // It is of no more use.
+            // Its state is unknown, so it can no longer be checked.
             client.delete_topics(std::slice::from_ref(&name)).await;
         }
-        topics.learn(&desk, name, changed);
+        topics.record_outcome(&context, name, changed);
     }
 }
 
-/// Lets a topic do with one replica once too few are in sync, as people do in an outage.
-pub(crate) async fn relax_isr_min(desk: Desk, topic: &str) {
-    while !desk.agreement.witness.partitions.lock().has_eligible(topic) {
-        desk.env.sleep(Duration::from_millis(500)).await;
+/// Lowers `min.insync.replicas` to 1 once the topic is below its minimum ISR, as an admin would in an outage.
+pub(crate) async fn relax_isr_min(context: WorkloadContext, topic: &str) {
+    while !context.agreement.checker.partitions.lock().has_elr_members(topic) {
+        context.env.sleep(Duration::from_millis(500)).await;
     }
     let (name, value) = ("min.insync.replicas".to_owned(), Some("1".to_owned()));
     let changes = [(ConfigResource::topic(topic), vec![AlterConfig { name, op: AlterConfigOp::Set, value }])];
-    desk.client().incremental_alter_configs(&changes.into(), false).await;
+    context.client().incremental_alter_configs(&changes.into(), false).await;
 }
 
-/// Changes a topic in some way; what it is then, unless that is not known.
+/// Makes a random change to a topic. Returns its new state, or `None` if the outcome is unknown.
 async fn change(
-    desk: &Desk,
+    context: &WorkloadContext,
     client: &Client<SimEnv>,
     name: &str,
     mut topic: Topic,
@@ -159,7 +161,7 @@ async fn change(
         _ => {
             let values: Vec<Value> =
                 (0..rng.range(1..4)).map(|number| Value { writer: WRITER, number: number as u32 }).collect();
-            let batch = batch_of(&values, Compression::None, desk.env.wall_clock());
+            let batch = batch_of(&values, Compression::None, context.env.wall_clock());
             let base = produce(client, &first, Some(topic.id), batch, -1).await.ok()?;
             assert!(
                 base == topic.end,
@@ -173,34 +175,39 @@ async fn change(
     is_done.then_some(Some(topic))
 }
 
-async fn create(desk: &Desk, client: &Client<SimEnv>, name: &str, rng: &mut Rng) -> Option<Topic> {
+async fn create(
+    context: &WorkloadContext,
+    client: &Client<SimEnv>,
+    name: &str,
+    rng: &mut Rng,
+) -> Option<Topic> {
     let partitions_count = rng.range(1..4) as i32;
     let config = rng.one_in(2).then(|| rng.range(1_000_000..2_000_000).to_string());
     let wanted = CreateTopic {
         name: name.to_owned(),
         partition_count: Some(partitions_count),
-        replication_factor: Some(desk.replicas_count),
+        replication_factor: Some(context.replicas_count),
         configs: config.iter().map(|value| (CONFIG.to_owned(), value.clone())).collect(),
         ..CreateTopic::default()
     };
     let created = client.create_topics(&[wanted], false).await;
     let (_, created) = created.into_iter().next()?;
     let created = created.ok()?;
-    desk.history.topic_created(name, created.id);
+    context.history.topic_created(name, created.id);
     Some(Topic { id: created.id, partitions_count, config, end: Offset(0), committed: None })
 }
 
 impl Topics {
-    pub(crate) fn new(desk: &Desk) -> Self {
-        Self { known: Arc::default(), observer: desk.client() }
+    pub(crate) fn new(context: &WorkloadContext) -> Self {
+        Self { known: Arc::default(), observer: context.client() }
     }
 
-    /// A change was acknowledged; `None` when its outcome is not known.
-    fn learn(&self, desk: &Desk, name: String, outcome: Option<Option<Topic>>) {
+    /// Records the outcome of a change; `None` if it is unknown.
+    fn record_outcome(&self, context: &WorkloadContext, name: String, outcome: Option<Option<Topic>>) {
         match outcome {
             Some(topic) => {
                 self.known.lock().insert(name, topic);
-                desk.succeeded("change-topic");
+                context.succeeded("change-topic");
             }
             None => {
                 self.known.lock().remove(&name);
@@ -208,33 +215,34 @@ impl Topics {
         }
     }
 
-    /// Looks at all topics, in the end.
-    pub(crate) async fn look_at_all(&self, desk: &Desk) {
+    /// The final check of all topics.
+    pub(crate) async fn check_all(&self, context: &WorkloadContext) {
         let names: Vec<String> = self.known.lock().keys().cloned().collect();
         for name in names {
-            while !self.look(desk, &name).await {
-                desk.env.sleep(Duration::from_millis(100)).await;
+            while !self.check(context, &name).await {
+                context.env.sleep(Duration::from_millis(100)).await;
             }
         }
     }
 
-    /// Whether the topic was seen to be what it should be; `false` when no answer came.
-    async fn look(&self, desk: &Desk, name: &str) -> bool {
+    /// Checks a topic against its expected state. Returns `false` if a request failed.
+    async fn check(&self, context: &WorkloadContext, name: &str) -> bool {
         let expected = self.known.lock().get(name).cloned().flatten();
         let mut seen = None;
-        for _ in 0..OLD_ANSWERS_MAX {
+        for _ in 0..STALE_RESPONSES_MAX {
             let Some(found) = describe(&self.observer, name, expected.as_ref()).await else { return false };
             if found == expected {
                 return true;
             }
             seen = Some(found);
-            desk.env.sleep(Duration::from_millis(100)).await;
+            context.env.sleep(Duration::from_millis(100)).await;
         }
         panic!("metadata: {name} should be {expected:?} and is {seen:?}");
     }
 }
 
-/// The topic as brokers know it (`None` inside: not at all), as far as it is expected to be there.
+/// The topic as the brokers describe it; the inner `None` means that it does not exist. Its config and offsets are
+/// fetched only if it is expected to exist.
 async fn describe(client: &Client<SimEnv>, name: &str, expected: Option<&Topic>) -> Option<Option<Topic>> {
     let (_, described) = client.describe_topics(&[name.to_owned()]).await.into_iter().next()?;
     let described = match described {

@@ -1,34 +1,34 @@
-//! An admin who takes controllers' votes and gives them back (KIP-853).
+//! An admin client that removes controllers from the quorum and adds them back (KIP-853).
 
 use std::time::Duration;
 
 use client::{Client, ClientError, ControllerListener};
 use model::{NodeId, Uuid};
 
-use super::Desk;
+use super::WorkloadContext;
 use crate::cluster::{CONTROLLER_PORT, host_name};
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
 
-/// How long the admin rests between two changes, at most.
+/// The maximum pause between two changes.
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
-/// At most one of `controllers` has no vote: the others are a majority of what there was.
-pub(crate) async fn change_voters(desk: Desk, controllers: Vec<NodeId>) {
-    let mut rng = desk.rng();
-    let client = desk.client();
-    while desk.is_running() {
+/// At most one of `controllers` is removed at a time, so the others are a majority of the original voter set.
+pub(crate) async fn change_voters(context: WorkloadContext, controllers: Vec<NodeId>) {
+    let mut rng = context.rng();
+    let client = context.client();
+    while context.is_running() {
         if change(&client, &controllers, &mut rng).await.is_ok() {
-            desk.succeeded("change-voters");
+            context.succeeded("change-voters");
         }
-        desk.pause(&mut rng, PAUSE_MAX).await;
+        context.pause(&mut rng, PAUSE_MAX).await;
     }
 }
 
 async fn change(client: &Client<SimEnv>, controllers: &[NodeId], rng: &mut Rng) -> Result<(), ClientError> {
     let voters = client.describe_quorum().await?.voters;
-    let without = controllers.iter().find(|id| !voters.iter().any(|voter| voter.id == **id));
-    match without {
+    let removed = controllers.iter().find(|id| !voters.iter().any(|voter| voter.id == **id));
+    match removed {
         Some(id) => {
             let listener = ControllerListener {
                 name: "CONTROLLER".to_owned(),

@@ -1,5 +1,4 @@
-//! Writers: plain ones, which try once and so never know more than they were told, and idempotent ones, which try
-//! again; and one that deletes old records.
+//! Producers: plain ones, which never retry, and idempotent ones, which do. Also a client that deletes old records.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,13 +9,13 @@ use model::{ErrorCode, Offset, ProducerEpoch, ProducerId, TimestampMs, TopicPart
 use records::{BatchBuilder, Compression};
 use wire::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 
-use super::{Desk, REQUEST_TIMEOUT, REST_MAX, SharedTopic};
+use super::{REQUEST_TIMEOUT, SharedTopic, WRITE_PAUSE_MAX, WorkloadContext};
 use crate::planted::Planted;
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
 use crate::value::Value;
 
-/// How long a writer rests after a failure, at most.
+/// A writer's maximum pause after a failure.
 const FAILURE_PAUSE_MAX: Duration = Duration::from_millis(100);
 
 /// The highest version of Produce that names topics.
@@ -32,13 +31,13 @@ fn any_codec(rng: &mut Rng) -> Compression {
 }
 
 /// Writes batches, each tried once.
-pub(crate) async fn write_plain(desk: Desk, writer: u32, topic: SharedTopic) {
-    let mut rng = desk.rng();
-    let client = desk.client();
+pub(crate) async fn write_plain(context: WorkloadContext, writer: u32, topic: SharedTopic) {
+    let mut rng = context.rng();
+    let client = context.client();
     let mut number = 0;
-    while desk.is_running() {
+    while context.is_running() {
         let partition = topic.any_partition(&mut rng);
-        let values: Vec<Value> = (0..desk.records_count(&mut rng))
+        let values: Vec<Value> = (0..context.records_count(&mut rng))
             .map(|_| {
                 number += 1;
                 Value { writer, number }
@@ -46,21 +45,21 @@ pub(crate) async fn write_plain(desk: Desk, writer: u32, topic: SharedTopic) {
             .collect();
         let codec = any_codec(&mut rng);
         let acks = if rng.one_in(2) { -1 } else { 1 };
-        let batch = batch_of(&values, codec, desk.env.wall_clock());
-        let lacking = if acks == -1 { desk.lacks_replicas(&partition).await } else { None };
+        let batch = batch_of(&values, codec, context.env.wall_clock());
+        let small_isr = if acks == -1 { context.under_min_isr(&partition).await } else { None };
         match produce(&client, &partition, None, batch, acks).await {
             Ok(base) => {
-                if let Some(lacking) = lacking {
-                    desk.taken_without_replicas(&partition, lacking);
+                if let Some(small_isr) = small_isr {
+                    context.check_isr_changed(&partition, small_isr);
                 }
-                // What only the leader has may go with it.
-                if acks == -1 || desk.replicas_count == 1 {
-                    desk.acknowledged(&partition, Some(base), &values);
+                // A record that only the leader has may be lost with it.
+                if acks == -1 || context.replicas_count == 1 {
+                    context.acknowledged(&partition, Some(base), &values);
                 }
-                desk.history.succeeded("produce", values.len() as u64, desk.env.now());
-                desk.pause(&mut rng, REST_MAX).await;
+                context.history.succeeded("produce", values.len() as u64, context.env.now());
+                context.pause(&mut rng, WRITE_PAUSE_MAX).await;
             }
-            Err(_unknown) => desk.pause(&mut rng, FAILURE_PAUSE_MAX).await,
+            Err(_unknown) => context.pause(&mut rng, FAILURE_PAUSE_MAX).await,
         }
     }
 }
@@ -73,8 +72,8 @@ pub(super) fn batch_of(values: &[Value], codec: Compression, now: TimestampMs) -
     builder.build()
 }
 
-/// One Produce request; any error leaves open whether the batch was written. Without the topic's id, a broker that has not
-/// heard of the name's new topic takes the batch for the old one (KIP-516).
+/// Sends one Produce request. After any error the outcome is unknown. Without the topic id, a broker that does not know
+/// yet that the topic was recreated appends the batch to the old topic (KIP-516).
 pub(super) async fn produce(
     client: &Client<SimEnv>,
     partition: &TopicPartition,
@@ -102,22 +101,22 @@ pub(super) async fn produce(
     let version_max = if topic_id.is_some() { i16::MAX } else { NAMED_VERSION_MAX };
     let version = connection.version_of::<ProduceRequest>(version_max)?;
     let response = connection.request_at(&request, version, REQUEST_TIMEOUT).await?;
-    let answer = response.responses.first().and_then(|topic| topic.partition_responses.first());
-    let answer = answer.expect("a Produce answer names the partition that was asked for");
-    match ErrorCode::from_code(answer.error_code) {
-        ErrorCode::None => Ok(Offset(answer.base_offset)),
+    let result = response.responses.first().and_then(|topic| topic.partition_responses.first());
+    let result = result.expect("a Produce response includes the requested partition");
+    match ErrorCode::from_code(result.error_code) {
+        ErrorCode::None => Ok(Offset(result.base_offset)),
         code => Err(ClientError::NotAvailable(format!("{partition}: {code:?}"))),
     }
 }
 
 /// Writes with an idempotent producer: every record once, in order.
-pub(crate) async fn write_once(desk: Desk, writer: u32, topic: SharedTopic) {
-    desk.history.writes_once(writer);
-    let mut rng = desk.rng();
-    let client = desk.client();
+pub(crate) async fn write_idempotent(context: WorkloadContext, writer: u32, topic: SharedTopic) {
+    context.history.mark_idempotent(writer);
+    let mut rng = context.rng();
+    let client = context.client();
     let mut number = 0;
-    let mut again = Vec::new();
-    while desk.is_running() {
+    let mut resend = Vec::new();
+    while context.is_running() {
         let config = ProducerConfig {
             compression: any_codec(&mut rng),
             linger: rng.duration(Duration::ZERO..Duration::from_millis(5)),
@@ -126,10 +125,10 @@ pub(crate) async fn write_once(desk: Desk, writer: u32, topic: SharedTopic) {
             ..ProducerConfig::default()
         };
         let producer = Producer::new(client.clone(), config);
-        while desk.is_running() && !rng.one_in(200) {
+        while context.is_running() && !rng.one_in(200) {
             let mut deliveries = Vec::new();
-            for _ in 0..desk.records_count(&mut rng) {
-                let value = again.pop().unwrap_or_else(|| {
+            for _ in 0..context.records_count(&mut rng) {
+                let value = resend.pop().unwrap_or_else(|| {
                     number += 1;
                     Value { writer, number }
                 });
@@ -147,58 +146,62 @@ pub(crate) async fn write_once(desk: Desk, writer: u32, topic: SharedTopic) {
             for (value, delivery) in deliveries {
                 match delivery.wait().await {
                     Ok(delivered) => {
-                        desk.acknowledged(&delivered.partition, delivered.offset, &[value]);
-                        desk.succeeded("produce-once");
+                        context.acknowledged(&delivered.partition, delivered.offset, &[value]);
+                        context.succeeded("produce-once");
                     }
                     Err(_unknown) => {
                         failed = true;
-                        if desk.planted == Some(Planted::BlindRetry) {
-                            again.push(value);
+                        if context.planted == Some(Planted::BlindRetry) {
+                            resend.push(value);
                         }
                     }
                 }
             }
             if failed {
-                desk.pause(&mut rng, FAILURE_PAUSE_MAX).await;
+                context.pause(&mut rng, FAILURE_PAUSE_MAX).await;
                 break;
             }
-            desk.pause(&mut rng, REST_MAX).await;
+            context.pause(&mut rng, WRITE_PAUSE_MAX).await;
         }
     }
 }
 
-/// An idempotent producer's third batch comes before its second, and has to be refused.
-pub(crate) async fn overtake(desk: &Desk, writer: u32, topic: &SharedTopic) {
-    let (client, partition) = (desk.client(), topic.any_partition(&mut desk.rng()));
+/// Checks that an idempotent producer's third batch is rejected if it arrives before the second.
+pub(crate) async fn check_sequence_gap_is_rejected(
+    context: &WorkloadContext,
+    writer: u32,
+    topic: &SharedTopic,
+) {
+    let (client, partition) = (context.client(), topic.any_partition(&mut context.rng()));
     let send = |sequence: i32| {
         let mut builder = BatchBuilder::new().producer(ProducerId(i64::MAX), ProducerEpoch(0), sequence);
         let value = Value { writer, number: sequence as u32 };
-        builder.push(desk.env.wall_clock(), None, Some(&value.encode()), &[]);
+        builder.push(context.env.wall_clock(), None, Some(&value.encode()), &[]);
         produce(&client, &partition, None, builder.build(), -1)
     };
     if send(0).await.is_ok() {
-        assert!(send(2).await.is_err(), "order: {partition} takes a batch before the one that it follows");
+        assert!(send(2).await.is_err(), "order: {partition} accepted a batch despite a sequence gap");
     }
 }
 
-/// Deletes old records of a topic that nothing else but plain writers use.
-pub(crate) async fn trim(desk: Desk, topic: SharedTopic) {
-    let mut rng = desk.rng();
-    let client = desk.client();
-    while desk.is_running() {
+/// Deletes old records of a topic that only plain producers write to.
+pub(crate) async fn delete_old_records(context: WorkloadContext, topic: SharedTopic) {
+    let mut rng = context.rng();
+    let client = context.client();
+    while context.is_running() {
         let partition = topic.any_partition(&mut rng);
-        let known = desk.history.known_bounds(&partition);
+        let known = context.history.known_bounds(&partition);
         if known.end > known.start {
             let to = Offset(rng.range(known.start.0 as u64..known.end.0 as u64 + 1) as i64);
-            desk.history.trims(&partition, to);
+            context.history.delete_requested(&partition, to);
             let wanted = BTreeMap::from([(partition.clone(), Some(to))]);
             for (_, outcome) in client.delete_records(&wanted).await {
                 if let Ok(start) = outcome {
-                    desk.history.deleted(&partition, known, start);
-                    desk.succeeded("delete-records");
+                    context.history.deleted(&partition, known, start);
+                    context.succeeded("delete-records");
                 }
             }
         }
-        desk.pause(&mut rng, Duration::from_millis(500)).await;
+        context.pause(&mut rng, Duration::from_millis(500)).await;
     }
 }

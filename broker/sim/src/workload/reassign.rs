@@ -1,4 +1,4 @@
-//! An admin who moves partitions: other replicas, another order of them, leaders elected by it, and other log directories.
+//! An admin client that reassigns partitions, elects preferred leaders, and moves replicas between log directories.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,87 +11,97 @@ use wire::alter_partition_reassignments_request::{ReassignablePartition, Reassig
 use wire::elect_leaders_request::TopicPartitions;
 use wire::{AlterPartitionReassignmentsRequest, ElectLeadersRequest};
 
-use super::{Desk, REQUEST_TIMEOUT, SharedTopic};
+use super::{REQUEST_TIMEOUT, SharedTopic, WorkloadContext};
 use crate::agreement::Agreement;
 use crate::rng::Rng;
 use crate::sim_env::SimEnv;
 
-/// How long the admin rests between two changes, at most.
+/// The maximum pause between two changes.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
 
-/// The preferred leader, and no other.
+/// The `election_type` of a preferred leader election.
 const PREFERRED: i8 = 0;
 
-/// Where the replicas of partitions were asked to be last. Clones share it.
+/// The last acknowledged target replicas of each partition. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Moves(Arc<Mutex<BTreeMap<TopicPartition, Vec<NodeId>>>>);
+pub(crate) struct Reassignments(Arc<Mutex<BTreeMap<TopicPartition, Vec<NodeId>>>>);
 
-impl Moves {
-    /// Says that all moves are over.
+impl Reassignments {
+    /// Checks that all reassignments have completed.
     ///
     /// # Panics
-    /// When replicas are not where they were asked to be.
-    pub(crate) fn have_ended(&self, agreement: &Agreement) {
+    /// If a partition's replicas are not its target replicas.
+    pub(crate) fn assert_completed(&self, agreement: &Agreement) {
         for (partition, wanted) in &*self.0.lock() {
             let found = agreement.replicas(partition);
             assert!(
                 found.as_ref() == Some(wanted),
-                "{partition} was moved to {wanted:?}, and is on {found:?}"
+                "reassignment: {partition} was reassigned to {wanted:?}, but its replicas are {found:?}"
             );
         }
     }
 }
 
-/// Gives partitions other replicas, takes that back, and lets the preferred ones lead.
-pub(crate) async fn move_replicas(desk: Desk, topics: Vec<SharedTopic>, nodes: Vec<NodeId>, moves: Moves) {
-    let mut rng = desk.rng();
-    let client = desk.client_without_retries();
+/// Starts and cancels reassignments, and elects preferred leaders.
+pub(crate) async fn reassign_replicas(
+    context: WorkloadContext,
+    topics: Vec<SharedTopic>,
+    nodes: Vec<NodeId>,
+    reassignments: Reassignments,
+) {
+    let mut rng = context.rng();
+    let client = context.client_without_retries();
     let partitions: Vec<TopicPartition> = topics.iter().flat_map(SharedTopic::partitions).collect();
-    // Their moves may still be on the way to the controller, and overtaken by later ones.
+    // A request for these partitions may still be in flight, and may be applied after later ones.
     let mut unanswered = BTreeSet::new();
-    while desk.is_running() {
+    while context.is_running() {
         let partition = rng.choose(&partitions).clone();
         let moved = match rng.below(8) {
             choice @ 0..5 => {
-                // Until there is an answer, nobody knows; after a move was taken back, neither.
-                moves.0.lock().remove(&partition);
-                let wanted = some_of(&nodes, desk.replicas_count as usize, &mut rng);
+                // The target is unknown until the response arrives, and after a cancellation.
+                reassignments.0.lock().remove(&partition);
+                let wanted = random_subset(&nodes, context.replicas_count as usize, &mut rng);
                 let replicas = (choice > 0).then_some(wanted);
                 let moved = reassign(&client, &partition, replicas.clone()).await;
                 if moved.is_err() {
                     unanswered.insert(partition.clone());
                 }
                 if let (Ok(()), Some(replicas), false) = (&moved, replicas, unanswered.contains(&partition)) {
-                    moves.0.lock().insert(partition, replicas.into_iter().map(NodeId).collect());
+                    reassignments.0.lock().insert(partition, replicas.into_iter().map(NodeId).collect());
                 }
                 moved
             }
             _ => elect(&client, &partition).await,
         };
         if moved.is_ok() {
-            desk.succeeded("move-replicas");
+            context.succeeded("move-replicas");
         }
-        desk.pause(&mut rng, PAUSE_MAX).await;
+        context.pause(&mut rng, PAUSE_MAX).await;
     }
 }
 
-/// Sends replicas to other log directories of their brokers, also before they have arrived.
-pub(crate) async fn move_logs(desk: Desk, topics: Vec<SharedTopic>, nodes: Vec<NodeId>, log_dirs: &[&str]) {
-    let mut rng = desk.rng();
-    let client = desk.client_without_retries();
+/// Moves replicas to other log directories of their brokers, even while an earlier move is in progress.
+pub(crate) async fn move_logs(
+    context: WorkloadContext,
+    topics: Vec<SharedTopic>,
+    nodes: Vec<NodeId>,
+    log_dirs: &[&str],
+) {
+    let mut rng = context.rng();
+    let client = context.client_without_retries();
     let partitions: Vec<TopicPartition> = topics.iter().flat_map(SharedTopic::partitions).collect();
-    while desk.is_running() {
+    while context.is_running() {
         let node = *rng.choose(&nodes);
         let mut destination = || (rng.choose(&partitions).clone(), (*rng.choose(log_dirs)).to_owned());
         let paths = (0..partitions.len()).map(|_| destination()).collect();
         if client.alter_replica_log_dirs(node, &paths).await.is_ok() {
-            desk.succeeded("move-logs");
+            context.succeeded("move-logs");
         }
-        desk.pause(&mut rng, PAUSE_MAX / 8).await;
+        context.pause(&mut rng, PAUSE_MAX / 8).await;
     }
 }
 
-fn some_of(nodes: &[NodeId], count: usize, rng: &mut Rng) -> Vec<i32> {
+fn random_subset(nodes: &[NodeId], count: usize, rng: &mut Rng) -> Vec<i32> {
     let mut left: Vec<i32> = nodes.iter().map(|id| id.0).collect();
     (0..count).map(|_| left.swap_remove(rng.below(left.len() as u64) as usize)).collect()
 }
@@ -126,7 +136,7 @@ async fn elect(client: &Client<SimEnv>, partition: &TopicPartition) -> Result<()
     accept(results.map(|result| result.error_code).chain([response.error_code]), ErrorCode::ElectionNotNeeded)
 }
 
-/// Whether there was no error, but for the one that says that there was nothing to do.
+/// Succeeds if no code is an error other than `nothing_to_do`.
 fn accept(codes: impl Iterator<Item = i16>, nothing_to_do: ErrorCode) -> Result<(), ClientError> {
     let mut errors =
         codes.map(ErrorCode::from_code).filter(|code| ![ErrorCode::None, nothing_to_do].contains(code));
