@@ -49,7 +49,7 @@ pub trait ManagedStatus {
 
 /// The state of a resource's cluster, as far as it is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cluster {
+pub enum ClusterAvailability {
     /// The clusters have not been listed yet.
     Unknown,
     /// There is none of that name.
@@ -213,25 +213,25 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
     }
 
     /// The approach of a resource that depends only on the state of its cluster.
-    pub(crate) fn approach_cluster(&self, cluster: Cluster) -> Approach {
+    pub(crate) fn approach_cluster(&self, cluster: ClusterAvailability) -> Approach {
         let name = self.spec.cluster();
         match cluster {
-            Cluster::Reachable => Approach::Reconcile,
-            Cluster::Unknown => Approach::Leave,
+            ClusterAvailability::Reachable => Approach::Reconcile,
+            ClusterAvailability::Unknown => Approach::Leave,
             // An outage is reported once, on the cluster.
-            Cluster::Unreachable if self.is_ready() => Approach::Leave,
-            Cluster::Unreachable => Approach::Say(Verdict::waits(
+            ClusterAvailability::Unreachable if self.is_ready() => Approach::Leave,
+            ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
                 "ClusterNotReady",
                 format!("waits until the brokers of KafkaCluster '{name}' answer"),
             )),
-            Cluster::Missing => Approach::Say(Verdict::waits(
+            ClusterAvailability::Missing => Approach::Say(Verdict::waits(
                 "ClusterNotFound",
                 format!(
                     "there is no KafkaCluster '{name}' in {}: create it, or correct spec.cluster",
                     self.place()
                 ),
             )),
-            Cluster::Deleting => Approach::Say(Verdict::waits(
+            ClusterAvailability::Deleting => Approach::Say(Verdict::waits(
                 "ClusterDeleted",
                 format!("KafkaCluster '{name}' is being deleted: create it again, or delete this resource"),
             )),

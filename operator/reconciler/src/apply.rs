@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 use plan::ObjectId;
 use serde_json::Value;
 
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::context::Context;
 use crate::resources::of_kind;
 

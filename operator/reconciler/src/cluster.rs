@@ -30,7 +30,7 @@ use plan::cluster::Concern;
 use plan::throttle::Throttle;
 
 use crate::apply::Applied;
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::context::Context;
 use crate::resources::{kafka_clusters, of_kind};
 use brokers::Brokers;

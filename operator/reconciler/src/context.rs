@@ -14,7 +14,7 @@ use kube::runtime::watcher::{self, Event, watcher};
 use model::Instant;
 use serde::de::DeserializeOwned;
 
-use crate::clusters::Clusters;
+use crate::catalog::ClusterCatalog;
 use crate::events::Events;
 use crate::metrics::Metrics;
 use crate::options::Options;
@@ -41,7 +41,7 @@ pub struct Context<E: Env> {
     /// What people are told beside the status.
     pub(crate) events: Events,
     /// What the workers tell each other.
-    pub(crate) clusters: Clusters<E>,
+    pub(crate) clusters: ClusterCatalog<E>,
 }
 
 impl<E: Env> Context<E> {
@@ -56,7 +56,7 @@ impl<E: Env> Context<E> {
     ) -> Arc<Self> {
         let name = options.name.clone();
         let events = Events::new(kube.clone(), name);
-        let (metrics, clusters) = (Metrics::default(), Clusters::new());
+        let (metrics, clusters) = (Metrics::default(), ClusterCatalog::new());
         Arc::new(Self { env, with_tls, kube, kube_once, options, metrics, events, clusters })
     }
 

@@ -8,8 +8,8 @@
 //! Invariant: holds no decision that `plan` could hold.
 
 mod apply;
+mod catalog;
 mod cluster;
-mod clusters;
 mod context;
 mod events;
 pub mod http;

@@ -14,7 +14,7 @@ use env::Env;
 use plan::links::KafkaMirrorLink;
 use plan::managed::Verdict;
 
-use crate::clusters::Cluster;
+use crate::catalog::ClusterEntry;
 use crate::context::Context;
 use crate::managed::{self, Item, Kind, Outcomes, concurrently};
 use crate::metrics::Metrics;
@@ -64,7 +64,7 @@ impl Kind for Links {
 
     async fn act<E: Env>(
         context: &Context<E>,
-        _target: Option<&Cluster<E>>,
+        _target: Option<&ClusterEntry<E>>,
         _is_complete: bool,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {

@@ -21,7 +21,7 @@ use futures::stream::{self, BoxStream, FuturesUnordered, SelectAll, StreamExt};
 use kube::runtime::watcher::{self, Event};
 use model::Instant;
 
-use crate::clusters::{Cluster, Key, Known};
+use crate::catalog::{ClusterEntry, Key, Known};
 use crate::context::Context;
 use crate::resources::RawResource;
 pub(crate) use batch::{Batch, act_in_kafka, check_cluster, concurrently};
@@ -67,7 +67,7 @@ struct Done<K: Kind> {
 async fn reconcile<E: Env, K: Kind>(
     context: &Context<E>,
     key: Key,
-    cluster: Option<Arc<Cluster<E>>>,
+    cluster: Option<Arc<ClusterEntry<E>>>,
     is_complete: bool,
     items: Vec<Item<K>>,
 ) -> Done<K> {

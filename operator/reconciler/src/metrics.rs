@@ -12,7 +12,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 
-use crate::clusters::Key;
+use crate::catalog::Key;
 
 /// What is counted.
 pub(crate) struct Metrics {

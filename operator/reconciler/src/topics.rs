@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use api::{KafkaTopicSpec, KafkaTopicStatus};
 use env::Env;
-use plan::managed::{Approach, Cluster, Grants, Verdict};
+use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
 use plan::topics::{KafkaTopic, Live};
 
 use crate::context::Context;
@@ -42,7 +42,7 @@ impl Kind for Topics {
 
     async fn act<E: Env>(
         context: &Context<E>,
-        cluster: Option<&crate::clusters::Cluster<E>>,
+        cluster: Option<&crate::catalog::ClusterEntry<E>>,
         is_complete: bool,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {
@@ -59,7 +59,7 @@ impl InKafka for Topics {
 
     fn approach(
         topic: &KafkaTopic,
-        cluster: Cluster,
+        cluster: ClusterAvailability,
         denial: Option<Verdict>,
         rivals: &[&KafkaTopic],
     ) -> Approach {

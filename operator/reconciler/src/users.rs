@@ -13,10 +13,10 @@ use std::time::Duration;
 use api::{KafkaUserSpec, KafkaUserStatus};
 use client::{ClientError, RetryClass};
 use env::Env;
-use plan::managed::{Approach, Cluster, Grants, Verdict};
+use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
 use plan::users::KafkaUser;
 
-use crate::clusters::{self, Key};
+use crate::catalog::{self, Key};
 use crate::context::Context;
 use crate::managed::{self, Batch, INTERVAL, InKafka, Item, Kind, Outcomes, Pace};
 use crate::metrics::Metrics;
@@ -62,13 +62,13 @@ impl Kind for Users {
         INTERVAL.max(Duration::from_secs(count as u64 / USERS_PER_SECOND))
     }
 
-    fn is_affected<E: Env>(before: &clusters::Cluster<E>, after: &clusters::Cluster<E>) -> bool {
+    fn is_affected<E: Env>(before: &catalog::ClusterEntry<E>, after: &catalog::ClusterEntry<E>) -> bool {
         before.users != after.users
     }
 
     async fn act<E: Env>(
         context: &Context<E>,
-        cluster: Option<&clusters::Cluster<E>>,
+        cluster: Option<&catalog::ClusterEntry<E>>,
         is_complete: bool,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {
@@ -89,7 +89,7 @@ impl InKafka for Users {
 
     fn approach(
         user: &KafkaUser,
-        cluster: Cluster,
+        cluster: ClusterAvailability,
         denial: Option<Verdict>,
         rivals: &[&KafkaUser],
     ) -> Approach {

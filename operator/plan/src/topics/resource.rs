@@ -9,7 +9,8 @@ use api::{Condition, DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus
 use super::{Change, Topic, changes};
 use crate::Health;
 use crate::managed::{
-    Approach, Cluster, DRIFT, Grants, Managed, ManagedSpec, ManagedStatus, News, Verdict, has_prefix, quoted,
+    Approach, ClusterAvailability, DRIFT, Grants, Managed, ManagedSpec, ManagedStatus, News, Verdict,
+    has_prefix, quoted,
 };
 
 /// What an owner carries.
@@ -110,7 +111,7 @@ impl KafkaTopic {
     /// of those the owner has the name, else the oldest.
     pub fn approach<'a>(
         &self,
-        cluster: Cluster,
+        cluster: ClusterAvailability,
         denial: Option<Verdict>,
         rivals: impl IntoIterator<Item = &'a KafkaTopic>,
     ) -> Approach {
@@ -131,22 +132,24 @@ impl KafkaTopic {
         }
     }
 
-    fn approach_deletion(&self, cluster: Cluster, is_denied: bool, has_heir: bool) -> Approach {
+    fn approach_deletion(&self, cluster: ClusterAvailability, is_denied: bool, has_heir: bool) -> Approach {
         let name = &self.spec.cluster;
         if !self.has_finalizer {
             return Approach::Leave;
         }
         match cluster {
-            Cluster::Unknown => Approach::Leave,
+            ClusterAvailability::Unknown => Approach::Leave,
             _ if self.spec.deletion_policy == DeletionPolicy::Retain => {
                 Approach::Release("spec.deletionPolicy is Retain".to_owned())
             }
             _ if is_denied => Approach::Release(format!("KafkaCluster '{name}' takes no topics from here")),
-            Cluster::Missing => Approach::Release(format!("there is no KafkaCluster '{name}'")),
-            Cluster::Deleting => Approach::Release(format!("KafkaCluster '{name}' is being deleted")),
+            ClusterAvailability::Missing => Approach::Release(format!("there is no KafkaCluster '{name}'")),
+            ClusterAvailability::Deleting => {
+                Approach::Release(format!("KafkaCluster '{name}' is being deleted"))
+            }
             _ if has_heir => Approach::Release("another KafkaTopic wants the topic".to_owned()),
-            Cluster::Reachable => Approach::Delete,
-            Cluster::Unreachable => Approach::Say(Verdict::waits(
+            ClusterAvailability::Reachable => Approach::Delete,
+            ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
                 "ClusterNotReady",
                 format!("the topic is deleted once the brokers of KafkaCluster '{name}' answer"),
             )),

@@ -2,7 +2,7 @@
 
 use api::{Condition, KafkaUserSpec, KafkaUserStatus};
 
-use crate::managed::{Approach, Cluster, Managed, ManagedSpec, ManagedStatus, Verdict};
+use crate::managed::{Approach, ClusterAvailability, Managed, ManagedSpec, ManagedStatus, Verdict};
 
 /// The finalizer of a resource that owns a principal.
 pub const FINALIZER: &str = "ottla.dev/user";
@@ -51,7 +51,12 @@ impl KafkaUser {
 
     /// The first step. `rivals` are the cluster's other resources for the same principal; only an owner blocks.
     /// A resource that is denied yields to any other owner.
-    pub fn approach(&self, cluster: Cluster, denial: Option<Verdict>, rivals: &[&KafkaUser]) -> Approach {
+    pub fn approach(
+        &self,
+        cluster: ClusterAvailability,
+        denial: Option<Verdict>,
+        rivals: &[&KafkaUser],
+    ) -> Approach {
         let owners = rivals
             .iter()
             .filter(|rival| rival.is_owner() && (denial.is_some() || rival.precedence() < self.precedence()));
@@ -62,18 +67,22 @@ impl KafkaUser {
             return match cluster {
                 _ if !self.has_finalizer => Approach::Leave,
                 _ if !must_delete => Approach::Release("it owns no principal".to_owned()),
-                Cluster::Unknown => Approach::Leave,
-                Cluster::Missing => Approach::Release(format!("there is no KafkaCluster '{name}'")),
-                Cluster::Deleting => Approach::Release(format!("KafkaCluster '{name}' is being deleted")),
-                Cluster::Reachable => Approach::Delete,
-                Cluster::Unreachable => Approach::Say(Verdict::waits(
+                ClusterAvailability::Unknown => Approach::Leave,
+                ClusterAvailability::Missing => {
+                    Approach::Release(format!("there is no KafkaCluster '{name}'"))
+                }
+                ClusterAvailability::Deleting => {
+                    Approach::Release(format!("KafkaCluster '{name}' is being deleted"))
+                }
+                ClusterAvailability::Reachable => Approach::Delete,
+                ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
                     "ClusterNotReady",
                     format!("the user is deleted once the brokers of KafkaCluster '{name}' respond"),
                 )),
             };
         }
         match (denial, owner) {
-            (Some(_), _) if must_delete && cluster == Cluster::Reachable => Approach::Delete,
+            (Some(_), _) if must_delete && cluster == ClusterAvailability::Reachable => Approach::Delete,
             (Some(denial), _) => Approach::Say(denial),
             (None, Some(owner)) => Approach::Say(self.taken_by(owner)),
             (None, None) => self.approach_cluster(cluster),

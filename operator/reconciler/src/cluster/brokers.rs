@@ -9,7 +9,7 @@ use model::NodeId;
 use parking_lot::Mutex;
 use plan::cluster::{Broker, BrokerConfigs, ConfigChange};
 
-use crate::clusters::Key;
+use crate::catalog::Key;
 
 /// How long a call with all its retries may take: whoever waits for it looks again later.
 const CALL_LIMIT: Duration = Duration::from_secs(10);

@@ -20,7 +20,7 @@ use rcgen::{
 use render::Address;
 
 use super::Worker;
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::context::Context;
 
 /// How long a certificate is valid.

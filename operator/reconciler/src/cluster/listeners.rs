@@ -6,7 +6,7 @@ use plan::{Kind, ObjectId};
 
 use super::pass::{problem, remove, write};
 use super::{Worker, observe};
-use crate::clusters::Key;
+use crate::catalog::Key;
 
 /// Enough to store a CA's next state, to store what follows from it, and to record the time. The rest is left to the next
 /// reconciliation.

@@ -12,7 +12,7 @@ use plan::{Kind, ObjectId, Objects};
 use serde_json::Value;
 
 use crate::apply::{objects, to_value};
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::context::Context;
 use crate::resources::{kafka_clusters, of_kind};
 

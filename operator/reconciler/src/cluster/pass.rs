@@ -19,7 +19,7 @@ use super::observe::{self, Resource};
 use super::scale::{self, Scaled};
 use super::{STATES, State, Worker, brokers, certificates, features, listeners, preview, roll, volumes};
 use crate::apply::{FIELD_MANAGER, objects, replacing, to_value};
-use crate::clusters::{Cluster, Key};
+use crate::catalog::{ClusterEntry, Key};
 use crate::resources::{kafka_clusters, of_kind};
 
 /// How often is planned again after something was written; more are never needed.
@@ -65,7 +65,7 @@ pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<N
         // Kubernetes deletes everything that the cluster owns.
         let (cluster_id, grants, users) =
             (resource.status.cluster_id.clone(), Grants::default(), ClusterFacts::default());
-        publish(worker, key, Cluster { cluster_id, is_deleting: true, grants, users, client: None });
+        publish(worker, key, ClusterEntry { cluster_id, is_deleting: true, grants, users, client: None });
         return Ok(Next::Late);
     }
     if resource.status.upgrading_to.is_some() && !is_whole(&resource.status) {
@@ -212,7 +212,7 @@ pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<N
     let spec = &facts.cluster.spec;
     let users = ClusterFacts::new(&key.name, spec, &status.listeners, plan::cluster::clients_ca(&facts));
     let cluster_id = status.cluster_id.clone();
-    publish(worker, key, Cluster { cluster_id, is_deleting: false, grants: spec.into(), users, client });
+    publish(worker, key, ClusterEntry { cluster_id, is_deleting: false, grants: spec.into(), users, client });
     if !upgrades {
         worker.end_turn(key);
     }
@@ -503,10 +503,10 @@ fn params() -> PatchParams {
 }
 
 /// Tells the workers of topics and users what they must know; only when it changes.
-fn publish<E: Env>(worker: &Worker<E>, key: &Key, cluster: Cluster<E>) {
+fn publish<E: Env>(worker: &Worker<E>, key: &Key, cluster: ClusterEntry<E>) {
     let clusters = &worker.context.clusters;
     let bootstrap =
-        |cluster: &Cluster<E>| cluster.client.as_ref().map(|client| client.config().bootstrap.clone());
+        |cluster: &ClusterEntry<E>| cluster.client.as_ref().map(|client| client.config().bootstrap.clone());
     let is_same = clusters.watch().borrow().clusters.get(key).is_some_and(|known| {
         known.cluster_id == cluster.cluster_id
             && known.is_deleting == cluster.is_deleting

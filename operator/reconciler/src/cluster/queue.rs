@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::Instant;
 
-use crate::clusters::Key;
+use crate::catalog::Key;
 
 /// The clusters to look at.
 #[derive(Default)]

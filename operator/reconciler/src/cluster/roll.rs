@@ -16,7 +16,7 @@ use plan::cluster::{Facts, Plan, Problem, Restart, is_whole};
 use super::observe::Resource;
 use super::pass::{Next, problem};
 use super::{Worker, brokers};
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::resources::kafka_clusters;
 
 /// How long a status says that a pod restarts before it does: whoever looks now and then sees it.

@@ -18,7 +18,7 @@ use render::{Address, CONTROLLER_LISTENER};
 use super::Worker;
 use super::pass::{Next, merge, problem};
 use crate::apply::objects;
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::resources::of_kind;
 
 /// As much is begun at once as a broker copies in this time: a change of mind counts soon.

@@ -6,7 +6,7 @@ use model::NodeId;
 use plan::cluster::{Concern, Facts, Plan, Problem};
 
 use super::observe;
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::context::Context;
 
 /// Whether the plan's owner references may be added to PVCs: the `KafkaCluster` is still as it was read before the PVCs.

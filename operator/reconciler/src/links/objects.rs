@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::Resource;
 use crate::apply::{enforce, objects, to_value};
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::context::Context;
 use crate::managed::visible;
 use crate::resources::{of_kind, own};

@@ -15,7 +15,7 @@ use serde_json::Value;
 use super::Resource;
 use super::objects::{delete, get, kafka_users};
 use crate::apply::{enforce, objects};
-use crate::clusters::{Cluster, Key};
+use crate::catalog::{ClusterEntry, Key};
 use crate::context::Context;
 use crate::managed::visible;
 use crate::resources::of_kind;
@@ -39,7 +39,7 @@ pub(super) fn cluster<E: Env>(
     context: &Context<E>,
     resource: &Resource,
     side: Side,
-) -> Option<Arc<Cluster<E>>> {
+) -> Option<Arc<ClusterEntry<E>>> {
     let (namespace, name) = resource.object.cluster_of(side)?;
     let key = Key { namespace: namespace.to_owned(), name: name.to_owned() };
     context.clusters.get(&key).filter(|cluster| !cluster.is_deleting)

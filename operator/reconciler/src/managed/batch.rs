@@ -13,7 +13,7 @@ use plan::managed::Approach;
 use super::surroundings::Surroundings;
 use super::table::{Item, Pace};
 use super::{InKafka, Outcomes, Report, Resource};
-use crate::clusters::Cluster;
+use crate::catalog::ClusterEntry;
 use crate::context::Context;
 
 /// Requests that one batch has in flight.
@@ -22,7 +22,7 @@ const CONCURRENCY: usize = 16;
 /// What a kind needs to act on a cluster whose brokers can be reached.
 pub(crate) struct Batch<'a, E: Env> {
     pub(crate) context: &'a Context<E>,
-    pub(crate) cluster: &'a Cluster<E>,
+    pub(crate) cluster: &'a ClusterEntry<E>,
     pub(crate) client: &'a Client<E>,
 }
 
@@ -35,7 +35,7 @@ pub(crate) async fn concurrently<F: Future>(futures: Vec<F>) -> Vec<F::Output> {
 /// soon it is due again.
 pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
     context: &Context<E>,
-    cluster: Option<&Cluster<E>>,
+    cluster: Option<&ClusterEntry<E>>,
     is_complete: bool,
     items: Vec<Item<K>>,
 ) -> Outcomes<K> {
@@ -69,7 +69,7 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
         let holds = |resource: &Resource<K>| K::holds_claim_while_denied(&resource.object);
         rivals.retain(|rival| denial(rival).is_none() || holds(rival) && !holds(&resource));
         let state = surroundings.state_for(&resource);
-        let denial = denial(&resource).filter(|_| state != plan::managed::Cluster::Deleting);
+        let denial = denial(&resource).filter(|_| state != plan::managed::ClusterAvailability::Deleting);
         let is_denied = denial.is_some();
         let others: Vec<_> = rivals.iter().map(|rival| &rival.object).collect();
         let approach = K::approach(&resource.object, state, denial, &others);

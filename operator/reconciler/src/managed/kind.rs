@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use env::Env;
 use kube::api::ApiResource;
-use plan::managed::{Approach, Cluster, Grants, Managed, ManagedSpec, ManagedStatus, Verdict};
+use plan::managed::{Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, Verdict};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{Batch, INTERVAL, Item, Pace, Report, Resource};
-use crate::clusters::{self, Key};
+use crate::catalog::{self, Key};
 use crate::context::Context;
 use crate::metrics::Metrics;
 
@@ -71,7 +71,7 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
     }
 
     /// Whether a change of a cluster, other than of its grants, concerns resources that are ready.
-    fn is_affected<E: Env>(_before: &clusters::Cluster<E>, _after: &clusters::Cluster<E>) -> bool {
+    fn is_affected<E: Env>(_before: &catalog::ClusterEntry<E>, _after: &catalog::ClusterEntry<E>) -> bool {
         false
     }
 
@@ -79,7 +79,7 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
     /// listed. Returns the newest version of each resource, and how soon it is due again.
     async fn act<E: Env>(
         context: &Context<E>,
-        cluster: Option<&clusters::Cluster<E>>,
+        cluster: Option<&catalog::ClusterEntry<E>>,
         is_complete: bool,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self>;
@@ -103,7 +103,7 @@ pub(crate) trait InKafka: Kind {
     /// What to do about a resource. `Reconcile` and `Delete` require a cluster that is `Reachable`.
     fn approach(
         object: &Object<Self>,
-        cluster: Cluster,
+        cluster: ClusterAvailability,
         denial: Option<Verdict>,
         rivals: &[&Object<Self>],
     ) -> Approach;

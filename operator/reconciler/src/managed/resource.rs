@@ -6,7 +6,7 @@ use plan::managed::{Managed, ManagedSpec};
 use serde_json::Value;
 
 use super::kind::{Kind, Object};
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::resources::RawResource;
 
 /// One version of one resource.

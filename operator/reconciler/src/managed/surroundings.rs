@@ -7,18 +7,18 @@ use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Api;
 use kube::core::ObjectMeta;
-use plan::managed::Cluster;
+use plan::managed::ClusterAvailability;
 
 use super::table::Item;
 use super::{InKafka, Kind, Resource};
 use crate::apply::objects;
-use crate::clusters;
+use crate::catalog;
 use crate::context::Context;
 use crate::resources::kafka_clusters;
 
 /// What is known around the resources of a batch.
 pub(super) struct Surroundings {
-    state: Cluster,
+    state: ClusterAvailability,
     /// The namespaces other than the cluster's that are being deleted.
     ending: BTreeSet<String>,
 }
@@ -27,32 +27,32 @@ impl Surroundings {
     /// `is_complete` says whether all clusters have been listed.
     pub(super) async fn observe<E: Env, K: InKafka>(
         context: &Context<E>,
-        cluster: Option<&clusters::Cluster<E>>,
+        cluster: Option<&catalog::ClusterEntry<E>>,
         is_complete: bool,
         items: &[Item<K>],
     ) -> kube::Result<Self> {
         let state = match cluster {
-            None if is_complete => Cluster::Missing,
-            None => Cluster::Unknown,
-            Some(cluster) if cluster.is_deleting => Cluster::Deleting,
-            Some(cluster) if cluster.client.is_none() => Cluster::Unreachable,
-            Some(_) => Cluster::Reachable,
+            None if is_complete => ClusterAvailability::Missing,
+            None => ClusterAvailability::Unknown,
+            Some(cluster) if cluster.is_deleting => ClusterAvailability::Deleting,
+            Some(cluster) if cluster.client.is_none() => ClusterAvailability::Unreachable,
+            Some(_) => ClusterAvailability::Reachable,
         };
         let (is_ending, ending) =
             futures::try_join!(surroundings_end(context, state, items), ending_namespaces(context, items))?;
         let state = match (is_ending, state) {
-            (true, Cluster::Missing) => state,
-            (true, _) => Cluster::Deleting,
+            (true, ClusterAvailability::Missing) => state,
+            (true, _) => ClusterAvailability::Deleting,
             // The cluster was created a moment ago, or its spec cannot be parsed.
-            (false, Cluster::Missing) => Cluster::Unreachable,
+            (false, ClusterAvailability::Missing) => ClusterAvailability::Unreachable,
             (false, _) => state,
         };
         Ok(Self { state, ending })
     }
 
     /// The state of the cluster for one resource.
-    pub(super) fn state_for<K: Kind>(&self, resource: &Resource<K>) -> Cluster {
-        if self.ending.contains(&resource.key.namespace) { Cluster::Deleting } else { self.state }
+    pub(super) fn state_for<K: Kind>(&self, resource: &Resource<K>) -> ClusterAvailability {
+        if self.ending.contains(&resource.key.namespace) { ClusterAvailability::Deleting } else { self.state }
     }
 }
 
@@ -61,11 +61,11 @@ impl Surroundings {
 /// cluster seems to be missing.
 async fn surroundings_end<E: Env, K: InKafka>(
     context: &Context<E>,
-    state: Cluster,
+    state: ClusterAvailability,
     items: &[Item<K>],
 ) -> kube::Result<bool> {
     let leaves = |item: &&Item<K>| item.resource.object.is_deleting && item.resource.object.has_finalizer;
-    let item = if state == Cluster::Missing { items.first() } else { items.iter().find(leaves) };
+    let item = if state == ClusterAvailability::Missing { items.first() } else { items.iter().find(leaves) };
     let Some(item) = item else { return Ok(false) };
     let key = item.resource.cluster();
     let namespaces: Api<Namespace> = Api::all(context.kube.clone());

@@ -11,7 +11,7 @@ use model::Instant;
 
 use super::Kind;
 use super::resource::Resource;
-use crate::clusters::Key;
+use crate::catalog::Key;
 
 /// How long a change waits for others to go with it.
 const LINGER: Duration = Duration::from_millis(20);

@@ -15,7 +15,7 @@ use serde_json::json;
 
 use super::Report;
 use crate::apply::FIELD_MANAGER;
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::context::Context;
 use crate::managed::Pace;
 

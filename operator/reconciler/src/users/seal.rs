@@ -12,7 +12,7 @@ use plan::users::{SealKey, Secret};
 
 use super::{Report, Resource};
 use crate::apply::{FIELD_MANAGER, objects, to_value};
-use crate::clusters::Key;
+use crate::catalog::Key;
 use crate::context::Context;
 use crate::managed::{Pace, visible};
 use crate::resources::of_kind;

@@ -56,7 +56,7 @@ fn deleting(topic: KafkaTopic) -> KafkaTopic {
 }
 
 /// The reason of what is said, or the kind of what is done.
-fn approach(topic: &KafkaTopic, cluster: Cluster, rivals: &[&KafkaTopic]) -> &'static str {
+fn approach(topic: &KafkaTopic, cluster: ClusterAvailability, rivals: &[&KafkaTopic]) -> &'static str {
     match topic.approach(cluster, topic.denial(&Grants::default()), rivals.iter().copied()) {
         Approach::Leave => "leave",
         Approach::Say(verdict) => verdict.reason,
@@ -81,7 +81,7 @@ fn next(topic: &KafkaTopic, live: Option<&Live>) -> (&'static str, Option<&'stat
 /// every state of the cluster.
 #[test]
 fn deletion_in_every_state_of_the_cluster() {
-    use Cluster::{Deleting, Missing, Reachable, Unknown, Unreachable};
+    use ClusterAvailability::{Deleting, Missing, Reachable, Unknown, Unreachable};
     let owner = deleting(settled("a"));
     let expected = [
         (Unknown, "leave"),
@@ -100,15 +100,15 @@ fn deletion_in_every_state_of_the_cluster() {
 fn a_topic_that_another_resource_wants_is_not_deleted() {
     let heir = called("a", resource("b", 9));
     let owner = deleting(settled("a"));
-    assert_eq!(approach(&owner, Cluster::Reachable, &[&heir]), "release");
-    assert_eq!(approach(&owner, Cluster::Reachable, &[&deleting(heir)]), "delete");
+    assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&heir]), "release");
+    assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&deleting(heir)]), "delete");
     let collides = resource("a_", 9);
-    assert_eq!(approach(&owner, Cluster::Reachable, &[&collides]), "delete");
+    assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&collides]), "delete");
 }
 
 #[test]
 fn a_resource_waits_for_its_cluster() {
-    use Cluster::{Deleting, Missing, Reachable, Unknown, Unreachable};
+    use ClusterAvailability::{Deleting, Missing, Reachable, Unknown, Unreachable};
     let expected = [
         (Unknown, "leave"),
         (Missing, "ClusterNotFound"),
@@ -128,7 +128,10 @@ fn a_resource_waits_for_its_cluster() {
 fn of_two_resources_the_owner_has_the_topic_else_the_oldest() {
     let (old, young) = (called("t", resource("b", 1)), called("t", resource("a", 2)));
     let two = |one: &KafkaTopic, other: &KafkaTopic| {
-        (approach(one, Cluster::Reachable, &[other]), approach(other, Cluster::Reachable, &[one]))
+        (
+            approach(one, ClusterAvailability::Reachable, &[other]),
+            approach(other, ClusterAvailability::Reachable, &[one]),
+        )
     };
     assert_eq!(two(&old, &young), ("look", "TopicTaken"));
     let owner = KafkaTopic { has_finalizer: true, ..young.clone() };
@@ -137,7 +140,7 @@ fn of_two_resources_the_owner_has_the_topic_else_the_oldest() {
     assert_eq!(two(&old, &called("t", resource("c", 1))), ("look", "TopicTaken"), "of the same second");
     assert_eq!(two(&resource("a.b", 1), &resource("a-b", 2)), ("look", "NameCollides"));
     assert_eq!(
-        approach(&foreign(young), Cluster::Reachable, &[&old]),
+        approach(&foreign(young), ClusterAvailability::Reachable, &[&old]),
         "NotGranted",
         "it is not told what others have"
     );
@@ -197,7 +200,7 @@ fn what_others_change_stays_where_the_spec_lets_it() {
 
     let mut kept = deleting(settled("a"));
     kept.spec.deletion_policy = DeletionPolicy::Retain;
-    assert_eq!(approach(&kept, Cluster::Reachable, &[]), "release");
+    assert_eq!(approach(&kept, ClusterAvailability::Reachable, &[]), "release");
 }
 
 #[test]
@@ -222,7 +225,7 @@ fn the_same_facts_give_the_same_status() {
 #[test]
 fn a_topic_of_another_namespace_needs_a_grant() {
     let topic = foreign(settled("orders"));
-    for cluster in [Cluster::Reachable, Cluster::Unreachable] {
+    for cluster in [ClusterAvailability::Reachable, ClusterAvailability::Unreachable] {
         assert_eq!(approach(&topic, cluster, &[]), "NotGranted");
         assert_eq!(approach(&deleting(topic.clone()), cluster, &[]), "release");
     }

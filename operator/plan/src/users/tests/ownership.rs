@@ -3,9 +3,14 @@ use security::quota::QuotaKind;
 use security::scram::ScramMechanism;
 
 use super::*;
-use crate::managed::{Approach, Cluster};
+use crate::managed::{Approach, ClusterAvailability};
 
-fn approach(user: &KafkaUser, cluster: Cluster, grants: &Grants, rivals: &[&KafkaUser]) -> &'static str {
+fn approach(
+    user: &KafkaUser,
+    cluster: ClusterAvailability,
+    grants: &Grants,
+    rivals: &[&KafkaUser],
+) -> &'static str {
     match user.approach(cluster, user.denial(grants), rivals) {
         Approach::Leave => "leave",
         Approach::Say(verdict) => verdict.reason,
@@ -78,7 +83,7 @@ fn a_user_that_was_made_by_hand_is_neither_changed_nor_deleted() {
             world.user.has_finalizer = true;
             assert_eq!(world.plan().unwrap_err().reason, "UserExists");
             world.user.is_deleting = true;
-            assert_eq!(approach(&world.user, Cluster::Reachable, &world.grants, &[]), "release");
+            assert_eq!(approach(&world.user, ClusterAvailability::Reachable, &world.grants, &[]), "release");
         }
     }
 }
@@ -126,7 +131,8 @@ fn a_creation_that_was_interrupted_continues() {
 fn one_resource_owns_a_principal() {
     let World { user: owner, grants, .. } = World::ready(SCRAM);
     let older = KafkaUser { created_at: -1, ..user("kafka", "other", "userName: app, adopt: true") };
-    let approach = |user, rivals: &[&KafkaUser]| approach(user, Cluster::Reachable, &grants, rivals);
+    let approach =
+        |user, rivals: &[&KafkaUser]| approach(user, ClusterAvailability::Reachable, &grants, rivals);
     assert_eq!((approach(&owner, &[&older]), approach(&older, &[&owner])), ("reconcile", "UserTaken"));
     let deleting = KafkaUser { is_deleting: true, ..owner.clone() };
     assert_eq!((approach(&deleting, &[&older]), approach(&older, &[&deleting])), ("delete", "UserTaken"));
@@ -141,11 +147,11 @@ fn deletion_in_every_state_of_the_cluster() {
     let World { user, grants, .. } = World::ready(SCRAM);
     let user = KafkaUser { is_deleting: true, ..user };
     for (cluster, expected) in [
-        (Cluster::Unknown, "leave"),
-        (Cluster::Missing, "release"),
-        (Cluster::Deleting, "release"),
-        (Cluster::Unreachable, "ClusterNotReady"),
-        (Cluster::Reachable, "delete"),
+        (ClusterAvailability::Unknown, "leave"),
+        (ClusterAvailability::Missing, "release"),
+        (ClusterAvailability::Deleting, "release"),
+        (ClusterAvailability::Unreachable, "ClusterNotReady"),
+        (ClusterAvailability::Reachable, "delete"),
     ] {
         assert_eq!(approach(&user, cluster, &grants, &[]), expected);
     }
@@ -154,7 +160,7 @@ fn deletion_in_every_state_of_the_cluster() {
 #[test]
 fn revoking_a_grant_deletes_its_users() {
     let mut world = World::new(user("shop", "shop.app", SCRAM));
-    assert_eq!(approach(&world.user, Cluster::Reachable, &Grants::default(), &[]), "NotGranted");
+    assert_eq!(approach(&world.user, ClusterAvailability::Reachable, &Grants::default(), &[]), "NotGranted");
     world.reconcile();
     let (mut narrowed, mut promoted) = (world.grants.clone(), world.grants.clone());
     narrowed.user_namespaces[0].prefixes.remove(0);
@@ -162,10 +168,13 @@ fn revoking_a_grant_deletes_its_users() {
     for grants in [Grants::default(), narrowed, promoted] {
         for is_deleting in [false, true] {
             let user = KafkaUser { is_deleting, ..world.user.clone() };
-            assert_eq!(approach(&user, Cluster::Reachable, &grants, &[]), "delete");
+            assert_eq!(approach(&user, ClusterAvailability::Reachable, &grants, &[]), "delete");
         }
     }
-    assert_eq!(approach(&world.user, Cluster::Unreachable, &Grants::default(), &[]), "NotGranted");
+    assert_eq!(
+        approach(&world.user, ClusterAvailability::Unreachable, &Grants::default(), &[]),
+        "NotGranted"
+    );
 }
 
 #[test]
@@ -230,9 +239,12 @@ fn an_older_status_outranks_no_owner_that_has_a_better_right() {
         let denied = KafkaUser { is_deleting, ..restored.clone() };
         let expected = if is_deleting { "release" } else { "NotGranted" };
         assert_eq!(
-            approach(&denied, Cluster::Reachable, &Grants::default(), &[&owner("other", 1)]),
+            approach(&denied, ClusterAvailability::Reachable, &Grants::default(), &[&owner("other", 1)]),
             expected
         );
     }
-    assert_eq!(approach(&restored, Cluster::Reachable, &grants, &[&owner("kafka", 1)]), "UserTaken");
+    assert_eq!(
+        approach(&restored, ClusterAvailability::Reachable, &grants, &[&owner("kafka", 1)]),
+        "UserTaken"
+    );
 }

@@ -20,7 +20,7 @@ pub(crate) struct Key {
 
 /// A `KafkaCluster` that exists.
 #[derive(Clone)]
-pub(crate) struct Cluster<E: Env> {
+pub(crate) struct ClusterEntry<E: Env> {
     /// Kafka's id of the cluster, once it is drawn.
     pub(crate) cluster_id: Option<String>,
     /// Whether the resource is being deleted: then its topics go with it.
@@ -39,7 +39,7 @@ pub(crate) struct Known<E: Env> {
     /// Whether all are there: before that, one that is missing may exist.
     pub(crate) is_complete: bool,
     /// The clusters.
-    pub(crate) clusters: BTreeMap<Key, Arc<Cluster<E>>>,
+    pub(crate) clusters: BTreeMap<Key, Arc<ClusterEntry<E>>>,
     /// How many replicas topics of a cluster shall have, of those that have others.
     pub(crate) replication_factors: BTreeMap<Key, BTreeMap<String, usize>>,
 }
@@ -51,11 +51,11 @@ impl<E: Env> Default for Known<E> {
 }
 
 /// The clusters that there are, now and from now on.
-pub(crate) struct Clusters<E: Env> {
+pub(crate) struct ClusterCatalog<E: Env> {
     known: watch::Sender<Known<E>>,
 }
 
-impl<E: Env> Clusters<E> {
+impl<E: Env> ClusterCatalog<E> {
     /// None is known yet.
     pub(crate) fn new() -> Self {
         Self { known: watch::Sender::default() }
@@ -67,7 +67,7 @@ impl<E: Env> Clusters<E> {
     }
 
     /// One cluster if it is known.
-    pub(crate) fn get(&self, key: &Key) -> Option<Arc<Cluster<E>>> {
+    pub(crate) fn get(&self, key: &Key) -> Option<Arc<ClusterEntry<E>>> {
         self.known.borrow().clusters.get(key).cloned()
     }
 
