@@ -36,7 +36,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::{AnyResource, FeatureStatus, KafkaCluster, KafkaClusterStatus, MovesStatus};
 use serde_json::{Value, json};
 
-use crate::{Kind, ObjectId, Objects};
+use crate::{Kind, ObjectId, Objects, Reason};
 use conflicts::Conflicts;
 
 pub use approval::some_names;
@@ -178,20 +178,20 @@ pub struct Problem {
     pub concern: Concern,
     /// Whether a person must act.
     pub is_stalled: bool,
-    /// In one CamelCase word.
-    pub reason: String,
+    /// The reason of the conditions.
+    pub reason: Reason,
     /// For people, with the next step.
     pub message: String,
 }
 
 impl Problem {
     /// Something that only a person can mend.
-    pub fn stalled(reason: &str, message: impl Into<String>) -> Self {
-        Self { concern: Concern::Spec, is_stalled: true, reason: reason.to_owned(), message: message.into() }
+    pub fn stalled(reason: Reason, message: impl Into<String>) -> Self {
+        Self { concern: Concern::Spec, is_stalled: true, reason, message: message.into() }
     }
 
     /// Something that passes.
-    pub fn passing(reason: &str, message: impl Into<String>) -> Self {
+    pub fn passing(reason: Reason, message: impl Into<String>) -> Self {
         Self { is_stalled: false, ..Self::stalled(reason, message) }
     }
 
@@ -279,7 +279,7 @@ fn plan_all(facts: &Facts) -> Plan {
     let violations = AnyResource::KafkaCluster(facts.asked()).violations();
     if !violations.is_empty() {
         let message = violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
-        plan.problems.push(Problem::stalled("InvalidSpec", message));
+        plan.problems.push(Problem::stalled(Reason::InvalidSpec, message));
         return plan;
     }
     if let Err(problem) = windows::next_opening(&facts.cluster.spec.changes.windows, &facts.now) {
@@ -303,13 +303,13 @@ fn plan_all(facts: &Facts) -> Plan {
     plan.configs = configuration::changes(facts);
     let refused = configuration::refused(facts);
     for (key, words) in &refused {
-        let problem = Problem::stalled("InvalidConfiguration", format!("spec.config.{key}: {words}"));
+        let problem = Problem::stalled(Reason::InvalidConfiguration, format!("spec.config.{key}: {words}"));
         plan.problems.push(problem.of(Concern::Configuration));
     }
     let waiting: Vec<String> = configuration::waiting_keys(facts).into_iter().collect();
     if !waiting.is_empty() {
         let message = format!("no broker answers when asked how to change {}", waiting.join(", "));
-        plan.problems.push(Problem::passing("BrokerUnreachable", message).of(Concern::Configuration));
+        plan.problems.push(Problem::passing(Reason::BrokerUnreachable, message).of(Concern::Configuration));
     }
     let (too_old, missing_files) = (security::running_image_too_old(facts), security::missing_files(facts));
     let can_start_pods = too_old.is_none() && missing_files.is_none();

@@ -11,6 +11,7 @@ pub mod links;
 pub mod managed;
 mod object;
 pub mod pki;
+mod reason;
 pub mod security_names;
 pub mod throttle;
 pub mod topics;
@@ -18,3 +19,4 @@ pub mod users;
 
 pub use conditions::{Health, condition, conditions};
 pub use object::{Kind, ObjectId, Objects};
+pub use reason::Reason;

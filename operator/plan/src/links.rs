@@ -15,6 +15,7 @@ use api::Condition;
 use api::kafka_mirror_link::{KafkaMirrorLinkSpec, KafkaMirrorLinkStatus, MirrorMode, Side};
 use api::mirror_worker::{Endpoint, WorkerConfig};
 
+use crate::Reason;
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
 pub use access::Access;
 pub use connection::{CREDENTIALS_LABEL, Connection, Files};
@@ -72,7 +73,7 @@ impl KafkaMirrorLink {
     pub fn worker_config(&self, source: Endpoint, target: Endpoint) -> Result<WorkerConfig, Verdict> {
         let config = WorkerConfig { source, target, ..self.unconnected_config() };
         match config.violations().first() {
-            Some(violation) => Err(Verdict::stalled("InvalidSpec", format!("spec.{violation}"))),
+            Some(violation) => Err(Verdict::stalled(Reason::InvalidSpec, format!("spec.{violation}"))),
             None => Ok(config),
         }
     }
@@ -106,7 +107,7 @@ impl KafkaMirrorLink {
             "spec.{side}: the operator finds no {}, or it is being deleted: create it{advice}",
             self.cluster_name(side)
         );
-        Verdict::waits("ClusterNotFound", message)
+        Verdict::waits(Reason::ClusterNotFound, message)
     }
 
     /// The verdict on a request of the operator that the target failed, or does not support.
@@ -114,13 +115,13 @@ impl KafkaMirrorLink {
         let cluster = self.cluster_name(Side::Target);
         match is_unsupported {
             true => Verdict::stalled(
-                "TargetUnsupported",
+                Reason::TargetUnsupported,
                 format!(
                     "the image of {cluster} is too old for mode OffsetPreserving: set a newer spec.image there"
                 ),
             ),
             false => Verdict::waits(
-                "TargetUnavailable",
+                Reason::TargetUnavailable,
                 format!("a request to {cluster} failed; retrying: {error}"),
             ),
         }
@@ -129,7 +130,7 @@ impl KafkaMirrorLink {
     /// The verdict on a link that waits for something of a `KafkaCluster`.
     pub fn waiting_for(&self, what: &str, side: Side) -> Verdict {
         Verdict::waits(
-            "ClusterNotReady",
+            Reason::ClusterNotReady,
             format!("spec.{side}: waiting for {what} of {}", self.cluster_name(side)),
         )
     }

@@ -4,9 +4,7 @@
 use api::{Condition, KafkaClusterSpec, MirrorNamespace, UserNamespace, Violation};
 
 use crate::Health;
-
-/// The reason of conditions and events that report a change made directly in Kafka.
-pub const DRIFT: &str = "Drift";
+use crate::Reason;
 
 /// A resource that belongs to a cluster, with the metadata that matters.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -131,8 +129,8 @@ pub enum Approach {
 pub struct News {
     /// Whether its type is `Warning`.
     pub is_warning: bool,
-    /// In one CamelCase word.
-    pub reason: &'static str,
+    /// The reason of the event.
+    pub reason: Reason,
     /// For people.
     pub note: String,
 }
@@ -142,8 +140,8 @@ pub struct News {
 pub struct Verdict {
     /// The health.
     pub health: Health,
-    /// Why, in one CamelCase word.
-    pub reason: &'static str,
+    /// The reason of the conditions.
+    pub reason: Reason,
     /// Why, for people, and what to do next.
     pub message: String,
 }
@@ -151,27 +149,27 @@ pub struct Verdict {
 impl Verdict {
     /// Kafka matches the spec.
     pub fn ready(message: impl Into<String>) -> Self {
-        Self { health: Health::Ready, reason: "Ready", message: message.into() }
+        Self { health: Health::Ready, reason: Reason::Ready, message: message.into() }
     }
 
     /// It does not, and will without intervention.
-    pub fn waits(reason: &'static str, message: impl Into<String>) -> Self {
+    pub fn waits(reason: Reason, message: impl Into<String>) -> Self {
         Self { health: Health::Reconciling, reason, message: message.into() }
     }
 
     /// It does not, and will not until a person acts.
-    pub fn stalled(reason: &'static str, message: impl Into<String>) -> Self {
+    pub fn stalled(reason: Reason, message: impl Into<String>) -> Self {
         Self { health: Health::Stalled, reason, message: message.into() }
     }
 
     /// A field of the spec cannot be applied.
-    pub fn refused(reason: &'static str, violation: &Violation) -> Self {
+    pub fn refused(reason: Reason, violation: &Violation) -> Self {
         Self::stalled(reason, violation.to_string())
     }
 
     /// The conditions that replace `previous`. `now` is in RFC 3339.
     pub(crate) fn conditions(&self, previous: &[Condition], generation: i64, now: &str) -> Vec<Condition> {
-        crate::conditions(previous, self.health, self.reason, &self.message, generation, now)
+        crate::conditions(previous, self.health, self.reason.as_str(), &self.message, generation, now)
     }
 }
 
@@ -221,18 +219,18 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
             // An outage is reported once, on the cluster.
             ClusterAvailability::Unreachable if self.is_ready() => Approach::Leave,
             ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
-                "ClusterNotReady",
+                Reason::ClusterNotReady,
                 format!("waits until the brokers of KafkaCluster '{name}' answer"),
             )),
             ClusterAvailability::Missing => Approach::Say(Verdict::waits(
-                "ClusterNotFound",
+                Reason::ClusterNotFound,
                 format!(
                     "there is no KafkaCluster '{name}' in {}: create it, or correct spec.cluster",
                     self.place()
                 ),
             )),
             ClusterAvailability::Deleting => Approach::Say(Verdict::waits(
-                "ClusterDeleted",
+                Reason::ClusterDeleted,
                 format!("KafkaCluster '{name}' is being deleted: create it again, or delete this resource"),
             )),
         }

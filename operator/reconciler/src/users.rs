@@ -13,6 +13,7 @@ use std::time::Duration;
 use api::{KafkaUserSpec, KafkaUserStatus};
 use client::{ClientError, RetryClass};
 use env::Env;
+use plan::Reason;
 use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
 use plan::users::KafkaUser;
 
@@ -124,11 +125,13 @@ fn kafka_failed<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, error: &C
     }
     match error {
         ClientError::Broker(_) if error.retry_class() == RetryClass::Never => {
-            Report::saying(resource, Verdict::stalled("KafkaRefuses", error.to_string()), Pace::Refused)
+            Report::saying(resource, Verdict::stalled(Reason::KafkaRefuses, error.to_string()), Pace::Refused)
         }
         _ => {
-            let verdict =
-                Verdict::waits("KafkaFails", format!("a request to Kafka failed and is retried: {error}"));
+            let verdict = Verdict::waits(
+                Reason::KafkaFails,
+                format!("a request to Kafka failed and is retried: {error}"),
+            );
             Report::saying(resource, verdict, Pace::Failed)
         }
     }

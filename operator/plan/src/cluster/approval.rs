@@ -12,9 +12,8 @@ use super::{
     ConfigChange, Facts, Held, ObjectChange, Plan, Problem, Restart, RestartReason, claims, features, id_of,
     restarts, windows,
 };
+use crate::Reason;
 use crate::object::text;
-
-const WAITING_FOR_WINDOW: &str = "WaitingForWindow";
 
 /// Adds the restarts to a plan, and leaves out all that changes what runs if that may not be now. Whether it does so.
 ///
@@ -39,7 +38,7 @@ pub(super) fn withholds(facts: &Facts, planned: &[Value], plan: &mut Plan) -> bo
     plan.changes = marks;
     let problem = hold(facts);
     // What does not get on is mended at any time, and nothing else meanwhile.
-    let is_closed = problem.as_ref().is_some_and(|problem| problem.reason == WAITING_FOR_WINDOW);
+    let is_closed = problem.as_ref().is_some_and(|problem| problem.reason == Reason::WaitingForWindow);
     // Other listeners would cut off the pods that run.
     let is_disturbing =
         |restart: &Restart| !restart.fails && restart.reasons.contains(&RestartReason::Listeners);
@@ -156,20 +155,20 @@ pub(super) fn hold(facts: &Facts) -> Option<Problem> {
     let (spec, metadata) = (&facts.cluster.spec, &facts.cluster.metadata);
     if spec.paused {
         let message = "spec.paused is true: status.plan says what would be done";
-        return Some(Problem::passing("Paused", message));
+        return Some(Problem::passing(Reason::Paused, message));
     }
     let hash = hash(facts);
     if spec.changes.mode == ChangesMode::Automatic || metadata.annotations.get(APPROVED) == Some(&hash) {
         let opening = windows::next_opening(&spec.changes.windows, &facts.now).ok()??;
         let message = format!("status.plan waits for the window that opens at {opening}");
-        return Some(Problem::passing(WAITING_FOR_WINDOW, message));
+        return Some(Problem::passing(Reason::WaitingForWindow, message));
     }
     let namespace = metadata.namespace.as_deref().unwrap_or("default");
     let message = format!(
         "status.plan waits for approval: kubectl annotate --overwrite -n {namespace} kafkacluster {} {APPROVED}={hash}",
         metadata.name
     );
-    Some(Problem::passing("WaitingForApproval", message))
+    Some(Problem::passing(Reason::WaitingForApproval, message))
 }
 
 /// Names what is wanted: the spec, but for how changes are made; the image; and the word that asks for a restart. It stays

@@ -15,7 +15,7 @@ use super::names::{CLUSTER, CLUSTER_ID, FORMED, Names, POOL, node_ids};
 use super::ownership::{is_going, name_taken, other_cluster};
 use super::{Concern, Facts, Owner, Problem, identity, owner};
 use crate::object::{annotation, text};
-use crate::{Kind, ObjectId};
+use crate::{Kind, ObjectId, Reason};
 
 /// How many PVCs a status message names.
 const NAME_COUNT_MAX: usize = 20;
@@ -85,7 +85,7 @@ impl Conflicts {
                 listed(&ids)
             )
         });
-        let problem = |message| Problem::stalled("ForeignVolume", message).of(Concern::Storage);
+        let problem = |message| Problem::stalled(Reason::ForeignVolume, message).of(Concern::Storage);
         self.problems.extend(of_other_name.chain(of_other_id).map(problem));
     }
 
@@ -120,7 +120,7 @@ impl Conflicts {
              remove their label {CLUSTER}",
             listed(&ids)
         );
-        self.problems.push(Problem::stalled("OrphanedVolume", message).of(Concern::Storage));
+        self.problems.push(Problem::stalled(Reason::OrphanedVolume, message).of(Concern::Storage));
     }
 }
 

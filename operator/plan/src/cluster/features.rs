@@ -8,6 +8,7 @@ use std::fmt;
 use api::ClusterState;
 
 use super::{Concern, Facts, Plan, Problem, Restart, pods};
+use crate::Reason;
 
 /// A feature that gets another level.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,10 +57,10 @@ pub(super) fn plan(facts: &Facts, plan: &mut Plan) {
     let told = facts.status.plan.as_ref().map_or(&[][..], |plan| &plan.without_restart);
     if facts.features.is_none() {
         let message = format!("{} once a broker answers", words.join(", "));
-        plan.problems.push(Problem::passing("BrokerUnreachable", message).of(Concern::Features));
+        plan.problems.push(Problem::passing(Reason::BrokerUnreachable, message).of(Concern::Features));
     } else if words.iter().all(|change| told.contains(change)) {
         plan.features = due;
     } else {
-        plan.problems.push(Problem::passing("FeaturesChange", words.join(", ")).of(Concern::Features));
+        plan.problems.push(Problem::passing(Reason::FeaturesChange, words.join(", ")).of(Concern::Features));
     }
 }

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::names::{Names, PLACEMENT, broker_pools, node_ids};
 use super::{Facts, Problem, pods};
+use crate::Reason;
 use crate::object::{annotation, text};
 
 /// An agent that knows nothing of fences has let its broker start by then.
@@ -28,7 +29,7 @@ pub(super) fn problem(facts: &Facts) -> Option<Problem> {
     let pod = pods::find(facts, &name).filter(|pod| is_fenced(pod, id))?;
     if pods::runs(pod) {
         let message = format!("the image of pod {name} is too old to hold its broker back: set spec.image");
-        return Some(Problem::stalled("NotFenced", message));
+        return Some(Problem::stalled(Reason::NotFenced, message));
     }
     let message = format!(
         "the broker of pod {name} does not run; restarts and moves wait until spec.fencedBroker is removed"
@@ -37,5 +38,5 @@ pub(super) fn problem(facts: &Facts) -> Option<Problem> {
     let since: Timestamp = text(agent, "/state/running/startedAt").parse().ok()?;
     let holds =
         agent["started"] != true && facts.now.parse::<Timestamp>().ok()?.duration_since(since) >= HELD_MIN;
-    holds.then(|| Problem::passing("Fenced", message))
+    holds.then(|| Problem::passing(Reason::Fenced, message))
 }

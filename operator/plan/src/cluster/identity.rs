@@ -14,7 +14,7 @@ use super::names::{CLUSTER_ID, FORMED, Names, controller_pools, node_ids};
 use super::ownership::is_going;
 use super::{Facts, Owner, Problem, claims, owner, pods};
 use crate::object::{annotation, text};
-use crate::{Kind, ObjectId};
+use crate::{Kind, ObjectId, Reason};
 
 /// Which cluster this is.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,14 +45,14 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
              storage.volumes that it had, or delete the claim to lose what is on it",
             pool.name, pool.storage.volumes
         );
-        return Err(Problem::stalled("ForeignVolume", message));
+        return Err(Problem::stalled(Reason::ForeignVolume, message));
     }
 
     if let Some((id, secret)) = secret(facts) {
         let Some(cluster_id) = decoded(secret, "/data/clusterId").filter(|id| !id.is_empty()) else {
             let message =
                 format!("{id} has no clusterId: delete it, and the id is taken from the claims' annotations");
-            return Err(Problem::stalled("IdentityLost", message));
+            return Err(Problem::stalled(Reason::IdentityLost, message));
         };
         // One that has left for good begins anew when it comes again, as one that has lost its volume.
         let listed = |pointer| {
@@ -70,7 +70,7 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     // Their data goes with them, and with it the former cluster's identity.
     if let Some((id, _)) = claims.iter().find(|(_, claim)| is_going(facts, claim)) {
         let message = format!("{id} of a former cluster of this name is still being deleted");
-        return Err(Problem::passing("WaitingForDeletion", message));
+        return Err(Problem::passing(Reason::WaitingForDeletion, message));
     }
     let ids: BTreeSet<&str> = claims.iter().filter_map(|(_, claim)| annotation(claim, CLUSTER_ID)).collect();
     let initial_controllers = initial_controllers_of(facts, &formed_nodes);
@@ -84,7 +84,7 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
                 "the claims have the data of different clusters ({}): delete those that are not this one's",
                 ids.join(", ")
             );
-            Err(Problem::stalled("ForeignVolume", message))
+            Err(Problem::stalled(Reason::ForeignVolume, message))
         }
     }
 }

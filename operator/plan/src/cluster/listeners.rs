@@ -20,7 +20,7 @@ use super::{Concern, Facts, Problem, id_of, owned};
 use crate::ca::{Ca, CaRole};
 use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError};
 use crate::security_names::{CA_CERTIFICATE, CA_STORE, CA_STORE_PASSWORD, cert_manager_certificate};
-use crate::{Kind, ObjectId};
+use crate::{Kind, ObjectId, Reason};
 pub(super) use files::{Files, pending_sources};
 use secrets::{entries, secret, secret_id, writable};
 
@@ -87,7 +87,7 @@ fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Res
     let (private_id, public_id) = (secret_id(role.private_secret(name)), secret_id(role.public_secret(name)));
     let (private, public) = (writable(facts, &private_id)?, writable(facts, &public_id)?);
     let failed =
-        |error: PkiError| Problem::passing("IssuingFailed", format!("{private_id}: {error}; retrying"));
+        |error: PkiError| Problem::passing(Reason::IssuingFailed, format!("{private_id}: {error}; retrying"));
     let Some(private) = private else {
         let ca = Ca::new(role, cluster, now).map_err(failed)?;
         return Ok(vec![secret(facts, &private_id, ca.to_entries())]);
@@ -96,7 +96,7 @@ fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Res
         let message = format!(
             "{private_id} holds no usable CA: {error}: restore it, or delete it to create a new CA without an overlap"
         );
-        Problem::stalled("InvalidCertificate", message)
+        Problem::stalled(Reason::InvalidCertificate, message)
     })?;
 
     let bundle = ca.bundle();

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::names::CLUSTER;
 use super::{Concern, Facts, Problem};
 use crate::object::{list, text};
-use crate::{Kind, ObjectId};
+use crate::{Kind, ObjectId, Reason};
 
 /// Whose an object is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,13 +78,13 @@ pub(super) fn name_taken(facts: &Facts, id: &ObjectId, live: &Value) -> Problem 
             "{id} is there already and has another owner: delete it, or give the cluster another name"
         ),
     };
-    Problem::stalled("NameTaken", message).of(Concern::of_object(facts, id))
+    Problem::stalled(Reason::NameTaken, message).of(Concern::of_object(facts, id))
 }
 
 /// The problem of an object that the cluster needs and that belongs to a deleted cluster of the same name.
 pub(super) fn waiting_for_deletion(facts: &Facts, id: &ObjectId) -> Problem {
     let message = format!("{id} of a former cluster of this name is still being deleted");
-    Problem::passing("WaitingForDeletion", message).of(Concern::of_object(facts, id))
+    Problem::passing(Reason::WaitingForDeletion, message).of(Concern::of_object(facts, id))
 }
 
 /// The owner reference to the `KafkaCluster`.

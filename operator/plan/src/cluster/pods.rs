@@ -88,11 +88,30 @@ pub(crate) enum PodState {
     Stopping,
     /// It does not get on.
     Failing {
-        /// In one CamelCase word.
-        reason: String,
+        /// What keeps it from running.
+        reason: PodFailure,
         /// The words of whoever knows.
         words: String,
     },
+}
+
+/// The reason that the scheduler or the kubelet reports for a pod that cannot run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum PodFailure {
+    /// No Kubernetes node fits the pod. The scheduler keeps retrying.
+    Unschedulable,
+    /// Any other reason. The set is open, because third-party schedulers have their own.
+    Other(String),
+}
+
+impl PodFailure {
+    /// The reason as Kubernetes spells it.
+    pub(crate) fn as_str(&self) -> &str {
+        match self {
+            PodFailure::Unschedulable => "Unschedulable",
+            PodFailure::Other(reason) => reason,
+        }
+    }
 }
 
 /// What a kubelet does not get over by itself, at once or again and again.
@@ -157,7 +176,10 @@ pub(crate) fn state(pod: &Value) -> PodState {
     let conditions = list(pod, "/status/conditions");
     let scheduled = conditions.iter().find(|one| one["type"] == "PodScheduled" && one["status"] == "False");
     if let Some(scheduled) = scheduled {
-        let reason = text(scheduled, "/reason").to_owned();
+        let reason = match text(scheduled, "/reason") {
+            "Unschedulable" => PodFailure::Unschedulable,
+            other => PodFailure::Other(other.to_owned()),
+        };
         return PodState::Failing { reason, words: text(scheduled, "/message").to_owned() };
     }
     let containers = ["/status/initContainerStatuses", "/status/containerStatuses"]
@@ -166,7 +188,10 @@ pub(crate) fn state(pod: &Value) -> PodState {
     for container in containers {
         let waiting = text(container, "/state/waiting/reason");
         if FAILURES.contains(&waiting) {
-            return PodState::Failing { reason: waiting.to_owned(), words: last_words(container) };
+            return PodState::Failing {
+                reason: PodFailure::Other(waiting.to_owned()),
+                words: last_words(container),
+            };
         }
         let exit_code = container.pointer("/state/terminated/exitCode").and_then(Value::as_i64);
         if exit_code.is_some_and(|code| code != 0) {

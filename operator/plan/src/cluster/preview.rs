@@ -8,6 +8,7 @@ use serde_json::json;
 
 use super::names::PREVIEW;
 use super::{Facts, Plan, id_of, owned, services};
+use crate::Reason;
 use crate::balance::{LogDirs, Placed};
 
 /// The value of the annotation [`PREVIEW`] that asks about a spec, and what the answer is marked with.
@@ -59,7 +60,7 @@ pub fn preview(
     super::scale::staying(imagined).for_each(|id| {
         all.entry(id).or_default();
     });
-    plan.problems.retain(|problem| !["Paused", "Fenced"].contains(&problem.reason.as_str()));
+    plan.problems.retain(|problem| !matches!(problem.reason, Reason::Paused | Reason::Fenced));
     imagined.moves = None;
     if super::scale::rebalances(imagined, partitions) {
         let moves = super::scale::moves(imagined, &all, (partitions, log_dirs));

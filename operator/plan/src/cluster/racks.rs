@@ -9,7 +9,7 @@ use super::configuration::running_spec;
 use super::names::{Names, RACK, broker_pools, node_ids};
 use super::{Concern, Facts, ObjectChange, Problem, pods};
 use crate::object::{annotation, text};
-use crate::{Kind, ObjectId};
+use crate::{Kind, ObjectId, Reason};
 
 /// A pod that is to have a rack, and has none so far.
 struct Rackless<'a> {
@@ -61,7 +61,7 @@ pub(super) fn changes(facts: &Facts, problems: &mut Vec<Problem>) -> Vec<ObjectC
             "spec.rack: label {label} is missing on {}: set it on these Kubernetes nodes, their brokers wait for it",
             nodes.join(", ")
         );
-        problems.push(Problem::stalled("RackUnknown", message).of(Concern::Objects));
+        problems.push(Problem::stalled(Reason::RackUnknown, message).of(Concern::Objects));
     }
     changes
 }

@@ -9,8 +9,9 @@
 use api::Role;
 
 use super::names::{Names, RACK, node_ids};
-use super::pods::{PodState, find, is_ready, state};
+use super::pods::{PodFailure, PodState, find, is_ready, state};
 use super::{Facts, Problem, Restart, RestartReason};
+use crate::Reason;
 use crate::object::annotation;
 
 /// The pods of which any may go next, best first; or what they wait for. `active_controller` is the node that leads the
@@ -81,15 +82,15 @@ fn absent(facts: &Facts, waiting: usize, others_may_fail: bool) -> Option<Proble
     pods.find_map(|pod| match find(facts, &pod).map(state) {
         Some(PodState::Ready) => None,
         Some(PodState::Starting(_) | PodState::Failing { .. }) if others_may_fail => None,
-        Some(PodState::Failing { reason, words }) if reason != "Unschedulable" => {
+        Some(PodState::Failing { reason, words }) if reason != PodFailure::Unschedulable => {
             let message =
                 format!("pod {pod} does not get ready, so {waiting} more keep(s) running as before: {words}");
-            Some(Problem::stalled("RollStopped", message))
+            Some(Problem::stalled(Reason::RollStopped, message))
         }
         _ => {
             let message =
                 format!("{waiting} pod(s) restart one after the other, the next once {pod} is ready");
-            Some(Problem::passing("Restarting", message))
+            Some(Problem::passing(Reason::Restarting, message))
         }
     })
 }

@@ -19,7 +19,7 @@ use super::names::{
 use super::{Facts, ObjectChange, Problem, claims, is_whole, pods};
 use crate::balance::{LogDirs, Moves, Placed, TooFewBrokers, balance, resize};
 use crate::object::{annotation, list, text};
-use crate::{Kind, ObjectId};
+use crate::{Kind, ObjectId, Reason};
 
 /// A StatefulSet as it is without the nodes that leave it.
 #[derive(Clone, Debug, PartialEq)]
@@ -163,7 +163,7 @@ pub(super) fn taken(facts: &Facts) -> Option<Problem> {
     let set_of = |pool: &Pool| facts.own(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
     // One that is removed has a StatefulSet, and all its nodes leave.
     let is_new = |pool: &&Pool| facts.wanted(pool) > 0 || set_of(pool).is_none();
-    let problem = |message| Some(Problem::stalled("PoolTaken", message));
+    let problem = |message| Some(Problem::stalled(Reason::PoolTaken, message));
     for pool in pools.iter().filter(is_new) {
         let before = set_of(pool).and_then(removed_pool);
         let is_other = |before: &Pool| {
@@ -363,7 +363,7 @@ pub fn lost_rack(
             now.len(),
             left.len()
         );
-        Some(Problem::stalled("TooFewRacks", message))
+        Some(Problem::stalled(Reason::TooFewRacks, message))
     })
 }
 
@@ -393,7 +393,7 @@ pub fn moves(
     for id in staying(facts) {
         let Some(rack) = brokers.get(&id) else {
             let message = format!("partitions move once broker {id} serves");
-            return Err(Problem::passing("WaitingForBroker", message));
+            return Err(Problem::passing(Reason::WaitingForBroker, message));
         };
         racks.insert(id, rack.clone());
     }
@@ -404,7 +404,7 @@ pub fn moves(
             "partition {at} has {replication_factor} replicas, and {brokers} broker(s) would be left: keep more \
              brokers, or give the topic fewer replicas"
         );
-        Problem::stalled("TooFewBrokers", message)
+        Problem::stalled(Reason::TooFewBrokers, message)
     })?;
     moves.choose_log_dirs(partitions, log_dirs, levels);
     Ok(moves)

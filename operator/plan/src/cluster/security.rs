@@ -7,10 +7,9 @@ use serde_json::{Value, json};
 use super::listeners::Files;
 use super::names::{NODE_SPEC, Names, broker_pools, node_ids};
 use super::{Concern, Facts, ObjectChange, Problem, image, pods};
+use crate::Reason;
 use crate::object::{annotation, list, text};
 use crate::security_names::{listener_files, refused_certificates};
-
-pub(super) const WAITING_FOR_CERTIFICATE: &str = "WaitingForCertificate";
 
 /// A configuration key that exactly the brokers with security features know.
 const SECURITY_KEY: &str = "ottla.internal.listeners";
@@ -24,7 +23,7 @@ pub(super) fn missing_files(facts: &Facts) -> Option<Problem> {
     let (files, security) = (Files::stored(facts), NodeSecurity::of(&facts.cluster.spec, true));
     let (listener, _) = security.files().find(|(listener, file)| files.get(listener, *file).is_none())?;
     let message = format!("no pod is created or restarted until listener {listener} has its certificates");
-    let problem = Problem::passing(WAITING_FOR_CERTIFICATE, message).of(Concern::Certificates);
+    let problem = Problem::passing(Reason::WaitingForCertificate, message).of(Concern::Certificates);
     (!facts.cluster.spec.paused).then_some(problem)
 }
 
@@ -61,7 +60,7 @@ fn too_old(facts: &Facts, effect: &str) -> Problem {
          image, or remove these settings",
         facts.image()
     );
-    Problem::stalled("ImageTooOld", message)
+    Problem::stalled(Reason::ImageTooOld, message)
 }
 
 /// Annotates the pods whose files have changed. That makes the kubelet update their volumes at once, instead of at its

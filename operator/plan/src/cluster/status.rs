@@ -7,12 +7,11 @@ use render::Address;
 
 use super::names::{Names, node_ids};
 use super::ownership::other_cluster;
-use super::pods::{PodState, find, overdue, state};
-use super::security::WAITING_FOR_CERTIFICATE;
+use super::pods::{PodFailure, PodState, find, overdue, state};
 use super::stateful_set::node_port;
 use super::{Concern, Facts, Owner, Plan, Problem, owner};
 use crate::object::text;
-use crate::{Health, Kind, ObjectId, condition, conditions};
+use crate::{Health, Kind, ObjectId, Reason, condition, conditions};
 
 /// The status after a plan was carried out as far as possible; `problems` are those that came up meanwhile.
 pub fn status(facts: &Facts, plan: &Plan, problems: &[Problem]) -> KafkaClusterStatus {
@@ -33,27 +32,46 @@ pub fn status(facts: &Facts, plan: &Plan, problems: &[Problem]) -> KafkaClusterS
         pools.iter().fold((0, 0), |(ready, all), pool| (ready + pool.ready, all + pool.replicas));
     let (health, reason, message) = verdict(facts, plan, problems, ready, all);
     let previous = &facts.status.conditions;
-    let mut conditions = conditions(previous, health, &reason, &message, facts.generation, &facts.now);
+    let mut conditions =
+        conditions(previous, health, reason.as_str(), &message, facts.generation, &facts.now);
     let (is_available, reason, message) = match facts.have_leaders {
         _ if ready == all && facts.leaving.is_empty() => {
-            (true, "AllNodesReady", "clients can read and write")
+            (true, Reason::AllNodesReady, "clients can read and write")
         }
-        _ if spec.state == ClusterState::Stopped => (false, "Stopped", "spec.state is Stopped"),
-        Some(true) => (true, "AllPartitionsLed", "not all nodes are ready, but every partition has a leader"),
-        Some(false) => (false, "PartitionsWithoutLeader", "some partitions have no leader"),
-        None => (false, "NodesNotReady", "some partitions may be without a leader"),
+        _ if spec.state == ClusterState::Stopped => (false, Reason::Stopped, "spec.state is Stopped"),
+        Some(true) => {
+            (true, Reason::AllPartitionsLed, "not all nodes are ready, but every partition has a leader")
+        }
+        Some(false) => (false, Reason::PartitionsWithoutLeader, "some partitions have no leader"),
+        None => (false, Reason::NodesNotReady, "some partitions may be without a leader"),
     };
     let generation = facts.generation;
-    conditions.push(condition(previous, "Available", is_available, reason, message, generation, &facts.now));
+    conditions.push(condition(
+        previous,
+        "Available",
+        is_available,
+        reason.as_str(),
+        message,
+        generation,
+        &facts.now,
+    ));
     for concern in Concern::ALL {
         let (kind, problems) = (concern.condition(), plan.problems.iter().chain(problems));
         let problems = problems.filter(|problem| problem.concern == concern);
         // The cause of a wait for certificates says more than the wait.
-        let first = problems.min_by_key(|problem| problem.reason == WAITING_FOR_CERTIFICATE);
-        let (reason, message) = first.map_or(("AsWanted", "nothing is in the way"), |problem| {
-            (problem.reason.as_str(), problem.message.as_str())
+        let first = problems.min_by_key(|problem| problem.reason == Reason::WaitingForCertificate);
+        let (reason, message) = first.map_or((Reason::AsWanted, "nothing is in the way"), |problem| {
+            (problem.reason, problem.message.as_str())
         });
-        conditions.push(condition(previous, kind, first.is_none(), reason, message, generation, &facts.now));
+        conditions.push(condition(
+            previous,
+            kind,
+            first.is_none(),
+            reason.as_str(),
+            message,
+            generation,
+            &facts.now,
+        ));
     }
     KafkaClusterStatus {
         observed_generation: facts.generation,
@@ -89,9 +107,27 @@ pub fn unreadable(
 ) -> KafkaClusterStatus {
     let message = format!("spec: {error}: upgrade the operator with its custom resource definitions");
     let before = &previous.conditions;
-    let mut conditions = conditions(before, Health::Stalled, "InvalidSpec", &message, generation, now);
+    let mut conditions =
+        conditions(before, Health::Stalled, Reason::InvalidSpec.as_str(), &message, generation, now);
     conditions.extend(before.iter().filter(|one| one.kind == "Available").cloned());
     KafkaClusterStatus { observed_generation: generation, conditions, ..previous.clone() }
+}
+
+/// The reason of the `Ready` condition.
+enum Cause {
+    /// One that the operator has determined.
+    Own(Reason),
+    /// One that Kubernetes reports for a pod.
+    Pod(PodFailure),
+}
+
+impl Cause {
+    fn as_str(&self) -> &str {
+        match self {
+            Cause::Own(reason) => reason.as_str(),
+            Cause::Pod(failure) => failure.as_str(),
+        }
+    }
 }
 
 /// Health, reason and message: the first of what is in the way, or that nothing is.
@@ -101,7 +137,7 @@ fn verdict(
     problems: &[Problem],
     ready: u32,
     all: u32,
-) -> (Health, String, String) {
+) -> (Health, Cause, String) {
     let names = Names(&facts.cluster);
     let pods = || {
         let pools = facts.cluster.spec.pools.iter();
@@ -109,14 +145,14 @@ fn verdict(
     };
     // Others may wait for it, and would not say so.
     if let Some(message) = pods().find_map(|pod| overdue(facts, &pod)) {
-        return (Health::Stalled, "NodeLost".to_owned(), message);
+        return (Health::Stalled, Cause::Own(Reason::NodeLost), message);
     }
     let problems = || plan.problems.iter().chain(problems);
     let first = problems().find(|problem| problem.is_stalled).or_else(|| problems().next());
     if let Some(problem) = first {
         let health = if problem.is_stalled { Health::Stalled } else { Health::Reconciling };
         let all: Vec<&str> = problems().map(|problem| problem.message.as_str()).collect();
-        return (health, problem.reason.clone(), all.join("; "));
+        return (health, Cause::Own(problem.reason), all.join("; "));
     }
     let failing = pods().find_map(|pod| match pod_state(facts, &pod) {
         Some(PodState::Failing { reason, words }) => Some((reason, format!("pod {pod}: {words}"))),
@@ -124,20 +160,22 @@ fn verdict(
     });
     if let Some((reason, message)) = failing {
         // The scheduler tries again by itself as soon as there is room.
-        let health = if reason == "Unschedulable" { Health::Reconciling } else { Health::Stalled };
-        return (health, reason, message);
+        let health = if reason == PodFailure::Unschedulable { Health::Reconciling } else { Health::Stalled };
+        return (health, Cause::Pod(reason), message);
     }
     if let Some(restart) = plan.restarts.first() {
         let mut message = format!("pod {} restarts because of: {}", restart.pod, restart.reasons());
         if let more @ 1.. = plan.restarts.len() - 1 {
             message += &format!("; {more} more follow(s), one after the other");
         }
-        return (Health::Reconciling, "Restarting".to_owned(), message);
+        return (Health::Reconciling, Cause::Own(Reason::Restarting), message);
     }
     if facts.cluster.spec.state == ClusterState::Stopped {
         return match pods().any(|pod| find(facts, &pod).is_some()) {
-            true => (Health::Reconciling, "Stopping".to_owned(), "all pods end".to_owned()),
-            false => (Health::Ready, "Stopped".to_owned(), "no pod runs, and the volumes stay".to_owned()),
+            true => (Health::Reconciling, Cause::Own(Reason::Stopping), "all pods end".to_owned()),
+            false => {
+                (Health::Ready, Cause::Own(Reason::Stopped), "no pod runs, and the volumes stay".to_owned())
+            }
         };
     }
     if ready == all {
@@ -148,7 +186,7 @@ fn verdict(
             (brokers, 0) => format!("{brokers} brokers serve"),
             (brokers, controllers) => format!("{brokers} brokers and {controllers} controllers serve"),
         };
-        return (Health::Ready, "Ready".to_owned(), nodes);
+        return (Health::Ready, Cause::Own(Reason::Ready), nodes);
     }
     let words = pods().find_map(|pod| match pod_state(facts, &pod) {
         None => Some(format!("pod {pod} is about to be made")),
@@ -156,7 +194,7 @@ fn verdict(
         Some(PodState::Stopping) => Some(format!("pod {pod} stops and will start again")),
         Some(PodState::Ready | PodState::Failing { .. }) => None,
     });
-    (Health::Reconciling, "Starting".to_owned(), words.unwrap_or_default())
+    (Health::Reconciling, Cause::Own(Reason::Starting), words.unwrap_or_default())
 }
 
 fn pod_state(facts: &Facts, name: &str) -> Option<PodState> {

@@ -424,7 +424,7 @@ fn a_deleted_cluster_that_is_applied_again_finds_its_data() {
     world.facts.drawn_cluster_id = "BBBBBBBBBBBBBBBBBBBBBB".to_owned();
     let plan = plan(&world.facts);
     assert_eq!(plan.objects, []);
-    assert_eq!(plan.problems[0].reason, "WaitingForDeletion");
+    assert_eq!(plan.problems[0].reason.as_str(), "WaitingForDeletion");
 
     world.facts.objects.retain(|id, _| id.kind == Kind::PersistentVolumeClaim);
     let plan = world.reconcile();

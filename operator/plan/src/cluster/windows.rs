@@ -8,6 +8,7 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan, Zoned};
 
 use super::Problem;
+use crate::Reason;
 
 /// When the next window opens after `now` (RFC 3339), if none is open; `None` when one is, or when there are no windows.
 pub(super) fn next_opening(windows: &[Window], now: &str) -> Result<Option<Zoned>, Problem> {
@@ -15,7 +16,7 @@ pub(super) fn next_opening(windows: &[Window], now: &str) -> Result<Option<Zoned
     let mut next: Option<Zoned> = None;
     for (index, window) in windows.iter().enumerate() {
         let problem = |field: &str, words: String| {
-            Problem::stalled("InvalidSpec", format!("spec.changes.windows[{index}].{field}: {words}"))
+            Problem::stalled(Reason::InvalidSpec, format!("spec.changes.windows[{index}].{field}: {words}"))
         };
         let zone = window.time_zone.as_deref().unwrap_or("UTC");
         let zone = TimeZone::get(zone).map_err(|_| {

@@ -7,6 +7,7 @@ use api::{
 };
 
 use super::{KafkaMirrorLink, Stored};
+use crate::Reason;
 use crate::managed::{Grants, Verdict, has_prefix, quoted};
 use crate::users::{ClusterFacts, UserListener};
 
@@ -41,7 +42,7 @@ impl KafkaMirrorLink {
                 self.cluster_name(side),
                 self.namespace
             );
-            Verdict::stalled("NotGranted", message)
+            Verdict::stalled(Reason::NotGranted, message)
         })
     }
 
@@ -92,7 +93,7 @@ impl KafkaMirrorLink {
     /// Refuses the settings that reach beyond the copied topics and groups, unless the grant covers them.
     fn check_extras(&self, side: Side, grant: &MirrorNamespace) -> Result<(), Verdict> {
         let cluster = self.cluster_name(side);
-        let refuse = |message: String| Err(Verdict::stalled("NotGranted", message));
+        let refuse = |message: String| Err(Verdict::stalled(Reason::NotGranted, message));
         if self.spec.settings.acls.sync {
             return refuse(format!(
                 "spec.acls.sync: it needs rights on the whole of {cluster}, which only a link in that namespace gets: \
@@ -151,7 +152,7 @@ impl KafkaMirrorLink {
                      authentication.type is scram-sha-512, scram-sha-256, plain or tls",
                     self.cluster_name(side)
                 );
-                Err(Verdict::stalled("NoListener", message))
+                Err(Verdict::stalled(Reason::NoListener, message))
             }
         }
     }

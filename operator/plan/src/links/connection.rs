@@ -8,6 +8,7 @@ use api::mirror_worker::{Endpoint, EndpointAuthentication, EndpointTls};
 use api::{ListenerAuthenticationType, MirrorAccess, SecretKeyRef};
 
 use super::{Access, KafkaMirrorLink, LINK, user};
+use crate::Reason;
 use crate::managed::Verdict;
 use crate::security_names::CA_KEY;
 use crate::users::secret::{MANAGED_BY, PASSWORD, USER_CERTIFICATE, USER_KEY, USERNAME};
@@ -142,20 +143,20 @@ fn read<'a>(
             "{field}: the Secret '{name}' belongs to a cluster, a CA, a service account or a link, so no link may use \
              it: put the value into a Secret of its own"
         );
-        return Err(Verdict::stalled("SecretForbidden", message));
+        return Err(Verdict::stalled(Reason::SecretForbidden, message));
     }
     let Some(secret) = secret else {
         let message = format!(
             "{field}: there is no Secret '{name}' in this namespace: create it, with the label {CREDENTIALS_LABEL}=true"
         );
-        return Err(Verdict::waits("SecretNotFound", message));
+        return Err(Verdict::waits(Reason::SecretNotFound, message));
     };
     if secret.labels.get(CREDENTIALS_LABEL).is_none_or(|value| value != "true") {
         let message = format!(
             "{field}: the Secret '{name}' lacks the label {CREDENTIALS_LABEL}=true: add it if the links of this \
              namespace may send its values to any address"
         );
-        return Err(Verdict::stalled("SecretNotLabelled", message));
+        return Err(Verdict::stalled(Reason::SecretNotLabelled, message));
     }
     let value = secret.data.get(key).filter(|value| (1..=VALUE_BYTES_MAX).contains(&value.len()));
     value.map(Vec::as_slice).ok_or_else(|| {
@@ -163,7 +164,7 @@ fn read<'a>(
             "{field}: the Secret '{name}' has no key '{key}' with a value of 1 to {VALUE_BYTES_MAX} bytes: correct the \
              key or the value"
         );
-        Verdict::stalled("SecretInvalid", message)
+        Verdict::stalled(Reason::SecretInvalid, message)
     })
 }
 

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use api::kafka_mirror_link::{
     KafkaMirrorLinkStatus, LinkProblem, LinkState, MirrorMode, ObservedLinkState as State, RecopyStatus,
 };
-use api::mirror_worker::{PROBLEMS_MAX, Problem, Reason, Report, TopicState};
+use api::mirror_worker::{PROBLEMS_MAX, Problem, Reason as WorkerReason, Report, TopicState};
 use jiff::{SignedDuration, Timestamp};
 
 use super::KafkaMirrorLink;
 use crate::managed::{News, Verdict};
-use crate::{Health, condition};
+use crate::{Health, Reason, condition};
 
 /// How long the status keeps a lag that has changed only a little.
 const LAG_REFRESH: SignedDuration = SignedDuration::from_secs(15);
@@ -93,18 +93,26 @@ impl KafkaMirrorLink {
             status.warnings.clear();
         }
         if state == State::FailedOver || count(&status, TopicState::FailedOver) > 0 {
-            let (reason, message) = ("SourceMayAcceptWrites".to_owned(), SOURCE_WARNING.to_owned());
+            let (reason, message) = (Reason::SourceMayAcceptWrites.to_string(), SOURCE_WARNING.to_owned());
             status.warnings.insert(0, LinkProblem { reason, topic: None, partition: None, message });
         }
         let verdict = self.verdict(observed, state, &status);
         status.observed_generation = self.generation;
         let (previous, now_text) = (&self.status.conditions, now.to_string());
         let condition = |kind, value| {
-            condition(previous, kind, value, verdict.reason, &verdict.message, self.generation, &now_text)
+            condition(
+                previous,
+                kind,
+                value,
+                verdict.reason.as_str(),
+                &verdict.message,
+                self.generation,
+                &now_text,
+            )
         };
         status.conditions = match (verdict.health, verdict.reason) {
-            (Health::Ready, reason) if reason != "Ready" => {
-                vec![condition("Ready", false), condition(reason, true)]
+            (Health::Ready, reason) if reason != Reason::Ready => {
+                vec![condition("Ready", false), condition(reason.as_str(), true)]
             }
             _ => verdict.conditions(previous, self.generation, &now_text),
         };
@@ -206,14 +214,14 @@ impl KafkaMirrorLink {
         match state {
             State::Promoted => {
                 return resting(
-                    "Promoted",
+                    Reason::Promoted,
                     format!("the topics are promoted and writable on the target{revert}"),
                 );
             }
             State::FailedOver => {
                 let lag = last_lag(status);
                 return resting(
-                    "FailedOver",
+                    Reason::FailedOver,
                     format!("the topics are writable on the target{revert}; {lag}; {SOURCE_WARNING}"),
                 );
             }
@@ -223,7 +231,7 @@ impl KafkaMirrorLink {
             return trouble.clone();
         }
         if self.spec.settings.state == LinkState::FailedOver {
-            return Verdict::waits("FailingOver", "waiting for the target to make the topics writable");
+            return Verdict::waits(Reason::FailingOver, "waiting for the target to make the topics writable");
         }
         if let Some(problem) = observed.report.and_then(|report| report.problems.first()) {
             let (reason, health) = condition_of(problem.reason);
@@ -244,7 +252,7 @@ impl KafkaMirrorLink {
                     super::HTTP_PORT
                 ),
             };
-            return Verdict::waits("WorkersStarting", message);
+            return Verdict::waits(Reason::WorkersStarting, message);
         };
         let is_selected = |name: &&String| report.topics.values().any(|topic| topic.target == **name);
         let mut read_only = observed.stored.into_iter().flatten().filter(|(_, state)| !is_switched(state));
@@ -255,26 +263,28 @@ impl KafkaMirrorLink {
                 "the topic {topic} is a copy of this link, but is not on the source or not selected, so it cannot be \
                  promoted: select it in spec.topics, or give it the state FailedOver in spec.topics.overrides"
             );
-            return Verdict::stalled("TopicNotSelected", message);
+            return Verdict::stalled(Reason::TopicNotSelected, message);
         }
         let starting = count(status, TopicState::Pending);
         let copied = count(status, TopicState::Mirroring);
         let warning =
             |reason| report.warnings.iter().find(|one| one.reason == reason).map(|one| located(&listed(one)));
         match state {
-            State::Paused => resting("Paused", "the link is paused; its workers report the lag".to_owned()),
+            State::Paused => {
+                resting(Reason::Paused, "the link is paused; its workers report the lag".to_owned())
+            }
             _ if state == State::Promoting || count(status, TopicState::Promoting) > 0 => {
-                Verdict::waits("Promoting", "the workers copy the last records and group offsets")
+                Verdict::waits(Reason::Promoting, "the workers copy the last records and group offsets")
             }
             _ if starting > 0 => Verdict::waits(
-                "TopicsPending",
+                Reason::TopicsPending,
                 format!("the copy of {starting} topic(s) has not started yet"),
             ),
             _ if copied > 0 => Verdict::ready(format!("copying {copied} topic(s)")),
-            _ => match warning(Reason::SourceChanged) {
-                Some(message) => Verdict::stalled("SourceChanged", message),
+            _ => match warning(WorkerReason::SourceChanged) {
+                Some(message) => Verdict::stalled(Reason::SourceChanged, message),
                 None => Verdict::waits(
-                    "NoTopics",
+                    Reason::NoTopics,
                     "no topic of the source matches spec.topics: create one, or correct the filters",
                 ),
             },
@@ -287,19 +297,20 @@ impl KafkaMirrorLink {
         };
         let promoted = added(TopicState::Promoted).map(|count| News {
             is_warning: false,
-            reason: "Promoted",
+            reason: Reason::Promoted,
             note: format!("{count} topic(s) are promoted and writable on the target"),
         });
         let failed_over = added(TopicState::FailedOver).map(|count| News {
             is_warning: true,
-            reason: "FailedOver",
+            reason: Reason::FailedOver,
             note: format!(
                 "{count} topic(s) have failed over and are writable on the target; {}; {SOURCE_WARNING}",
                 last_lag(status)
             ),
         });
         let gaps = status.warnings.iter().filter(|one| is_gap(one) && !self.status.warnings.contains(one));
-        let gaps = gaps.map(|gap| News { is_warning: true, reason: "RecordsSkipped", note: located(gap) });
+        let gaps =
+            gaps.map(|gap| News { is_warning: true, reason: Reason::RecordsSkipped, note: located(gap) });
         promoted.into_iter().chain(failed_over).chain(gaps).collect()
     }
 }
@@ -341,7 +352,7 @@ fn last_lag(status: &KafkaMirrorLinkStatus) -> String {
 }
 
 fn is_gap(warning: &LinkProblem) -> bool {
-    warning.reason == "RecordsSkipped"
+    Reason::parse(&warning.reason) == Some(Reason::RecordsSkipped)
 }
 
 fn signed(count: u64) -> i64 {
@@ -370,13 +381,13 @@ fn located(LinkProblem { topic, partition, message, .. }: &LinkProblem) -> Strin
 }
 
 /// The reason and health of the condition that reports a worker's problem.
-fn condition_of(reason: Reason) -> (&'static str, Health) {
+fn condition_of(reason: WorkerReason) -> (Reason, Health) {
     macro_rules! by_name {
         (waits: $($waits:ident)*, stalled: $($stalled:ident)*) => {
             match reason {
-                $(Reason::$waits => (stringify!($waits), Health::Reconciling),)*
-                $(Reason::$stalled => (stringify!($stalled), Health::Stalled),)*
-                _ => ("WorkerProblem", Health::Stalled),
+                $(WorkerReason::$waits => (Reason::$waits, Health::Reconciling),)*
+                $(WorkerReason::$stalled => (Reason::$stalled, Health::Stalled),)*
+                _ => (Reason::WorkerProblem, Health::Stalled),
             }
         };
     }

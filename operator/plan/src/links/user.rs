@@ -8,6 +8,7 @@ use api::{KafkaUserSpec, KafkaUserStatus};
 use serde_json::{Value, json};
 
 use super::{KafkaMirrorLink, LINK};
+use crate::Reason;
 use crate::managed::{Grants, Verdict};
 use crate::object::text;
 use crate::users::KafkaUser;
@@ -43,7 +44,7 @@ pub(crate) fn user_denial(user: &KafkaUser, grants: &Grants) -> Option<Verdict> 
     let link_namespace = user.name.strip_prefix(name).and_then(|rest| rest.strip_prefix('.'));
     let Some(namespace) = link_namespace.filter(|_| !user.is_foreign()) else {
         let message = format!("User:{principal} is reserved for a KafkaMirrorLink: use another name");
-        return Some(Verdict::stalled("ReservedName", message));
+        return Some(Verdict::stalled(Reason::ReservedName, message));
     };
     (namespace != user.namespace && grants.mirror_grant(namespace).is_none()).then(|| {
         let message = format!(
@@ -51,7 +52,7 @@ pub(crate) fn user_denial(user: &KafkaUser, grants: &Grants) -> Option<Verdict> 
              KafkaCluster '{}': add it there, or delete this resource",
             user.spec.cluster
         );
-        Verdict::stalled("NotGranted", message)
+        Verdict::stalled(Reason::NotGranted, message)
     })
 }
 
@@ -127,7 +128,7 @@ impl KafkaMirrorLink {
                 "spec.{side}: the workers' KafkaUser {namespace}/{name} is stalled: {}",
                 stalled.message
             );
-            return Some(Verdict::stalled("CredentialsFailed", message));
+            return Some(Verdict::stalled(Reason::CredentialsFailed, message));
         }
         if condition("Ready").is_some() { None } else { waiting() }
     }

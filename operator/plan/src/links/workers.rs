@@ -14,7 +14,7 @@ use crate::managed::Verdict;
 use crate::object::{annotation, list, text};
 use crate::users::Secret;
 use crate::users::secret::MANAGED_BY;
-use crate::{Kind, pki};
+use crate::{Kind, Reason, pki};
 
 /// The label with the link's name.
 pub const LINK: &str = "ottla.dev/mirror-link";
@@ -98,7 +98,11 @@ impl WorkerObjects {
                     text(pod, "/status/containerStatuses/0/lastState/terminated/reason") == "OOMKilled";
                 let words =
                     if killed { "OOMKilled: raise the memory in spec.workers.resources" } else { &words };
-                Some(format!("pod {} does not run ({reason}): {words}", text(pod, "/metadata/name")))
+                Some(format!(
+                    "pod {} does not run ({}): {words}",
+                    text(pod, "/metadata/name"),
+                    reason.as_str()
+                ))
             }
             _ => None,
         });
@@ -108,7 +112,7 @@ impl WorkerObjects {
                 conditions.iter().find(|one| one["type"] == "ReplicaFailure" && one["status"] == "True")?;
             Some(format!("a worker's pod cannot be created: {}", text(failure, "/message")))
         };
-        failing.or_else(refused).map(|message| Verdict::stalled("WorkersFailing", message))
+        failing.or_else(refused).map(|message| Verdict::stalled(Reason::WorkersFailing, message))
     }
 
     /// An operator upgrade restarts no worker: they get its image when they restart anyway, or do not run.
@@ -143,7 +147,7 @@ impl KafkaMirrorLink {
         let message = format!(
             "{object} does not belong to this link and is not overwritten: delete it, or give the link another name"
         );
-        Verdict::stalled("NameConflict", message)
+        Verdict::stalled(Reason::NameConflict, message)
     }
 
     /// The Secret, NetworkPolicy and Deployment of running workers, in the order in which they are written.
@@ -162,7 +166,7 @@ impl KafkaMirrorLink {
             let object = format!("{} {}", kind.name(), self.workers_name());
             return Err(match owners(other).iter().any(|owner| owner["kind"] == "KafkaMirrorLink") {
                 true => Verdict::waits(
-                    "WaitingForDeletion",
+                    Reason::WaitingForDeletion,
                     format!(
                         "waiting for Kubernetes to delete {object}, which belongs to an earlier link of this name"
                     ),
@@ -178,7 +182,7 @@ impl KafkaMirrorLink {
             .and_then(|live| Secret::from_json(live).text(REVISION_KEY).map(str::to_owned));
         let key = kept.map_or_else(pki::random_password, Ok).map_err(|error| {
             Verdict::waits(
-                "CredentialsFailed",
+                Reason::CredentialsFailed,
                 format!("failed to make a key for the workers' Secret; retrying: {error}"),
             )
         })?;

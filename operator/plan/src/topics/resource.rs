@@ -8,9 +8,10 @@ use api::{Condition, DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus
 
 use super::{Change, Topic, changes};
 use crate::Health;
+use crate::Reason;
 use crate::managed::{
-    Approach, ClusterAvailability, DRIFT, Grants, Managed, ManagedSpec, ManagedStatus, News, Verdict,
-    has_prefix, quoted,
+    Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, News, Verdict, has_prefix,
+    quoted,
 };
 
 /// What an owner carries.
@@ -69,7 +70,7 @@ pub fn ready() -> Verdict {
 /// The topic is as its spec says, but for what others have changed.
 pub fn drifted(changes: &str) -> Verdict {
     let message = format!("others have changed the topic, which stays so: to be {changes}");
-    Verdict { health: Health::Ready, reason: DRIFT, message }
+    Verdict { health: Health::Ready, reason: Reason::Drift, message }
 }
 
 impl KafkaTopic {
@@ -93,7 +94,7 @@ impl KafkaTopic {
                     self.spec.cluster,
                     quoted(prefixes)
                 );
-                Verdict::stalled("NotGranted", message)
+                Verdict::stalled(Reason::NotGranted, message)
             });
         }
         if grants.topic_namespaces.iter().any(is_listed) {
@@ -104,7 +105,7 @@ impl KafkaTopic {
             self.spec.cluster,
             self.place()
         );
-        Some(Verdict::stalled("NotGranted", message))
+        Some(Verdict::stalled(Reason::NotGranted, message))
     }
 
     /// The first step. `rivals` are the other resources of the cluster whose topics cannot exist beside this one's:
@@ -150,7 +151,7 @@ impl KafkaTopic {
             _ if has_heir => Approach::Release("another KafkaTopic wants the topic".to_owned()),
             ClusterAvailability::Reachable => Approach::Delete,
             ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
-                "ClusterNotReady",
+                Reason::ClusterNotReady,
                 format!("the topic is deleted once the brokers of KafkaCluster '{name}' answer"),
             )),
         }
@@ -169,13 +170,13 @@ impl KafkaTopic {
                 "KafkaTopic '{name}' has the topic '{topic}' already: delete one of the two, or give this one \
                  another spec.topicName"
             );
-            return Verdict::stalled("TopicTaken", message);
+            return Verdict::stalled(Reason::TopicTaken, message);
         }
         let message = format!(
             "'{topic}' and the topic '{theirs}' of KafkaTopic '{name}' differ in '.' and '_' only, which Kafka \
              refuses: rename one"
         );
-        Verdict::stalled("NameCollides", message)
+        Verdict::stalled(Reason::NameCollides, message)
     }
 
     /// The second step, once the topic was looked for.
@@ -185,7 +186,7 @@ impl KafkaTopic {
             let was_there = self.has_finalizer && self.status.topic_id.is_some();
             return Next::Create(was_there.then(|| News {
                 is_warning: true,
-                reason: "TopicLost",
+                reason: Reason::TopicLost,
                 note: format!(
                     "topic '{name}' was deleted in Kafka by other means and is created again: its records are gone"
                 ),
@@ -196,7 +197,7 @@ impl KafkaTopic {
                 "Kafka has a topic '{name}' that this resource did not create: set spec.adopt to true to take it \
                  over as it is described here, or use another spec.topicName"
             );
-            return Next::Refuse(Verdict::stalled("TopicExists", message));
+            return Next::Refuse(Verdict::stalled(Reason::TopicExists, message));
         }
         let known = self.status.topic_id.as_ref();
         let stays = |key: &str| match self.spec.drift.mode_of(key) {
@@ -208,22 +209,22 @@ impl KafkaTopic {
         let wanted = Topic::from(&self.spec);
         let changes = match changes(&wanted.following(&live.topic, stays), &live.topic) {
             Ok(changes) => changes,
-            Err(refused) => return Next::Refuse(Verdict::refused("NotPossible", &refused)),
+            Err(refused) => return Next::Refuse(Verdict::refused(Reason::NotPossible, &refused)),
         };
         if !self.has_finalizer {
             let note = format!("topic '{name}' was there already and follows this resource from now on");
-            Next::Change(changes, Some(News { is_warning: false, reason: "Adopted", note }))
+            Next::Change(changes, Some(News { is_warning: false, reason: Reason::Adopted, note }))
         } else if known.is_some_and(|known| *known != live.id) {
             let note = format!(
                 "topic '{name}' was deleted and created again in Kafka by other means: its earlier records are gone"
             );
-            Next::Change(changes, Some(News { is_warning: true, reason: "TopicReplaced", note }))
+            Next::Change(changes, Some(News { is_warning: true, reason: Reason::TopicReplaced, note }))
         } else if changes.is_empty() {
             Next::Keep(self.drift(&wanted, &live.topic))
         } else {
             let news = self.is_ready().then(|| News {
                 is_warning: true,
-                reason: DRIFT,
+                reason: Reason::Drift,
                 note: format!("changed in Kafka by other means, and set back: {}", describe(&changes)),
             });
             Next::Change(changes, news)

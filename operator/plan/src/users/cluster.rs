@@ -5,6 +5,7 @@ use api::{
 };
 
 use super::{KafkaUser, SealKey};
+use crate::Reason;
 use crate::managed::Verdict;
 use crate::pki::CertifiedKey;
 use crate::security_names;
@@ -105,12 +106,12 @@ impl ClusterFacts {
                     "spec.listener: KafkaCluster '{cluster}' has no listener '{name}' that accepts this user's type of \
                      authentication: name another one, or remove the field"
                 );
-                Verdict::stalled("NoListener", message)
+                Verdict::stalled(Reason::NoListener, message)
             })?),
         };
         match found {
             Some(UserListener { spec, bootstrap: None, .. }) => Err(Verdict::waits(
-                "ClusterNotReady",
+                Reason::ClusterNotReady,
                 format!(
                     "waiting for the address and CA of listener '{}' of KafkaCluster '{cluster}'",
                     spec.name

@@ -6,6 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use super::refused::Serial;
 use super::secret::{self, Secret};
 use super::{Facts, KafkaUser, RENEW_CREDENTIALS, UserListener, account};
+use crate::Reason;
 use crate::managed::{News, Verdict};
 use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError, Usage};
 
@@ -61,7 +62,7 @@ impl KafkaUser {
                  metadata.name, and keep the user's name in spec.userName",
                 self.name
             );
-            return Err(Verdict::stalled("SecretExists", message));
+            return Err(Verdict::stalled(Reason::SecretExists, message));
         }
         let listener = facts.cluster.listener_of(self)?;
         let name = self.principal_name();
@@ -90,7 +91,7 @@ impl KafkaUser {
             wanted.set(secret::PASSWORD, password);
             is_changed.then(|| News {
                 is_warning: false,
-                reason: "PasswordChanged",
+                reason: Reason::PasswordChanged,
                 note: format!(
                     "the Secret '{}' has a new password; the previous one does not log in",
                     self.name
@@ -152,11 +153,11 @@ impl KafkaUser {
         match (listener, &facts.cluster.clients_ca) {
             (Some(_), Some(ca)) => Ok(ca),
             (Some(_), None) => Err(Verdict::waits(
-                "ClusterNotReady",
+                Reason::ClusterNotReady,
                 format!("waiting for the clients CA of KafkaCluster '{cluster}'"),
             )),
             (None, _) => Err(Verdict::stalled(
-                "NoListener",
+                Reason::NoListener,
                 format!(
                     "KafkaCluster '{cluster}' accepts no client certificates: add a listener with authentication.type \
                      tls, or change spec.authentication.type"
@@ -216,7 +217,7 @@ impl KafkaUser {
         let news = self.status.secret.is_some().then(|| {
             let earlier = if revokes { "; earlier certificates are revoked" } else { "" };
             let note = format!("issued the certificate with serial number {serial} because {why}{earlier}");
-            News { is_warning: false, reason: "CertificateRenewed", note }
+            News { is_warning: false, reason: Reason::CertificateRenewed, note }
         });
         issued.push(IssuedCertificate {
             serial_number: serial,
@@ -243,7 +244,7 @@ fn days(count: u16) -> SignedDuration {
 }
 
 fn failed(error: PkiError) -> Verdict {
-    Verdict::waits("CredentialsFailed", format!("failed to make the user's credentials: {error}"))
+    Verdict::waits(Reason::CredentialsFailed, format!("failed to make the user's credentials: {error}"))
 }
 
 /// PLAIN separates its fields with NUL.
@@ -267,19 +268,19 @@ fn given_password<'a>(source: &SecretKeyRef, facts: &Facts<'a>) -> Result<&'a st
             "{field}: the Secret '{name}' belongs to a cluster, a CA, a service account or another user, or holds a \
              private key: keep the password in a Secret of its own"
         );
-        return Err(Verdict::stalled("PasswordForbidden", message));
+        return Err(Verdict::stalled(Reason::PasswordForbidden, message));
     }
     let Some(secret) = facts.password_secret.filter(|secret| secret.data.contains_key(key)) else {
         let message =
             format!("{field}: there is no Secret '{name}' with the key '{key}' in this namespace: create it");
-        return Err(Verdict::waits("PasswordNotFound", message));
+        return Err(Verdict::waits(Reason::PasswordNotFound, message));
     };
     secret.text(key).filter(|password| is_usable(password)).ok_or_else(|| {
         let message = format!(
             "{field}: the key '{key}' of the Secret '{name}' is not a password: use 1 to {PASSWORD_BYTES_MAX} bytes of \
              UTF-8 without NUL"
         );
-        Verdict::stalled("PasswordInvalid", message)
+        Verdict::stalled(Reason::PasswordInvalid, message)
     })
 }
 

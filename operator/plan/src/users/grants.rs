@@ -4,6 +4,7 @@ use api::{AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType};
 use security::acl::WILDCARD;
 
 use super::KafkaUser;
+use crate::Reason;
 use crate::managed::{Grants, Verdict, has_prefix, quoted};
 
 impl KafkaUser {
@@ -20,7 +21,7 @@ impl KafkaUser {
                      spec.userNamespaces there",
                     self.place()
                 );
-                return Some(Verdict::stalled("NotGranted", message));
+                return Some(Verdict::stalled(Reason::NotGranted, message));
             };
             let name = self.spec.user_name.as_ref().unwrap_or(&self.name);
             // A name with `=` can be the subject of any certificate.
@@ -30,7 +31,7 @@ impl KafkaUser {
                      '{cluster}': use a name that starts with {} and has no '='",
                     quoted(prefixes)
                 );
-                return Some(Verdict::stalled("NotGranted", message));
+                return Some(Verdict::stalled(Reason::NotGranted, message));
             }
         }
         let name = self.principal_name();
@@ -41,7 +42,7 @@ impl KafkaUser {
                 "User:{name} is a super user or a reserved principal of KafkaCluster '{cluster}', which no KafkaUser \
                  can own: use another name, or remove it from spec.authorization.superUsers"
             );
-            Verdict::stalled("ReservedName", message)
+            Verdict::stalled(Reason::ReservedName, message)
         })
     }
 
@@ -65,7 +66,7 @@ impl KafkaUser {
                 self.spec.cluster,
                 quoted(prefixes)
             );
-            Verdict::stalled("AclNotGranted", message)
+            Verdict::stalled(Reason::AclNotGranted, message)
         });
         let (mut granted, refused): (Vec<&AclRule>, Vec<&AclRule>) = rules.iter().partition(is_granted);
         // Leaving a denial out must not give the user a right that the spec denies.

@@ -12,7 +12,8 @@ use super::account::{self, Account, Changes, ITERATIONS};
 use super::credentials::{Credentials, revoke};
 use super::refused::Serial;
 use super::{ClusterFacts, KafkaUser, Secret};
-use crate::managed::{DRIFT, Grants, News, Verdict};
+use crate::Reason;
+use crate::managed::{Grants, News, Verdict};
 
 /// What is observed for one user.
 #[derive(Clone, Copy, Debug)]
@@ -88,7 +89,7 @@ impl KafkaUser {
                 "the resource owns User:{name}, but its spec names another principal: undo the change, or create \
                  another KafkaUser"
             );
-            return Err(Verdict::stalled("NotPossible", message));
+            return Err(Verdict::stalled(Reason::NotPossible, message));
         }
         let owned: BTreeSet<UserPart> = self.status.managed.iter().copied().collect();
         let declared = account::declared_parts(&self.spec);
@@ -142,11 +143,11 @@ impl KafkaUser {
         });
         let news = if !foreign.is_empty() && adopts {
             let note = format!("User:{name} already existed in Kafka and is managed by this resource");
-            Some(News { is_warning: false, reason: "Adopted", note })
+            Some(News { is_warning: false, reason: Reason::Adopted, note })
         } else if self.is_ready() && problem.is_none() && changes != Changes::default() {
             let note =
                 format!("User:{name} was changed directly in Kafka; {}", changes.describe().join(", "));
-            Some(News { is_warning: true, reason: DRIFT, note })
+            Some(News { is_warning: true, reason: Reason::Drift, note })
         } else {
             news
         };
@@ -200,13 +201,13 @@ impl KafkaUser {
         if cluster.has_authorization {
             let message =
                 format!("waiting for the nodes of KafkaCluster '{name}' to restart with authorization");
-            return Verdict::waits("AuthorizationPending", message);
+            return Verdict::waits(Reason::AuthorizationPending, message);
         }
         let message = format!(
             "the user's ACLs are not stored, because KafkaCluster '{name}' allows every request: set \
              spec.authorization there, at first with enforce: false, or remove spec.authorization here"
         );
-        Verdict::stalled("AuthorizationDisabled", message)
+        Verdict::stalled(Reason::AuthorizationDisabled, message)
     }
 
     fn exists(&self, parts: &BTreeSet<UserPart>) -> Verdict {
@@ -227,6 +228,6 @@ impl KafkaUser {
             words.collect::<Vec<_>>().join(" and "),
             self.principal_name()
         );
-        Verdict::stalled("UserExists", message)
+        Verdict::stalled(Reason::UserExists, message)
     }
 }

@@ -2,6 +2,7 @@
 
 use api::{Condition, KafkaUserSpec, KafkaUserStatus};
 
+use crate::Reason;
 use crate::managed::{Approach, ClusterAvailability, Managed, ManagedSpec, ManagedStatus, Verdict};
 
 /// The finalizer of a resource that owns a principal.
@@ -76,7 +77,7 @@ impl KafkaUser {
                 }
                 ClusterAvailability::Reachable => Approach::Delete,
                 ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
-                    "ClusterNotReady",
+                    Reason::ClusterNotReady,
                     format!("the user is deleted once the brokers of KafkaCluster '{name}' respond"),
                 )),
             };
@@ -96,7 +97,7 @@ impl KafkaUser {
             self.name_of(owner),
             self.principal_name()
         );
-        Verdict::stalled("UserTaken", message)
+        Verdict::stalled(Reason::UserTaken, message)
     }
 
     /// The status that reports `verdict`, with the other fields of `record`. `now` is in RFC 3339.

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 
 use super::secret::MANAGED_BY;
 use super::{KafkaUser, Secret};
+use crate::Reason;
 use crate::managed::Verdict;
 use crate::pki::{self, PkiError};
 
@@ -107,6 +108,6 @@ impl KafkaUser {
             SealKey::secret_name(&self.spec.cluster),
             self.place()
         );
-        Verdict::stalled("StatusUnverified", message)
+        Verdict::stalled(Reason::StatusUnverified, message)
     }
 }

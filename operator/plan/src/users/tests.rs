@@ -131,7 +131,7 @@ impl World {
     fn reconcile_steps(&mut self, steps: usize) -> (&'static str, Option<&'static str>) {
         let plan = match self.plan() {
             Ok(plan) => plan,
-            Err(verdict) => return (verdict.reason, None),
+            Err(verdict) => return (verdict.reason.as_str(), None),
         };
         (self.user.has_finalizer, self.user.status) = (true, plan.claim.clone());
         if let Some(secret) = plan.secret.as_ref().filter(|_| steps > 1)
@@ -149,7 +149,7 @@ impl World {
         if steps > 4 {
             self.user.status = self.user.status(&plan.verdict, Some(&record), "now");
         }
-        (plan.verdict.reason, plan.news.map(|news| news.reason))
+        (plan.verdict.reason.as_str(), plan.news.map(|news| news.reason.as_str()))
     }
 
     fn apply(&mut self, Plan { changes, secret, .. }: &Plan) {

@@ -12,6 +12,7 @@ use futures::future::join_all;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use parking_lot::Mutex;
+use plan::Reason;
 use plan::cluster::{Certificates, Concern, Facts, Issued, Problem, RENEW_CERTIFICATES, Step};
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
@@ -106,7 +107,7 @@ pub(super) async fn look<E: Env>(
     let env = known(&certificates)?;
     let problem = certificates.are_changing().then(|| {
         let message = format!("the nodes get new certificates{waits_for}");
-        Problem::passing("RenewingCertificates", message).of(Concern::Certificates)
+        Problem::passing(Reason::RenewingCertificates, message).of(Concern::Certificates)
     });
     facts.certificates = Some(certificates);
     Ok((env, problem))

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use api::FeatureStatus;
 use client::{Client, ClientError, Feature, UpgradeType};
 use env::Env;
+use plan::Reason;
 use plan::cluster::{Concern, Facts, FeatureChange, Problem};
 
 /// What a broker says; `None` when none does.
@@ -40,10 +41,10 @@ fn problem(error: ClientError) -> Problem {
         ClientError::Broker(answer) => {
             let words = answer.message.unwrap_or_else(|| answer.code.to_string());
             Problem::stalled(
-                "FeatureRefused",
+                Reason::FeatureRefused,
                 format!("spec.features: {words}; status.features has the levels that there are"),
             )
         }
-        error => Problem::passing("BrokerUnreachable", format!("spec.features: {error}")),
+        error => Problem::passing(Reason::BrokerUnreachable, format!("spec.features: {error}")),
     }
 }

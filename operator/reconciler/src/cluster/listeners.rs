@@ -1,6 +1,7 @@
 //! Writes the CAs and certificates of a cluster's secured listeners.
 
 use env::Env;
+use plan::Reason;
 use plan::cluster::{Concern, Facts, Problem};
 use plan::{Kind, ObjectId};
 
@@ -59,7 +60,7 @@ fn write_problem(id: &ObjectId, error: &kube::Error) -> Problem {
                 "cannot create {id}, because the API server has no cert-manager.io/v1: install cert-manager, or remove \
                  issuerRef from the listener"
             );
-            Problem::stalled("CertManagerMissing", message)
+            Problem::stalled(Reason::CertManagerMissing, message)
         }
         _ => problem(&id.to_string(), error),
     };

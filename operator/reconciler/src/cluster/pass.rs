@@ -9,6 +9,7 @@ use client::{Client, ClientError};
 use env::Env;
 use kube::api::{DeleteParams, Patch, PatchParams, Preconditions};
 use model::Uuid;
+use plan::Reason;
 use plan::cluster::{Certificates, Concern, Facts, ObjectChange, Plan, Problem, Restart, is_whole};
 use plan::managed::Grants;
 use plan::users::ClusterFacts;
@@ -217,7 +218,7 @@ pub(super) async fn run<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<N
         worker.end_turn(key);
     }
     // Nobody tells when a Secret of the former cluster has gone.
-    if plan.problems.iter().any(|problem| problem.reason == "WaitingForDeletion") {
+    if plan.problems.iter().any(|problem| problem.reason == Reason::WaitingForDeletion) {
         return Ok(Next::AtOnce);
     }
     let is_over = is(&status, "Ready") && scaled.next != Next::AtOnce;
@@ -239,14 +240,18 @@ async fn apply<E: Env>(
     let mut plan = plan::cluster::plan(facts);
     // No status tells of these: by the time of the next one they are made. What was refused is tried again without a word.
     let was_refused = resource.status.observed_generation == resource.generation()
-        && resource.status.conditions.iter().any(|one| one.reason == "InvalidConfiguration");
+        && resource
+            .status
+            .conditions
+            .iter()
+            .any(|one| Reason::parse(&one.reason) == Some(Reason::InvalidConfiguration));
     let live = plan.configs.iter().filter(|_| client.is_some() && !was_refused);
     let live: Vec<String> = live.map(ToString::to_string).collect();
     if !live.is_empty() {
         worker
             .context
             .events
-            .normal(&resource.object, &kafka_clusters(), "ConfigChanges", &live.join("; "))
+            .normal(&resource.object, &kafka_clusters(), Reason::ConfigChanges.as_str(), &live.join("; "))
             .await;
     }
     for _ in 0..ROUND_COUNT_MAX {
@@ -258,7 +263,7 @@ async fn apply<E: Env>(
     }
     let message = "the plan changes with each of its own steps; this is an error of the operator".to_owned();
     tracing::error!(cluster = key.name, namespace = key.namespace, "{message}");
-    (plan, vec![Problem::stalled("NoEnd", message)])
+    (plan, vec![Problem::stalled(Reason::NoEnd, message)])
 }
 
 /// One round; says whether anything was written.
@@ -288,7 +293,7 @@ async fn carry_out<E: Env>(
             // A cluster that reports `Ready` under `deletionPolicy: Retain` must be safe to delete.
             Err(kube::Error::Api(status)) if status.code == 409 && change.releases(facts) => {
                 let message = format!("{id} changed while its owner reference was being removed; retrying");
-                problems.push(Problem::passing("ApiServer", message).of(Concern::Storage));
+                problems.push(Problem::passing(Reason::ApiServer, message).of(Concern::Storage));
             }
             // It has changed or gone meanwhile, and the cluster is looked at again for that.
             Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
@@ -320,7 +325,7 @@ async fn carry_out<E: Env>(
                 is_refused = true;
             }
             Err(error) => {
-                let problem = Problem::passing("BrokerUnreachable", error.to_string());
+                let problem = Problem::passing(Reason::BrokerUnreachable, error.to_string());
                 problems.push(problem.of(Concern::Configuration));
             }
         }
@@ -411,16 +416,16 @@ pub(super) fn problem(what: &str, error: &kube::Error) -> Problem {
             let words = status.message.trim();
             let (is_stalled, reason, next) = match status.code {
                 409 if status.reason == "Conflict" && words.starts_with("Apply failed") => {
-                    (true, "FieldConflict", ": set it back there, or leave the field to the operator")
+                    (true, Reason::FieldConflict, ": set it back there, or leave the field to the operator")
                 }
-                403 if words.contains("being terminated") => (false, "NamespaceTerminating", ""),
-                403 | 422 | 400 => (true, "Refused", ""),
-                _ => (false, "ApiServer", ""),
+                403 if words.contains("being terminated") => (false, Reason::NamespaceTerminating, ""),
+                403 | 422 | 400 => (true, Reason::Refused, ""),
+                _ => (false, Reason::ApiServer, ""),
             };
             let message = format!("{what}: {words}{next}");
             if is_stalled { Problem::stalled(reason, message) } else { Problem::passing(reason, message) }
         }
-        error => Problem::passing("ApiServer", format!("{what}: {error}")),
+        error => Problem::passing(Reason::ApiServer, format!("{what}: {error}")),
     }
 }
 
@@ -471,7 +476,7 @@ async fn write_status<E: Env>(
         let lines: Vec<String> =
             plan.lines().iter().map(|(what, words)| format!("{what}: {words}")).collect();
         let note = format!("plan {}; {}", plan.hash, lines.join("; "));
-        context.events.normal(&resource.object, &kafka_clusters(), "Planned", &note).await;
+        context.events.normal(&resource.object, &kafka_clusters(), Reason::Planned.as_str(), &note).await;
     }
     let ready = |status: &KafkaClusterStatus| {
         let ready = status.conditions.iter().find(|one| one.kind == "Ready");

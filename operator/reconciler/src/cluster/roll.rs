@@ -11,6 +11,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{DeleteParams, EvictParams, Preconditions};
 use model::NodeId;
+use plan::Reason;
 use plan::cluster::{Facts, Plan, Problem, Restart, is_whole};
 
 use super::observe::Resource;
@@ -143,9 +144,11 @@ async fn may_stop<E: Env>(
     gate::may_stop(client.or(unready.as_ref()), &stop).await.map_err(|refusal| {
         let message = format!("pod {} must restart, but {refusal}", group[0].pod);
         match refusal {
-            Refusal::Obstacle(Obstacle::Unkept { .. }) => Problem::stalled("PartitionsUnavailable", message),
-            Refusal::Obstacle(_) => Problem::passing("WaitingForReplicas", message),
-            Refusal::Unknown(_) => Problem::passing("BrokerUnreachable", message),
+            Refusal::Obstacle(Obstacle::Unkept { .. }) => {
+                Problem::stalled(Reason::PartitionsUnavailable, message)
+            }
+            Refusal::Obstacle(_) => Problem::passing(Reason::WaitingForReplicas, message),
+            Refusal::Unknown(_) => Problem::passing(Reason::BrokerUnreachable, message),
         }
     })
 }
@@ -196,13 +199,16 @@ async fn end_one<E: Env>(
         Ok(()) => {
             let note = format!("pod {} restarts: {}", restart.pod, restart.reasons());
             tracing::info!(cluster = key.name, "{note}");
-            context.events.normal(&resource.object, &kafka_clusters(), "PodRestarts", &note).await;
+            context
+                .events
+                .normal(&resource.object, &kafka_clusters(), Reason::PodRestarts.as_str(), &note)
+                .await;
             Ok(true)
         }
         Err(kube::Error::Api(status)) if status.code == 429 => {
             let message =
                 format!("pod {} must restart, but its disruption budget does not allow it now", restart.pod);
-            Err(Problem::passing("WaitingForBudget", message))
+            Err(Problem::passing(Reason::WaitingForBudget, message))
         }
         // It is gone already, has changed, or another one has taken its place.
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => Ok(false),
@@ -227,7 +233,7 @@ impl<E: Env> Worker<E> {
             None => "every cluster has been looked at".to_owned(),
         };
         let message = format!("pod {} gets its new image once {waits_for}", restart.pod);
-        Err(Problem::passing("WaitingForUpgrade", message))
+        Err(Problem::passing(Reason::WaitingForUpgrade, message))
     }
 
     /// Lets the next cluster have another image.

@@ -10,6 +10,7 @@ use gate::{Forgotten, Layout, MayLeave, MayRest, Standing, Vote};
 use kube::api::{DeleteParams, Preconditions};
 use model::{NodeId, TopicPartition};
 use plan::ObjectId;
+use plan::Reason;
 use plan::balance::{Moves, Placed};
 use plan::cluster::{Facts, Plan, Problem, Retired, Shrink};
 use plan::throttle::{Throttle, Transfer, Transfers};
@@ -167,17 +168,17 @@ async fn change_votes<E: Env>(facts: &Facts, client: &Client<E>, scaled: &mut Sc
                 tracing::info!(cluster = facts.cluster.metadata.name, "{vote}");
             }
             scaled.next = Next::AtOnce;
-            Err(Problem::passing("QuorumChanges", vote.to_string()))
+            Err(Problem::passing(Reason::QuorumChanges, vote.to_string()))
         }
         Err(error) => {
             let message = format!("the votes on metadata cannot be changed: {error}");
-            Err(Problem::passing("QuorumChanges", message))
+            Err(Problem::passing(Reason::QuorumChanges, message))
         }
     }
 }
 
 fn unreachable(error: &ClientError) -> Problem {
-    Problem::passing("BrokerUnreachable", format!("the brokers cannot be asked: {error}"))
+    Problem::passing(Reason::BrokerUnreachable, format!("the brokers cannot be asked: {error}"))
 }
 
 /// Where partitions are, with the numbers of replicas that they shall have.
@@ -271,7 +272,7 @@ async fn move_partitions<E: Env>(
     }
     let left = rounded(bytes.div_ceil(1 << 20));
     let message = format!("{partitions} partition(s) move, {left} MiB are left to copy");
-    scaled.problems.push(Problem::passing("Rebalancing", message));
+    scaled.problems.push(Problem::passing(Reason::Rebalancing, message));
     if may_start || !begun.is_empty() {
         scaled.next = Next::AtOnce;
     }
@@ -298,7 +299,7 @@ fn no_room(layout: &Layout, moves: &Moves) -> Option<Problem> {
     );
     let fits = all.into_iter().any(|(broker, (at, path))| layout.has_room(at, broker, path));
     // Replicas that have just moved away free their room a minute later.
-    (!fits).then(|| Problem::passing("VolumeFull", message))
+    (!fits).then(|| Problem::passing(Reason::VolumeFull, message))
 }
 
 /// Whether brokers have another rate by this key than they shall.
@@ -458,7 +459,7 @@ pub(super) async fn stop<E: Env>(
         }
         Err(refusal) => {
             let message = format!("the cluster stops later: {refusal}");
-            scaled.problems.push(Problem::passing("WaitingForReplicas", message));
+            scaled.problems.push(Problem::passing(Reason::WaitingForReplicas, message));
         }
     }
     scaled
@@ -507,11 +508,11 @@ fn occupied(facts: &Facts, held: &BTreeMap<NodeId, usize>) -> Problem {
     let ids = held.keys().map(ToString::to_string).collect::<Vec<_>>().join(",");
     let count: usize = held.values().sum();
     if count == 0 {
-        return Problem::passing("QuorumChanges", format!("controller {ids} ends once it has no vote"));
+        return Problem::passing(Reason::QuorumChanges, format!("controller {ids} ends once it has no vote"));
     }
     if facts.cluster.spec.rebalance.mode != RebalanceMode::Off {
         return Problem::passing(
-            "Rebalancing",
+            Reason::Rebalancing,
             format!("broker {ids} ends once it has no replicas; {count} are left"),
         );
     }
@@ -519,7 +520,7 @@ fn occupied(facts: &Facts, held: &BTreeMap<NodeId, usize>) -> Problem {
         "broker {ids} shall go, but has {count} replica(s): move them (ottla reassign execute --all-topics --without \
          {ids}), or set spec.rebalance.mode to OnScale"
     );
-    Problem::stalled("BrokerInUse", message)
+    Problem::stalled(Reason::BrokerInUse, message)
 }
 
 /// Removes what is left of a node that has ended for good: its registration, then its claims. Whoever comes in between finds

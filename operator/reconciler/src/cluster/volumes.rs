@@ -3,6 +3,7 @@
 use client::Client;
 use env::Env;
 use model::NodeId;
+use plan::Reason;
 use plan::cluster::{Concern, Facts, Plan, Problem};
 
 use super::observe;
@@ -56,7 +57,7 @@ pub(super) async fn renewed<E: Env>(client: Option<&Client<E>>, facts: &mut Fact
                     "node {node} has a new volume in place of the one with its data, and waits until others have \
                      all of it: {refusal}"
                 );
-                problem.get_or_insert(Problem::stalled("VolumeLost", message).of(Concern::Storage));
+                problem.get_or_insert(Problem::stalled(Reason::VolumeLost, message).of(Concern::Storage));
             }
         }
     }

@@ -5,6 +5,7 @@ use env::Env;
 use kube::Api;
 use kube::api::{ApiResource, DeleteParams, DynamicObject, ListParams, Preconditions};
 use plan::Kind;
+use plan::Reason;
 use plan::links::{Files, LINK, LINK_UID, WorkerObjects};
 use plan::managed::Verdict;
 use serde_json::Value;
@@ -136,11 +137,12 @@ pub(super) async fn delete_users<E: Env>(
 pub(super) fn failed(error: &kube::Error) -> Verdict {
     match error {
         kube::Error::Api(status) if matches!(status.code, 400 | 403 | 413 | 422) => Verdict::stalled(
-            "ApiServerRefuses",
+            Reason::ApiServerRefuses,
             format!("the API server refuses a request for this link: {}", status.message),
         ),
-        _ => {
-            Verdict::waits("ApiServerFails", format!("a request to the API server failed; retrying: {error}"))
-        }
+        _ => Verdict::waits(
+            Reason::ApiServerFails,
+            format!("a request to the API server failed; retrying: {error}"),
+        ),
     }
 }

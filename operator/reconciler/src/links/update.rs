@@ -7,6 +7,7 @@ use std::time::Duration;
 use api::kafka_mirror_link::{LinkState, MirrorMode, Side};
 use client::ClientError;
 use env::Env;
+use plan::Reason;
 use plan::links::{Observed, Outcome, Runtime, Stored, WorkerObjects, revision};
 use plan::managed::Verdict;
 use plan::{Health, Kind};
@@ -42,7 +43,7 @@ pub(super) async fn reconcile<E: Env>(
     let (resource, pace) = report.publish(context).await;
     // If the write failed, the next reconciliation finds the same news.
     for news in news.iter().filter(|_| resource.object.status == status) {
-        tracing::info!(%resource, reason = news.reason, "{}", news.note);
+        tracing::info!(%resource, reason = news.reason.as_str(), "{}", news.note);
         publish_event(context, &resource, news).await;
     }
     (resource, pace)
@@ -173,7 +174,7 @@ async fn run<E: Env>(
     // What one side has lost is taken from the workers even if the other cannot be read.
     let refusals = [&source, &target].into_iter().flatten().filter_map(|side| side.connection.clone().err());
     let invalid = mirror::check_filters(&link.spec.settings).into_iter();
-    let invalid = invalid.map(|violation| Verdict::stalled("InvalidSpec", format!("spec.{violation}")));
+    let invalid = invalid.map(|violation| Verdict::stalled(Reason::InvalidSpec, format!("spec.{violation}")));
     let planned = match invalid.chain(refusals).min_by_key(|verdict| verdict.health != Health::Stalled) {
         Some(verdict) => Err(verdict),
         None => {

@@ -6,7 +6,8 @@ use client::ClientError;
 use env::Env;
 use kube::core::DynamicObject;
 use plan::Health;
-use plan::managed::{DRIFT, ManagedStatus, News, Verdict};
+use plan::Reason;
+use plan::managed::{ManagedStatus, News, Verdict};
 
 use super::{Kind, Pace, Resource, write};
 use crate::context::Context;
@@ -47,7 +48,7 @@ impl<K: Kind> Report<K> {
         error: &ClientError,
     ) -> Vec<Self> {
         tracing::info!(kind = K::NAME, %error, "the brokers do not respond; retrying");
-        let verdict = Verdict::waits("ClusterNotReady", format!("the brokers do not answer: {error}"));
+        let verdict = Verdict::waits(Reason::ClusterNotReady, format!("the brokers do not answer: {error}"));
         let report = |resource: Arc<Resource<K>>| {
             let verdict = (!resource.object.is_ready()).then(|| verdict.clone());
             Self { verdict, ..Self::silent(resource, Pace::Failed) }
@@ -82,7 +83,7 @@ impl<K: Kind> Report<K> {
 fn trouble(verdict: &Verdict, before: &impl ManagedStatus) -> Option<News> {
     let is_known =
         |condition: &api::Condition| condition.kind == "Ready" && condition.message == verdict.message;
-    let is_trouble = matches!(verdict.health, Health::Stalled) || verdict.reason == DRIFT;
+    let is_trouble = matches!(verdict.health, Health::Stalled) || verdict.reason == Reason::Drift;
     let is_news = is_trouble && !before.conditions().iter().any(is_known);
     is_news.then(|| News { is_warning: true, reason: verdict.reason, note: verdict.message.clone() })
 }
@@ -99,7 +100,7 @@ pub(crate) async fn publish_event<E: Env, K: Kind>(
     about.metadata.resource_version = Some(resource.version.to_string());
     let News { is_warning, reason, note } = news;
     match is_warning {
-        true => context.events.warning(&about, &kind, reason, note).await,
-        false => context.events.normal(&about, &kind, reason, note).await,
+        true => context.events.warning(&about, &kind, reason.as_str(), note).await,
+        false => context.events.normal(&about, &kind, reason.as_str(), note).await,
     }
 }

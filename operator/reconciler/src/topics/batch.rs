@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use client::Client;
 use env::Env;
+use plan::Reason;
 use plan::managed::{News, Verdict};
 use plan::topics::{self, Change, Live, Next, Topic};
 
@@ -115,7 +116,7 @@ pub(super) async fn bring_in_line<E: Env>(
                     resource.object.spec.cluster
                 );
                 let report =
-                    Report::saying(resource, Verdict::waits("ReplicasChange", message), Pace::Moving);
+                    Report::saying(resource, Verdict::waits(Reason::ReplicasChange, message), Pace::Moving);
                 reports.push(Report { observed: Some(found.live), news, ..report });
             }
             (Some(found), None) => reports.push(report_found(resource, found, news)),
@@ -232,17 +233,17 @@ fn report_found(resource: Arc<Resource>, found: Found, news: Option<News>) -> Re
 }
 
 fn leaderless(resource: Arc<Resource>, observed: Option<Live>) -> Report {
-    let verdict = Verdict::waits("NoLeader", "the topic's partitions have no leaders yet");
+    let verdict = Verdict::waits(Reason::NoLeader, "the topic's partitions have no leaders yet");
     Report { observed, ..Report::saying(resource, verdict, Pace::Failed) }
 }
 
 fn failed(resource: Arc<Resource>, failure: Failure) -> Report {
     match failure {
         Failure::Refused(violation) => {
-            Report::saying(resource, Verdict::refused("KafkaRefuses", &violation), Pace::Refused)
+            Report::saying(resource, Verdict::refused(Reason::KafkaRefuses, &violation), Pace::Refused)
         }
         Failure::Passing(message) => {
-            Report::saying(resource, Verdict::waits("KafkaFails", message), Pace::Failed)
+            Report::saying(resource, Verdict::waits(Reason::KafkaFails, message), Pace::Failed)
         }
     }
 }

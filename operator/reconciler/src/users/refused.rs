@@ -8,6 +8,7 @@ use env::Env;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use kube::api::{ObjectMeta, Patch, PatchParams, PostParams};
+use plan::Reason;
 use plan::managed::Verdict;
 use plan::security_names::{REFUSED_SERIALS, refused_certificates};
 use plan::users::refused::{self, Serial};
@@ -70,7 +71,7 @@ pub(super) async fn revoke<E: Env>(context: &Context<E>, reports: &mut [Report])
             "failed to add the user's revoked certificates to the ConfigMap {}/{name}; retrying: {error}",
             cluster.namespace
         );
-        Verdict::waits("RevocationFails", message)
+        Verdict::waits(Reason::RevocationFails, message)
     });
     for report in revoking {
         match (&failure, &mut report.observed) {

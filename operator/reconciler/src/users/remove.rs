@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use api::KafkaUserStatus;
 use env::Env;
+use plan::Reason;
 use plan::managed::News;
 use plan::security_names::clients_ca;
 
@@ -50,7 +51,7 @@ fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: b
     if is_complete {
         tracing::info!(%resource, principal = name, "deleted a user's credentials, ACLs and quotas");
         let note = format!("deleted the credentials, ACLs and quotas that this resource had for User:{name}");
-        let news = denial.is_some().then_some(News { is_warning: true, reason: "Revoked", note });
+        let news = denial.is_some().then_some(News { is_warning: true, reason: Reason::Revoked, note });
         return Report { verdict: denial, news, ..Report::released(resource) };
     }
     if let Some(denial) = denial {
@@ -64,7 +65,10 @@ fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: b
         "the ACLs of User:{name} cannot be deleted while authorization is off: delete them with 'ottla acls' if you \
          turn it on again"
     );
-    Report { news: Some(News { is_warning: true, reason: "AclsKept", note }), ..Report::released(resource) }
+    Report {
+        news: Some(News { is_warning: true, reason: Reason::AclsKept, note }),
+        ..Report::released(resource)
+    }
 }
 
 /// Releases users without a request to Kafka. Their certificates are revoked as long as the clients CA exists, because

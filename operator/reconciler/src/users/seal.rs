@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use api::KafkaUserStatus;
 use env::Env;
 use kube::api::{Patch, PatchParams, PostParams};
+use plan::Reason;
 use plan::managed::Verdict;
 use plan::users::{SealKey, Secret};
 
@@ -61,7 +62,7 @@ impl Sealer {
         let message =
             format!("failed to read or create the Secret {}/{name}; retrying: {error:#}", cluster.namespace);
         let report =
-            |resource| Report::saying(resource, Verdict::waits("SecretFails", &message), Pace::Failed);
+            |resource| Report::saying(resource, Verdict::waits(Reason::SecretFails, &message), Pace::Failed);
         (Self(None), resources.extract_if(.., |resource| resource.object.is_foreign()).map(report).collect())
     }
 
@@ -91,7 +92,7 @@ impl Sealer {
             cluster.namespace
         );
         for report in revoked {
-            report.verdict = Some(Verdict::waits("SecretFails", &message));
+            report.verdict = Some(Verdict::waits(Reason::SecretFails, &message));
             (report.is_released, report.pace) = (false, Pace::Failed);
         }
     }

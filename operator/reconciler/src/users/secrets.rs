@@ -3,6 +3,7 @@
 use env::Env;
 use kube::Api;
 use kube::api::{DynamicObject, Patch, PatchParams, PostParams};
+use plan::Reason;
 use plan::managed::Verdict;
 use plan::users::Secret;
 
@@ -57,9 +58,10 @@ pub(super) fn is_rejection(error: &kube::Error) -> bool {
 /// The verdict on a request for a user's Secret that failed.
 pub(super) fn failed(what: &str, error: &kube::Error) -> Verdict {
     match error {
-        kube::Error::Api(status) if matches!(status.code, 400 | 403 | 422) => {
-            Verdict::stalled("SecretRefused", format!("the API server refuses to {what}: {}", status.message))
-        }
-        _ => Verdict::waits("SecretFails", format!("failed to {what}; retrying: {error}")),
+        kube::Error::Api(status) if matches!(status.code, 400 | 403 | 422) => Verdict::stalled(
+            Reason::SecretRefused,
+            format!("the API server refuses to {what}: {}", status.message),
+        ),
+        _ => Verdict::waits(Reason::SecretFails, format!("failed to {what}; retrying: {error}")),
     }
 }

@@ -7,7 +7,8 @@ use accounts::Catalog;
 use api::KafkaUserStatus;
 use env::Env;
 use plan::Health;
-use plan::managed::{DRIFT, Verdict};
+use plan::Reason;
+use plan::managed::Verdict;
 use plan::users::refused::Serial;
 use plan::users::{Facts, Plan, Secret};
 
@@ -143,7 +144,7 @@ impl<E: Env> Shared<'_, E> {
         if let Err(error) = accounts::apply(client, &name, &plan.changes, password).await {
             return Ok(Report { observed: Some(plan.claim), ..kafka_failed(self.batch, resource, &error) });
         }
-        if plan.news.as_ref().is_some_and(|news| news.reason == DRIFT) {
+        if plan.news.as_ref().is_some_and(|news| news.reason == Reason::Drift) {
             context.metrics.user_drifted();
         }
         let observed = Some(plan.record(version.as_deref()));

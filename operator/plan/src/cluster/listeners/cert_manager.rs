@@ -11,7 +11,7 @@ use crate::cluster::names::labels;
 use crate::cluster::{Facts, Problem, ownership};
 use crate::object::{annotation, list, text};
 use crate::security_names::cert_manager_certificate;
-use crate::{Kind, ObjectId};
+use crate::{Kind, ObjectId, Reason};
 
 /// cert-manager sets this on the Secrets that it writes.
 const CERTIFICATE_NAME: &str = "cert-manager.io/certificate-name";
@@ -93,5 +93,5 @@ pub(super) fn not_issued(facts: &Facts, listener: &Listener) -> Problem {
     let ready = conditions.iter().find(|condition| condition["type"] == "Ready");
     let reason = ready.map_or("check that cert-manager is running", |ready| text(ready, "/message"));
     let message = format!("listener {} is waiting for cert-manager to issue {id}: {reason}", listener.name);
-    Problem::passing(crate::cluster::security::WAITING_FOR_CERTIFICATE, message)
+    Problem::passing(Reason::WaitingForCertificate, message)
 }

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::secrets::{entries, secret, secret_id};
 use super::{cert_manager, hosts, stored_ca};
 use crate::ObjectId;
+use crate::Reason;
 use crate::ca::CaRole;
 use crate::cluster::names::{NODE_SPEC, RENEW_CERTIFICATES};
 use crate::cluster::{Facts, Problem, approval, pods};
@@ -144,7 +145,7 @@ impl Files {
             let issued = self.issued(facts, listener, ca.signer(), now).map_err(|error| {
                 let message =
                     format!("failed to issue the certificate of listener {}: {error}", listener.name);
-                Problem::passing("IssuingFailed", message)
+                Problem::passing(Reason::IssuingFailed, message)
             })?;
             (issued, Some(ca.bundle()))
         };
@@ -296,7 +297,7 @@ fn read(facts: &Facts, listener: &Listener, name: &str) -> Result<BTreeMap<Strin
             "listener {} needs Secret {name}, which does not exist: create it in the cluster's namespace",
             listener.name
         );
-        Problem::stalled("SecretNotFound", message)
+        Problem::stalled(Reason::SecretNotFound, message)
     })
 }
 
@@ -304,6 +305,6 @@ fn invalid(listener: &Listener, name: &str) -> impl Fn(pki::PkiError) -> Problem
     move |error| {
         let message =
             format!("listener {} cannot use Secret {name}: {error}: correct the Secret", listener.name);
-        Problem::stalled("InvalidCertificate", message)
+        Problem::stalled(Reason::InvalidCertificate, message)
     }
 }

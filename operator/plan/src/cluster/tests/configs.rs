@@ -225,6 +225,6 @@ fn renews_certificates(reason: &str, hold: fn(&mut api::KafkaClusterSpec)) {
     let renewed = before.renewed(issued, None);
     hold(&mut world.facts.cluster.spec);
     world.facts.certificates = Some(renewed.clone());
-    assert_eq!(world.reconcile().problems[0].reason, reason);
+    assert_eq!(world.reconcile().problems[0].reason.as_str(), reason);
     assert_eq!(Certificates::kept(&world.facts), Some(renewed));
 }

@@ -17,7 +17,8 @@ pub(super) fn three_nodes() -> World {
 fn turns(world: &World, active_controller: Option<i32>) -> Result<Vec<i32>, String> {
     let restarts = plan(&world.facts).restarts;
     let turn = turn(&world.facts, &restarts, active_controller);
-    turn.map(|pods| pods.iter().map(|pod| pod.node_id).collect()).map_err(|problem| problem.reason)
+    turn.map(|pods| pods.iter().map(|pod| pod.node_id).collect())
+        .map_err(|problem| problem.reason.to_string())
 }
 
 #[test]

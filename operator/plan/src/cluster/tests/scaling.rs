@@ -72,7 +72,8 @@ fn a_broker_that_comes_restarts_nobody_and_one_that_goes_stays_until_it_is_empty
     let spread = partitions(&[&[0, 1], &[1, 2], &[2, 0], &[0, 1], &[1, 2], &[2, 0]]);
     let serving = |ids: std::ops::Range<i32>| ids.map(|id| (NodeId(id), None)).collect();
     let reason = |world: &World, brokers| {
-        moves(&world.facts, &brokers, (&spread, &LogDirs::new())).map_err(|problem| problem.reason)
+        moves(&world.facts, &brokers, (&spread, &LogDirs::new()))
+            .map_err(|problem| problem.reason.to_string())
     };
     assert_eq!(reason(&world, serving(0..3)), Err("WaitingForBroker".to_owned()));
     world.start_node("demo", 3);
@@ -226,11 +227,11 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
 
     // The same ids cannot be another pool's meanwhile.
     let plan = change(&mut world, &[("nodes", 0), ("small", 100)]);
-    assert_eq!(plan.problems[0].reason, "PoolTaken");
+    assert_eq!(plan.problems[0].reason.as_str(), "PoolTaken");
     assert!(plan.problems[0].message.ends_with("or with firstNodeId: 101"), "{}", plan.problems[0].message);
     // Nor can it come back as another one before it is gone.
     let plan = change(&mut world, &[("nodes", 0), ("large", 200)]);
-    assert_eq!(plan.problems[0].reason, "PoolTaken");
+    assert_eq!(plan.problems[0].reason.as_str(), "PoolTaken");
     assert!(
         plan.problems[0].message.starts_with("pool large is still there"),
         "{}",
@@ -244,7 +245,7 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
     let left = ObjectId::new(Kind::PersistentVolumeClaim, "data1-demo-large-100");
     world.facts.objects.insert(left.clone(), claim);
     // Any claim keeps the node's id taken, not only the first.
-    assert_eq!(change(&mut world, &[("nodes", 0), ("small", 100)]).problems[0].reason, "PoolTaken");
+    assert_eq!(change(&mut world, &[("nodes", 0), ("small", 100)]).problems[0].reason.as_str(), "PoolTaken");
     let plan = change(&mut world, &[("nodes", 0)]);
     assert_eq!((world.facts.leaving.clone(), plan.deletions.clone()), (BTreeSet::new(), Vec::new()));
     let retired = retired(&world.facts, &plan.cluster_id.unwrap());

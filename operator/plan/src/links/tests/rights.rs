@@ -111,8 +111,9 @@ fn only_an_approval_allows_deletion_and_only_within_the_grant() {
 
 #[test]
 fn another_namespace_needs_a_grant_and_stays_within_it() {
-    let reason =
-        |link: &KafkaMirrorLink, side, fields: &str| access(link, side, OPEN, fields).unwrap_err().reason;
+    let reason = |link: &KafkaMirrorLink, side, fields: &str| {
+        access(link, side, OPEN, fields).unwrap_err().reason.as_str()
+    };
     let reader = link(&format!(r"{FOREIGN}, topics: {{include: ['s.*', salaries, 'shop\.eu\..*']}}"));
     assert_eq!(reason(&reader, Side::Source, ""), "NotGranted");
     assert_eq!(reason(&reader, Side::Source, &grant("shop.", "Write, Fence")), "NotGranted");
@@ -147,9 +148,12 @@ fn the_topics_of_mirror_maker_need_the_grant_too() {
     let enough = grant("main., heartbeats, mm2-offset-syncs.main.", "Write");
     assert!(access(&link(target), Side::Target, OPEN, &enough).is_ok());
     let taking = link(&format!("{target}, mirrorMaker2: {{takeOver: {{offsetsTopic: salaries}}}}"));
-    assert_eq!(access(&taking, Side::Target, OPEN, &enough).unwrap_err().reason, "NotGranted");
+    assert_eq!(access(&taking, Side::Target, OPEN, &enough).unwrap_err().reason.as_str(), "NotGranted");
     let syncs = link(&format!("mode: MirrorMaker2, {FOREIGN}, mirrorMaker2: {{offsetSyncs: Source}}"));
-    assert_eq!(access(&syncs, Side::Source, OPEN, &grant("''", "Read")).unwrap_err().reason, "NotGranted");
+    assert_eq!(
+        access(&syncs, Side::Source, OPEN, &grant("''", "Read")).unwrap_err().reason.as_str(),
+        "NotGranted"
+    );
     assert!(access(&syncs, Side::Source, OPEN, &grant("''", "Read, Write")).is_ok());
 }
 
@@ -165,8 +169,10 @@ fn the_workers_use_the_best_listener_that_they_can() {
         (format!("{OPEN}, {OAUTH}"), ACLS, Err("NoListener")),
     ] {
         let found = access(&link(""), Side::Source, &listeners, fields);
-        let found =
-            found.as_ref().map(|access| access.listener.spec.name.as_str()).map_err(|verdict| verdict.reason);
+        let found = found
+            .as_ref()
+            .map(|access| access.listener.spec.name.as_str())
+            .map_err(|verdict| verdict.reason.as_str());
         assert_eq!(found, expected, "{listeners}");
     }
     let mutual = access(&link(""), Side::Target, MUTUAL, "").unwrap();
@@ -211,7 +217,7 @@ fn no_other_user_can_have_the_principal_of_a_link() {
             spec: serde_yaml::from_str(&spec).unwrap(),
             status: KafkaUserStatus::default(),
         };
-        user.denial(&cluster(SCRAM, cluster_fields).1).map(|verdict| verdict.reason)
+        user.denial(&cluster(SCRAM, cluster_fields).1).map(|verdict| verdict.reason.as_str())
     };
     let (own, granted) = (link(FOREIGN).user_name(UID, Side::Source), grant("shop.", "Read"));
     assert_eq!(denial("prod", &own, "", &granted), None);

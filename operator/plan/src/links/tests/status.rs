@@ -41,7 +41,7 @@ fn observe(
 fn summary(outcome: &Outcome) -> String {
     let conditions = outcome.status.conditions.iter().filter(|one| one.status == "True");
     let kinds: Vec<&str> = conditions.map(|one| one.kind.as_str()).collect();
-    format!("{:?} {} {}", outcome.status.state.unwrap(), outcome.verdict.reason, kinds.join("+"))
+    format!("{:?} {} {}", outcome.status.state.unwrap(), outcome.verdict.reason.as_str(), kinds.join("+"))
 }
 
 #[test]
@@ -96,7 +96,7 @@ fn a_promotion_ends_when_the_workers_and_the_target_agree() {
     }
     let outcome = observe(&mut link, 0, Some(&report(Promoted, 0)), Some(Promoted));
     assert_eq!(
-        (summary(&outcome).as_str(), outcome.news[0].reason),
+        (summary(&outcome).as_str(), outcome.news[0].reason.as_str()),
         ("Promoted Promoted Promoted", "Promoted")
     );
     // Neither the end of the workers nor an outage of the target changes that.

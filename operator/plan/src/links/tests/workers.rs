@@ -53,7 +53,7 @@ fn pod(objects: &WorkerObjects, replica_set: &str, status: Value) -> Value {
 
 #[test]
 fn a_link_reads_only_labelled_secrets_that_belong_to_nothing_else() {
-    let reason = |secret| external(&link(EXTERNAL), secret).unwrap_err().reason;
+    let reason = |secret| external(&link(EXTERNAL), secret).unwrap_err().reason.as_str();
     let changed = |change: &dyn Fn(&mut Secret)| {
         let mut secret = login("x");
         change(&mut secret);
@@ -85,7 +85,7 @@ fn a_link_reads_only_labelled_secrets_that_belong_to_nothing_else() {
     }
     for name in ["standby-certificates".to_owned(), link("").user_name(UID, Side::Target)] {
         let link = link(&EXTERNAL.replace("login", &name));
-        assert_eq!(external(&link, Some(login("x"))).unwrap_err().reason, "SecretForbidden");
+        assert_eq!(external(&link, Some(login("x"))).unwrap_err().reason.as_str(), "SecretForbidden");
     }
 }
 
@@ -135,7 +135,7 @@ fn objects_of_other_owners_are_not_touched() {
             WorkerObjects { secret: other.clone(), ..WorkerObjects::default() },
             WorkerObjects { deployment: other.clone(), ..WorkerObjects::default() },
         ] {
-            assert_eq!(objects("", "x", &live, &RUNTIME).err().unwrap().reason, reason);
+            assert_eq!(objects("", "x", &live, &RUNTIME).err().unwrap().reason.as_str(), reason);
             assert!(live.own(Kind::Secret, UID).or(live.own(Kind::Deployment, UID)).is_none());
         }
     }

@@ -59,7 +59,7 @@ fn deleting(topic: KafkaTopic) -> KafkaTopic {
 fn approach(topic: &KafkaTopic, cluster: ClusterAvailability, rivals: &[&KafkaTopic]) -> &'static str {
     match topic.approach(cluster, topic.denial(&Grants::default()), rivals.iter().copied()) {
         Approach::Leave => "leave",
-        Approach::Say(verdict) => verdict.reason,
+        Approach::Say(verdict) => verdict.reason.as_str(),
         Approach::Reconcile => "look",
         Approach::Delete => "delete",
         Approach::Release(_) => "release",
@@ -69,11 +69,11 @@ fn approach(topic: &KafkaTopic, cluster: ClusterAvailability, rivals: &[&KafkaTo
 fn next(topic: &KafkaTopic, live: Option<&Live>) -> (&'static str, Option<&'static str>) {
     match topic.next(live) {
         Next::Keep(None) => ("keep", None),
-        Next::Keep(Some(_)) => ("keep", Some(DRIFT)),
-        Next::Create(news) => ("create", news.map(|news| news.reason)),
-        Next::Change(changes, news) if changes.is_empty() => ("own", news.map(|news| news.reason)),
-        Next::Change(_, news) => ("change", news.map(|news| news.reason)),
-        Next::Refuse(verdict) => ("refuse", Some(verdict.reason)),
+        Next::Keep(Some(_)) => ("keep", Some("Drift")),
+        Next::Create(news) => ("create", news.map(|news| news.reason.as_str())),
+        Next::Change(changes, news) if changes.is_empty() => ("own", news.map(|news| news.reason.as_str())),
+        Next::Change(_, news) => ("change", news.map(|news| news.reason.as_str())),
+        Next::Refuse(verdict) => ("refuse", Some(verdict.reason.as_str())),
     }
 }
 
@@ -185,18 +185,18 @@ fn what_others_change_stays_where_the_spec_lets_it() {
     let (same, other, more) = (live("a", 3, "5"), live("a", 3, "6"), live("a", 4, "5"));
     let observing = with(settled("a"), DriftMode::Observe, &[]);
     assert_eq!(next(&observing, Some(&same)), ("keep", None));
-    assert_eq!(next(&observing, Some(&other)), ("keep", Some(DRIFT)));
-    assert_eq!(next(&observing, Some(&more)), ("keep", Some(DRIFT)));
+    assert_eq!(next(&observing, Some(&other)), ("keep", Some("Drift")));
+    assert_eq!(next(&observing, Some(&more)), ("keep", Some("Drift")));
     // A new spec is carried out.
     assert_eq!(next(&KafkaTopic { generation: 2, ..observing }, Some(&other)), ("change", None));
     let ignoring = with(settled("a"), DriftMode::Enforce, &[("partitions", DriftMode::Ignore)]);
     assert_eq!(next(&ignoring, Some(&more)), ("keep", None));
-    assert_eq!(next(&ignoring, Some(&other)), ("change", Some(DRIFT)));
+    assert_eq!(next(&ignoring, Some(&other)), ("change", Some("Drift")));
     // One that was there before stays as it is.
     let mut adopting = with(resource("a", 0), DriftMode::Observe, &[]);
     adopting.spec.adopt = true;
     assert_eq!(next(&adopting, Some(&more)), ("own", Some("Adopted")));
-    assert_eq!(next(&KafkaTopic { has_finalizer: true, ..adopting }, Some(&more)), ("keep", Some(DRIFT)));
+    assert_eq!(next(&KafkaTopic { has_finalizer: true, ..adopting }, Some(&more)), ("keep", Some("Drift")));
 
     let mut kept = deleting(settled("a"));
     kept.spec.deletion_policy = DeletionPolicy::Retain;
@@ -211,10 +211,11 @@ fn the_same_facts_give_the_same_status() {
     let later = "2026-01-01T00:01:00Z";
     assert_eq!(topic.status(&ready(), Some(&live("a", 3, "5")), later), topic.status);
     assert_eq!(topic.status(&ready(), None, later), topic.status, "not looked at again");
-    let refused = topic.status(&Verdict::stalled("NotPossible", "why"), Some(&live("a", 4, "5")), later);
+    let refused =
+        topic.status(&Verdict::stalled(Reason::NotPossible, "why"), Some(&live("a", 4, "5")), later);
     assert_eq!((refused.partitions, refused.conditions.len()), (Some(4), 2));
     let stranger =
-        resource("a", 0).status(&Verdict::stalled("TopicExists", ""), Some(&live("x", 1, "")), NOW);
+        resource("a", 0).status(&Verdict::stalled(Reason::TopicExists, ""), Some(&live("x", 1, "")), NOW);
     assert_eq!(
         (stranger.topic_id, stranger.partitions),
         (None, None),
@@ -244,7 +245,7 @@ fn the_prefixes_of_a_grant_limit_the_topics_of_its_namespace() {
         assert_eq!(settled("billing").denial(&grants), None, "the cluster's own namespace has no limits");
         let denial = foreign(called("billing", settled("shop.orders"))).denial(&grants).unwrap();
         assert!(
-            denial.reason == "NotGranted" && denial.message.contains("starts with 'shop.'"),
+            denial.reason.as_str() == "NotGranted" && denial.message.contains("starts with 'shop.'"),
             "{denial:?}"
         );
     }

@@ -13,7 +13,7 @@ fn approach(
 ) -> &'static str {
     match user.approach(cluster, user.denial(grants), rivals) {
         Approach::Leave => "leave",
-        Approach::Say(verdict) => verdict.reason,
+        Approach::Say(verdict) => verdict.reason.as_str(),
         Approach::Reconcile => "reconcile",
         Approach::Delete => "delete",
         Approach::Release(_) => "release",
@@ -36,7 +36,7 @@ fn a_secret_that_the_resource_does_not_own_is_never_written() {
         for owners in [vec![], vec!["an earlier resource".to_owned()]] {
             let mut world = World::new(user("kafka", "app", spec));
             world.secrets.insert("app".to_owned(), Secret { owners, ..secret_with("password", "theirs") });
-            assert_eq!(world.plan().unwrap_err().reason, "SecretExists");
+            assert_eq!(world.plan().unwrap_err().reason.as_str(), "SecretExists");
         }
         // Not even before the cluster has created them.
         for name in ["demo-clients-ca", "demo-cluster-ca-cert", "demo-identity", "demo-scram-tls", "own"] {
@@ -46,7 +46,7 @@ fn a_secret_that_the_resource_does_not_own_is_never_written() {
         world.edit_secret(|secret| secret.owners.clear());
         let plan = world.plan().unwrap();
         assert_eq!(
-            (plan.verdict.reason, plan.secret, plan.changes),
+            (plan.verdict.reason.as_str(), plan.secret, plan.changes),
             ("SecretExists", None, Changes::default())
         );
     }
@@ -66,7 +66,7 @@ fn no_user_takes_the_name_of_a_super_user() {
         ("kafka", "root", SCRAM, false),
         ("kafka", "admin", TLS, false),
     ] {
-        let reason = user(namespace, name, spec).denial(&grants).map(|verdict| verdict.reason);
+        let reason = user(namespace, name, spec).denial(&grants).map(|verdict| verdict.reason.as_str());
         assert_eq!(reason, is_reserved.then_some("ReservedName"), "{name} {spec}");
     }
 }
@@ -81,7 +81,7 @@ fn a_user_that_was_made_by_hand_is_neither_changed_nor_deleted() {
                 World { account: account.clone(), ..World::new(user(namespace, "shop.app", spec)) };
             // Whoever creates a resource can give it the finalizer, but not a status.
             world.user.has_finalizer = true;
-            assert_eq!(world.plan().unwrap_err().reason, "UserExists");
+            assert_eq!(world.plan().unwrap_err().reason.as_str(), "UserExists");
             world.user.is_deleting = true;
             assert_eq!(approach(&world.user, ClusterAvailability::Reachable, &world.grants, &[]), "release");
         }

@@ -126,7 +126,7 @@ fn a_password_reference_reads_no_key_and_no_secret_of_the_operator() {
         world.secrets.extend(secret.map(|secret| (name.to_owned(), secret)));
         let verdict = world.plan().unwrap_err();
         assert!(!verdict.message.contains("hidden"), "{verdict:?}");
-        verdict.reason
+        verdict.reason.as_str()
     };
     let plain = || secret_with("key", "hidden");
     let labelled =

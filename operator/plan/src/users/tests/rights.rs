@@ -70,7 +70,7 @@ fn a_user_lives_beside_its_application_within_the_grant() {
     for (namespace, name, spec) in
         [("other", "shop.app", ""), ("shop", "app", ""), ("shop", "shop.app", "userName: app")]
     {
-        assert_eq!(user(namespace, name, spec).denial(&world.grants).unwrap().reason, "NotGranted");
+        assert_eq!(user(namespace, name, spec).denial(&world.grants).unwrap().reason.as_str(), "NotGranted");
     }
     world.grants.user_namespaces[0].prefixes.push("C".to_owned());
     assert!(user("shop", "a", "userName: CN=billing").denial(&world.grants).is_some());
@@ -86,7 +86,10 @@ fn a_user_lives_beside_its_application_within_the_grant() {
             let rules =
                 format!("{READ_SHOP}, {{resource: {resource}, operations: [Describe], type: {kind}}}");
             let verdict = World::new(user("shop", "shop.app", &acls(&rules))).plan().unwrap_err();
-            assert!(verdict.reason == "AclNotGranted" && verdict.message.contains("acls[1]"), "{verdict:?}");
+            assert!(
+                verdict.reason.as_str() == "AclNotGranted" && verdict.message.contains("acls[1]"),
+                "{verdict:?}"
+            );
         }
     }
 }
