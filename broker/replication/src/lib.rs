@@ -12,7 +12,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-use mistakes::Mistake;
 use model::{BrokerEpoch, Instant, NodeId, Offset};
 
 /// What the controller has decided about the replicas.
@@ -97,7 +96,8 @@ impl LeaderView {
     /// Whether everything is committed again that an earlier leader may have committed: its followers know by how much only
     /// later.
     pub fn has_caught_up(&self, high_watermark: Offset) -> bool {
-        high_watermark >= self.epoch_start || mistakes::is_made(Mistake::NewLeaderTellsAnOldEnd)
+        mistakes::inject!(NewLeaderTellsAnOldEnd => return true);
+        high_watermark >= self.epoch_start
     }
 
     /// How many replicas are in sync.
@@ -108,8 +108,8 @@ impl LeaderView {
     /// Whether enough replicas are in sync for a write that wants all of them. A topic that asks for more than it has is
     /// content with all.
     pub fn has_enough(&self, isr_min: usize) -> bool {
+        mistakes::inject!(TooFewReplicasAreEnough => return true);
         self.in_sync_count() >= isr_min.min(self.assignment.replicas.len())
-            || mistakes::is_made(Mistake::TooFewReplicasAreEnough)
     }
 
     /// A follower, a process with this `epoch`, has what is in `log`, and asks for more. Whether it begins elsewhere than
@@ -148,8 +148,8 @@ impl LeaderView {
 
     /// Whether a follower has all that was committed, and all that was there when the epoch began.
     fn has_caught_up_with(&self, follower: &Follower, high_watermark: Offset) -> bool {
+        mistakes::inject!(JoiningIgnoresTheEpochStart => return follower.log_end >= high_watermark);
         follower.log_end >= high_watermark.max(self.epoch_start)
-            || follower.log_end >= high_watermark && mistakes::is_made(Mistake::JoiningIgnoresTheEpochStart)
     }
 
     /// The follower that a consumer may read from `offset` on, of these nodes: in sync, and with most of them (KIP-392).
@@ -170,17 +170,19 @@ impl LeaderView {
 
     /// Up to where the log is committed when the leader's own goes to `own_end`; `None` when nothing more may be.
     pub fn committed_end(&self, own_end: Offset, isr_min: usize) -> Option<Offset> {
-        if !self.has_enough(isr_min) && !mistakes::is_made(Mistake::TooSmallIsrCommits) {
+        mistakes::inject!(TooSmallIsrCommits => let isr_min = 0);
+        if !self.has_enough(isr_min) {
             return None;
         }
-        let joining = self.asked.iter().filter(|_| !mistakes::is_made(Mistake::JoiningReplicaIsNotAwaited));
-        let in_sync = self.assignment.isr.iter().chain(joining);
-        let ends = in_sync.map(|id| match self.followers.get(id) {
-            Some(follower) if mistakes::is_made(Mistake::SentRecordsCountAsReplicated) => follower.leader_end,
-            Some(follower) => follower.log_end,
-            None => own_end,
+        let joining = &self.asked;
+        mistakes::inject!(JoiningReplicaIsNotAwaited => let joining = const { &BTreeSet::new() });
+        let ends = self.assignment.isr.iter().chain(joining).map(|id| {
+            let Some(follower) = self.followers.get(id) else { return own_end };
+            mistakes::inject!(SentRecordsCountAsReplicated => return follower.leader_end);
+            follower.log_end
         });
-        if mistakes::is_made(Mistake::FastestReplicaCommits) { ends.max() } else { ends.min() }
+        mistakes::inject!(FastestReplicaCommits => return ends.max());
+        ends.min()
     }
 
     /// What to ask the controller to make of the ISR, each with the process that is meant (-1 where that does not matter),
@@ -205,9 +207,8 @@ impl LeaderView {
                     follower.log_end >= leader_end || now.saturating_since(follower.caught_up_at) <= lag_max
                 }
                 false => {
-                    let has_caught_up = self.has_caught_up_with(follower, high_watermark)
-                        || mistakes::is_made(Mistake::ReplicaJoinsBeforeItHasCaughtUp);
-                    has_caught_up && may_join(**id, follower.epoch)
+                    mistakes::inject!(ReplicaJoinsBeforeItHasCaughtUp => return may_join(**id, follower.epoch));
+                    self.has_caught_up_with(follower, high_watermark) && may_join(**id, follower.epoch)
                 }
             }
         };
@@ -249,11 +250,10 @@ impl LeaderView {
 
     /// Nobody knows whether the controller did what it was asked for. Whom it was asked to take counts until it is heard of.
     pub fn unanswered(&mut self) {
-        if mistakes::is_made(Mistake::UnansweredIsrChangeIsRefused) {
-            return self.refused();
-        }
-        let waits_on = self.is_asking && mistakes::is_made(Mistake::IsrChangeIsNotAskedAgain);
-        (self.is_asking, self.is_uncertain) = (waits_on, true);
+        mistakes::inject!(UnansweredIsrChangeIsRefused => return self.refused());
+        self.is_uncertain = true;
+        mistakes::inject!(IsrChangeIsNotAskedAgain => return);
+        self.is_asking = false;
     }
 }
 

@@ -19,7 +19,6 @@ use coordinator::{
 };
 use env::Env;
 use image::MetadataImage;
-use mistakes::Mistake;
 use model::{ErrorCode, Instant, LeaderEpoch, Offset, Uuid};
 use parking_lot::{Mutex, RwLock};
 use records::{BatchBuilder, Compression};
@@ -158,9 +157,7 @@ impl<E: Env> Groups<E> {
             let coordinator = locked.as_ref().ok_or(ErrorCode::CoordinatorLoadInProgress)?;
             (read(coordinator), log_end(&host.partition)?)
         };
-        if mistakes::is_made(Mistake::OffsetsAreReadBeforeTheirCommit) {
-            return Ok(result);
-        }
+        mistakes::inject!(OffsetsAreReadBeforeTheirCommit => return Ok(result));
         match self.committed(&host.partition, end).await {
             Ok(()) => Ok(result),
             Err(_) => Err(ErrorCode::NotCoordinator),
@@ -259,15 +256,17 @@ impl<E: Env> Groups<E> {
     /// Gives answers away once the log is committed up to `end`, and on disk if the topic asks for that. They are
     /// answers to other members too, so what waits does so in a task of its own, whatever becomes of the caller's.
     fn release(self: &Arc<Self>, partition: &Arc<Partition<E>>, held: Held, end: LogEnd) {
-        let is_early = mistakes::is_made(Mistake::GroupIsAnsweredBeforeTheCommit);
-        if held.is_empty() || is_committed(partition, end) || is_early {
+        mistakes::inject!(GroupIsAnsweredBeforeTheCommit => return self.answer(held.release()));
+        if held.is_empty() || is_committed(partition, end) {
             return self.answer(held.release());
         }
         let (groups, partition) = (Arc::clone(self), Arc::clone(partition));
         self.env.spawn("group-answers", async move {
-            let replies = match groups.committed(&partition, end).await {
+            let committed = groups.committed(&partition, end).await;
+            mistakes::inject!(FailedGroupWriteIsConfirmed => let committed = Ok(()));
+            let replies = match committed {
                 Ok(()) => held.release(),
-                Err(_) if mistakes::is_made(Mistake::FailedGroupWriteIsConfirmed) => held.release(),
+
                 Err(_) => held.fail(ErrorCode::NotCoordinator),
             };
             groups.answer(replies);
@@ -388,16 +387,15 @@ impl<E: Env> Drop for Parked<'_, E> {
 }
 
 fn log_end<E: Env>(partition: &Partition<E>) -> Result<LogEnd, ErrorCode> {
-    let epoch = match partition.leader_epoch() {
-        None if mistakes::is_made(Mistake::FormerCoordinatorGoesOn) => LeaderEpoch::NONE,
-        epoch => epoch.ok_or(ErrorCode::NotCoordinator)?,
-    };
+    let epoch = partition.leader_epoch();
+    mistakes::inject!(FormerCoordinatorGoesOn => let epoch = epoch.or(Some(LeaderEpoch::NONE)));
+    let epoch = epoch.ok_or(ErrorCode::NotCoordinator)?;
     Ok(LogEnd { epoch, offset: partition.with(|log| log.log_end_offset()) })
 }
 
 fn is_committed<E: Env>(partition: &Partition<E>, end: LogEnd) -> bool {
-    let leads =
-        partition.leader_epoch() == Some(end.epoch) || mistakes::is_made(Mistake::FormerCoordinatorGoesOn);
+    let leads = partition.leader_epoch() == Some(end.epoch);
+    mistakes::inject!(FormerCoordinatorGoesOn => let leads = true);
     leads && partition.with(|log| log.high_watermark()) >= end.offset
 }
 

@@ -22,7 +22,6 @@ use std::sync::Arc;
 use bytes::Bytes;
 use env::Env;
 use image::MetadataImage;
-use mistakes::Mistake;
 use model::{LeaderEpoch, NodeId, Offset, TimestampMs};
 use parking_lot::Mutex;
 use quorum::{Leadership, Quorum, QuorumDescription, RetentionPolicy, VoterSet};
@@ -257,11 +256,11 @@ impl<E: Env> MetadataLog<E> {
     /// another leader may have kept it or not.
     pub(crate) async fn committed(&self, Recorded { epoch, end }: Recorded) -> bool {
         let (mut committed, mut leader) = (self.committed.subscribe(), self.leader.subscribe());
-        let end = if mistakes::is_made(Mistake::DecisionIsAnsweredBeforeItsCommit) { Offset(0) } else { end };
-        let minds_epoch = !mistakes::is_made(Mistake::AnotherLeadersCommitConfirms);
+        mistakes::inject!(DecisionIsAnsweredBeforeItsCommit => let end = Offset(0));
+        mistakes::inject!(AnotherLeadersCommitConfirms => return committed.wait_for(|at| *at >= end).await.is_ok());
         tokio::select! {
             biased;
-            _ = leader.wait_for(|leader| minds_epoch && leader.epoch != epoch) => false,
+            _ = leader.wait_for(|leader|  leader.epoch != epoch) => false,
             committed = committed.wait_for(|committed| *committed >= end) => committed.is_ok(),
         }
     }

@@ -11,7 +11,6 @@ use futures::StreamExt;
 use image::{
     ConfigResourceType, MetadataDelta, MetadataImage, PartitionRegistration, TopicChange, TopicImage,
 };
-use mistakes::Mistake;
 use model::{Instant, NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
 use parking_lot::Mutex;
 use storage::{
@@ -128,7 +127,8 @@ pub(crate) async fn publish<E: Env>(broker: &Arc<Broker<E>>, image: Arc<Metadata
         // A topic may have come to accept data loss.
         broker.failure.retry_repairs();
     }
-    if !deleted.is_empty() && !mistakes::is_made(Mistake::OffsetsOutliveTheirTopic) {
+    mistakes::inject!(OffsetsOutliveTheirTopic => return);
+    if !deleted.is_empty() {
         let deleted = deleted.iter().map(|topic| (topic.name.to_string(), topic.id)).collect();
         broker.groups.topics_deleted(&deleted).await;
     }
@@ -309,7 +309,8 @@ async fn open_log<E: Env>(
     let dir = home.log_dir.partition_path(at);
     let on_disk = read_partition_metadata(&broker.env, &dir).await?;
     let is_of_another = on_disk.is_some_and(|id| id != opening.topic.id);
-    if is_of_another && !mistakes::is_made(Mistake::NewTopicTakesAnOldLog) {
+    mistakes::inject!(NewTopicTakesAnOldLog => let is_of_another = false);
+    if is_of_another {
         // A topic of that name that was deleted and created again while this node was down.
         let retired =
             home.log_dir.retire(at, PartitionDirState::Stray).await.map_err(|error| error.source)?;
@@ -379,7 +380,8 @@ async fn lead_or_follow<E: Env>(
         partition.follow(registration.leader, registration.leader_epoch);
         broker.followers.fetch(broker, partition, registration.leader);
     }
-    if led_before.is_some() && is_of_groups && !mistakes::is_made(Mistake::FormerCoordinatorGoesOn) {
+    mistakes::inject!(FormerCoordinatorGoesOn => return);
+    if led_before.is_some() && is_of_groups {
         broker.groups.resign_one(partition.at.partition).await;
     }
 }

@@ -15,7 +15,6 @@ use bytes::Bytes;
 use client::{ClientError, Connection, ConnectionConfig};
 use env::Env;
 use futures::FutureExt;
-use mistakes::Mistake;
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset};
 use parking_lot::Mutex;
 use records::Batches;
@@ -331,13 +330,10 @@ impl<E: Env> Broker<E> {
 /// Up to where this log may be the same as the leader's, which has answered with a diverging epoch.
 fn common_end<E: Env>(partition: &Partition<E>, data: &PartitionData) -> Offset {
     let (epoch, end) = (LeaderEpoch(data.diverging_epoch.epoch), Offset(data.diverging_epoch.end_offset));
-    partition.with(|log| match log.epoch_end_offset(epoch) {
-        Some((_, own_end)) if mistakes::is_made(Mistake::FollowerCutsToItsHighWatermark) => {
-            own_end.min(end).min(log.high_watermark())
-        }
-        Some((own, own_end)) if own == epoch => own_end.min(end),
-        Some((_, own_end)) => own_end,
-        None => log.log_start_offset(),
+    partition.with(|log| {
+        let Some((own, own_end)) = log.epoch_end_offset(epoch) else { return log.log_start_offset() };
+        mistakes::inject!(FollowerCutsToItsHighWatermark => return own_end.min(end).min(log.high_watermark()));
+        if own == epoch { own_end.min(end) } else { own_end }
     })
 }
 

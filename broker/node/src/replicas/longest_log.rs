@@ -11,7 +11,6 @@ use controller::decide_alter_partition;
 use env::Env;
 use futures::future::join_all;
 use image::{LEADER_RECOVERED, LEADER_RECOVERING, MetadataImage, PartitionRegistration, TopicImage};
-use mistakes::Mistake;
 use model::{NodeId, Offset, PartitionIndex, TopicPartition};
 use storage::LogAccess;
 use wire::alter_partition_request::{BrokerState, PartitionData, TopicData};
@@ -73,7 +72,8 @@ impl<E: Env> Broker<E> {
             let mut longest = (own_id, own.with(|log| log.log_end_offset()));
             for other in &partition.last_known_elr {
                 let end = *ends.get(other)?.get(&own.at)?;
-                if end > longest.1 && !mistakes::is_made(Mistake::LastLeaderComparesNoLogs) {
+                mistakes::inject!(LastLeaderComparesNoLogs => continue);
+                if end > longest.1 {
                     longest = (*other, end);
                 }
             }

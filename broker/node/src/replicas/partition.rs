@@ -10,7 +10,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use env::{Env, FileOf};
 use image::PartitionRegistration;
-use mistakes::Mistake;
 use model::{BrokerEpoch, ErrorCode, Instant, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
 use parking_lot::{Mutex, MutexGuard};
 use records::Batches;
@@ -440,9 +439,9 @@ impl<E: Env> Partition<E> {
         let is_replicated = kept.is_replicated();
         // The lock may have been let go since the append.
         let is_over = self.leader_epoch() != Some(epoch);
-        let awaits_followers = (is_over || is_replicated && kept.log.high_watermark() <= info.last_offset)
-            && !(info.is_duplicate && mistakes::is_made(Mistake::RepeatedBatchIsAnsweredAtOnce))
-            && !mistakes::is_made(Mistake::AppendIsAnsweredBeforeItsCommit);
+        let awaits_followers = is_over || is_replicated && kept.log.high_watermark() <= info.last_offset;
+        mistakes::inject!(RepeatedBatchIsAnsweredAtOnce if info.is_duplicate => let awaits_followers = false);
+        mistakes::inject!(AppendIsAnsweredBeforeItsCommit => let awaits_followers = false);
         drop(kept);
         if is_replicated {
             self.followers.wake_all();
@@ -483,9 +482,10 @@ impl<E: Env> Partition<E> {
             self.waiters.wake_all();
             kept = self.kept.lock();
         }
+        mistakes::inject!(DeletedRecordsStayAtFollowers => return Ok(info));
         // What the leader has deleted goes here too, as far as it is committed.
         let start = log_start.min(kept.log.high_watermark());
-        if start > kept.log.log_start_offset() && !mistakes::is_made(Mistake::DeletedRecordsStayAtFollowers) {
+        if start > kept.log.log_start_offset() {
             let _ = kept.log.delete_records(Some(start));
         }
         Ok(info)

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::{Env, FileOf, Part};
-use mistakes::Mistake;
 use model::{BrokerEpoch, ErrorCode, NodeId, Offset};
 use storage::{AbortedTransaction, LogAccess, ReadError, ReadRequest};
 
@@ -218,10 +217,11 @@ async fn read_partition<E: Env>(
     let (upper_bound, diverging, log_start_offset, high_watermark) = partition.with(|log| {
         let upper = match limits.follower {
             Some(_) => log.log_end_offset(),
-            None if mistakes::is_made(Mistake::ConsumersSeeWhatIsNotCommitted) => log.log_end_offset(),
+
             None if limits.reads_committed => log.last_stable_offset(),
             None => log.high_watermark(),
         };
+        mistakes::inject!(ConsumersSeeWhatIsNotCommitted => let upper = log.log_end_offset());
         let diverging = diverging_epoch(fetch, |epoch| log.epoch_end_offset(epoch));
         (upper, diverging, log.log_start_offset(), log.high_watermark())
     });
@@ -320,8 +320,10 @@ fn diverging_epoch(
         return Ok(None);
     }
     let (epoch, end) = end_of(model::LeaderEpoch(fetch.last_fetched_epoch)).ok_or(UnknownEpoch)?;
-    let is_longer = end.0 < fetch.fetch_offset && !mistakes::is_made(Mistake::LongerTailIsOverlooked);
-    let is_other = epoch.0 < fetch.last_fetched_epoch && !mistakes::is_made(Mistake::OtherEpochIsOverlooked);
+    let is_longer = end.0 < fetch.fetch_offset;
+    mistakes::inject!(LongerTailIsOverlooked => let is_longer = false);
+    let is_other = epoch.0 < fetch.last_fetched_epoch;
+    mistakes::inject!(OtherEpochIsOverlooked => let is_other = false);
     let diverges = is_other || is_longer;
     Ok(diverges.then_some((epoch.0, end.0)))
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use coordinator::{GroupCoordinator, LogRecord, RecordPosition};
 use env::Env;
-use mistakes::Mistake;
 use model::{Offset, PartitionIndex};
 use records::{ControlRecordType, DECOMPRESSED_BYTES_MAX, RecordIter};
 use storage::{LogAccess, ReadError};
@@ -93,10 +92,8 @@ async fn apply_log<E: Env>(
     partition: &Partition<E>,
     coordinator: &mut GroupCoordinator,
 ) -> Result<u64, ReadError> {
-    let end = partition.with(|log| match mistakes::is_made(Mistake::NewestCommitsAreNotLoaded) {
-        true => log.high_watermark(),
-        false => log.log_end_offset(),
-    });
+    let end = partition.with(|log| log.log_end_offset());
+    mistakes::inject!(NewestCommitsAreNotLoaded => let end = partition.with(|log| log.high_watermark()));
     let mut record_count = 0;
     partition.visit(end, |batch| record_count += apply_batch(partition, batch, coordinator)).await?;
     Ok(record_count)
@@ -130,9 +127,7 @@ fn apply_batch<E: Env>(
                 break;
             }
         };
-        if record_count > 0 && mistakes::is_made(Mistake::OneRecordOfEachBatchIsLoaded) {
-            break;
-        }
+        mistakes::inject!(OneRecordOfEachBatchIsLoaded if record_count > 0 => break);
         record_count += 1;
         let key = record.key.unwrap_or_default();
         if header.attributes.is_control() {
@@ -143,9 +138,7 @@ fn apply_batch<E: Env>(
             }
             continue;
         }
-        if record.value.is_none() && mistakes::is_made(Mistake::DeletedOffsetsAreLoaded) {
-            continue;
-        }
+        mistakes::inject!(DeletedOffsetsAreLoaded if record.value.is_none() => continue);
         match LogRecord::decode(key, record.value) {
             Ok(decoded) => {
                 coordinator.apply(&decoded, RecordPosition { offset: record.offset, producer_id });

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use env::Env;
 use image::MetadataImage;
-use mistakes::Mistake;
 use model::{LeaderEpoch, NodeId, Offset, Uuid};
 use parking_lot::Mutex;
 use quorum::{
@@ -151,8 +150,8 @@ impl<E: Env> OpenMetadataLog<E> {
             storage::truncate_fully_and_start_at(&log, start, || true).await.map_err(ReadError::from)?;
         }
         let end = log.lock().log_end_offset();
-        let skipped = i64::from(mistakes::is_made(Mistake::RecordBehindTheSnapshotIsSkipped));
-        replayed.read_log(&self.dir, &log, start.plus(skipped), end).await?;
+        mistakes::inject!(RecordBehindTheSnapshotIsSkipped => let start = start.plus(1));
+        replayed.read_log(&self.dir, &log, start, end).await?;
         Ok((log.into_inner(), base, replayed))
     }
 

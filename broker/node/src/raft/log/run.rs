@@ -10,7 +10,6 @@ use client::{ClientError, Connection};
 use controller::KRAFT_VERSION_FEATURE;
 use env::Env;
 use image::MetadataImage;
-use mistakes::Mistake;
 use model::{NodeId, Offset};
 use quorum::{
     Action, ControlBatch, ElectionState, Event, ReplicaKey, Reply, Request, RequestId, Step, Voter,
@@ -242,9 +241,7 @@ impl<E: Env> Driver<E> {
 
     /// Writes `quorum-state`, however long there is no room for it.
     async fn persist(&mut self, election: &ElectionState) -> Result<(), MetadataLogError> {
-        if mistakes::is_made(Mistake::VoteIsNotKept) {
-            return Ok(());
-        }
+        mistakes::inject!(VoteIsNotKept => return Ok(()));
         let (mut data, version) = election.to_data(self.log.state.lock().quorum.voters());
         if version == 0 {
             data.cluster_id = self.log.cluster_id.clone();
@@ -276,21 +273,19 @@ impl<E: Env> Driver<E> {
     async fn flush(&mut self) -> Result<(), MetadataLogError> {
         while self.flushed < Some(self.log.with(|log| log.log_end_offset())) {
             let end = self.log.with(|log| log.log_end_offset());
-            if mistakes::is_made(Mistake::FetchedMetadataIsNotFlushed) && self.log.led.borrow().is_none() {
-                self.flushed = Some(end);
-                return self.take(Event::Flushed { end }).await;
-            }
+            mistakes::inject!(FetchedMetadataIsNotFlushed if self.log.led.borrow().is_none() => return self.on_flushed(end).await);
             match storage::flush(&*self.log, end).await {
-                Ok(()) => {
-                    let end = self.log.with(|log| log.recovery_point());
-                    (self.flushed, self.retry_count) = (Some(end), 0);
-                    self.take(Event::Flushed { end }).await?;
-                }
+                Ok(()) => self.on_flushed(self.log.with(|log| log.recovery_point())).await?,
                 Err(LogError::Storage(error)) if error.is_transient() => self.wait_for_room(error).await?,
                 Err(error) => return Err(error.into()),
             }
         }
         Ok(())
+    }
+
+    async fn on_flushed(&mut self, end: Offset) -> Result<(), MetadataLogError> {
+        (self.flushed, self.retry_count) = (Some(end), 0);
+        self.take(Event::Flushed { end }).await
     }
 
     async fn act(&mut self, action: Action, events: &mut VecDeque<Event>) -> Result<(), MetadataLogError> {
@@ -321,10 +316,7 @@ impl<E: Env> Driver<E> {
                     let state = log.state.lock();
                     (state.committed.clone(), state.quorum.committed_voters().clone())
                 };
-                let image = match mistakes::is_made(Mistake::SnapshotHoldsWhatIsNotCommitted) {
-                    true => Arc::new(log.state.lock().speculative.clone()),
-                    false => image,
-                };
+                mistakes::inject!(SnapshotHoldsWhatIsNotCommitted => let image = Arc::new(log.state.lock().speculative.clone()));
                 if end == id.end_offset {
                     log.env.clone().spawn("metadata-snapshot", async move {
                         log.take_snapshot(id, image, voters).await;
@@ -452,9 +444,8 @@ impl<E: Env> Driver<E> {
         let mut replayed = Replayed { image, ..Replayed::nothing() };
         replayed.read_log(&self.log.dir, &*self.log, at, end).await?;
         let mut state = self.log.state.lock();
-        if !mistakes::is_made(Mistake::CutOffMetadataStaysInTheImage) {
-            state.speculative = replayed.image;
-        }
+        mistakes::inject!(CutOffMetadataStaysInTheImage => replayed.image = state.speculative.clone());
+        state.speculative = replayed.image;
         if at < end {
             state.show([]);
         }
