@@ -229,9 +229,9 @@ fn partition_data<E: Env>(partition_index: i32, read: &PartitionRead<E>, file_id
         }),
         ..PartitionData::default()
     };
-    if let Some((epoch, end_offset)) = read.diverging {
-        data.diverging_epoch.epoch = epoch;
-        data.diverging_epoch.end_offset = end_offset;
+    if let Some(diverging) = read.diverging {
+        data.diverging_epoch.epoch = diverging.epoch.0;
+        data.diverging_epoch.end_offset = diverging.end.0;
     }
     data
 }

@@ -18,6 +18,7 @@ use futures::FutureExt;
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset};
 use parking_lot::Mutex;
 use records::Batches;
+use replication::{EpochEnd, OutOfRange};
 use storage::{AppendError, LogAccess, LogError};
 use tokio::sync::Notify;
 use wire::fetch_request::{FetchPartition, ReplicaState};
@@ -329,11 +330,13 @@ impl<E: Env> Broker<E> {
 
 /// Up to where this log may be the same as the leader's, which has answered with a diverging epoch.
 fn common_end<E: Env>(partition: &Partition<E>, data: &PartitionData) -> Offset {
-    let (epoch, end) = (LeaderEpoch(data.diverging_epoch.epoch), Offset(data.diverging_epoch.end_offset));
+    let diverging = &data.diverging_epoch;
+    let leader = EpochEnd { epoch: LeaderEpoch(diverging.epoch), end: Offset(diverging.end_offset) };
     partition.with(|log| {
-        let Some((own, own_end)) = log.epoch_end_offset(epoch) else { return log.log_start_offset() };
-        mistakes::inject!(FollowerCutsToItsHighWatermark => return own_end.min(end).min(log.high_watermark()));
-        if own == epoch { own_end.min(end) } else { own_end }
+        let own = log.epoch_end_offset(leader.epoch).map(EpochEnd::from);
+        let end = replication::truncation_offset(leader, own, log.log_start_offset());
+        mistakes::inject!(FollowerCutsToItsHighWatermark if own.is_some() => return end.min(leader.end).min(log.high_watermark()));
+        end
     })
 }
 
@@ -435,13 +438,12 @@ async fn take<E: Env>(
             let leaders = leaders.map_err(|error| error.to_string())?;
             let end = partition.with(|log| log.log_end_offset());
             let Some(cut) = Cut::begin_as_follower(partition, following) else { return Ok(()) };
-            let truncated = if end > leaders.end {
-                cut.truncate_to(&broker.env, following, leaders.end).await
-            } else if end < leaders.start {
-                // It has deleted what comes next: nothing of this log is needed any more.
-                cut.truncate_fully_and_start_at(&broker.env, following, leaders.start).await
-            } else {
-                return Ok(());
+            let truncated = match replication::out_of_range(end, leaders) {
+                OutOfRange::TruncateTo(offset) => cut.truncate_to(&broker.env, following, offset).await,
+                OutOfRange::RestartAt(offset) => {
+                    cut.truncate_fully_and_start_at(&broker.env, following, offset).await
+                }
+                OutOfRange::Retry => return Ok(()),
             };
             broker.failure.queue_corrupt_segments(partition);
             broker.checkpoint_cuts(vec![cut]).await;

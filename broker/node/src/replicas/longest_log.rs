@@ -69,15 +69,11 @@ impl<E: Env> Broker<E> {
         }
         let verdict = |topic: &TopicImage, index: PartitionIndex, partition: &PartitionRegistration| {
             let own = self.partitions.by_id(topic.id, index.0)?;
-            let mut longest = (own_id, own.with(|log| log.log_end_offset()));
-            for other in &partition.last_known_elr {
-                let end = *ends.get(other)?.get(&own.at)?;
-                mistakes::inject!(LastLeaderComparesNoLogs => continue);
-                if end > longest.1 {
-                    longest = (*other, end);
-                }
-            }
-            let (leader, end) = longest;
+            let end_of =
+                |other: &NodeId| (*other, ends.get(other).and_then(|ends| ends.get(&own.at)).copied());
+            let own_end = own.with(|log| log.log_end_offset());
+            let (leader, end) =
+                replication::longest_log((own_id, own_end), partition.last_known_elr.iter().map(end_of))?;
             tracing::info!(partition = %own.at, broker = leader.0, %end, "the longest log after a crash of all");
             let broker_epoch = image.cluster.brokers.get(&leader)?.epoch.0;
             Some(PartitionData {

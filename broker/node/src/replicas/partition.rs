@@ -13,7 +13,7 @@ use image::PartitionRegistration;
 use model::{BrokerEpoch, ErrorCode, Instant, LeaderEpoch, NodeId, Offset, TopicPartition, Uuid};
 use parking_lot::{Mutex, MutexGuard};
 use records::Batches;
-use replication::{Assignment, LeaderView};
+use replication::{Assignment, LeaderLog, LeaderView};
 use storage::{
     AppendError, AppendInfo, LeaderEpochs, Log, LogAccess, LogConfig, LogError, Pages, ProducedBatch,
     ReadError, ReadRequest, ReadSlice, StorageError,
@@ -476,7 +476,7 @@ impl<E: Env> Partition<E> {
             return Err(AppendError::NotLeader);
         }
         self.fetch_lag.set((high_watermark.0 - kept.log.log_end_offset().0).max(0));
-        let end = kept.log.log_end_offset().min(high_watermark);
+        let end = replication::follower_high_watermark(kept.log.log_end_offset(), high_watermark);
         if kept.log.update_high_watermark(end) {
             drop(kept);
             self.waiters.wake_all();
@@ -587,14 +587,16 @@ impl<E: Env> Kept<E> {
         (self.log.high_watermark() >= end, self.has_enough_in_sync())
     }
 
-    /// Commits what all in-sync replicas have; of this leader's log what is on disk, where `flush.messages` asks for that:
-    /// nothing that a consumer has seen may go with the power. From where on consumers see more now, if they do.
+    /// Advances the high watermark, and returns its previous value if it has moved.
     fn commit(&mut self) -> Option<Offset> {
         let Role::Leader(view) = &self.role else { return None };
         let log = &mut self.log;
-        let is_flush_due = log.unflushed_count() >= log.config().flush_messages;
-        let own_end = if is_flush_due { log.recovery_point() } else { log.log_end_offset() };
-        let end = if view.is_replicated() { view.committed_end(own_end, self.isr_min)? } else { own_end };
+        let own = LeaderLog {
+            end: log.log_end_offset(),
+            recovery_point: log.recovery_point(),
+            is_flush_due: log.unflushed_count() >= log.config().flush_messages,
+        };
+        let end = view.high_watermark(own, self.isr_min)?;
         let before = log.high_watermark();
         log.update_high_watermark(end).then_some(before)
     }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::{Env, FileOf, Part};
-use model::{BrokerEpoch, ErrorCode, NodeId, Offset};
+use model::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, Offset};
+use replication::EpochEnd;
 use storage::{AbortedTransaction, LogAccess, ReadError, ReadRequest};
 
 use crate::broker::Broker;
@@ -37,7 +38,7 @@ pub(crate) struct PartitionRead<E: Env> {
     pub(crate) last_stable_offset: i64,
     pub(crate) log_start_offset: i64,
     /// The epoch at which the client's log and ours part, and where it ends (KIP-320).
-    pub(crate) diverging: Option<(i32, i64)>,
+    pub(crate) diverging: Option<EpochEnd>,
     /// Whom the client is to read from instead, if it is told.
     pub(crate) preferred_replica: NodeId,
     /// The aborted transactions among the records: for who reads what is committed, and, as in Kafka, none of a partition
@@ -222,7 +223,11 @@ async fn read_partition<E: Env>(
             None => log.high_watermark(),
         };
         mistakes::inject!(ConsumersSeeWhatIsNotCommitted => let upper = log.log_end_offset());
-        let diverging = diverging_epoch(fetch, |epoch| log.epoch_end_offset(epoch));
+        let diverging = replication::diverging_epoch(
+            LeaderEpoch(fetch.last_fetched_epoch),
+            Offset(fetch.fetch_offset),
+            |epoch| log.epoch_end_offset(epoch).map(EpochEnd::from),
+        );
         (upper, diverging, log.log_start_offset(), log.high_watermark())
     });
     let nothing = || PartitionRead {
@@ -306,26 +311,6 @@ fn failed_read<E: Env>(broker: &Broker<E>, partition: &Partition<E>, error: &Rea
         }
         error => error.code(),
     })
-}
-
-/// An epoch that the log knows nothing of, nor of any after it.
-struct UnknownEpoch;
-
-/// Where a client that fetched from another leader must go back to, if it has records that are not ours.
-fn diverging_epoch(
-    fetch: &PartitionFetch,
-    end_of: impl FnOnce(model::LeaderEpoch) -> Option<(model::LeaderEpoch, Offset)>,
-) -> Result<Option<(i32, i64)>, UnknownEpoch> {
-    if fetch.last_fetched_epoch < 0 {
-        return Ok(None);
-    }
-    let (epoch, end) = end_of(model::LeaderEpoch(fetch.last_fetched_epoch)).ok_or(UnknownEpoch)?;
-    let is_longer = end.0 < fetch.fetch_offset;
-    mistakes::inject!(LongerTailIsOverlooked => let is_longer = false);
-    let is_other = epoch.0 < fetch.last_fetched_epoch;
-    mistakes::inject!(OtherEpochIsOverlooked => let is_other = false);
-    let diverges = is_other || is_longer;
-    Ok(diverges.then_some((epoch.0, end.0)))
 }
 
 /// Counts a fetch as waiting until dropped.

@@ -9,6 +9,7 @@ use client::{ClientError, Connection};
 use env::Env;
 use model::{LeaderEpoch, Offset};
 use records::Batches;
+use replication::EpochEnd;
 use storage::{LeaderEpochs, LogAccess};
 use wire::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use wire::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
@@ -55,12 +56,6 @@ pub(crate) async fn epochs_in_holes<E: Env>(
         (end, latest) = (header.next_offset(), latest.max(header.leader_epoch));
     }
     Ok(found)
-}
-
-/// An epoch, and where it ends.
-struct EpochEnd {
-    epoch: LeaderEpoch,
-    end: Offset,
 }
 
 /// The newest epoch that is not after `epoch`, and where it ends at the leader; its log's start when there is none.
