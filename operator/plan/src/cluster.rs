@@ -18,6 +18,7 @@ mod image;
 mod listeners;
 mod names;
 mod ownership;
+mod pod_template;
 mod pods;
 mod preview;
 mod racks;
@@ -34,10 +35,11 @@ mod windows;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{AnyResource, FeatureStatus, KafkaCluster, KafkaClusterStatus, MovesStatus};
-use serde_json::{Value, json};
 
+use crate::object::{Object, Patch, TypedObject};
 use crate::{Kind, ObjectId, Objects, Reason};
 use conflicts::Conflicts;
+use k8s_openapi::api::apps::v1::StatefulSet;
 
 pub use approval::some_names;
 pub use certificates::{Certificates, Issued, Step};
@@ -58,7 +60,7 @@ pub use scale::{
     may_have_to_move, moves, rebalances, retired, running_brokers, shrinks,
 };
 pub use stateful_set::ends_pods;
-pub(crate) use stateful_set::{USER, resources as container_resources, with_pull_secrets};
+
 pub use status::{is_whole, status, unreadable};
 
 /// What is known of a cluster.
@@ -206,8 +208,8 @@ impl Problem {
 pub struct ObjectChange {
     /// The object.
     pub id: ObjectId,
-    /// A JSON merge patch.
-    pub patch: Value,
+    /// What changes.
+    pub patch: Patch,
 }
 
 /// Changes of what runs that are not made for now.
@@ -235,7 +237,7 @@ pub struct Plan {
     /// Changes of the brokers' configuration while they run.
     pub configs: Vec<ConfigChange>,
     /// Objects as they shall be.
-    pub objects: Vec<(ObjectId, Value)>,
+    pub objects: Vec<(ObjectId, Object)>,
     /// Objects that are not needed any more.
     pub deletions: Vec<ObjectId>,
     /// Levels of features that change now.
@@ -257,7 +259,7 @@ pub fn plan(facts: &Facts) -> Plan {
     let mut plan = plan_all(facts);
     // Whether volumes are kept counts at once, whatever else is in the way.
     plan.changes.splice(..0, retention::changes(facts));
-    for (id, live) in facts.objects.iter().filter(|(_, live)| owner(facts, live) == Owner::Us) {
+    for (id, live) in facts.objects_of::<StatefulSet>().filter(|(_, live)| owner(facts, *live) == Owner::Us) {
         if let Some(object) = stateful_set::with_retention(id, live) {
             plan.objects.retain(|(planned, _)| planned != id);
             plan.objects.push((id.clone(), owned(facts, object)));
@@ -266,9 +268,10 @@ pub fn plan(facts: &Facts) -> Plan {
     plan.changes.extend(security::refreshes(facts));
     // Nor do certificates wait until somebody has mended the spec: nodes would stop to believe each other.
     if let Some(secret) = certificates::secret(facts).filter(|_| certificates::are_stored(facts)) {
-        let id = id_of(&secret);
+        let secret = owned(facts, secret);
+        let id = secret.id();
         if plan.objects.iter().all(|(planned, _)| *planned != id) {
-            plan.objects.push((id, owned(facts, secret)));
+            plan.objects.push((id, secret));
         }
     }
     plan
@@ -321,7 +324,7 @@ fn plan_all(facts: &Facts) -> Plan {
     // others leave, votes change as a whole or not at all: halfway there may be two.
     plan.may_change_votes = plan.may_scale || !(facts.cluster.spec.paused || scale::loses_controllers(facts));
     let planned = objects(facts, identity.as_ref(), &conflicts);
-    let wanted: BTreeSet<ObjectId> = planned.iter().map(id_of).collect();
+    let wanted: BTreeSet<ObjectId> = planned.iter().map(Object::id).collect();
     // What pods run with, and what leads to them, changes as one: as long as some of it cannot, all that is there stays.
     let is_held =
         approval::withholds(facts, &planned, &mut plan) || is_stuck || features::hold_image(facts, &plan);
@@ -331,7 +334,7 @@ fn plan_all(facts: &Facts) -> Plan {
         plan.restarts.clear();
     }
     for object in planned {
-        let id = id_of(&object);
+        let id = object.id();
         let live = facts.objects.get(&id);
         match live.map_or(Owner::Us, |live| owner(facts, live)) {
             // Neither certificates nor what is remembered of nodes can wait.
@@ -342,7 +345,8 @@ fn plan_all(facts: &Facts) -> Plan {
             {
                 let live = live.filter(|_| !facts.cluster.spec.paused);
                 let may_grow = plan.held.is_none() && can_start_pods;
-                let kept = live.and_then(|live| stateful_set::kept(&id, live, &object, may_grow));
+                let sets = live.and_then(StatefulSet::of).zip(StatefulSet::of(&object));
+                let kept = sets.and_then(|(live, planned)| stateful_set::kept(&id, live, planned, may_grow));
                 plan.objects.extend(kept.map(|kept| (id, owned(facts, kept))));
             }
             Owner::Us => plan.objects.push((id, owned(facts, object))),
@@ -365,46 +369,32 @@ fn counts_at_once(kind: Kind) -> bool {
 }
 
 /// All objects that can be made by now, in the order in which they are needed.
-fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) -> Vec<Value> {
+fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) -> Vec<Object> {
     let cluster = &facts.cluster;
-    let mut objects: Vec<Value> =
-        identity.map(|identity| services::identity(cluster, identity)).into_iter().collect();
-    objects.extend(certificates::secret(facts));
-    objects.extend([
-        services::service_account(cluster),
-        services::pods(cluster),
-        services::bootstrap(cluster),
-    ]);
-    objects.extend(services::node_ports(cluster));
-    objects.extend(budgets::budgets(facts));
-    objects.push(services::network_policy(cluster));
+    let mut objects: Vec<Object> =
+        identity.map(|identity| services::identity(cluster, identity).into()).into_iter().collect();
+    objects.extend(certificates::secret(facts).map(Object::from));
+    objects.push(services::service_account(cluster).into());
+    objects.extend([services::pods(cluster), services::bootstrap(cluster)].map(Object::from));
+    objects.extend(services::node_ports(cluster).into_iter().map(Object::from));
+    objects.extend(budgets::budgets(facts).into_iter().map(Object::from));
+    objects.push(services::network_policy(cluster).into());
     let is_known =
         |identity: &&Identity| identity::is_stored(facts, identity) && certificates::are_stored(facts);
     if let Some(identity) = identity.filter(is_known) {
         let pools = cluster.spec.pools.iter().filter(|pool| pool.replicas > 0);
-        objects.extend(pools.filter_map(|pool| stateful_set::stateful_set(facts, pool, identity, conflicts)));
+        let sets = pools.filter_map(|pool| stateful_set::stateful_set(facts, pool, identity, conflicts));
+        objects.extend(sets.map(Object::from));
     }
     objects
 }
 
-fn id_of(object: &Value) -> ObjectId {
-    let kinds = [
-        Kind::Secret,
-        Kind::ServiceAccount,
-        Kind::Service,
-        Kind::PodDisruptionBudget,
-        Kind::NetworkPolicy,
-        Kind::StatefulSet,
-        Kind::Certificate,
-    ];
-    let kind = kinds.into_iter().find(|kind| object["kind"] == kind.name());
-    ObjectId::new(kind.expect("one of the planned kinds"), crate::object::text(object, "/metadata/name"))
-}
-
 /// The object with the cluster as its owner: it goes when the cluster goes.
-fn owned(facts: &Facts, mut object: Value) -> Value {
-    object["metadata"]["namespace"] = json!(facts.cluster.metadata.namespace);
-    object["metadata"]["ownerReferences"] = json!([ownership::owner_reference(facts)]);
+fn owned(facts: &Facts, object: impl Into<Object>) -> Object {
+    let mut object = object.into();
+    let metadata = object.meta_mut();
+    metadata.namespace.clone_from(&facts.cluster.metadata.namespace);
+    metadata.owner_references = Some(vec![ownership::owner_reference(facts)]);
     object
 }
 

@@ -11,6 +11,7 @@ pub mod links;
 pub mod managed;
 mod object;
 pub mod pki;
+mod pod_spec;
 mod reason;
 pub mod security_names;
 pub mod throttle;
@@ -18,5 +19,5 @@ pub mod topics;
 pub mod users;
 
 pub use conditions::{Health, condition, conditions};
-pub use object::{Kind, ObjectId, Objects};
+pub use object::{Certificate, Kind, Object, ObjectExt, ObjectId, Objects, Patch, TypedObject};
 pub use reason::Reason;

@@ -1,8 +1,23 @@
-//! Kubernetes' objects as the API server shows them: JSON with a kind and a name.
+//! Kubernetes objects, as `k8s-openapi` types, and their identities.
+
+mod accessors;
+pub(crate) mod certificate;
+mod patch;
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use k8s_openapi::ByteString;
+use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret, Service, ServiceAccount};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta, OwnerReference};
+use serde_json::{Value, json};
+
+pub use accessors::ObjectExt;
+pub(crate) use accessors::{PodExt, StatefulSetExt, requested_storage, secret_bytes, termination_messages};
+pub use certificate::Certificate;
+pub use patch::Patch;
 
 /// The kinds that clusters and the workers of links are made of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -90,20 +105,170 @@ impl std::fmt::Display for ObjectId {
     }
 }
 
-/// Objects as they are.
-pub type Objects = BTreeMap<ObjectId, Value>;
+/// The live objects of a namespace.
+pub type Objects = BTreeMap<ObjectId, Object>;
 
-/// The text at a JSON pointer; empty when there is none.
-pub(crate) fn text<'a>(value: &'a Value, pointer: &str) -> &'a str {
-    value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
+/// A type that an [`Object`] can hold.
+pub trait TypedObject: Into<Object> {
+    /// The content of `object`, if it has this type.
+    fn of(object: &Object) -> Option<&Self>;
 }
 
-/// An annotation of an object.
-pub(crate) fn annotation<'a>(object: &'a Value, name: &str) -> Option<&'a str> {
-    object.get("metadata")?.get("annotations")?.get(name)?.as_str()
+macro_rules! objects {
+    ($($kind:ident),*) => {
+        /// An object of any [`Kind`]. Fields that are newer than `k8s-openapi`'s Kubernetes version are dropped on reading.
+        #[derive(Clone, Debug, PartialEq)]
+        #[allow(missing_docs)] // the names are Kubernetes'
+        pub enum Object {
+            $($kind(Box<$kind>),)*
+        }
+
+        impl Object {
+            /// Parses an object of a known kind. The items of a list do not state theirs.
+            ///
+            /// # Errors
+            /// `json` is not an object of this kind.
+            pub fn from_json(kind: Kind, json: Value) -> serde_json::Result<Self> {
+                match kind {
+                    $(Kind::$kind => serde_json::from_value(json).map(Object::$kind),)*
+                }
+            }
+
+            /// The object's kind.
+            pub fn kind(&self) -> Kind {
+                match self {
+                    $(Object::$kind(_) => Kind::$kind,)*
+                }
+            }
+
+            pub(crate) fn meta_mut(&mut self) -> &mut ObjectMeta {
+                match self {
+                    $(Object::$kind(object) => &mut object.metadata,)*
+                }
+            }
+
+            fn serialized(&self) -> Value {
+                match self {
+                    $(Object::$kind(object) => json!(object),)*
+                }
+            }
+        }
+
+        impl ObjectExt for Object {
+            fn meta(&self) -> &ObjectMeta {
+                match self {
+                    $(Object::$kind(object) => &object.metadata,)*
+                }
+            }
+        }
+
+        $(
+            impl ObjectExt for $kind {
+                fn meta(&self) -> &ObjectMeta {
+                    &self.metadata
+                }
+            }
+
+            impl From<$kind> for Object {
+                fn from(object: $kind) -> Self {
+                    Object::$kind(Box::new(object))
+                }
+            }
+
+            impl TypedObject for $kind {
+                fn of(object: &Object) -> Option<&Self> {
+                    if let Object::$kind(object) = object { Some(object) } else { None }
+                }
+            }
+        )*
+    };
 }
 
-/// The list at a JSON pointer; empty when there is none.
-pub(crate) fn list<'a>(value: &'a Value, pointer: &str) -> &'a [Value] {
-    value.pointer(pointer).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default()
+objects! {
+    Secret, ServiceAccount, Service, PodDisruptionBudget, NetworkPolicy, PersistentVolumeClaim, StatefulSet,
+    Deployment, Pod, Certificate
+}
+
+impl Object {
+    /// The object's kind and name.
+    pub fn id(&self) -> ObjectId {
+        ObjectId::new(self.kind(), self.name())
+    }
+
+    /// The object as it is sent to the API server. The reconciler stores a hash of this JSON on the object, so any change of
+    /// its form makes an upgraded operator apply the object again.
+    pub fn to_json(&self) -> Value {
+        let mut json = self.serialized();
+        // `k8s-openapi` writes the type of an embedded PVC, which released operators do not send.
+        let templates = json.pointer_mut("/spec/volumeClaimTemplates").and_then(Value::as_array_mut);
+        for template in templates.into_iter().flatten().filter_map(Value::as_object_mut) {
+            template.remove("apiVersion");
+            template.remove("kind");
+        }
+        json
+    }
+}
+
+/// Labels or annotations.
+pub(crate) type StringMap = BTreeMap<String, String>;
+
+pub(crate) fn string_map<'a>(entries: impl IntoIterator<Item = (&'a str, &'a str)>) -> StringMap {
+    entries.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+}
+
+pub(crate) fn strings<const N: usize>(items: [&str; N]) -> Vec<String> {
+    items.map(str::to_owned).into()
+}
+
+/// The metadata of a planned object, without its namespace and owner.
+pub(crate) fn metadata(name: impl Into<String>, labels: StringMap) -> ObjectMeta {
+    ObjectMeta { name: Some(name.into()), labels: Some(labels), ..ObjectMeta::default() }
+}
+
+pub(crate) fn match_labels(labels: StringMap) -> LabelSelector {
+    LabelSelector { match_labels: Some(labels), match_expressions: None }
+}
+
+/// The owner reference that makes one of Ottla's resources the controller of an object.
+pub(crate) fn controller_reference(kind: &str, name: &str, uid: &str) -> OwnerReference {
+    OwnerReference {
+        api_version: api::API_VERSION.to_owned(),
+        kind: kind.to_owned(),
+        name: name.to_owned(),
+        uid: uid.to_owned(),
+        controller: Some(true),
+        block_owner_deletion: None,
+    }
+}
+
+/// The `data` of a Secret.
+pub(crate) fn secret_data(
+    entries: impl IntoIterator<Item = (impl Into<String>, impl AsRef<[u8]>)>,
+) -> BTreeMap<String, ByteString> {
+    entries.into_iter().map(|(key, value)| (key.into(), ByteString(value.as_ref().to_vec()))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_item_with_unknown_fields_is_read() {
+        let item = json!({"metadata": {"name": "a"}, "spec": {"nodeName": "n", "fieldOfTheFuture": 1}});
+        let object = Object::from_json(Kind::Pod, item).unwrap();
+        assert_eq!(object.id(), ObjectId::new(Kind::Pod, "a"));
+        assert_eq!(Pod::of(&object).and_then(Pod::node_name), Some("n"));
+        assert_eq!(Service::of(&object), None);
+    }
+
+    #[test]
+    fn a_certificate_keeps_its_type_and_omits_absent_fields() {
+        let manifest = json!({
+            "apiVersion": "cert-manager.io/v1",
+            "kind": "Certificate",
+            "metadata": {"name": "a"},
+            "spec": {"secretName": "a", "issuerRef": {"name": "ca"}, "dnsNames": []},
+        });
+        assert_eq!(Object::from_json(Kind::Certificate, manifest.clone()).unwrap().to_json(), manifest);
+    }
 }

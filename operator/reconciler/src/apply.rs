@@ -15,7 +15,7 @@ use env::Env;
 use kube::Api;
 use kube::api::{ApiResource, DynamicObject, Patch, PatchParams, ValidationDirective};
 use parking_lot::Mutex;
-use plan::ObjectId;
+use plan::{Kind, Object, ObjectId};
 use serde_json::Value;
 
 use crate::catalog::Key;
@@ -33,6 +33,34 @@ const TYPE: [&str; 2] = ["kind", "apiVersion"];
 const NO_VERSION: &str = "1";
 /// How often an object is written again whose status has changed meanwhile.
 const RETRY_COUNT_MAX: usize = 3;
+
+/// An object that can be applied. The comparisons in this module work on any kind, and so on JSON.
+pub(crate) trait Manifest: Clone {
+    fn to_json(&self) -> Value;
+    /// Reads a response of the API server as an object of the same kind.
+    fn read(&self, response: &DynamicObject) -> kube::Result<Self>;
+}
+
+impl Manifest for Object {
+    fn to_json(&self) -> Value {
+        Object::to_json(self)
+    }
+
+    fn read(&self, response: &DynamicObject) -> kube::Result<Self> {
+        to_object(self.kind(), response)
+    }
+}
+
+/// For Ottla's own resources.
+impl Manifest for Value {
+    fn to_json(&self) -> Value {
+        self.clone()
+    }
+
+    fn read(&self, response: &DynamicObject) -> kube::Result<Self> {
+        to_value(response)
+    }
+}
 
 /// What was written, by cluster.
 #[derive(Default)]
@@ -53,22 +81,23 @@ impl Applied {
         context: &Context<E>,
         cluster: &Key,
         id: &ObjectId,
-        wanted: &Value,
-        live: Option<&Value>,
-    ) -> kube::Result<Option<Value>> {
-        let hash = hash_of(wanted);
-        let wanted = marked(wanted);
+        wanted: &Object,
+        live: Option<&Object>,
+    ) -> kube::Result<Option<Object>> {
+        let json = wanted.to_json();
+        let (hash, json) = (hash_of(&json), marked(&json));
+        let live = live.map(Object::to_json);
         let remembered = self.clusters.lock().get(cluster).and_then(|written| written.get(id)).copied();
         let is_left = |live: &Value| match remembered {
             Some(remembered) => remembered == Written { wanted: hash, became: fingerprint(live) },
-            None => is_untouched(live, &wanted),
+            None => is_untouched(live, &json),
         };
-        if live.is_some_and(is_left) {
+        if live.as_ref().is_some_and(is_left) {
             return Ok(None);
         }
         let api = objects(context, &cluster.namespace, &of_kind(id.kind));
-        let written = write(&api, PatchParams::apply(FIELD_MANAGER), &id.name, wanted, live).await?;
-        let became = fingerprint(&written);
+        let written = write(&api, PatchParams::apply(FIELD_MANAGER), wanted, json, live.as_ref()).await?;
+        let became = fingerprint(&written.to_json());
         let mut clusters = self.clusters.lock();
         clusters.entry(cluster.clone()).or_default().insert(id.clone(), Written { wanted: hash, became });
         Ok(Some(written))
@@ -82,16 +111,15 @@ impl Applied {
 
 /// Writes an object unless it is `live` as wanted already, and takes back fields that another manager has changed.
 /// Returns what it is then.
-pub(crate) async fn enforce(
+pub(crate) async fn enforce<T: Manifest>(
     api: &Api<DynamicObject>,
-    wanted: &Value,
-    live: Option<&Value>,
-) -> kube::Result<Value> {
-    let wanted = marked(wanted);
-    let name = wanted["metadata"]["name"].as_str().unwrap_or_default().to_owned();
-    match live {
-        Some(live) if has_fields(live, &wanted) => Ok(live.clone()),
-        _ => write(api, PatchParams::apply(FIELD_MANAGER).force(), &name, wanted, live).await,
+    wanted: &T,
+    live: Option<&T>,
+) -> kube::Result<T> {
+    let (json, live_json) = (marked(&wanted.to_json()), live.map(T::to_json));
+    match live.zip(live_json.as_ref()) {
+        Some((live, live_json)) if has_fields(live_json, &json) => Ok(live.clone()),
+        _ => write(api, PatchParams::apply(FIELD_MANAGER).force(), wanted, json, live_json.as_ref()).await,
     }
 }
 
@@ -128,13 +156,14 @@ fn contains(live: &Value, wanted: &Value) -> bool {
 }
 
 /// Applies an object unless more than its status has changed since it was `live`, or since there was none.
-async fn write(
+async fn write<T: Manifest>(
     api: &Api<DynamicObject>,
     mut params: PatchParams,
-    name: &str,
+    wanted: &T,
     mut patch: Value,
     live: Option<&Value>,
-) -> kube::Result<Value> {
+) -> kube::Result<T> {
+    let name = &patch["metadata"]["name"].as_str().unwrap_or_default().to_owned();
     params.field_validation = Some(ValidationDirective::Strict);
     patch["metadata"]["resourceVersion"] = NO_VERSION.into();
     if let Some(live) = live {
@@ -147,7 +176,8 @@ async fn write(
         if !matches!(&outcome, Err(kube::Error::Api(status)) if status.code == 409) {
             break;
         }
-        let now = to_value(&api.get(name).await?)?;
+        // Read in the same way as `live`, so that the fingerprints cover the same fields.
+        let now = wanted.read(&api.get(name).await?)?.to_json();
         let version = &now["metadata"]["resourceVersion"];
         if *version == patch["metadata"]["resourceVersion"]
             || live.map(fingerprint) != Some(fingerprint(&now))
@@ -157,7 +187,7 @@ async fn write(
         patch["metadata"]["resourceVersion"] = version.clone();
         outcome = api.patch(name, &params, &Patch::Apply(&patch)).await;
     }
-    to_value(&outcome?)
+    wanted.read(&outcome?)
 }
 
 /// The objects of a kind in a namespace.
@@ -167,6 +197,11 @@ pub(crate) fn objects<E: Env>(
     resource: &ApiResource,
 ) -> Api<DynamicObject> {
     context.namespaced(namespace, resource)
+}
+
+/// Parses a response of the API server.
+pub(crate) fn to_object(kind: Kind, response: &DynamicObject) -> kube::Result<Object> {
+    Object::from_json(kind, to_value(response)?).map_err(kube::Error::SerdeError)
 }
 
 /// An object as plain JSON.

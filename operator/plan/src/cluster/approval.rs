@@ -4,29 +4,30 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use api::{ChangesMode, PlanStatus, RestartStatus};
+use k8s_openapi::api::apps::v1::StatefulSet;
 use model::TopicPartition;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::names::{APPROVED, RESTART};
 use super::{
-    ConfigChange, Facts, Held, ObjectChange, Plan, Problem, Restart, RestartReason, claims, features, id_of,
+    ConfigChange, Facts, Held, ObjectChange, Plan, Problem, Restart, RestartReason, claims, features,
     restarts, windows,
 };
 use crate::Reason;
-use crate::object::text;
+use crate::object::{Object, Patch, StatefulSetExt, TypedObject};
 
 /// Adds the restarts to a plan, and leaves out all that changes what runs if that may not be now. Whether it does so.
 ///
 /// What there is not yet is made in any case, unless the cluster is paused.
-pub(super) fn withholds(facts: &Facts, planned: &[Value], plan: &mut Plan) -> bool {
+pub(super) fn withholds(facts: &Facts, planned: &[Object], plan: &mut Plan) -> bool {
     plan.restarts = restarts::restarts(facts, planned);
     let (volumes, marks) = std::mem::take(&mut plan.changes).into_iter().partition(claims::is_growth);
     let stops = !super::ends(facts).is_empty();
     let certificates = super::listeners::pending_sources(facts);
     let held =
         Held { configs: plan.configs.clone(), volumes, certificates, stops, leaving: facts.leaving.clone() };
-    let replicas = |object: &Value| object["spec"]["replicas"].as_u64();
-    let is_missing = |object: &Value| match facts.objects.get(&id_of(object)) {
+    let replicas = |object: &Object| StatefulSet::of(object)?.replicas();
+    let is_missing = |object: &Object| match facts.objects.get(&object.id()) {
         Some(live) => replicas(live) < replicas(object),
         None => true,
     };
@@ -133,7 +134,7 @@ fn without_restart(held: &Held) -> impl Iterator<Item = String> {
     held.configs
         .iter()
         .map(ToString::to_string)
-        .chain(held.volumes.iter().map(volume))
+        .chain(held.volumes.iter().filter_map(volume))
         .chain(held.certificates.iter().cloned())
         .chain(leaving)
         .chain(stops)
@@ -146,8 +147,9 @@ impl fmt::Display for ConfigChange {
     }
 }
 
-fn volume(change: &ObjectChange) -> String {
-    format!("{} grows to {}", change.id, text(&change.patch, "/spec/resources/requests/storage"))
+fn volume(change: &ObjectChange) -> Option<String> {
+    let Patch::Storage(size) = &change.patch else { return None };
+    Some(format!("{} grows to {size}", change.id))
 }
 
 /// Why nothing that runs may be changed now.

@@ -6,31 +6,33 @@
 //! has a single PDB.
 
 use api::{KafkaCluster, Role};
-use serde_json::{Value, json};
+use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::Facts;
-use super::names::{CLUSTER, Names, SERVES_CLIENTS, broker_selector, labels};
-use crate::object::text;
+use super::names::{Names, SERVES_CLIENTS, broker_selector, cluster_selector, labels};
+use crate::object::{ObjectExt, match_labels, metadata};
 use crate::{Kind, ObjectId};
 
 /// The PDBs that the cluster should have.
-pub(super) fn budgets(facts: &Facts) -> Vec<Value> {
+pub(super) fn budgets(facts: &Facts) -> Vec<PodDisruptionBudget> {
     let cluster = &facts.cluster;
     let (main, controllers) = ids(cluster);
     let shared = budget(cluster, &main, cluster.node_count(), all_pods(cluster));
     if !has_separate_roles(cluster) {
         return vec![shared];
     }
-    let no_brokers = json!({
-        "matchLabels": {CLUSTER: cluster.metadata.name},
-        "matchExpressions": [{"key": SERVES_CLIENTS, "operator": "DoesNotExist"}],
-    });
+    let no_broker = LabelSelectorRequirement {
+        key: SERVES_CLIENTS.into(),
+        operator: "DoesNotExist".into(),
+        values: None,
+    };
+    let no_brokers = LabelSelector { match_expressions: Some(vec![no_broker]), ..all_pods(cluster) };
     // The controllers stay in the main PDB until they have their own, whose name may be taken.
     let is_new = !facts.objects.contains_key(&main) && !facts.objects.contains_key(&controllers);
     let first = match is_new || facts.own(&controllers).is_some() {
-        true => {
-            budget(cluster, &main, cluster.broker_count(), json!({"matchLabels": broker_selector(cluster)}))
-        }
+        true => budget(cluster, &main, cluster.broker_count(), match_labels(broker_selector(cluster))),
         false => shared,
     };
     vec![first, budget(cluster, &controllers, cluster.node_count() - cluster.broker_count(), no_brokers)]
@@ -40,8 +42,9 @@ pub(super) fn budgets(facts: &Facts) -> Vec<Value> {
 pub(super) fn obsolete(facts: &Facts) -> Option<ObjectId> {
     let cluster = &facts.cluster;
     let (main, controllers) = ids(cluster);
-    let is_covered = facts.own(&main)?["spec"]["selector"] == all_pods(cluster);
-    let is_terminating = !text(facts.own(&controllers)?, "/metadata/deletionTimestamp").is_empty();
+    let is_covered =
+        facts.own_as::<PodDisruptionBudget>(&main)?.spec.as_ref()?.selector == Some(all_pods(cluster));
+    let is_terminating = facts.own(&controllers)?.is_terminating();
     (is_covered && !is_terminating && !has_separate_roles(cluster)).then_some(controllers)
 }
 
@@ -57,18 +60,24 @@ fn has_separate_roles(cluster: &KafkaCluster) -> bool {
     !pools.any(|pool| pool.roles.contains(&Role::Broker) && pool.roles.contains(&Role::Controller))
 }
 
-fn all_pods(cluster: &KafkaCluster) -> Value {
-    json!({"matchLabels": {CLUSTER: cluster.metadata.name}})
+fn all_pods(cluster: &KafkaCluster) -> LabelSelector {
+    match_labels(cluster_selector(cluster))
 }
 
 /// A PDB for `pod_count` pods. An unready pod can be evicted only while the others are ready. A single pod can always be
 /// evicted; otherwise it would block drains for as long as it is unready.
-fn budget(cluster: &KafkaCluster, id: &ObjectId, pod_count: u32, selector: Value) -> Value {
+fn budget(
+    cluster: &KafkaCluster,
+    id: &ObjectId,
+    pod_count: u32,
+    selector: LabelSelector,
+) -> PodDisruptionBudget {
     let unhealthy = if pod_count > 1 { "IfHealthyBudget" } else { "AlwaysAllow" };
-    json!({
-        "apiVersion": "policy/v1",
-        "kind": "PodDisruptionBudget",
-        "metadata": {"name": id.name, "labels": labels(cluster)},
-        "spec": {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": unhealthy, "selector": selector},
-    })
+    let spec = PodDisruptionBudgetSpec {
+        max_unavailable: Some(IntOrString::Int(1)),
+        min_available: None,
+        unhealthy_pod_eviction_policy: Some(unhealthy.into()),
+        selector: Some(selector),
+    };
+    PodDisruptionBudget { metadata: metadata(&id.name, labels(cluster)), spec: Some(spec), status: None }
 }

@@ -10,15 +10,14 @@
 //!
 //! Only what nobody believes any more, since it has expired, is replaced at once.
 
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Secret;
 use render::CertificateFiles;
-use serde_json::{Value, json};
 
-use super::names::{NEXT_VALID_UNTIL, Names, RENEW_CERTIFICATES, VALID_UNTIL, labels};
-use super::{Facts, Owner, owner};
-use crate::object::{annotation, text};
+use super::Facts;
+use super::names::{NEXT_VALID_UNTIL, Names, RENEW_CERTIFICATES, VALID_UNTIL};
+use super::services::opaque_secret;
+use crate::object::{ObjectExt, secret_bytes, string_map};
 use crate::{Kind, ObjectId};
 
 /// A certificate that nobody has yet. All texts are PEM.
@@ -78,10 +77,9 @@ impl Certificates {
     /// Those that are kept in the cluster's Secret.
     pub fn kept(facts: &Facts) -> Option<Self> {
         let id = ObjectId::new(Kind::Secret, Names(&facts.cluster).certificates());
-        let secret = facts.objects.get(&id).filter(|secret| owner(facts, secret) == Owner::Us)?;
-        let data = |name: &str| {
-            let decoded = BASE64_STANDARD.decode(text(&secret["data"], &format!("/{name}"))).ok()?;
-            String::from_utf8(decoded).ok().filter(|text| !text.is_empty())
+        let secret = facts.own_as::<Secret>(&id)?;
+        let data = |key: &str| {
+            String::from_utf8(secret_bytes(secret, key)?.to_vec()).ok().filter(|text| !text.is_empty())
         };
         /// Begins each certificate of a file.
         const BEGIN: &str = "-----BEGIN";
@@ -91,10 +89,10 @@ impl Certificates {
             keystore: data(KEYSTORE)?,
             authorities: authorities.collect(),
             // Where the time is lost, new ones are due.
-            valid_until: annotation(secret, VALID_UNTIL).unwrap_or_default().to_owned(),
+            valid_until: secret.annotation(VALID_UNTIL).unwrap_or_default().to_owned(),
             next: data(NEXT_KEYSTORE)
-                .map(|next| (next, annotation(secret, NEXT_VALID_UNTIL).unwrap_or_default().to_owned())),
-            asked: annotation(secret, RENEW_CERTIFICATES).map(str::to_owned),
+                .map(|next| (next, secret.annotation(NEXT_VALID_UNTIL).unwrap_or_default().to_owned())),
+            asked: secret.annotation(RENEW_CERTIFICATES).map(str::to_owned),
         })
     }
 
@@ -147,30 +145,18 @@ pub(super) const TRUSTSTORE: &str = CertificateFiles::TRUSTSTORE;
 const NEXT_KEYSTORE: &str = "next-node.pem";
 
 /// The Secret that keeps them.
-pub(super) fn secret(facts: &Facts) -> Option<Value> {
+pub(super) fn secret(facts: &Facts) -> Option<Secret> {
     let (cluster, certificates) = (&facts.cluster, facts.certificates.as_ref()?);
-    let encoded = |text: &str| json!(BASE64_STANDARD.encode(text));
-    let mut secret = json!({
-        "apiVersion": "v1",
-        "kind": "Secret",
-        "metadata": {
-            "name": Names(cluster).certificates(),
-            "labels": labels(cluster),
-            "annotations": {VALID_UNTIL: certificates.valid_until},
-        },
-        "type": "Opaque",
-        "data": {
-            KEYSTORE: encoded(&certificates.keystore),
-            TRUSTSTORE: encoded(&certificates.truststore()),
-        },
-    });
+    let truststore = certificates.truststore();
+    let mut data = vec![(KEYSTORE, &certificates.keystore), (TRUSTSTORE, &truststore)];
+    let mut annotations = vec![(VALID_UNTIL, certificates.valid_until.as_str())];
     if let Some((next, valid_until)) = &certificates.next {
-        secret["data"][NEXT_KEYSTORE] = encoded(next);
-        secret["metadata"]["annotations"][NEXT_VALID_UNTIL] = json!(valid_until);
+        data.push((NEXT_KEYSTORE, next));
+        annotations.push((NEXT_VALID_UNTIL, valid_until));
     }
-    if let Some(asked) = &certificates.asked {
-        secret["metadata"]["annotations"][RENEW_CERTIFICATES] = json!(asked);
-    }
+    annotations.extend(certificates.asked.as_deref().map(|asked| (RENEW_CERTIFICATES, asked)));
+    let mut secret = opaque_secret(cluster, Names(cluster).certificates(), data);
+    secret.metadata.annotations = Some(string_map(annotations));
     Some(secret)
 }
 

@@ -1,18 +1,19 @@
 //! The claims of the volumes. The StatefulSet makes them; here they grow, and are marked with whose data they have.
 
 use api::{Pool, Quantity};
-use serde_json::{Value, json};
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
-use super::names::{CLUSTER, CLUSTER_ID, FORMED, Names, POOL, node_ids};
+use super::names::{CLUSTER, CLUSTER_ID, FORMED, Names, node_ids, pool_selector};
 use super::pods::{find, is_ready};
 use super::{Facts, Identity, ObjectChange};
-use crate::object::{annotation, text};
+use crate::object::{ObjectExt, Patch, StringMap, requested_storage};
 use crate::{Kind, ObjectId};
 
 /// A live PVC that has the name of a volume of this cluster and does not belong to another cluster.
 pub(super) struct Claim<'a> {
     pub(super) id: &'a ObjectId,
-    pub(super) object: &'a Value,
+    pub(super) object: &'a PersistentVolumeClaim,
     /// The name of its pool, which the spec may not have.
     pub(super) pool: &'a str,
     pub(super) node_id: i32,
@@ -22,18 +23,22 @@ pub(super) struct Claim<'a> {
 
 impl Claim<'_> {
     /// The cluster's live StatefulSet of the PVC's pool.
-    pub(super) fn stateful_set<'a>(&self, facts: &'a Facts) -> Option<&'a Value> {
-        facts.own(&ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set_of(self.pool)))
+    pub(super) fn stateful_set<'a>(&self, facts: &'a Facts) -> Option<&'a StatefulSet> {
+        facts.own_as(&ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set_of(self.pool)))
     }
 }
 
 /// The cluster's live PVCs.
 pub(super) fn all(facts: &Facts) -> impl Iterator<Item = Claim<'_>> {
-    facts.objects.iter().filter_map(|(id, object)| parse(facts, id, object))
+    facts.objects_of().filter_map(|(id, object)| parse(facts, id, object))
 }
 
 /// The object as a PVC of this cluster, if it is one.
-pub(super) fn parse<'a>(facts: &Facts, id: &'a ObjectId, object: &'a Value) -> Option<Claim<'a>> {
+pub(super) fn parse<'a>(
+    facts: &Facts,
+    id: &'a ObjectId,
+    object: &'a PersistentVolumeClaim,
+) -> Option<Claim<'a>> {
     let (pool, node_id, volume) = Names(&facts.cluster).parse_claim(id)?;
     facts.own(id).map(|_| Claim { id, object, pool, node_id, volume })
 }
@@ -46,42 +51,41 @@ pub(super) fn changes(facts: &Facts, identity: Option<&Identity>) -> Vec<ObjectC
     for pool in facts.cluster.spec.pools.iter().filter(|pool| facts.running(pool).is_some()) {
         let claims = |node_id| names.claims(pool, node_id).map(move |id| (node_id, id));
         for (node_id, id) in node_ids(pool).flat_map(claims) {
-            let Some(claim) = facts.own(&id) else { continue };
-            let found = annotation(claim, CLUSTER_ID);
+            let Some(claim) = facts.own_as::<PersistentVolumeClaim>(&id) else { continue };
+            let found = claim.annotation(CLUSTER_ID);
             if found.zip(identity).is_some_and(|(found, identity)| found != identity.cluster_id) {
                 continue;
             }
             // What is on the volume is known to be this cluster's once a broker serves it.
             let is_served = find(facts, &names.pod(pool, node_id)).is_some_and(is_ready);
-            let is_labelled = !claim["metadata"]["labels"][CLUSTER].is_null();
-            let mut patch = json!({});
+            let is_labelled = claim.label(CLUSTER).is_some();
+            let (mut labels, mut annotations) = (StringMap::new(), StringMap::new());
             if let Some(identity) = identity.filter(|_| is_served) {
                 if found.is_none() {
-                    patch["metadata"]["annotations"][CLUSTER_ID] = json!(identity.cluster_id);
+                    annotations.insert(CLUSTER_ID.into(), identity.cluster_id.clone());
                 }
-                if annotation(claim, FORMED) != Some("true") {
-                    patch["metadata"]["annotations"][FORMED] = json!("true");
+                if claim.annotation(FORMED) != Some("true") {
+                    annotations.insert(FORMED.into(), "true".into());
                 }
                 // A PVC that a user has created needs the label too, or another cluster could take it over.
                 if !is_labelled {
-                    patch["metadata"]["labels"] =
-                        json!({CLUSTER: facts.cluster.metadata.name, POOL: pool.name});
+                    labels = pool_selector(&facts.cluster, pool);
                 }
             }
             // What is left of a node that begins anew must not keep its new volume from being formatted.
             if !is_served
                 && facts.beginning_anew.contains(&node_id)
-                && annotation(claim, FORMED) == Some("true")
+                && claim.annotation(FORMED) == Some("true")
             {
-                patch["metadata"]["annotations"][FORMED] = json!("false");
+                annotations.insert(FORMED.into(), "false".into());
             }
-            if patch != json!({}) {
+            if !labels.is_empty() || !annotations.is_empty() {
+                let patch = Patch::Metadata { uid: None, labels, annotations };
                 changes.push(ObjectChange { id: id.clone(), patch });
             }
             // Growth cannot be undone, so an unmarked PVC waits until a broker has accepted it.
             if let Some(size) = growth(pool, claim).filter(|_| is_labelled || found.is_some()) {
-                let patch = json!({"spec": {"resources": {"requests": {"storage": size.to_string()}}}});
-                changes.push(ObjectChange { id, patch });
+                changes.push(ObjectChange { id, patch: Patch::Storage(size.to_string()) });
             }
         }
     }
@@ -90,11 +94,11 @@ pub(super) fn changes(facts: &Facts, identity: Option<&Identity>) -> Vec<ObjectC
 
 /// Whether a claim becomes larger by a change.
 pub(super) fn is_growth(change: &ObjectChange) -> bool {
-    change.patch.pointer("/spec/resources/requests/storage").is_some()
+    matches!(change.patch, Patch::Storage(_))
 }
 
 /// The size to grow to. A volume that somebody has made larger than wanted stays so.
-fn growth<'a>(pool: &'a Pool, claim: &Value) -> Option<&'a Quantity> {
-    let found: Quantity = text(claim, "/spec/resources/requests/storage").parse().ok()?;
+fn growth<'a>(pool: &'a Pool, claim: &PersistentVolumeClaim) -> Option<&'a Quantity> {
+    let found: Quantity = requested_storage(claim)?.parse().ok()?;
     (found.bytes() < pool.storage.size.bytes()).then_some(&pool.storage.size)
 }

@@ -11,7 +11,7 @@ use render::NodeSpec;
 
 use super::names::{NODE_SPEC, Names, broker_pools, node_ids};
 use super::{Facts, pods};
-use crate::object::annotation;
+use crate::object::ObjectExt;
 
 /// Keys that brokers take while they run, but act on only when they start (docs/configuration.md).
 pub(super) const LATE_KEYS: [&str; 25] = [
@@ -80,7 +80,7 @@ pub struct ConfigChange {
 
 /// What a running pod was made with.
 pub(super) fn running_spec(facts: &Facts, pod_name: &str) -> Option<NodeSpec> {
-    NodeSpec::from_json(annotation(pods::find(facts, pod_name)?, NODE_SPEC)?).ok()
+    NodeSpec::from_json(pods::find(facts, pod_name)?.annotation(NODE_SPEC)?).ok()
 }
 
 /// Whether a key's new value can be taken by a running broker. Its removal cannot: the file has it.

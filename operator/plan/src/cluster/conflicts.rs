@@ -8,13 +8,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::Pool;
-use serde_json::Value;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
 use super::claims::{self, Claim};
 use super::names::{CLUSTER, CLUSTER_ID, FORMED, Names, POOL, node_ids};
 use super::ownership::{is_going, name_taken, other_cluster};
 use super::{Concern, Facts, Owner, Problem, identity, owner};
-use crate::object::{annotation, text};
+use crate::object::ObjectExt;
 use crate::{Kind, ObjectId, Reason};
 
 /// How many PVCs a status message names.
@@ -34,7 +34,7 @@ impl Conflicts {
         let cluster_id = identity::stored_id(facts);
         for pool in facts.cluster.spec.pools.iter().filter(|pool| pool.replicas > 0) {
             let id = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
-            match facts.objects.get(&id).filter(|set| owner(facts, set) == Owner::Other) {
+            match facts.objects.get(&id).filter(|set| owner(facts, *set) == Owner::Other) {
                 Some(set) => {
                     conflicts.problems.push(name_taken(facts, &id, set));
                     conflicts.blocked_nodes.extend(node_ids(pool));
@@ -58,7 +58,7 @@ impl Conflicts {
         for node_id in node_ids(pool) {
             for id in Names(&facts.cluster).claims(pool, node_id) {
                 let Some((id, claim)) = facts.objects.get_key_value(&id) else { continue };
-                let group = match (other_cluster(facts, claim), annotation(claim, CLUSTER_ID).zip(cluster_id))
+                let group = match (other_cluster(facts, claim), claim.annotation(CLUSTER_ID).zip(cluster_id))
                 {
                     (Some(other), _) => by_name.entry(other),
                     (None, Some((found, own))) if found != own => by_id.entry(found),
@@ -96,7 +96,7 @@ impl Conflicts {
             return;
         }
         // The PVCs of an earlier cluster with this name say nothing about the nodes of this one.
-        let is_current = |claim: &&Claim<'_>| annotation(claim.object, CLUSTER_ID) == cluster_id;
+        let is_current = |claim: &&Claim<'_>| claim.object.annotation(CLUSTER_ID) == cluster_id;
         self.blocked_nodes.extend(orphans.iter().filter(is_current).map(|claim| claim.node_id));
         let mut first_ids = BTreeMap::new();
         for claim in &orphans {
@@ -128,7 +128,7 @@ impl Conflicts {
 pub(super) fn is_orphaned(facts: &Facts, claim: &Claim<'_>) -> bool {
     let has_node = |pool: &Pool| pool.name == claim.pool && node_ids(pool).any(|id| id == claim.node_id);
     // A copy of a PVC, such as `data-demo-nodes-backup-0`, has the label of the original's pool.
-    let is_copy = claim.object["metadata"]["labels"][POOL].as_str().is_some_and(|pool| pool != claim.pool);
+    let is_copy = claim.object.label(POOL).is_some_and(|pool| pool != claim.pool);
     claim.stateful_set(facts).is_none()
         && !facts.cluster.spec.pools.iter().any(has_node)
         && !is_copy
@@ -137,10 +137,14 @@ pub(super) fn is_orphaned(facts: &Facts, claim: &Claim<'_>) -> bool {
 }
 
 /// A broker can write to a bound PVC before the operator has annotated it.
-fn may_have_data(claim: &Value) -> bool {
-    match annotation(claim, FORMED) {
+fn may_have_data(claim: &PersistentVolumeClaim) -> bool {
+    match claim.annotation(FORMED) {
         Some(formed) => formed == "true",
-        None => !text(claim, "/spec/volumeName").is_empty(),
+        None => claim
+            .spec
+            .as_ref()
+            .and_then(|spec| spec.volume_name.as_ref())
+            .is_some_and(|name| !name.is_empty()),
     }
 }
 

@@ -6,14 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::Pool;
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
-use serde_json::Value;
+use k8s_openapi::api::core::v1::Secret;
 
 use super::names::{CLUSTER_ID, FORMED, Names, controller_pools, node_ids};
 use super::ownership::is_going;
 use super::{Facts, Owner, Problem, claims, owner, pods};
-use crate::object::{annotation, text};
+use crate::object::{ObjectExt, TypedObject, secret_bytes};
 use crate::{Kind, ObjectId, Reason};
 
 /// Which cluster this is.
@@ -49,30 +47,30 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     }
 
     if let Some((id, secret)) = secret(facts) {
-        let Some(cluster_id) = decoded(secret, "/data/clusterId").filter(|id| !id.is_empty()) else {
+        let Some(cluster_id) = decoded(secret, "clusterId").filter(|id| !id.is_empty()) else {
             let message =
                 format!("{id} has no clusterId: delete it, and the id is taken from the claims' annotations");
             return Err(Problem::stalled(Reason::IdentityLost, message));
         };
         // One that has left for good begins anew when it comes again, as one that has lost its volume.
-        let listed = |pointer| {
-            let ids = decoded(secret, pointer)?;
+        let listed = |key| {
+            let ids = decoded(secret, key)?;
             let counts = |id: &i32| nodes.contains_key(id) && !facts.beginning_anew.contains(id);
             Some(ids.split(',').filter_map(|id| id.parse().ok()).filter(counts).collect())
         };
-        formed_nodes.extend(listed("/data/formedNodes").unwrap_or(BTreeSet::new()));
-        let initial_controllers = listed("/data/initialControllers");
+        formed_nodes.extend(listed("formedNodes").unwrap_or(BTreeSet::new()));
+        let initial_controllers = listed("initialControllers");
         let initial_controllers =
             initial_controllers.unwrap_or_else(|| initial_controllers_of(facts, &formed_nodes));
         return Ok(Identity { cluster_id, formed_nodes, initial_controllers });
     }
 
     // Their data goes with them, and with it the former cluster's identity.
-    if let Some((id, _)) = claims.iter().find(|(_, claim)| is_going(facts, claim)) {
+    if let Some((id, _)) = claims.iter().find(|(_, claim)| is_going(facts, *claim)) {
         let message = format!("{id} of a former cluster of this name is still being deleted");
         return Err(Problem::passing(Reason::WaitingForDeletion, message));
     }
-    let ids: BTreeSet<&str> = claims.iter().filter_map(|(_, claim)| annotation(claim, CLUSTER_ID)).collect();
+    let ids: BTreeSet<&str> = claims.iter().filter_map(|(_, claim)| claim.annotation(CLUSTER_ID)).collect();
     let initial_controllers = initial_controllers_of(facts, &formed_nodes);
     let identity = |cluster_id| Identity { cluster_id, formed_nodes, initial_controllers };
     match ids.len() {
@@ -92,13 +90,12 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
 /// The nodes that have served and have a new claim, since somebody has deleted one with their data.
 pub fn renewed(facts: &Facts) -> BTreeSet<i32> {
     let names = Names(&facts.cluster);
-    let listed =
-        secret(facts).and_then(|(_, secret)| decoded(secret, "/data/formedNodes")).unwrap_or_default();
+    let listed = secret(facts).and_then(|(_, secret)| decoded(secret, "formedNodes")).unwrap_or_default();
     let listed: BTreeSet<i32> = listed.split(',').filter_map(|id| id.parse().ok()).collect();
     let is_new = |(pool, id): &(&Pool, i32)| {
         let claims = names.claims(pool, *id).filter_map(|claim| facts.own(&claim));
-        let mut claims = claims.filter(|claim| text(claim, "/metadata/deletionTimestamp").is_empty());
-        claims.any(|claim| annotation(claim, FORMED).is_none())
+        let mut claims = claims.filter(|claim| !claim.is_terminating());
+        claims.any(|claim| claim.annotation(FORMED).is_none())
             && !pods::find(facts, &names.pod(pool, *id)).is_some_and(pods::is_ready)
     };
     nodes(facts).filter(is_new).map(|(_, id)| id).filter(|id| listed.contains(id)).collect()
@@ -108,8 +105,8 @@ fn nodes(facts: &Facts) -> impl Iterator<Item = (&Pool, i32)> {
     facts.cluster.spec.pools.iter().flat_map(|pool| node_ids(pool).map(move |id| (pool, id)))
 }
 
-fn is_formed(claim: &Value) -> bool {
-    annotation(claim, FORMED) == Some("true")
+fn is_formed(claim: &impl ObjectExt) -> bool {
+    claim.annotation(FORMED) == Some("true")
 }
 
 /// All controllers of a new cluster. Of one that has served, those that did: a quorum that is there can only be joined.
@@ -136,15 +133,17 @@ pub(super) fn is_stored(facts: &Facts, identity: &Identity) -> bool {
 
 /// The cluster ID in the identity Secret.
 pub(super) fn stored_id(facts: &Facts) -> Option<String> {
-    secret(facts).and_then(|(_, secret)| decoded(secret, "/data/clusterId")).filter(|id| !id.is_empty())
+    secret(facts).and_then(|(_, secret)| decoded(secret, "clusterId")).filter(|id| !id.is_empty())
 }
 
 /// The cluster's Secret. Whose it is when it is not ours, is said with the other objects.
-fn secret(facts: &Facts) -> Option<(&ObjectId, &Value)> {
+fn secret(facts: &Facts) -> Option<(&ObjectId, &Secret)> {
     let id = ObjectId::new(Kind::Secret, Names(&facts.cluster).identity());
-    facts.objects.get_key_value(&id).filter(|(_, secret)| owner(facts, secret) == Owner::Us)
+    let (id, secret) = facts.objects.get_key_value(&id)?;
+    Some((id, Secret::of(secret)?)).filter(|_| owner(facts, secret) == Owner::Us)
 }
 
-fn decoded(secret: &Value, pointer: &str) -> Option<String> {
-    String::from_utf8(BASE64_STANDARD.decode(text(secret, pointer)).ok()?).ok()
+/// The value of a key as text. A missing key reads as empty.
+fn decoded(secret: &Secret, key: &str) -> Option<String> {
+    String::from_utf8(secret_bytes(secret, key).unwrap_or_default().to_vec()).ok()
 }

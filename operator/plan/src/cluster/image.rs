@@ -1,11 +1,11 @@
 //! Which image a cluster's pods have (docs/decisions/0012).
 
 use render::Placement;
-use serde_json::Value;
 
-use super::names::{BROKER, PLACEMENT};
-use super::{Facts, Owner, owner, pods};
-use crate::object::annotation;
+use super::names::PLACEMENT;
+use super::pod_template::BrokerRequest;
+use super::{Facts, pods};
+use crate::object::{ObjectExt, StatefulSetExt};
 
 impl Facts {
     /// The image that the pods shall have: the one that the resource names, else the one that they have last served with,
@@ -41,15 +41,14 @@ fn serving(facts: &Facts) -> impl Iterator<Item = String> {
 
 /// The image of a StatefulSet of a cluster that has served once.
 fn rested(facts: &Facts) -> Option<String> {
-    facts.objects.values().filter(|object| owner(facts, object) == Owner::Us).find_map(|set| {
-        let template = set.pointer("/spec/template")?;
-        let placement = Placement::from_json(annotation(template, PLACEMENT)?).ok()?;
+    facts.own_stateful_sets().find_map(|set| {
+        let template = set.template()?;
+        let placement = Placement::from_json(template.annotation(PLACEMENT)?).ok()?;
         asked(template).filter(|_| !placement.formed_nodes.is_empty())
     })
 }
 
 /// The image that a pod was asked to have: admission may have made another of it.
-pub(super) fn asked(pod: &Value) -> Option<String> {
-    let asked: Value = serde_json::from_str(annotation(pod, BROKER)?).ok()?;
-    asked["image"].as_str().map(str::to_owned)
+pub(super) fn asked(pod: &impl ObjectExt) -> Option<String> {
+    BrokerRequest::of(pod)?.image
 }

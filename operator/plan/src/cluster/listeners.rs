@@ -14,14 +14,15 @@ mod secrets;
 use api::{CaStatus, Listener, ListenerStatus};
 use jiff::Timestamp;
 use render::ListenerFile;
-use serde_json::Value;
 
-use super::{Concern, Facts, Problem, id_of, owned};
+use super::{Concern, Facts, Problem, owned};
 use crate::ca::{Ca, CaRole};
+use crate::object::{Object, secret_bytes};
 use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError};
 use crate::security_names::{CA_CERTIFICATE, CA_STORE, CA_STORE_PASSWORD, cert_manager_certificate};
 use crate::{Kind, ObjectId, Reason};
 pub(super) use files::{Files, pending_sources};
+use k8s_openapi::api::core::v1::Secret;
 use secrets::{entries, secret, secret_id, writable};
 
 /// The next writes that secured listeners need.
@@ -30,7 +31,7 @@ pub struct CertificateStep {
     /// cert-manager Certificates that no listener uses.
     pub deletions: Vec<ObjectId>,
     /// Objects as they shall be.
-    pub objects: Vec<(ObjectId, Value)>,
+    pub objects: Vec<(ObjectId, Object)>,
     /// What prevents a certificate from being issued, read or renewed.
     pub problems: Vec<Problem>,
 }
@@ -65,24 +66,24 @@ pub fn certificate_step(facts: &Facts) -> CertificateStep {
     let stored = Files::stored(facts);
     let files = stored.updated(facts, now, &mut step.problems);
     if files != stored || facts.own(&Files::id(facts)).is_some() {
-        match writable(facts, &Files::id(facts)) {
-            Ok(_) => objects.push(files.to_secret(facts)),
+        match writable::<Secret>(facts, &Files::id(facts)) {
+            Ok(_) => objects.push(files.to_secret(facts).into()),
             Err(problem) => step.problems.push(problem),
         }
     }
     for role in CaRole::ALL.into_iter().filter(|role| role.is_needed(&facts.cluster)) {
         match ca_secrets(facts, role, now, &stored) {
-            Ok(secrets) => objects.extend(secrets),
+            Ok(secrets) => objects.extend(secrets.into_iter().map(Object::from)),
             Err(problem) => step.problems.push(problem),
         }
     }
-    step.objects = objects.into_iter().map(|object| (id_of(&object), owned(facts, object))).collect();
+    step.objects = objects.into_iter().map(|object| (object.id(), owned(facts, object))).collect();
     step.problems.iter_mut().for_each(|problem| problem.concern = Concern::Certificates);
     step
 }
 
 /// The public Secret of the stored CA, and the private Secret with the CA's next state.
-fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Result<Vec<Value>, Problem> {
+fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Result<Vec<Secret>, Problem> {
     let (cluster, name) = (&facts.cluster, &facts.cluster.metadata.name);
     let (private_id, public_id) = (secret_id(role.private_secret(name)), secret_id(role.public_secret(name)));
     let (private, public) = (writable(facts, &private_id)?, writable(facts, &public_id)?);
@@ -101,7 +102,7 @@ fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Res
 
     let bundle = ca.bundle();
     let published = public.map(entries).unwrap_or_default();
-    let stored = |key| public.and_then(|public| secrets::bytes(public, key));
+    let stored = |key| public.and_then(|public| secret_bytes(public, key));
     let password = match published.get(CA_STORE_PASSWORD) {
         Some(password) => password.clone(),
         None => pki::random_password().map_err(failed)?,
@@ -109,7 +110,7 @@ fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Res
     let is_published =
         published.get(CA_CERTIFICATE) == Some(&bundle) && published.contains_key(CA_STORE_PASSWORD);
     let store = match stored(CA_STORE).filter(|_| is_published) {
-        Some(store) => store,
+        Some(store) => store.to_vec(),
         None => pki::pkcs12_truststore(&bundle, &password).map_err(failed)?,
     };
     let is_stored = is_published && files.have_bundle(facts, role, &bundle);
@@ -124,7 +125,7 @@ fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Res
 
 /// A CA as the API server has it, if the cluster needs it and owns its Secret.
 fn stored_ca(facts: &Facts, role: CaRole) -> Option<Ca> {
-    let secret = facts.own(&secret_id(role.private_secret(&facts.cluster.metadata.name)))?;
+    let secret = facts.own_as(&secret_id(role.private_secret(&facts.cluster.metadata.name)))?;
     Ca::from_entries(role, &entries(secret)).ok().filter(|_| role.is_needed(&facts.cluster))
 }
 

@@ -2,8 +2,8 @@
 
 use api::{KafkaCluster, Listener, ListenerType, Pool, Role};
 use render::Address;
-use serde_json::{Value, json};
 
+use crate::object::{StringMap, string_map};
 use crate::{Kind, ObjectId};
 
 /// Kafka's id of the cluster, on its claims.
@@ -48,38 +48,48 @@ pub(crate) const HTTP_PORT: u16 = 9404;
 pub(crate) const AGENT_PORT: u16 = 9405;
 
 /// The labels of all objects of a cluster.
-pub(crate) fn labels(cluster: &KafkaCluster) -> Value {
+pub(crate) fn labels(cluster: &KafkaCluster) -> StringMap {
     let name = &cluster.metadata.name;
-    json!({
-        "app.kubernetes.io/name": "ottla",
-        "app.kubernetes.io/instance": name,
-        "app.kubernetes.io/managed-by": "ottla-operator",
-        CLUSTER: name,
-    })
+    string_map([
+        ("app.kubernetes.io/name", "ottla"),
+        ("app.kubernetes.io/instance", name),
+        ("app.kubernetes.io/managed-by", "ottla-operator"),
+        (CLUSTER, name),
+    ])
+}
+
+/// Selects all pods of a cluster.
+pub(crate) fn cluster_selector(cluster: &KafkaCluster) -> StringMap {
+    string_map([(CLUSTER, cluster.metadata.name.as_str())])
+}
+
+/// Selects the pods of a pool.
+pub(crate) fn pool_selector(cluster: &KafkaCluster, pool: &Pool) -> StringMap {
+    string_map([(CLUSTER, cluster.metadata.name.as_str()), (POOL, &pool.name)])
 }
 
 /// The labels of all objects of a pool.
-pub(crate) fn pool_labels(cluster: &KafkaCluster, pool: &Pool) -> Value {
+pub(crate) fn pool_labels(cluster: &KafkaCluster, pool: &Pool) -> StringMap {
     let mut labels = labels(cluster);
-    labels[POOL] = json!(pool.name);
+    labels.insert(POOL.into(), pool.name.clone());
     labels
 }
 
 /// The labels of a pool's pods.
-pub(crate) fn pod_labels(cluster: &KafkaCluster, pool: &Pool) -> Value {
+pub(crate) fn pod_labels(cluster: &KafkaCluster, pool: &Pool) -> StringMap {
     let mut labels = pool_labels(cluster, pool);
     if pool.roles.contains(&Role::Broker) {
-        labels[SERVES_CLIENTS] = json!("true");
+        labels.insert(SERVES_CLIENTS.into(), "true".into());
     }
     labels
 }
 
 /// What selects the pods that clients can connect to. Where all are brokers, the cluster's name will do, which pods of earlier
 /// versions have, too.
-pub(crate) fn broker_selector(cluster: &KafkaCluster) -> Value {
-    let mut selector = json!({CLUSTER: cluster.metadata.name});
+pub(crate) fn broker_selector(cluster: &KafkaCluster) -> StringMap {
+    let mut selector = cluster_selector(cluster);
     if broker_pools(cluster).count() < cluster.spec.pools.len() {
-        selector[SERVES_CLIENTS] = json!("true");
+        selector.insert(SERVES_CLIENTS.into(), "true".into());
     }
     selector
 }

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::{Value, json};
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 
 use super::names::CLUSTER;
 use super::{Concern, Facts, Problem};
-use crate::object::{list, text};
+use crate::object::{Object, ObjectExt, TypedObject, controller_reference};
 use crate::{Kind, ObjectId, Reason};
 
 /// Whose an object is.
@@ -21,54 +22,67 @@ pub enum Owner {
 }
 
 /// Whose a live object is.
-pub fn owner(facts: &Facts, live: &Value) -> Owner {
-    let owners = list(live, "/metadata/ownerReferences");
+pub fn owner(facts: &Facts, live: &impl ObjectExt) -> Owner {
+    let owners = live.owners();
     let name = &facts.cluster.metadata.name;
-    if owners.iter().any(|owner| owner["uid"] == facts.uid) {
+    if live.is_owned_by(&facts.uid) {
         return Owner::Us;
     }
-    if owners.iter().any(|owner| owner["kind"] == "KafkaCluster" && owner["name"] == *name) {
+    if owners.iter().any(|owner| owner.kind == "KafkaCluster" && owner.name == *name) {
         return Owner::Former;
     }
     // Left by a cluster that was deleted without what it owned.
-    let labels = &live["metadata"]["labels"];
+
     let is_orphan = owners.is_empty()
-        && labels["app.kubernetes.io/managed-by"] == "ottla-operator"
-        && labels[CLUSTER] == *name;
+        && live.label("app.kubernetes.io/managed-by") == Some("ottla-operator")
+        && live.label(CLUSTER) == Some(name);
     if is_orphan { Owner::Us } else { Owner::Other }
 }
 
 impl Facts {
     /// A live object that this cluster may use and change. [`Facts::objects`] are found by name, so they include those of
     /// other clusters. A PVC needs no owner: it is usable unless it names another cluster. For pods, see `pods::find`.
-    pub(super) fn own(&self, id: &ObjectId) -> Option<&Value> {
+    pub(super) fn own(&self, id: &ObjectId) -> Option<&Object> {
         self.objects.get(id).filter(|live| match id.kind {
-            Kind::PersistentVolumeClaim => other_cluster(self, live).is_none(),
-            _ => owner(self, live) == Owner::Us,
+            Kind::PersistentVolumeClaim => other_cluster(self, *live).is_none(),
+            _ => owner(self, *live) == Owner::Us,
         })
     }
 
+    /// [`Facts::own`] with the object's type.
+    pub(super) fn own_as<T: TypedObject>(&self, id: &ObjectId) -> Option<&T> {
+        self.own(id).and_then(T::of)
+    }
+
+    /// The observed objects of one type, whoever owns them.
+    pub(super) fn objects_of<'a, T: TypedObject + 'a>(
+        &'a self,
+    ) -> impl Iterator<Item = (&'a ObjectId, &'a T)> {
+        self.objects.iter().filter_map(|(id, object)| Some((id, T::of(object)?)))
+    }
+
     /// The cluster's live StatefulSets.
-    pub(super) fn own_stateful_sets(&self) -> impl Iterator<Item = &Value> {
+    pub(super) fn own_stateful_sets(&self) -> impl Iterator<Item = &StatefulSet> {
+        // This runs for every pod, so it does not scan all objects.
         let all = self.objects.range(ObjectId::new(Kind::StatefulSet, "")..);
-        let sets = all.take_while(|(id, _)| id.kind == Kind::StatefulSet).map(|(_, set)| set);
-        sets.filter(|set| owner(self, set) == Owner::Us)
+        all.map_while(|(_, set)| StatefulSet::of(set)).filter(|set| owner(self, *set) == Owner::Us)
     }
 }
 
 /// The name of the other `KafkaCluster` that an object belongs to, according to its owner references or its label.
-pub(super) fn other_cluster<'a>(facts: &Facts, live: &'a Value) -> Option<&'a str> {
-    let owners = list(live, "/metadata/ownerReferences");
-    if owners.iter().any(|owner| owner["uid"] == facts.uid) {
+pub(super) fn other_cluster<'a>(facts: &Facts, live: &'a impl ObjectExt) -> Option<&'a str> {
+    let owners = live.owners();
+    if live.is_owned_by(&facts.uid) {
         return None;
     }
-    let clusters = owners.iter().filter(|owner| owner["kind"] == "KafkaCluster").map(|owner| &owner["name"]);
-    let mut names = clusters.chain([&live["metadata"]["labels"][CLUSTER]]).filter_map(Value::as_str);
+    let clusters =
+        owners.iter().filter(|owner| owner.kind == "KafkaCluster").map(|owner| owner.name.as_str());
+    let mut names = clusters.chain(live.label(CLUSTER));
     names.find(|name| *name != facts.cluster.metadata.name)
 }
 
 /// The problem of an object that the cluster needs and that has another owner.
-pub(super) fn name_taken(facts: &Facts, id: &ObjectId, live: &Value) -> Problem {
+pub(super) fn name_taken(facts: &Facts, id: &ObjectId, live: &impl ObjectExt) -> Problem {
     let message = match other_cluster(facts, live) {
         Some(other) => format!(
             "{id} is there already and belongs to KafkaCluster {other}, which generates the same name: use another \
@@ -88,45 +102,36 @@ pub(super) fn waiting_for_deletion(facts: &Facts, id: &ObjectId) -> Problem {
 }
 
 /// The owner reference to the `KafkaCluster`.
-pub(super) fn owner_reference(facts: &Facts) -> Value {
-    json!({
-        "apiVersion": api::API_VERSION,
-        "kind": "KafkaCluster",
-        "name": facts.cluster.metadata.name,
-        "uid": facts.uid,
-        "controller": true,
-    })
+pub(super) fn owner_reference(facts: &Facts) -> OwnerReference {
+    controller_reference("KafkaCluster", &facts.cluster.metadata.name, &facts.uid)
 }
 
 /// Whether a PVC is being deleted, or will be because the `KafkaCluster` or the StatefulSet that owns it is gone.
-pub(super) fn is_going(facts: &Facts, claim: &Value) -> bool {
-    let is_of_any_set =
-        list(claim, "/metadata/ownerReferences").iter().any(|owner| owner["kind"] == "StatefulSet");
+pub(super) fn is_going(facts: &Facts, claim: &impl ObjectExt) -> bool {
+    let is_of_any_set = claim.owners().iter().any(|owner| owner.kind == "StatefulSet");
     let is_garbage = match owner(facts, claim) {
         Owner::Us => false,
         Owner::Former => true,
         Owner::Other => is_of_any_set && !is_of_set(facts, claim),
     };
-    is_garbage || !text(claim, "/metadata/deletionTimestamp").is_empty()
+    is_garbage || claim.is_terminating()
 }
 
 /// Whether one of this cluster's live StatefulSets has made an object; a former cluster's pods and claims have the same
 /// names.
-pub(super) fn is_of_set(facts: &Facts, live: &Value) -> bool {
-    let owners = list(live, "/metadata/ownerReferences");
-    facts.own_stateful_sets().any(|set| owners.iter().any(|owner| owner["uid"] == set["metadata"]["uid"]))
+pub(super) fn is_of_set(facts: &Facts, live: &impl ObjectExt) -> bool {
+    facts.own_stateful_sets().any(|set| live.is_owned_by(set.uid()))
 }
 
 /// The cluster's Services that are not `wanted` any more.
 pub(super) fn leftovers(facts: &Facts, wanted: &BTreeSet<ObjectId>) -> Vec<ObjectId> {
     let services = facts.objects.iter().filter(|(id, _)| id.kind == Kind::Service && !wanted.contains(id));
     // A copy that somebody has made has our labels too, but we have never written it.
-    let is_written = |live: &Value| {
-        list(live, "/metadata/managedFields").iter().any(|fields| fields["manager"] == "ottla-operator")
+    let is_written = |live: &Object| {
+        let mut managed = live.meta().managed_fields.iter().flatten();
+        managed.any(|fields| fields.manager.as_deref() == Some("ottla-operator"))
     };
-    let ours = services.filter(|(_, live)| {
-        let is_going = !text(live, "/metadata/deletionTimestamp").is_empty();
-        owner(facts, live) == Owner::Us && is_written(live) && !is_going
-    });
+    let ours = services
+        .filter(|(_, live)| owner(facts, *live) == Owner::Us && is_written(live) && !live.is_terminating());
     ours.map(|(id, _)| id.clone()).collect()
 }

@@ -2,14 +2,14 @@
 
 use api::Role;
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use render::Address;
-use serde_json::Value;
 
 use super::Facts;
 use super::fence::is_fenced;
 use super::names::{CONTROLLER_PORT, Names, REPLICATION_PORT, broker_pools, node_ids};
 use super::ownership::is_of_set;
-use crate::object::{list, text};
+use crate::object::{ObjectExt, PodExt, TypedObject, termination_messages};
 use crate::{Kind, ObjectId};
 
 /// A broker that can be asked.
@@ -24,13 +24,13 @@ pub struct Broker {
 }
 
 /// A pod of this cluster.
-pub(super) fn find<'a>(facts: &'a Facts, name: &str) -> Option<&'a Value> {
-    facts.objects.get(&ObjectId::new(Kind::Pod, name)).filter(|pod| is_of_set(facts, pod))
+pub(super) fn find<'a>(facts: &'a Facts, name: &str) -> Option<&'a Pod> {
+    facts.objects.get(&ObjectId::new(Kind::Pod, name)).and_then(Pod::of).filter(|pod| is_of_set(facts, *pod))
 }
 
 /// All pods of this cluster.
-pub(super) fn all(facts: &Facts) -> impl Iterator<Item = (&ObjectId, &Value)> {
-    facts.objects.iter().filter(|(id, pod)| id.kind == Kind::Pod && is_of_set(facts, pod))
+pub(super) fn all(facts: &Facts) -> impl Iterator<Item = (&ObjectId, &Pod)> {
+    facts.objects_of::<Pod>().filter(|(_, pod)| is_of_set(facts, *pod))
 }
 
 /// The brokers whose pods are ready.
@@ -64,17 +64,16 @@ pub fn guarded_addresses(facts: &Facts) -> Vec<(i32, Option<Address>)> {
         let port = if is_broker { REPLICATION_PORT } else { CONTROLLER_PORT };
         // One that is fenced never answers; the pod that takes its place has the newest files.
         let pod =
-            find(facts, &Names(cluster).pod(pool, id)).filter(|pod| runs(pod) || !is_fenced(pod, id))?;
+            find(facts, &Names(cluster).pod(pool, id)).filter(|pod| runs(pod) || !is_fenced(*pod, id))?;
         // One without a place has no files yet either.
-        (!text(pod, "/spec/nodeName").is_empty()).then(|| (id, address(pod, port)))
+        pod.node_name().map(|_| (id, address(pod, port)))
     });
     found.collect()
 }
 
 /// A port of a pod, once it has an address.
-fn address(pod: &Value, port: u16) -> Option<Address> {
-    let ip = text(pod, "/status/podIP");
-    (!ip.is_empty()).then(|| Address::new(ip, port))
+fn address(pod: &Pod, port: u16) -> Option<Address> {
+    pod.pod_ip().map(|ip| Address::new(ip, port))
 }
 
 /// How a pod is.
@@ -130,27 +129,30 @@ pub(super) fn overdue(facts: &Facts, name: &str) -> Option<String> {
     /// How long a node may take to tell.
     const PATIENCE: SignedDuration = SignedDuration::from_secs(60);
     let pod = find(facts, name)?;
-    let due: Timestamp = text(pod, "/metadata/deletionTimestamp").parse().ok()?;
+    let due = pod.metadata.deletion_timestamp.as_ref()?.0;
     let now: Timestamp = facts.now.parse().ok()?;
     (now.duration_since(due) > PATIENCE).then(|| {
         format!(
             "pod {name} was to end at {due}, and its node {} does not say that it has: if that never comes back, \
              kubectl delete pod {name} --force --grace-period=0, and the pod's claim if its volume is lost too",
-            text(pod, "/spec/nodeName")
+            pod.node_name().unwrap_or_default()
         )
     })
 }
 
-pub(super) fn is_ready(pod: &Value) -> bool {
-    is_true(pod, "Ready") && text(pod, "/metadata/deletionTimestamp").is_empty()
+pub(super) fn is_ready(pod: &Pod) -> bool {
+    pod.condition("Ready", "True").is_some() && !pod.is_terminating()
 }
 
 /// Whether the broker's process is there.
-pub(super) fn runs(pod: &Value) -> bool {
-    let mut containers = list(pod, "/status/containerStatuses").iter();
+pub(super) fn runs(pod: &Pod) -> bool {
+    let is_running =
+        |container: &ContainerStatus| container.state.as_ref().is_some_and(|state| state.running.is_some());
     is_ready(pod)
-        || containers
-            .any(|container| container["name"] == "broker" && container.pointer("/state/running").is_some())
+        || pod
+            .container_statuses()
+            .iter()
+            .any(|container| container.name == "broker" && is_running(container))
 }
 
 /// Whether all nodes that stay are ready.
@@ -159,42 +161,37 @@ pub fn are_all_ready(facts: &Facts) -> bool {
 }
 
 /// The pod of each node that stays, where it has one.
-pub(super) fn staying(facts: &Facts) -> impl Iterator<Item = Option<&Value>> {
+pub(super) fn staying(facts: &Facts) -> impl Iterator<Item = Option<&Pod>> {
     facts.cluster.spec.pools.iter().flat_map(move |pool| {
         let ids = node_ids(pool).filter(|id| !facts.leaving.contains(id));
         ids.map(move |id| find(facts, &Names(&facts.cluster).pod(pool, id)))
     })
 }
 
-pub(crate) fn state(pod: &Value) -> PodState {
-    if !text(pod, "/metadata/deletionTimestamp").is_empty() {
+pub(crate) fn state(pod: &Pod) -> PodState {
+    if pod.is_terminating() {
         return PodState::Stopping;
     }
-    if is_true(pod, "Ready") {
+    if pod.condition("Ready", "True").is_some() {
         return PodState::Ready;
     }
-    let conditions = list(pod, "/status/conditions");
-    let scheduled = conditions.iter().find(|one| one["type"] == "PodScheduled" && one["status"] == "False");
-    if let Some(scheduled) = scheduled {
-        let reason = match text(scheduled, "/reason") {
+    if let Some(scheduled) = pod.condition("PodScheduled", "False") {
+        let reason = match scheduled.reason.as_deref().unwrap_or_default() {
             "Unschedulable" => PodFailure::Unschedulable,
             other => PodFailure::Other(other.to_owned()),
         };
-        return PodState::Failing { reason, words: text(scheduled, "/message").to_owned() };
+        return PodState::Failing { reason, words: scheduled.message.clone().unwrap_or_default() };
     }
-    let containers = ["/status/initContainerStatuses", "/status/containerStatuses"]
-        .into_iter()
-        .flat_map(|at| list(pod, at));
-    for container in containers {
-        let waiting = text(container, "/state/waiting/reason");
-        if FAILURES.contains(&waiting) {
+    for container in pod.init_container_statuses().iter().chain(pod.container_statuses()) {
+        let Some(state) = &container.state else { continue };
+        let waiting = state.waiting.as_ref().and_then(|waiting| waiting.reason.as_deref());
+        if let Some(reason) = waiting.filter(|reason| FAILURES.contains(reason)) {
             return PodState::Failing {
-                reason: PodFailure::Other(waiting.to_owned()),
+                reason: PodFailure::Other(reason.to_owned()),
                 words: last_words(container),
             };
         }
-        let exit_code = container.pointer("/state/terminated/exitCode").and_then(Value::as_i64);
-        if exit_code.is_some_and(|code| code != 0) {
+        if state.terminated.as_ref().is_some_and(|terminated| terminated.exit_code != 0) {
             return PodState::Starting(last_words(container));
         }
     }
@@ -202,16 +199,10 @@ pub(crate) fn state(pod: &Value) -> PodState {
 }
 
 /// Why a container does not run, as it said itself, or else as the kubelet says.
-fn last_words(container: &Value) -> String {
-    let ended =
-        ["/state/terminated/message", "/lastState/terminated/message"].map(|at| text(container, at).trim());
-    let said = ended.into_iter().find(|words| !words.is_empty());
-    let name = text(container, "/name");
-    let words = said.unwrap_or_else(|| text(container, "/state/waiting/message"));
+fn last_words(container: &ContainerStatus) -> String {
+    let said = termination_messages(container).map(str::trim).find(|words| !words.is_empty());
+    let words = said.or_else(|| container.state.as_ref()?.waiting.as_ref()?.message.as_deref());
     // The last line is the one that says why.
-    format!("{name}: {}", words.lines().last().unwrap_or("it ended without a word"))
-}
-
-fn is_true(pod: &Value, condition: &str) -> bool {
-    list(pod, "/status/conditions").iter().any(|one| one["type"] == condition && one["status"] == "True")
+    let line = words.and_then(|words| words.lines().last());
+    format!("{}: {}", container.name, line.unwrap_or("it ended without a word"))
 }

@@ -7,7 +7,7 @@ use model::{NodeId, TopicPartition};
 use serde_json::json;
 
 use super::names::PREVIEW;
-use super::{Facts, Plan, id_of, owned, services};
+use super::{Facts, Plan, owned, services};
 use crate::Reason;
 use crate::balance::{LogDirs, Placed};
 
@@ -36,11 +36,11 @@ pub fn asked_about(facts: &Facts) -> Option<(String, Result<Facts, String>)> {
         imagined.cluster.spec.paused = true;
         imagined.keep_running();
         // Pods wait for the ports that the API server draws for their Services.
-        for service in services::node_ports(&imagined.cluster) {
-            let id = id_of(&service);
-            let mut service = owned(&imagined, service);
-            service["spec"]["ports"][0]["nodePort"] = json!(30_000);
-            imagined.objects.entry(id).or_insert(service);
+        for mut service in services::node_ports(&imagined.cluster) {
+            let ports = service.spec.iter_mut().flat_map(|spec| &mut spec.ports).flatten();
+            ports.for_each(|port| port.node_port = Some(30_000));
+            let service = owned(&imagined, service);
+            imagined.objects.entry(service.id()).or_insert(service);
         }
         imagined
     });

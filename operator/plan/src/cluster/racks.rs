@@ -3,18 +3,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::{Value, json};
+use k8s_openapi::api::core::v1::Pod;
 
 use super::configuration::running_spec;
 use super::names::{Names, RACK, broker_pools, node_ids};
 use super::{Concern, Facts, ObjectChange, Problem, pods};
-use crate::object::{annotation, text};
+use crate::object::{ObjectExt, Patch, PodExt, string_map};
 use crate::{Kind, ObjectId, Reason};
 
 /// A pod that is to have a rack, and has none so far.
 struct Rackless<'a> {
     name: String,
-    pod: &'a Value,
+    pod: &'a Pod,
     /// The Kubernetes node that it runs on.
     node: &'a str,
     /// The label that the pod was made for: a new one counts from its next start.
@@ -28,9 +28,9 @@ fn rackless(facts: &Facts) -> impl Iterator<Item = Rackless<'_>> {
     pods.filter_map(|name| {
         let pod = pods::find(facts, &name)?;
         let label = running_spec(facts, &name)?.rack?;
-        let node = text(pod, "/spec/nodeName");
-        let is_going = !text(pod, "/metadata/deletionTimestamp").is_empty();
-        let has_none = annotation(pod, RACK).is_none() && !node.is_empty() && !is_going;
+        let node = pod.node_name()?;
+
+        let has_none = pod.annotation(RACK).is_none() && !pod.is_terminating();
         has_none.then_some(Rackless { name, pod, node, label })
     })
 }
@@ -50,7 +50,11 @@ pub(super) fn changes(facts: &Facts, problems: &mut Vec<Problem>) -> Vec<ObjectC
             Some(rack) => changes.push(ObjectChange {
                 id: ObjectId::new(Kind::Pod, name),
                 // The next pod of this name may run elsewhere.
-                patch: json!({"metadata": {"uid": pod["metadata"]["uid"], "annotations": {RACK: rack}}}),
+                patch: Patch::Metadata {
+                    uid: pod.metadata.uid.clone(),
+                    labels: BTreeMap::new(),
+                    annotations: string_map([(RACK, rack.as_str())]),
+                },
             }),
             None => drop(missing.entry(label).or_default().insert(node)),
         }

@@ -7,19 +7,18 @@
 use std::fmt;
 
 use api::{ClusterState, Role};
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{LocalObjectReference, Pod, PodSpec, PodTemplateSpec};
 use render::{NodeRole, NodeSpec, Placement};
-use serde_json::Value;
 
 use super::Facts;
 use super::configuration::{is_live, running_spec};
 use super::fence::is_fenced;
 use super::names::{BROKER, NODE_SPEC, Names, PLACEMENT, RESTART, node_ids};
+use super::pod_template::BrokerRequest;
 use super::pods::{PodState, find, is_ready, runs, state};
-use crate::object::{annotation, list, text};
+use crate::object::{Object, ObjectExt, StatefulSetExt, TypedObject};
 use crate::{Kind, ObjectId};
-
-/// Where a pod, or the template of one, names the Secrets for its image.
-const SECRETS: &str = "/spec/imagePullSecrets";
 
 /// Why a pod must start again, most urgent first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -125,34 +124,35 @@ pub fn may_restart(facts: &Facts, restart: &Restart) -> bool {
     let told = told.find(|told| told.pod == restart.pod);
     let reasons = restart.reasons.iter().map(ToString::to_string);
     let is_told = told.is_some_and(|told| reasons.eq(told.reasons.iter().cloned()));
-    let is_seen = |set: &Value| set["status"]["observedGeneration"] == set["metadata"]["generation"];
+    let is_seen = |set: &StatefulSet| {
+        set.status.as_ref().and_then(|status| status.observed_generation) == set.metadata.generation
+    };
     restart.has_template && is_told && facts.own_stateful_sets().all(is_seen)
 }
 
 /// The pods that are not as the planned StatefulSets say.
-pub(super) fn restarts(facts: &Facts, planned: &[Value]) -> Vec<Restart> {
+pub(super) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Restart> {
     let mut restarts = Vec::new();
     for pool in &facts.cluster.spec.pools {
         let names = Names(&facts.cluster);
         let id = ObjectId::new(Kind::StatefulSet, names.stateful_set(pool));
-        let template = |set: &Value| set.pointer("/spec/template").cloned().unwrap_or_default();
-        let planned = planned.iter().find(|object| super::id_of(object) == id).map(template);
-        let Some(planned) = planned else { continue };
+        let planned = planned.iter().find(|object| object.id() == id);
+        let Some(planned) = planned.and_then(template) else { continue };
         let has_template =
-            facts.objects.get(&id).map(template).is_some_and(|live| told(&live) == told(&planned));
+            facts.objects.get(&id).and_then(template).is_some_and(|live| told(live) == told(planned));
         for node_id in node_ids(pool) {
             let name = names.pod(pool, node_id);
             let Some(pod) = find(facts, &name) else { continue };
             // One that leaves needs to run, however.
             let leaves =
                 facts.cluster.spec.state == ClusterState::Stopped || facts.leaving.contains(&node_id);
-            let is_going = !text(pod, "/metadata/deletionTimestamp").is_empty() || (leaves && runs(pod));
-            let reasons = if is_going { Vec::new() } else { reasons(facts, node_id, &name, pod, &planned) };
+            let is_going = pod.is_terminating() || (leaves && runs(pod));
+            let reasons = if is_going { Vec::new() } else { reasons(facts, node_id, &name, pod, planned) };
             if !reasons.is_empty() {
                 restarts.push(Restart {
                     pod: name.clone(),
-                    uid: text(pod, "/metadata/uid").to_owned(),
-                    resource_version: text(pod, "/metadata/resourceVersion").to_owned(),
+                    uid: pod.uid().to_owned(),
+                    resource_version: pod.resource_version().to_owned(),
                     node_id,
                     is_broker: pool.roles.contains(&Role::Broker),
                     is_controller: pool.roles.contains(&Role::Controller),
@@ -170,31 +170,43 @@ pub(super) fn restarts(facts: &Facts, planned: &[Value]) -> Vec<Restart> {
     restarts
 }
 
-/// All that a template tells a pod.
-fn told(template: &Value) -> ([Option<&str>; 3], &[Value]) {
-    let annotations = [BROKER, NODE_SPEC, PLACEMENT].map(|name| annotation(template, name));
-    (annotations, list(template, SECRETS))
+fn template(set: &Object) -> Option<&PodTemplateSpec> {
+    StatefulSet::of(set)?.template()
 }
 
-fn reasons(facts: &Facts, node_id: i32, name: &str, pod: &Value, template: &Value) -> Vec<RestartReason> {
+fn pull_secrets(spec: Option<&PodSpec>) -> &[LocalObjectReference] {
+    spec.and_then(|spec| spec.image_pull_secrets.as_deref()).unwrap_or_default()
+}
+
+/// All that a template tells a pod.
+fn told(template: &PodTemplateSpec) -> ([Option<&str>; 3], &[LocalObjectReference]) {
+    let annotations = [BROKER, NODE_SPEC, PLACEMENT].map(|name| template.annotation(name));
+    (annotations, pull_secrets(template.spec.as_ref()))
+}
+
+fn reasons(
+    facts: &Facts,
+    node_id: i32,
+    name: &str,
+    pod: &Pod,
+    template: &PodTemplateSpec,
+) -> Vec<RestartReason> {
     let mut reasons = Vec::new();
-    let json = |object: &Value| -> Value {
-        annotation(object, BROKER).and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
-    };
-    let (running, wanted) = (json(pod), json(template));
-    if running["image"] != wanted["image"] {
-        reasons.push(RestartReason::Image { to: text(&wanted, "/image").to_owned() });
+    let running = BrokerRequest::of(pod).unwrap_or_default();
+    let wanted = BrokerRequest::of(template).unwrap_or_default();
+    if running.image != wanted.image {
+        reasons.push(RestartReason::Image { to: wanted.image.unwrap_or_default() });
     }
     // Admission adds those of the ServiceAccount.
-    let (has, wants) = (list(pod, SECRETS), list(template, SECRETS));
+    let (has, wants) = (pull_secrets(pod.spec.as_ref()), pull_secrets(template.spec.as_ref()));
     if wants.iter().any(|secret| !has.contains(secret)) && matches!(state(pod), PodState::Failing { .. }) {
         reasons.push(RestartReason::ImagePullSecrets);
     }
-    if running["resources"] != wanted["resources"] {
+    if running.resources != wanted.resources {
         reasons.push(RestartReason::Resources);
     }
-    let is_asked = !wanted["restart"].is_null() && running["restart"] != wanted["restart"];
-    if is_asked || annotation(pod, RESTART).is_some() {
+    let is_asked = wanted.restart.is_some() && running.restart != wanted.restart;
+    if is_asked || pod.annotation(RESTART).is_some() {
         reasons.push(RestartReason::Asked);
     }
     match (is_fenced(pod, node_id), is_fenced(template, node_id)) {
@@ -204,12 +216,15 @@ fn reasons(facts: &Facts, node_id: i32, name: &str, pod: &Value, template: &Valu
         (true, true) if !runs(pod) && !matches!(state(pod), PodState::Failing { .. }) => return Vec::new(),
         _ => {}
     }
-    let placed = |object| annotation(object, PLACEMENT).and_then(|text| Placement::from_json(text).ok());
-    let spec = annotation(template, NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());
+    let placed = |text: Option<&str>| Placement::from_json(text?).ok();
+    let spec = template.annotation(NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());
     // A pod that was told something that this version cannot read comes from a newer one; it is left alone.
-    if let (Some(running), Some(wanted), Some(was), Some(is)) =
-        (running_spec(facts, name), spec, placed(pod), placed(template))
-    {
+    if let (Some(running), Some(wanted), Some(was), Some(is)) = (
+        running_spec(facts, name),
+        spec,
+        placed(pod.annotation(PLACEMENT)),
+        placed(template.annotation(PLACEMENT)),
+    ) {
         // What is told of the other nodes' ports, a node makes no use of.
         let own = |placement: &Placement| -> Vec<(String, u16, Option<u16>)> {
             let listeners = placement.listeners.iter();

@@ -5,16 +5,15 @@
 //! immutable and would outlast a change of the policy.
 
 use api::DeletionPolicy;
-use serde_json::{Map, Value, json};
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 
 use super::claims::{self, Claim};
 use super::names::{CLUSTER, CLUSTER_ID};
 use super::ownership::{is_going, owner_reference};
 use super::{Facts, ObjectChange, conflicts, identity, stateful_set};
-use crate::Kind;
-use crate::object::{annotation, list, text};
 
-const OWNERS: &str = "/metadata/ownerReferences";
+use crate::object::{ObjectExt, Patch, StatefulSetExt, StringMap};
 
 /// Annotations that keep GitOps tools from deleting a PVC. Argo CD's label tracking takes an object without an owner for
 /// part of the application that its label `app.kubernetes.io/instance` names. Each value is a comma-separated list.
@@ -28,27 +27,23 @@ pub(super) const NO_PRUNE: [(&str, &str); 3] = [
 pub(super) fn changes(facts: &Facts) -> Vec<ObjectChange> {
     let cluster_id = identity::stored_id(facts);
     let mut changes = Vec::new();
-    let live = facts.objects.iter().filter(|(id, _)| id.kind == Kind::PersistentVolumeClaim);
-    for (id, object) in live.filter(|(_, object)| text(object, "/metadata/deletionTimestamp").is_empty()) {
+    let live = facts.objects_of::<PersistentVolumeClaim>();
+    for (id, object) in live.filter(|(_, object)| !object.is_terminating()) {
         let claim = claims::parse(facts, id, object);
         let is_owned = facts.cluster.spec.deletion_policy == DeletionPolicy::Delete
             && claim
                 .as_ref()
                 .is_some_and(|claim| is_deleted_with_cluster(facts, claim, cluster_id.as_deref()));
         let owners = owners(facts, object, is_owned);
-        if owners != list(object, OWNERS) {
-            let owners = Some(owners).filter(|owners| !owners.is_empty());
-            changes.push(ObjectChange {
-                id: id.clone(),
-                patch: json!({"metadata": {"ownerReferences": owners}}),
-            });
+        if owners != object.owners() {
+            changes.push(ObjectChange { id: id.clone(), patch: Patch::Owners(owners) });
         }
         if claim.is_some() && is_labelled(facts, object) && !is_going(facts, object) {
             let annotations = missing_annotations(object);
             if !annotations.is_empty() {
                 changes.push(ObjectChange {
                     id: id.clone(),
-                    patch: json!({"metadata": {"annotations": annotations}}),
+                    patch: Patch::Metadata { uid: None, labels: StringMap::new(), annotations },
                 });
             }
         }
@@ -59,33 +54,29 @@ pub(super) fn changes(facts: &Facts) -> Vec<ObjectChange> {
 impl ObjectChange {
     /// Whether the `KafkaCluster` owns the object after this change of its owner references.
     pub fn adopts(&self, facts: &Facts) -> bool {
-        is_owned(facts, &self.patch)
+        matches!(&self.patch, Patch::Owners(owners) if owners.iter().any(|owner| owner.uid == facts.uid))
     }
 
     /// Whether the change removes the owner reference to the `KafkaCluster`.
     pub fn releases(&self, facts: &Facts) -> bool {
-        let was_owned = facts.objects.get(&self.id).is_some_and(|live| is_owned(facts, live));
-        was_owned && self.patch.pointer(OWNERS).is_some() && !self.adopts(facts)
+        let was_owned = facts.objects.get(&self.id).is_some_and(|live| live.is_owned_by(&facts.uid));
+        was_owned && matches!(self.patch, Patch::Owners(_)) && !self.adopts(facts)
     }
 }
 
-fn is_owned(facts: &Facts, object: &Value) -> bool {
-    list(object, OWNERS).iter().any(|owner| owner["uid"] == facts.uid)
-}
-
-fn is_labelled(facts: &Facts, object: &Value) -> bool {
-    object["metadata"]["labels"][CLUSTER] == facts.cluster.metadata.name
+fn is_labelled(facts: &Facts, object: &PersistentVolumeClaim) -> bool {
+    object.label(CLUSTER) == Some(&facts.cluster.metadata.name)
 }
 
 /// Whether the policy `Delete` applies to a PVC. A cluster adopts only the PVCs of its StatefulSets, so one that stalled
 /// before it had any can be deleted and recreated without losing the data that it found.
 fn is_deleted_with_cluster(facts: &Facts, claim: &Claim<'_>, cluster_id: Option<&str>) -> bool {
-    if is_owned(facts, claim.object) {
+    if claim.object.is_owned_by(&facts.uid) {
         return !conflicts::is_orphaned(facts, claim);
     }
     let Some(set) = claim.stateful_set(facts) else { return false };
-    let cluster_id = cluster_id.or_else(|| annotation(&set["spec"]["volumeClaimTemplates"][0], CLUSTER_ID));
-    let has_own_data = match annotation(claim.object, CLUSTER_ID) {
+    let cluster_id = cluster_id.or_else(|| set.claim_templates().first()?.annotation(CLUSTER_ID));
+    let has_own_data = match claim.object.annotation(CLUSTER_ID) {
         Some(found) => Some(found) == cluster_id,
         None => is_labelled(facts, claim.object),
     };
@@ -93,31 +84,31 @@ fn is_deleted_with_cluster(facts: &Facts, claim: &Claim<'_>, cluster_id: Option<
 }
 
 /// The owner references that a PVC should have. Those of other owners are kept.
-fn owners(facts: &Facts, claim: &Value, is_owned: bool) -> Vec<Value> {
+fn owners(facts: &Facts, claim: &PersistentVolumeClaim, is_owned: bool) -> Vec<OwnerReference> {
     // The StatefulSet controller restores its reference for as long as the StatefulSet has `whenDeleted: Delete`.
-    let is_obsolete = |owner: &Value| {
+    let is_obsolete = |owner: &OwnerReference| {
         let mut sets = facts.own_stateful_sets();
-        sets.any(|set| owner["uid"] == set["metadata"]["uid"] && stateful_set::retains_claims(set))
+        sets.any(|set| owner.uid == set.uid() && stateful_set::retains_claims(set))
     };
-    let mut owners = list(claim, OWNERS).to_vec();
-    owners.retain(|owner| owner["uid"] != facts.uid && !is_obsolete(owner));
+    let mut owners = claim.owners().to_vec();
+    owners.retain(|owner| owner.uid != facts.uid && !is_obsolete(owner));
     if is_owned {
         let mut reference = owner_reference(facts);
         // An object has at most one controller.
-        reference["controller"] = json!(owners.iter().all(|owner| owner["controller"] != true));
+        reference.controller = Some(owners.iter().all(|owner| owner.controller != Some(true)));
         owners.push(reference);
     }
     owners
 }
 
 /// The [`NO_PRUNE`] annotations that lack an option, with their new values. An option that the user has set is kept.
-fn missing_annotations(claim: &Value) -> Map<String, Value> {
+fn missing_annotations(claim: &PersistentVolumeClaim) -> StringMap {
     fn key(option: &str) -> &str {
         option.split_once('=').map_or(option, |(key, _)| key).trim()
     }
-    let mut annotations = Map::new();
+    let mut annotations = StringMap::new();
     for (name, wanted) in NO_PRUNE {
-        let found = annotation(claim, name).filter(|found| !found.trim().is_empty());
+        let found = claim.annotation(name).filter(|found| !found.trim().is_empty());
         let is_missing = |option: &&str| match found {
             None => true,
             // Flux's annotation is a single word, not a list.
@@ -126,7 +117,7 @@ fn missing_annotations(claim: &Value) -> Map<String, Value> {
         let missing: Vec<&str> = wanted.split(',').filter(is_missing).collect();
         if !missing.is_empty() {
             let options: Vec<&str> = found.into_iter().chain(missing).collect();
-            annotations.insert(name.to_owned(), json!(options.join(",")));
+            annotations.insert(name.to_owned(), options.join(","));
         }
     }
     annotations

@@ -12,7 +12,7 @@ use super::names::{Names, RACK, node_ids};
 use super::pods::{PodFailure, PodState, find, is_ready, state};
 use super::{Facts, Problem, Restart, RestartReason};
 use crate::Reason;
-use crate::object::annotation;
+use crate::object::ObjectExt;
 
 /// The pods of which any may go next, best first; or what they wait for. `active_controller` is the node that leads the
 /// metadata quorum, when that is known.
@@ -58,7 +58,7 @@ pub fn together<'a>(
     let has_shown = pods.iter().any(|pod| {
         find(facts, pod).is_some_and(is_ready) && restarts.iter().all(|restart| restart.pod != *pod)
     });
-    let rack_of = |pod: &str| find(facts, pod).and_then(|pod| annotation(pod, RACK));
+    let rack_of = |pod: &str| find(facts, pod).and_then(|pod| pod.annotation(RACK));
     let Some(rack) = rack_of(&first.pod).filter(|_| has_shown && pods.contains(&first.pod)) else {
         return group;
     };

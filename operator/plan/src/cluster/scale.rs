@@ -9,16 +9,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{ClusterState, KafkaCluster, Pool, RebalanceMode, Role, Storage};
+use k8s_openapi::api::apps::v1::StatefulSet;
 use model::{NodeId, TopicPartition};
 use render::{Address, NodeRole, NodeSpec};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::names::{
-    BROKER, CLUSTER_ID, DRAINED, FORMED, NODE_SPEC, Names, POOL, broker_pools, controller_pools, node_ids,
+    CLUSTER_ID, DRAINED, FORMED, NODE_SPEC, Names, POOL, broker_pools, controller_pools, node_ids,
 };
+use super::pod_template::BrokerRequest;
 use super::{Facts, ObjectChange, Problem, claims, is_whole, pods};
 use crate::balance::{LogDirs, Moves, Placed, TooFewBrokers, balance, resize};
-use crate::object::{annotation, list, text};
+use crate::object::{Object, ObjectExt, Patch, StatefulSetExt, requested_storage, string_map};
 use crate::{Kind, ObjectId, Reason};
 
 /// A StatefulSet as it is without the nodes that leave it.
@@ -27,7 +29,7 @@ pub struct Shrink {
     /// The StatefulSet.
     pub id: ObjectId,
     /// What it becomes.
-    pub object: Value,
+    pub object: Object,
     /// The nodes that end.
     pub nodes: BTreeSet<NodeId>,
 }
@@ -74,25 +76,26 @@ impl Facts {
     fn size(&self, pool: &Pool) -> u32 {
         let id = ObjectId::new(Kind::StatefulSet, Names(&self.cluster).stateful_set(pool));
         let running = self.running(pool).unwrap_or_default();
-        if running > 0 || self.own(&id).is_some_and(|set| annotation(set, DRAINED).is_some()) {
+        if running > 0 || self.own(&id).is_some_and(|set| set.annotation(DRAINED).is_some()) {
             return running;
         }
         let claim = |id: i32| {
             let id = Names(&self.cluster).claim(pool, id, 0);
-            self.own(&id).filter(|claim| annotation(claim, FORMED) == Some("true"))
+            self.own(&id).filter(|claim| claim.annotation(FORMED) == Some("true"))
         };
-        let cluster_id = |claim| annotation(claim, CLUSTER_ID);
+
         let Some(first) = claim(pool.first_node_id) else { return 0 };
         let ids = pool.first_node_id..;
-        let of_cluster = |id: &i32| claim(*id).is_some_and(|claim| cluster_id(claim) == cluster_id(first));
+        let of_cluster = |id: &i32| {
+            claim(*id).is_some_and(|claim| claim.annotation(CLUSTER_ID) == first.annotation(CLUSTER_ID))
+        };
         ids.take_while(of_cluster).count() as u32
     }
 
     /// The replicas of the pool's StatefulSet; `None` if the cluster has no such StatefulSet.
     pub(super) fn running(&self, pool: &Pool) -> Option<u32> {
         let id = ObjectId::new(Kind::StatefulSet, Names(&self.cluster).stateful_set(pool));
-        let live = self.own(&id)?;
-        u32::try_from(live.pointer("/spec/replicas")?.as_u64()?).ok()
+        u32::try_from(self.own_as::<StatefulSet>(&id)?.replicas()?).ok()
     }
 
     fn keep(&mut self, pool: usize, size: u32) {
@@ -121,26 +124,26 @@ impl Facts {
 }
 
 /// The pool of a StatefulSet, as one that shall have no nodes.
-fn removed_pool(set: &Value) -> Option<Pool> {
-    let template = &set["spec"]["template"];
-    let spec = NodeSpec::from_json(annotation(template, NODE_SPEC)?).ok()?;
-    let broker: Value = serde_json::from_str(annotation(template, BROKER)?).ok()?;
+fn removed_pool(set: &StatefulSet) -> Option<Pool> {
+    let template = set.template()?;
+    let spec = NodeSpec::from_json(template.annotation(NODE_SPEC)?).ok()?;
+    let broker = BrokerRequest::of(template)?;
     let role = |role: &NodeRole| match role {
         NodeRole::Broker => Role::Broker,
         NodeRole::Controller => Role::Controller,
     };
-    let claim = &set["spec"]["volumeClaimTemplates"][0]["spec"];
+    let claim = set.claim_templates().first()?;
     Some(Pool {
-        name: text(&set["metadata"]["labels"], &format!("/{}", POOL.replace('/', "~1"))).to_owned(),
+        name: set.label(POOL).unwrap_or_default().to_owned(),
         roles: spec.roles.iter().map(role).collect(),
         replicas: 0,
         storage: Storage {
-            size: serde_json::from_value(claim["resources"]["requests"]["storage"].clone()).ok()?,
-            class: claim["storageClassName"].as_str().map(str::to_owned),
-            volumes: u8::try_from(list(set, "/spec/volumeClaimTemplates").len()).ok()?,
+            size: requested_storage(claim)?.parse().ok()?,
+            class: claim.spec.as_ref()?.storage_class_name.clone(),
+            volumes: u8::try_from(set.claim_templates().len()).ok()?,
         },
-        first_node_id: i32::try_from(set["spec"]["ordinals"]["start"].as_i64()?).ok()?,
-        resources: serde_json::from_value(broker["resources"].clone()).ok()?,
+        first_node_id: set.first_ordinal()?,
+        resources: serde_json::from_value(json!(broker.resources)).ok()?,
     })
 }
 
@@ -150,7 +153,8 @@ pub(super) fn empty_sets(facts: &Facts) -> impl Iterator<Item = ObjectId> {
     let sets =
         pools.map(|pool| (ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool)), pool));
     let is_empty = |(id, pool): &(ObjectId, &Pool)| {
-        let has_no_pods = facts.own(id).is_some_and(|set| set["status"]["replicas"].as_u64() == Some(0));
+        let status = facts.own_as::<StatefulSet>(id).and_then(|set| set.status.as_ref());
+        let has_no_pods = status.is_some_and(|status| status.replicas == 0);
         has_no_pods && claims::all(facts).all(|claim| claim.pool != pool.name)
     };
     sets.filter(is_empty).map(|(id, _)| id)
@@ -160,7 +164,9 @@ pub(super) fn empty_sets(facts: &Facts) -> impl Iterator<Item = ObjectId> {
 /// one name or id the spec as a whole cannot be followed.
 pub(super) fn taken(facts: &Facts) -> Option<Problem> {
     let (pools, names) = (&facts.cluster.spec.pools, Names(&facts.cluster));
-    let set_of = |pool: &Pool| facts.own(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
+    let set_of = |pool: &Pool| {
+        facts.own_as::<StatefulSet>(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)))
+    };
     // One that is removed has a StatefulSet, and all its nodes leave.
     let is_new = |pool: &&Pool| facts.wanted(pool) > 0 || set_of(pool).is_none();
     let problem = |message| Some(Problem::stalled(Reason::PoolTaken, message));
@@ -199,7 +205,7 @@ pub(super) fn taken(facts: &Facts) -> Option<Problem> {
 /// What is left of nodes that have ended for good, the last one first: whose claims come right after those of a pool.
 pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
     let pools = &facts.cluster.spec.pools;
-    let is_ours = |claim: &Value| annotation(claim, CLUSTER_ID) == Some(cluster_id);
+    let is_ours = |claim: &Object| claim.annotation(CLUSTER_ID) == Some(cluster_id);
     let mut retired = Vec::new();
     for (index, pool) in pools.iter().enumerate() {
         let beyond = pool.first_node_id.saturating_add_unsigned(pool.replicas)..;
@@ -209,7 +215,7 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
             let mut claims = Names(&facts.cluster).claims(pool, id);
             let claim = claims.find(|claim| facts.own(claim).is_some())?;
             let live = &facts.objects[&claim];
-            let has_served = annotation(live, FORMED) == Some("true");
+            let has_served = live.annotation(FORMED) == Some("true");
             let is_broker = pool.roles.contains(&Role::Broker);
             let other_claims = claims.filter(|claim| facts.own(claim).is_some_and(is_ours)).collect();
             is_ours(live).then_some(Retired {
@@ -223,14 +229,14 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
         }));
     }
     retired.reverse();
-    retired.retain(|retired| text(&facts.objects[&retired.claim], "/metadata/deletionTimestamp").is_empty());
+    retired.retain(|retired| !facts.objects[&retired.claim].is_terminating());
     retired
 }
 
 /// Marks the claims of a node that has left as ones that may go: their data is of no use any more. The first one is last, and
 /// so says that all are marked.
 pub fn given_up(retired: &Retired) -> Vec<ObjectChange> {
-    let patch = json!({"metadata": {"annotations": {FORMED: "false"}}});
+    let patch = Patch::annotate(FORMED, "false");
     let claims = retired.other_claims.iter().chain([&retired.claim]);
     claims.map(|id| ObjectChange { id: id.clone(), patch: patch.clone() }).collect()
 }
@@ -242,11 +248,11 @@ pub fn shrinks(facts: &Facts) -> Vec<Shrink> {
         let id = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
         let leaving = node_ids(pool).filter(|id| facts.leaving.contains(id));
         let nodes: BTreeSet<NodeId> = leaving.map(NodeId).collect();
-        if let Some(live) = facts.own(&id).filter(|_| !nodes.is_empty()) {
+        if let Some(live) = facts.own_as(&id).filter(|_| !nodes.is_empty()) {
             let replicas = facts.wanted(pool);
-            let mut object = super::stateful_set::with(&id, live, "replicas", json!(replicas));
+            let mut object = super::stateful_set::with_replicas(&id, live, replicas.cast_signed());
             if replicas == 0 {
-                object["metadata"]["annotations"] = json!({DRAINED: "true"});
+                object.metadata.annotations = Some(string_map([(DRAINED, "true")]));
             }
             let object = super::owned(facts, object);
             shrinks.push(Shrink { id, object, nodes });
@@ -257,7 +263,7 @@ pub fn shrinks(facts: &Facts) -> Vec<Shrink> {
 
 /// The StatefulSets of a cluster that shall not run, without pods; nothing once these have been told to end. Controllers
 /// come after the brokers, which need them to the last.
-pub fn ends(facts: &Facts) -> Vec<(ObjectId, Value)> {
+pub fn ends(facts: &Facts) -> Vec<(ObjectId, Object)> {
     let (names, spec) = (Names(&facts.cluster), &facts.cluster.spec);
     if spec.state == ClusterState::Running {
         return Vec::new();
@@ -269,8 +275,8 @@ pub fn ends(facts: &Facts) -> Vec<(ObjectId, Value)> {
     let pools = spec.pools.iter().filter(|pool| !is_begin || is_early(pool));
     let sets = pools.map(|pool| ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
     let ends = sets.filter_map(|id| {
-        let live = facts.own(&id).filter(|live| live["spec"]["replicas"] != 0)?;
-        let object = super::owned(facts, super::stateful_set::with(&id, live, "replicas", json!(0)));
+        let live = facts.own_as::<StatefulSet>(&id).filter(|live| live.replicas() != Some(0))?;
+        let object = super::owned(facts, super::stateful_set::with_replicas(&id, live, 0));
         Some((id, object))
     });
     ends.collect()

@@ -1,15 +1,14 @@
 //! What secured pods need before they are rolled out: their files, and an image that knows the settings.
 
-use api::Role;
-use render::{ListenerFile, ListenerPaths, NodeSecurity, NodeSpec};
-use serde_json::{Value, json};
+use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use render::{NodeSecurity, NodeSpec};
 
 use super::listeners::Files;
 use super::names::{NODE_SPEC, Names, broker_pools, node_ids};
 use super::{Concern, Facts, ObjectChange, Problem, image, pods};
 use crate::Reason;
-use crate::object::{annotation, list, text};
-use crate::security_names::{listener_files, refused_certificates};
+
+use crate::object::{ObjectExt, Patch, PodExt, termination_messages};
 
 /// A configuration key that exactly the brokers with security features know.
 const SECURITY_KEY: &str = "ottla.internal.listeners";
@@ -42,14 +41,11 @@ pub(super) fn running_image_too_old(facts: &Facts) -> Option<Problem> {
 /// The stall of a cluster with a pod whose agent refuses the security settings. The pod's broker never starts, which
 /// stops a rolling restart.
 pub(super) fn requested_image_too_old(facts: &Facts) -> Option<Problem> {
-    let refuses = |container: &Value| {
-        let messages =
-            ["/state/terminated/message", "/lastState/terminated/message"].map(|at| text(container, at));
-        messages.iter().any(|message| AGENT_REFUSAL.iter().all(|part| message.contains(part)))
+    let refuses = |container: &ContainerStatus| {
+        termination_messages(container).any(|message| AGENT_REFUSAL.iter().all(|part| message.contains(part)))
     };
     let (id, _) = pods::all(facts).find(|(_, pod)| {
-        list(pod, "/status/initContainerStatuses").iter().any(refuses)
-            && image::asked(pod) == Some(facts.image())
+        pod.init_container_statuses().iter().any(refuses) && image::asked(*pod) == Some(facts.image())
     })?;
     facts.cluster.spec.is_secured().then(|| too_old(facts, &format!("pod {} does not start", id.name)))
 }
@@ -67,42 +63,14 @@ fn too_old(facts: &Facts, effect: &str) -> Problem {
 /// next periodic sync.
 pub(super) fn refreshes(facts: &Facts) -> Vec<ObjectChange> {
     let Some(secret) = facts.own(&Files::id(facts)) else { return Vec::new() };
-    let version = text(secret, "/metadata/resourceVersion");
-    let is_stale = |pod: &Value| {
-        let spec = annotation(pod, NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());
+    let version = secret.resource_version();
+    let is_stale = |pod: &Pod| {
+        let spec = pod.annotation(NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());
         spec.is_some_and(|spec| spec.security.files().next().is_some())
-            && annotation(pod, FILES_VERSION).unwrap_or_default() != version
-            && text(pod, "/metadata/deletionTimestamp").is_empty()
+            && pod.annotation(FILES_VERSION).unwrap_or_default() != version
+            && !pod.is_terminating()
     };
-    let patch = json!({"metadata": {"annotations": {FILES_VERSION: version}}});
+    let patch = Patch::annotate(FILES_VERSION, version);
     let stale = pods::all(facts).filter(|(_, pod)| is_stale(pod));
     stale.map(|(id, _)| ObjectChange { id: id.clone(), patch: patch.clone() }).collect()
-}
-
-/// Adds to the spec of a secured broker pod its files and the administrator's client configuration. Other pods stay as they
-/// are.
-pub(super) fn secured_pod(mut pod: Value, cluster: &api::KafkaCluster, pool: &api::Pool) -> Value {
-    if !cluster.spec.is_secured() || !pool.roles.contains(&Role::Broker) {
-        return pod;
-    }
-    let mut push = |pointer: &str, item: Value| {
-        pod.pointer_mut(pointer).and_then(Value::as_array_mut).expect("a list of the pod").push(item);
-    };
-    let (name, security) = (&cluster.metadata.name, NodeSecurity::of(&cluster.spec, true));
-    if security.files().next().is_some() {
-        let secret = json!({"secretName": listener_files(name), "defaultMode": 0o440});
-        push("/volumes", json!({"name": "listeners", "secret": secret}));
-        for container in ["/initContainers/0/volumeMounts", "/containers/0/volumeMounts"] {
-            push(container, json!({"name": "listeners", "mountPath": ListenerPaths::POD_DIR}));
-        }
-    }
-    if security.files().any(|(_, file)| file == ListenerFile::ClientCas) {
-        let config_map = json!({"name": refused_certificates(name), "optional": true});
-        push("/volumes", json!({"name": "refused-certificates", "configMap": config_map}));
-        let mount = json!({"name": "refused-certificates", "mountPath": ListenerPaths::POD_REFUSED_DIR});
-        push("/containers/0/volumeMounts", mount);
-    }
-    pod["containers"][0]["env"] =
-        json!([{"name": "OTTLA_COMMAND_CONFIG", "value": "/run/ottla/client.properties"}]);
-    pod
 }

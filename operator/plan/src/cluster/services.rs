@@ -3,100 +3,101 @@
 use std::collections::BTreeSet;
 
 use api::{KafkaCluster, Listener, ListenerType};
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
-use serde_json::{Value, json};
+use k8s_openapi::api::core::v1::{Secret, Service, ServiceAccount, ServicePort, ServiceSpec};
+use k8s_openapi::api::networking::v1::{
+    NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicyPeer, NetworkPolicySpec,
+};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::identity::Identity;
 use super::names::{
-    AGENT_PORT, CLUSTER, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, broker_pools, broker_selector,
-    labels, listeners, node_ids, pool_labels,
+    AGENT_PORT, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, broker_pools, broker_selector,
+    cluster_selector, labels, listeners, node_ids, pool_labels,
 };
+use crate::object::{StringMap, match_labels, metadata, secret_data, string_map, strings};
+use crate::pod_spec::policy_port;
+
+/// A Secret with the cluster's labels.
+pub(super) fn opaque_secret(
+    cluster: &KafkaCluster,
+    name: String,
+    data: impl IntoIterator<Item = (impl Into<String>, impl AsRef<[u8]>)>,
+) -> Secret {
+    Secret {
+        metadata: metadata(name, labels(cluster)),
+        type_: Some("Opaque".into()),
+        data: Some(secret_data(data)),
+        ..Default::default()
+    }
+}
 
 /// The cluster's id, the nodes that have served, and the first controllers.
-pub(super) fn identity(cluster: &KafkaCluster, identity: &Identity) -> Value {
-    let encoded = |text: &str| BASE64_STANDARD.encode(text);
-    let ids = |ids: &BTreeSet<i32>| encoded(&ids.iter().map(i32::to_string).collect::<Vec<_>>().join(","));
-    json!({
-        "apiVersion": "v1",
-        "kind": "Secret",
-        "metadata": {"name": Names(cluster).identity(), "labels": labels(cluster)},
-        "type": "Opaque",
-        "data": {
-            "clusterId": encoded(&identity.cluster_id),
-            "formedNodes": ids(&identity.formed_nodes),
-            "initialControllers": ids(&identity.initial_controllers),
-        },
-    })
+pub(super) fn identity(cluster: &KafkaCluster, identity: &Identity) -> Secret {
+    let ids = |ids: &BTreeSet<i32>| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
+    let data = [
+        ("clusterId", identity.cluster_id.clone()),
+        ("formedNodes", ids(&identity.formed_nodes)),
+        ("initialControllers", ids(&identity.initial_controllers)),
+    ];
+    opaque_secret(cluster, Names(cluster).identity(), data)
 }
 
 /// The pods' account, which can do nothing: they talk to no Kubernetes.
-pub(super) fn service_account(cluster: &KafkaCluster) -> Value {
-    json!({
-        "apiVersion": "v1",
-        "kind": "ServiceAccount",
-        "metadata": {"name": cluster.metadata.name, "labels": labels(cluster)},
-        "automountServiceAccountToken": false,
-    })
+pub(super) fn service_account(cluster: &KafkaCluster) -> ServiceAccount {
+    ServiceAccount {
+        metadata: metadata(&cluster.metadata.name, labels(cluster)),
+        automount_service_account_token: Some(false),
+        ..Default::default()
+    }
 }
 
 /// Gives pods their names, ready or not: brokers must find each other before they are ready.
-pub(super) fn pods(cluster: &KafkaCluster) -> Value {
-    let mut ports: Vec<Value> = cluster.spec.listeners.iter().map(port).collect();
+pub(super) fn pods(cluster: &KafkaCluster) -> Service {
+    let mut ports: Vec<ServicePort> = cluster.spec.listeners.iter().map(port).collect();
     ports.extend([named_port("controller", CONTROLLER_PORT), named_port("replication", REPLICATION_PORT)]);
-    json!({
-        "apiVersion": "v1",
-        "kind": "Service",
-        "metadata": {"name": Names(cluster).pods(), "labels": labels(cluster)},
-        "spec": {
-            "clusterIP": "None",
-            "publishNotReadyAddresses": true,
-            "selector": {CLUSTER: cluster.metadata.name},
-            "ports": ports,
-        },
-    })
+    let spec = ServiceSpec {
+        cluster_ip: Some("None".into()),
+        publish_not_ready_addresses: Some(true),
+        selector: Some(cluster_selector(cluster)),
+        ports: Some(ports),
+        ..Default::default()
+    };
+    service(Names(cluster).pods(), labels(cluster), spec)
 }
 
 /// Where clients inside begin: ready brokers only.
-pub(super) fn bootstrap(cluster: &KafkaCluster) -> Value {
-    json!({
-        "apiVersion": "v1",
-        "kind": "Service",
-        "metadata": {"name": Names(cluster).bootstrap(), "labels": labels(cluster)},
-        "spec": {
-            "type": "ClusterIP",
-            "selector": broker_selector(cluster),
-            "ports": listeners(cluster, ListenerType::Internal).map(port).collect::<Vec<_>>(),
-        },
-    })
+pub(super) fn bootstrap(cluster: &KafkaCluster) -> Service {
+    let spec = ServiceSpec {
+        type_: Some("ClusterIP".into()),
+        selector: Some(broker_selector(cluster)),
+        ports: Some(listeners(cluster, ListenerType::Internal).map(port).collect()),
+        ..Default::default()
+    };
+    service(Names(cluster).bootstrap(), labels(cluster), spec)
 }
 
 /// The Services of the listeners that are reached by ports of the Kubernetes nodes; the API server draws the ports.
-pub(super) fn node_ports(cluster: &KafkaCluster) -> Vec<Value> {
+pub(super) fn node_ports(cluster: &KafkaCluster) -> Vec<Service> {
     let names = Names(cluster);
-    let service = |name: String, labels: Value, selector: Value, publish: bool, listener: &Listener| {
-        json!({
-            "apiVersion": "v1",
-            "kind": "Service",
-            "metadata": {"name": name, "labels": labels},
-            "spec": {
-                "type": "NodePort",
-                "publishNotReadyAddresses": publish,
-                "selector": selector,
-                "ports": [port(listener)],
-            },
-        })
-    };
     let mut services = Vec::new();
     for listener in listeners(cluster, ListenerType::NodePort) {
-        let all = broker_selector(cluster);
-        services.push(service(names.external_bootstrap(listener), labels(cluster), all, false, listener));
+        let spec = |selector, publishes_unready| ServiceSpec {
+            type_: Some("NodePort".into()),
+            publish_not_ready_addresses: Some(publishes_unready),
+            selector: Some(selector),
+            ports: Some(vec![port(listener)]),
+            ..Default::default()
+        };
+        let all = spec(broker_selector(cluster), false);
+        services.push(service(names.external_bootstrap(listener), labels(cluster), all));
         for pool in broker_pools(cluster) {
             for node_id in node_ids(pool) {
                 // A pod of another cluster can have the same name.
-                let one = json!({CLUSTER: cluster.metadata.name, "statefulset.kubernetes.io/pod-name": names.pod(pool, node_id)});
+                let mut one = cluster_selector(cluster);
+                one.insert("statefulset.kubernetes.io/pod-name".into(), names.pod(pool, node_id));
                 let name = names.external(listener, node_id);
-                services.push(service(name, pool_labels(cluster, pool), one, true, listener));
+                services.push(service(name, pool_labels(cluster, pool), spec(one, true)));
             }
         }
     }
@@ -104,40 +105,46 @@ pub(super) fn node_ports(cluster: &KafkaCluster) -> Vec<Value> {
 }
 
 /// Clients, probes and metrics from anywhere; what is between nodes from them and from operators alone.
-pub(super) fn network_policy(cluster: &KafkaCluster) -> Value {
-    let own = json!({"matchLabels": {CLUSTER: cluster.metadata.name}});
-    let operators = json!({
-        "namespaceSelector": {},
-        "podSelector": {"matchLabels": {"app.kubernetes.io/name": "ottla-operator"}},
-    });
-    let tcp = |port: u16| json!({"protocol": "TCP", "port": port});
-    let open: Vec<Value> = cluster
-        .spec
-        .listeners
-        .iter()
-        .map(|listener| listener.port)
-        .chain([HTTP_PORT, AGENT_PORT])
-        .map(tcp)
-        .collect();
-    json!({
-        "apiVersion": "networking.k8s.io/v1",
-        "kind": "NetworkPolicy",
-        "metadata": {"name": cluster.metadata.name, "labels": labels(cluster)},
-        "spec": {
-            "podSelector": own,
-            "policyTypes": ["Ingress"],
-            "ingress": [
-                {"ports": open},
-                {"from": [{"podSelector": own}, operators], "ports": [tcp(CONTROLLER_PORT), tcp(REPLICATION_PORT)]},
-            ],
+pub(super) fn network_policy(cluster: &KafkaCluster) -> NetworkPolicy {
+    let own = match_labels(cluster_selector(cluster));
+    let nodes = NetworkPolicyPeer { pod_selector: Some(own.clone()), ..Default::default() };
+    let operators = NetworkPolicyPeer {
+        // An empty selector matches all namespaces; an absent one would match only the cluster's.
+        namespace_selector: Some(LabelSelector::default()),
+        pod_selector: Some(match_labels(string_map([("app.kubernetes.io/name", "ottla-operator")]))),
+        ip_block: None,
+    };
+    let open = cluster.spec.listeners.iter().map(|listener| listener.port).chain([HTTP_PORT, AGENT_PORT]);
+    let ingress = vec![
+        NetworkPolicyIngressRule { from: None, ports: Some(open.map(policy_port).collect()) },
+        NetworkPolicyIngressRule {
+            from: Some(vec![nodes, operators]),
+            ports: Some([CONTROLLER_PORT, REPLICATION_PORT].map(policy_port).into()),
         },
-    })
+    ];
+    let spec = NetworkPolicySpec {
+        pod_selector: Some(own),
+        policy_types: Some(strings(["Ingress"])),
+        ingress: Some(ingress),
+        egress: None,
+    };
+    NetworkPolicy { metadata: metadata(&cluster.metadata.name, labels(cluster)), spec: Some(spec) }
 }
 
-fn port(listener: &Listener) -> Value {
+fn service(name: String, labels: StringMap, spec: ServiceSpec) -> Service {
+    Service { metadata: metadata(name, labels), spec: Some(spec), status: None }
+}
+
+fn port(listener: &Listener) -> ServicePort {
     named_port(&listener.name, listener.port)
 }
 
-fn named_port(name: &str, port: u16) -> Value {
-    json!({"name": name, "port": port, "protocol": "TCP", "targetPort": port})
+fn named_port(name: &str, port: u16) -> ServicePort {
+    ServicePort {
+        name: Some(name.into()),
+        port: port.into(),
+        protocol: Some("TCP".into()),
+        target_port: Some(IntOrString::Int(port.into())),
+        ..Default::default()
+    }
 }

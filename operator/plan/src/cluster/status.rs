@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::{ClusterState, KafkaClusterStatus, Listener, ListenerStatus, ListenerType, PoolStatus};
+use k8s_openapi::api::core::v1::Pod;
 use render::Address;
 
 use super::names::{Names, node_ids};
@@ -10,7 +11,7 @@ use super::ownership::other_cluster;
 use super::pods::{PodFailure, PodState, find, overdue, state};
 use super::stateful_set::node_port;
 use super::{Concern, Facts, Owner, Plan, Problem, owner};
-use crate::object::text;
+use crate::object::PodExt;
 use crate::{Health, Kind, ObjectId, Reason, condition, conditions};
 
 /// The status after a plan was carried out as far as possible; `problems` are those that came up meanwhile.
@@ -209,12 +210,8 @@ fn bootstrap(facts: &Facts, listener: &Listener) -> Option<ListenerStatus> {
     let bootstrap = match listener.kind {
         ListenerType::NodePort => {
             let port = node_port(facts, names.external_bootstrap(listener))?;
-            let pods = facts
-                .objects
-                .iter()
-                .filter(|(id, pod)| id.kind == Kind::Pod && other_cluster(facts, pod).is_none());
-            let hosts: BTreeSet<&str> =
-                pods.map(|(_, pod)| text(pod, "/status/hostIP")).filter(|host| !host.is_empty()).collect();
+            let pods = facts.objects_of::<Pod>().filter(|(_, pod)| other_cluster(facts, *pod).is_none());
+            let hosts: BTreeSet<&str> = pods.filter_map(|(_, pod)| pod.host_ip()).collect();
             let addresses = hosts.into_iter().map(|host| Address::new(host, port).to_string());
             addresses.take(ADDRESS_COUNT_MAX).collect::<Vec<_>>().join(",")
         }

@@ -5,6 +5,7 @@ mod budgets;
 mod configs;
 mod conflicts;
 mod interleavings;
+mod json;
 mod retention;
 mod rolls;
 mod scaling;
@@ -20,7 +21,7 @@ use render::Placement;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::object::{annotation, text};
+use json::{Editor, annotation, list, text, typed};
 
 const QUICKSTART: &str = include_str!("../../../../examples/quickstart.yaml");
 
@@ -122,7 +123,7 @@ impl World {
     fn carry_out(&mut self, plan: &Plan) -> bool {
         let before = self.facts.objects.clone();
         for change in &plan.changes {
-            merge(self.facts.objects.get_mut(&change.id).unwrap(), &change.patch);
+            merge(&mut self.edit(change.id.kind, &change.id.name), &change.patch.to_json());
         }
         for change in &plan.configs {
             let defaults = &mut self.facts.configs.as_mut().unwrap().defaults;
@@ -132,13 +133,13 @@ impl World {
             }
         }
         for (id, object) in &plan.objects {
-            let mut object = object.clone();
+            let mut object = object.to_json();
             if id.kind == Kind::Service && object["spec"]["type"] == "NodePort" {
                 object["spec"]["ports"][0]["nodePort"] = json!(30_000 + id.name.len());
             }
             object["metadata"]["uid"] = json!(format!("{id} of {}", self.facts.uid));
             object["metadata"]["managedFields"] = json!([{"manager": "ottla-operator"}]);
-            self.facts.objects.insert(id.clone(), object);
+            self.put(id.kind, &id.name, object);
         }
         for id in &plan.deletions {
             self.facts.objects.remove(id);
@@ -147,11 +148,15 @@ impl World {
     }
 
     fn put(&mut self, kind: Kind, name: &str, object: Value) {
-        self.facts.objects.insert(ObjectId::new(kind, name), object);
+        self.facts.objects.insert(ObjectId::new(kind, name), typed(kind, object));
     }
 
-    fn get(&mut self, kind: Kind, name: &str) -> &mut Value {
-        self.facts.objects.get_mut(&ObjectId::new(kind, name)).unwrap()
+    fn get(&self, kind: Kind, name: &str) -> Value {
+        self.facts.objects[&ObjectId::new(kind, name)].to_json()
+    }
+
+    fn edit(&mut self, kind: Kind, name: &str) -> Editor<'_> {
+        Editor::new(self.facts.objects.get_mut(&ObjectId::new(kind, name)).unwrap())
     }
 
     fn start_pod(&mut self, cluster: &str) {
@@ -164,12 +169,15 @@ impl World {
 
     /// What the StatefulSet's controller, a kubelet and a broker do.
     fn start(&mut self, set_name: &str, id: i32) {
-        let set = self.get(Kind::StatefulSet, set_name).clone();
+        let set = self.get(Kind::StatefulSet, set_name);
         let pod = format!("{set_name}-{id}");
         for mut claim in set["spec"]["volumeClaimTemplates"].as_array().unwrap().clone() {
             claim["metadata"]["labels"] = set["spec"]["selector"]["matchLabels"].clone();
             let name = format!("{}-{pod}", text(&claim, "/metadata/name"));
-            self.facts.objects.entry(ObjectId::new(Kind::PersistentVolumeClaim, name)).or_insert(claim);
+            self.facts
+                .objects
+                .entry(ObjectId::new(Kind::PersistentVolumeClaim, name))
+                .or_insert(typed(Kind::PersistentVolumeClaim, claim));
         }
         let metadata = &set["spec"]["template"]["metadata"];
         let ready = json!({"type": "Ready", "status": "True"});
@@ -227,6 +235,7 @@ impl World {
 fn merge(object: &mut Value, patch: &Value) {
     for (key, value) in patch.as_object().unwrap() {
         match value {
+            Value::Null => drop(object.as_object_mut().map(|fields| fields.remove(key))),
             Value::Object(_) => merge(&mut object[key], value),
             value => object[key] = value.clone(),
         }
@@ -241,7 +250,8 @@ fn restarts(plan: &Plan) -> Vec<String> {
 fn the_quickstart_as_manifests() {
     let mut world = World::new(quickstart());
     let plan = world.reconcile();
-    let text: String = plan.objects.iter().map(|(_, object)| format!("---\n{}", yaml(object))).collect();
+    let text: String =
+        plan.objects.iter().map(|(_, object)| format!("---\n{}", yaml(&object.to_json()))).collect();
     let path = "src/cluster/quickstart.yaml";
     if std::fs::read_to_string(path).unwrap_or_default() != text {
         std::fs::write(path, text).unwrap();
@@ -286,19 +296,19 @@ fn a_concern_that_is_stuck_stops_no_other() {
         world
     };
     let secret = |world: &mut World| {
-        world.get(Kind::Secret, "demo-identity")["data"]["clusterId"] = json!("");
+        world.edit(Kind::Secret, "demo-identity")["data"]["clusterId"] = json!("");
     };
     let service = |world: &mut World| {
-        world.get(Kind::Service, "demo-bootstrap")["metadata"]["ownerReferences"] = json!([]);
-        world.get(Kind::Service, "demo-bootstrap")["metadata"]["labels"] = json!({});
+        world.edit(Kind::Service, "demo-bootstrap")["metadata"]["ownerReferences"] = json!([]);
+        world.edit(Kind::Service, "demo-bootstrap")["metadata"]["labels"] = json!({});
     };
     let claim = |world: &mut World| {
-        let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-quorum-100");
+        let mut claim = world.edit(Kind::PersistentVolumeClaim, "data-demo-quorum-100");
         claim["metadata"]["annotations"][names::CLUSTER_ID] = json!("BBBBBBBBBBBBBBBBBBBBBB");
     };
     let config = |world: &mut World| world.set_config("num.partitoins", Some("4"));
     let pod = |world: &mut World| {
-        let status = &mut world.get(Kind::Pod, "demo-quorum-100")["status"];
+        let status = &mut world.edit(Kind::Pod, "demo-quorum-100")["status"];
         status["conditions"][0]["status"] = json!("False");
         status["containerStatuses"][0]["state"] = json!({"waiting": {"reason": "CrashLoopBackOff"}});
     };
@@ -338,7 +348,7 @@ fn from_nothing_to_ready() {
     world.reconcile();
     assert_eq!(world.health(), "False Starting Reconciling");
     assert_eq!(world.facts.status.observed_generation, 1);
-    let set = world.get(Kind::StatefulSet, "demo-nodes").clone();
+    let set = world.get(Kind::StatefulSet, "demo-nodes");
     // It waits for the node ports.
     let placement = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap();
     assert!(placement.contains(r#""external":{"port":9094,"nodePorts":{"0":30015}}"#), "{placement}");
@@ -353,8 +363,8 @@ fn from_nothing_to_ready() {
     // That the cluster has served is remembered, and no reason to start again.
     assert_eq!(restarts(&plan), Vec::<String>::new());
     let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-    assert_eq!(annotation(claim, names::FORMED), Some("true"));
-    assert_eq!(annotation(claim, names::CLUSTER_ID), Some("AAAAAAAAAAAAAAAAAAAAAA"));
+    assert_eq!(annotation(&claim, names::FORMED), Some("true"));
+    assert_eq!(annotation(&claim, names::CLUSTER_ID), Some("AAAAAAAAAAAAAAAAAAAAAA"));
     let broker = Broker { node_id: 0, address: "10.0.0.7:9091".to_owned(), is_ready: true };
     assert_eq!(ready_brokers(&world.facts), [broker]);
 
@@ -370,14 +380,14 @@ fn several_nodes_vote() {
     cluster.spec.pools[0].replicas = 3;
     let mut world = World::new(cluster);
     world.reconcile();
-    let set = world.get(Kind::StatefulSet, "demo-nodes").clone();
+    let set = world.get(Kind::StatefulSet, "demo-nodes");
     let placement = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap();
     let placement = render::Placement::from_json(placement).unwrap();
     assert_eq!(placement.initial_controllers.len(), 3);
     world.start_pod("demo");
     world.reconcile();
     // Only the first has served: the volumes of the others may still be empty.
-    let set = world.get(Kind::StatefulSet, "demo-nodes").clone();
+    let set = world.get(Kind::StatefulSet, "demo-nodes");
     let placement = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap();
     assert!(placement.contains(r#""formedNodes":[0]"#), "{placement}");
 }
@@ -390,7 +400,7 @@ fn controllers_may_have_pods_of_their_own() {
     let mut world = World::new(cluster);
     world.reconcile();
     let placement = |world: &mut World, pool: &str| {
-        let set = world.get(Kind::StatefulSet, &format!("large-{pool}")).clone();
+        let set = world.get(Kind::StatefulSet, &format!("large-{pool}"));
         let text = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap().to_owned();
         (set, Placement::from_json(&text).unwrap())
     };
@@ -429,7 +439,7 @@ fn a_deleted_cluster_that_is_applied_again_finds_its_data() {
     world.facts.objects.retain(|id, _| id.kind == Kind::PersistentVolumeClaim);
     let plan = world.reconcile();
     assert_eq!(plan.cluster_id.as_deref(), Some("AAAAAAAAAAAAAAAAAAAAAA"));
-    let set = world.get(Kind::StatefulSet, "demo-nodes").clone();
+    let set = world.get(Kind::StatefulSet, "demo-nodes");
     let placement = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap();
     assert!(placement.contains(r#""formedNodes":[0]"#), "{placement}");
 }
@@ -442,8 +452,9 @@ fn claims_that_go_with_a_former_cluster_are_waited_for() {
     world.start_pod("demo");
     world.reconcile();
     let set = world.get(Kind::StatefulSet, "demo-nodes")["metadata"]["uid"].clone();
-    let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
+    let mut claim = world.edit(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
     claim["metadata"]["ownerReferences"] = json!([{"kind": "StatefulSet", "uid": set}]);
+    drop(claim);
 
     // Everything else is gone when it is applied again; the claim is about to go.
     let begins = |plan: &Plan| {
@@ -454,14 +465,15 @@ fn claims_that_go_with_a_former_cluster_are_waited_for() {
     world.facts.objects.retain(|id, _| id.kind == Kind::PersistentVolumeClaim);
     assert!(!begins(&world.reconcile()));
     assert_eq!(world.health(), "False WaitingForDeletion Reconciling");
-    let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
+    let mut claim = world.edit(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
     claim["metadata"]["ownerReferences"] = json!([]);
     claim["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
+    drop(claim);
     assert!(!begins(&world.reconcile()));
 
     world.facts.objects.clear();
     assert_eq!(world.reconcile().cluster_id.as_deref(), Some("BBBBBBBBBBBBBBBBBBBBBB"));
-    let set = world.get(Kind::StatefulSet, "demo-nodes").clone();
+    let set = world.get(Kind::StatefulSet, "demo-nodes");
     let placement = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap();
     assert!(placement.contains(r#""formedNodes":[]"#), "{placement}");
 }
@@ -477,7 +489,7 @@ fn a_pod_of_a_former_cluster_does_not_count() {
     world.reconcile();
     assert_eq!(world.health(), "False Starting Reconciling");
     assert_eq!(ready_brokers(&world.facts), []);
-    let set = world.get(Kind::StatefulSet, "demo-nodes").clone();
+    let set = world.get(Kind::StatefulSet, "demo-nodes");
     let placement = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap();
     assert!(placement.contains(r#""formedNodes":[]"#), "{placement}");
 }
@@ -505,14 +517,14 @@ fn a_claim_is_marked_only_once_its_broker_serves() {
     world.reconcile();
     // Somebody puts another volume there, which the agent refuses.
     world.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", json!({"metadata": {"annotations": {}}}));
-    world.get(Kind::Pod, "demo-nodes-0")["status"] = json!({});
+    world.edit(Kind::Pod, "demo-nodes-0")["status"] = json!({});
     assert_eq!(world.reconcile().changes, []);
-    let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0").clone();
+    let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
     assert_eq!(annotation(&claim, names::CLUSTER_ID), None);
     world.start_pod("demo");
     world.reconcile();
     let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-    assert_eq!(annotation(claim, names::CLUSTER_ID), Some("AAAAAAAAAAAAAAAAAAAAAA"));
+    assert_eq!(annotation(&claim, names::CLUSTER_ID), Some("AAAAAAAAAAAAAAAAAAAAAA"));
 }
 
 #[test]
@@ -547,7 +559,7 @@ fn a_pod_is_told_its_rack_once_it_has_a_node() {
         let labels = labels.iter().map(|(label, value)| (label.to_string(), value.to_string()));
         world.facts.node_labels = [("node-1".to_owned(), labels.collect())].into();
         world.reconcile();
-        let rack = annotation(world.get(Kind::Pod, "demo-nodes-0"), names::RACK).map(str::to_owned);
+        let rack = annotation(&world.get(Kind::Pod, "demo-nodes-0"), names::RACK).map(str::to_owned);
         (rack, world.health(), world.message().to_owned())
     };
     let (rack_now, health, message) = with_labels(&[("zone", "a")]);
@@ -575,7 +587,7 @@ fn racks_are_for_brokers_and_spread_all_pods() {
     for (pool, files) in [("controllers", 2), ("brokers", 3)] {
         let set = world.get(Kind::StatefulSet, &format!("large-{pool}"));
         let pod = &set["spec"]["template"]["spec"];
-        assert_eq!(crate::object::list(pod, "/volumes/1/downwardAPI/items").len(), files, "{pool}");
+        assert_eq!(list(pod, "/volumes/1/downwardAPI/items").len(), files, "{pool}");
         let apart = "/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution/1";
         assert_eq!(text(pod, &format!("{apart}/podAffinityTerm/topologyKey")), "example.com/room");
     }
@@ -607,13 +619,13 @@ fn each_volume_of_a_node_counts() {
     world.start_pod("demo");
     world.facts.cluster.spec.pools[0].storage.size = "3Gi".parse().unwrap();
     world.reconcile();
-    let second = world.get(Kind::PersistentVolumeClaim, "data1-demo-nodes-0").clone();
+    let second = world.get(Kind::PersistentVolumeClaim, "data1-demo-nodes-0");
     assert_eq!(text(&second, "/spec/resources/requests/storage"), "3Gi");
 
     // Another one takes the place of the second.
     world.facts.objects.retain(|id, _| id.kind != Kind::Pod);
     assert_eq!(renewed(&world.facts), [].into());
-    world.get(Kind::PersistentVolumeClaim, "data1-demo-nodes-0")["metadata"]["annotations"] = json!({});
+    world.edit(Kind::PersistentVolumeClaim, "data1-demo-nodes-0")["metadata"]["annotations"] = json!({});
     assert_eq!(renewed(&world.facts), [0].into());
     let formed = |world: &World| identity::identity(&world.facts).unwrap().formed_nodes;
     world.reconcile();
@@ -645,9 +657,9 @@ fn claims_grow_and_never_shrink() {
         world.reconcile();
         // The template of the StatefulSet cannot be changed.
         let set = world.get(Kind::StatefulSet, "demo-nodes");
-        assert_eq!(text(set, "/spec/volumeClaimTemplates/0/spec/resources/requests/storage"), "1Gi");
+        assert_eq!(text(&set, "/spec/volumeClaimTemplates/0/spec/resources/requests/storage"), "1Gi");
         let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
-        text(claim, "/spec/resources/requests/storage").to_owned()
+        text(&claim, "/spec/resources/requests/storage").to_owned()
     };
     assert_eq!(size_after("1024Mi"), "1Gi");
     assert_eq!(size_after("3Gi"), "3Gi");
@@ -665,7 +677,7 @@ fn a_listener_that_is_removed_takes_its_services_along() {
     let names: Vec<&str> = plan.deletions.iter().map(|id| id.name.as_str()).collect();
     assert_eq!(names, ["demo-external-0", "demo-external-bootstrap"]);
     // A user's copy of a Service has the cluster's labels, but the operator has not written it.
-    let mut copy = world.get(Kind::Service, "demo-bootstrap").clone();
+    let mut copy = world.get(Kind::Service, "demo-bootstrap");
     copy["metadata"]["managedFields"] = json!([{"manager": "kubectl-client-side-apply"}]);
     world.put(Kind::Service, "copy", copy);
     assert_eq!(super::plan(&world.facts).deletions, plan.deletions);
@@ -704,7 +716,7 @@ fn a_pod_that_fails_says_why() {
         let mut world = World::new(demo());
         world.reconcile();
         world.start_pod("demo");
-        world.get(Kind::Pod, "demo-nodes-0")["status"] = pod_status;
+        world.edit(Kind::Pod, "demo-nodes-0")["status"] = pod_status;
         world.reconcile();
         assert_eq!((world.health().as_str(), world.message()), (health, message));
     }
@@ -721,8 +733,12 @@ fn a_spec_that_breaks_a_rule_changes_nothing() {
 
 #[test]
 fn resources_are_the_users_where_they_say_some() {
-    let resources = |yaml: &str| stateful_set::resources(Some(&serde_yaml::from_str(yaml).unwrap()));
-    assert_eq!(stateful_set::resources(None), json!({"requests": {"cpu": "100m", "memory": "128Mi"}}));
+    let resources =
+        |yaml: &str| json!(crate::pod_spec::resources(Some(&serde_yaml::from_str(yaml).unwrap())));
+    assert_eq!(
+        json!(crate::pod_spec::resources(None)),
+        json!({"requests": {"cpu": "100m", "memory": "128Mi"}})
+    );
     assert_eq!(
         resources("{limits: {memory: 2Gi}}"),
         json!({"requests": {"cpu": "100m", "memory": "2Gi"}, "limits": {"memory": "2Gi"}})
@@ -740,12 +756,13 @@ fn a_pod_whose_node_never_comes_back_is_told_with_the_way_out() {
     world.reconcile();
     world.start_pod("demo");
     world.reconcile();
-    let pod = world.get(Kind::Pod, "demo-nodes-0");
+    let mut pod = world.edit(Kind::Pod, "demo-nodes-0");
     pod["spec"]["nodeName"] = json!("node-9");
     pod["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
+    drop(pod);
     world.reconcile();
     assert!(!world.health().contains("NodeLost"), "{}", world.health());
-    world.get(Kind::Pod, "demo-nodes-0")["metadata"]["deletionTimestamp"] = json!("2025-12-31T23:00:00Z");
+    world.edit(Kind::Pod, "demo-nodes-0")["metadata"]["deletionTimestamp"] = json!("2025-12-31T23:00:00Z");
     world.reconcile();
     assert_eq!(world.health(), "False NodeLost Stalled");
 }

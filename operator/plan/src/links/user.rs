@@ -5,12 +5,15 @@
 
 use api::kafka_mirror_link::Side;
 use api::{KafkaUserSpec, KafkaUserStatus};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{KafkaMirrorLink, LINK};
 use crate::Reason;
 use crate::managed::{Grants, Verdict};
-use crate::object::text;
+
+use crate::object::{ObjectExt, metadata, string_map};
 use crate::users::KafkaUser;
 use crate::users::secret::MANAGED_BY;
 
@@ -56,6 +59,10 @@ pub(crate) fn user_denial(user: &KafkaUser, grants: &Grants) -> Option<Verdict> 
     })
 }
 
+fn metadata_of(user: &Value) -> ObjectMeta {
+    ObjectMeta::deserialize(&user["metadata"]).unwrap_or_default()
+}
+
 /// What to do about the `KafkaUser` of one side.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UserStep {
@@ -86,11 +93,12 @@ impl KafkaMirrorLink {
         let (name, namespace) = (self.user_name(uid, side), self.cluster_of(side).unwrap_or_default().0);
         let principal = format!("{PREFIX}{uid}-{side}");
         if let Some(live) = live {
-            if live["metadata"]["labels"][LINK_UID] != uid {
+            let metadata = metadata_of(live);
+            if metadata.label(LINK_UID) != Some(uid) {
                 let conflict = || self.conflict(&format!("KafkaUser {namespace}/{name}"));
                 return wanted.map_or(UserStep::Leave, |_| UserStep::Conflict(conflict()));
             }
-            if !text(live, "/metadata/deletionTimestamp").is_empty() {
+            if metadata.is_terminating() {
                 return UserStep::Leave;
             }
             let identity = |spec: &KafkaUserSpec| (spec.cluster.clone(), spec.principal_name(&principal));
@@ -100,11 +108,11 @@ impl KafkaMirrorLink {
             }
         }
         let Some(spec) = wanted else { return UserStep::Leave };
-        let labels = json!({MANAGED_BY.0: MANAGED_BY.1, LINK: self.name, LINK_UID: uid});
-        let mut metadata = json!({"name": name, "namespace": namespace, "labels": labels});
-        if namespace == self.namespace {
-            metadata["ownerReferences"] = json!([self.owner_reference(uid)]);
-        }
+        let metadata = ObjectMeta {
+            namespace: Some(namespace.to_owned()),
+            owner_references: (namespace == self.namespace).then(|| vec![self.owner_reference(uid)]),
+            ..metadata(name, string_map([MANAGED_BY, (LINK, &self.name), (LINK_UID, uid)]))
+        };
         let spec = KafkaUserSpec { user_name: Some(principal), ..spec.clone() };
         UserStep::Apply(
             json!({"apiVersion": api::API_VERSION, "kind": "KafkaUser", "metadata": metadata, "spec": spec}),
@@ -114,16 +122,18 @@ impl KafkaMirrorLink {
     /// Why Kafka does not have the credentials and ACLs of a side's `user` yet, if it does not.
     pub fn user_trouble(&self, side: Side, user: Option<&Value>) -> Option<Verdict> {
         let waiting = || Some(self.waiting_for("the workers' credentials and ACLs on the brokers", side));
-        let Some(user) = user.filter(|user| user["metadata"]["deletionTimestamp"].is_null()) else {
+        let Some(user) = user else { return waiting() };
+        let metadata = metadata_of(user);
+        if metadata.is_terminating() {
             return waiting();
-        };
+        }
         let status: KafkaUserStatus = serde_json::from_value(user["status"].clone()).unwrap_or_default();
-        let is_current = user["metadata"]["generation"] == status.observed_generation;
+        let is_current = metadata.generation == Some(status.observed_generation);
         let condition = |kind| {
             status.conditions.iter().find(|one| is_current && one.kind == kind && one.status == "True")
         };
         if let Some(stalled) = condition("Stalled") {
-            let (namespace, name) = (text(user, "/metadata/namespace"), text(user, "/metadata/name"));
+            let (namespace, name) = (metadata.namespace.as_deref().unwrap_or_default(), metadata.name());
             let message = format!(
                 "spec.{side}: the workers' KafkaUser {namespace}/{name} is stalled: {}",
                 stalled.message

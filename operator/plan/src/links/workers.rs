@@ -4,15 +4,27 @@ use std::net::{IpAddr, SocketAddr};
 
 use api::mirror_worker::WorkerConfig;
 use aws_lc_rs::hmac;
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
-use serde_json::{Map, Value, json};
+use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
+use k8s_openapi::api::core::v1::{
+    Container, Pod, PodSpec, PodTemplateSpec, Probe, Secret, Volume, VolumeMount,
+};
+use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyIngressRule, NetworkPolicySpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta, OwnerReference};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use serde_json::json;
 
 use super::{Connection, Files, KafkaMirrorLink};
-use crate::cluster::{PodState, USER, container_resources, pod_state, with_pull_secrets};
+use crate::cluster::{PodState, pod_state};
 use crate::managed::Verdict;
-use crate::object::{annotation, list, text};
-use crate::users::Secret;
+
+use crate::object::{
+    Object, ObjectExt, PodExt, StringMap, TypedObject, controller_reference, match_labels, metadata,
+    secret_bytes, secret_data, string_map, strings,
+};
+use crate::pod_spec::{
+    container, container_port, http_probe, mount, pod_security, policy_port, pull_secrets, resources,
+    secret_source, spread, volume,
+};
 use crate::users::secret::MANAGED_BY;
 use crate::{Kind, Reason, pki};
 
@@ -42,18 +54,18 @@ pub struct Runtime<'a> {
 #[derive(Clone, Default)]
 pub struct WorkerObjects {
     /// The Secret with their file and credentials.
-    pub secret: Option<Value>,
+    pub secret: Option<Object>,
     /// The NetworkPolicy that opens their port.
-    pub network_policy: Option<Value>,
+    pub network_policy: Option<Object>,
     /// The Deployment.
-    pub deployment: Option<Value>,
+    pub deployment: Option<Object>,
     /// The pods that have the link's label.
-    pub pods: Vec<Value>,
+    pub pods: Vec<Pod>,
 }
 
 impl WorkerObjects {
     /// One of the three objects.
-    pub fn get(&self, kind: Kind) -> Option<&Value> {
+    pub fn get(&self, kind: Kind) -> Option<&Object> {
         match kind {
             Kind::Secret => self.secret.as_ref(),
             Kind::NetworkPolicy => self.network_policy.as_ref(),
@@ -63,30 +75,36 @@ impl WorkerObjects {
     }
 
     /// The same, if the link with this UID owns it.
-    pub fn own(&self, kind: Kind, uid: &str) -> Option<&Value> {
-        self.get(kind).filter(|object| owners(object).iter().any(|owner| owner["uid"] == uid))
+    pub fn own(&self, kind: Kind, uid: &str) -> Option<&Object> {
+        self.get(kind).filter(|object| object.is_owned_by(uid))
+    }
+
+    /// The Deployment, if the link with this UID owns it.
+    pub fn own_deployment(&self, uid: &str) -> Option<&Deployment> {
+        self.own(Kind::Deployment, uid).and_then(Deployment::of)
     }
 
     /// The pods of the link's Deployment that run its present template and are not terminating.
-    fn current_pods(&self, uid: &str) -> impl Iterator<Item = &Value> {
-        let deployment = self.own(Kind::Deployment, uid);
+    fn current_pods(&self, uid: &str) -> impl Iterator<Item = &Pod> {
+        let deployment = self.own_deployment(uid);
         self.pods.iter().filter(move |pod| {
             let Some(deployment) = deployment else { return false };
-            let hash = text(pod, "/metadata/labels/pod-template-hash");
-            let replica_set = format!("{}-{hash}", text(deployment, "/metadata/name"));
-            owners(pod).iter().any(|owner| owner["kind"] == "ReplicaSet" && owner["name"] == *replica_set)
-                && annotation(pod, REVISION) == Some(revision(deployment))
-                && pod["metadata"]["deletionTimestamp"].is_null()
-                && !["Failed", "Succeeded"].contains(&text(pod, "/status/phase"))
+            let replica_set =
+                format!("{}-{}", deployment.name(), pod.label("pod-template-hash").unwrap_or_default());
+            pod.owners().iter().any(|owner| owner.kind == "ReplicaSet" && owner.name == replica_set)
+                && pod.annotation(REVISION) == Some(revision(deployment))
+                && !pod.is_terminating()
+                && !matches!(pod.phase(), Some("Failed" | "Succeeded"))
         })
     }
 
     /// Where the running workers serve their reports.
     pub fn addresses(&self, uid: &str) -> Vec<SocketAddr> {
-        let running = self
-            .current_pods(uid)
-            .filter(|pod| pod["status"]["phase"] == "Running" && pod["spec"]["hostNetwork"] != true);
-        let ips = running.filter_map(|pod| text(pod, "/status/podIP").parse::<IpAddr>().ok());
+        let has_host_network =
+            |pod: &Pod| pod.spec.as_ref().is_some_and(|spec| spec.host_network == Some(true));
+        let running =
+            self.current_pods(uid).filter(|pod| pod.phase() == Some("Running") && !has_host_network(pod));
+        let ips = running.filter_map(|pod| pod.pod_ip()?.parse::<IpAddr>().ok());
         ips.map(|ip| SocketAddr::new(ip, HTTP_PORT)).collect()
     }
 
@@ -94,43 +112,50 @@ impl WorkerObjects {
     pub fn trouble(&self, uid: &str) -> Option<Verdict> {
         let failing = self.current_pods(uid).find_map(|pod| match pod_state(pod) {
             PodState::Failing { reason, words } => {
-                let killed =
-                    text(pod, "/status/containerStatuses/0/lastState/terminated/reason") == "OOMKilled";
-                let words =
-                    if killed { "OOMKilled: raise the memory in spec.workers.resources" } else { &words };
-                Some(format!(
-                    "pod {} does not run ({}): {words}",
-                    text(pod, "/metadata/name"),
-                    reason.as_str()
-                ))
+                let words = if was_oom_killed(pod) {
+                    "OOMKilled: raise the memory in spec.workers.resources"
+                } else {
+                    &words
+                };
+                Some(format!("pod {} does not run ({}): {words}", pod.name(), reason.as_str()))
             }
             _ => None,
         });
         let refused = || {
-            let conditions = list(self.own(Kind::Deployment, uid)?, "/status/conditions");
+            let conditions = self.own_deployment(uid)?.status.as_ref()?.conditions.as_ref()?;
             let failure =
-                conditions.iter().find(|one| one["type"] == "ReplicaFailure" && one["status"] == "True")?;
-            Some(format!("a worker's pod cannot be created: {}", text(failure, "/message")))
+                conditions.iter().find(|one| one.type_ == "ReplicaFailure" && one.status == "True")?;
+            Some(format!(
+                "a worker's pod cannot be created: {}",
+                failure.message.as_deref().unwrap_or_default()
+            ))
         };
         failing.or_else(refused).map(|message| Verdict::stalled(Reason::WorkersFailing, message))
     }
 
     /// An operator upgrade restarts no worker: they get its image when they restart anyway, or do not run.
     fn image<'a>(&'a self, uid: &str, wanted_revision: &str, runtime: &Runtime<'a>) -> &'a str {
-        let kept = self.own(Kind::Deployment, uid).filter(|deployment| {
+        let kept = self.own_deployment(uid).filter(|deployment| {
             !runtime.upgrades && revision(deployment) == wanted_revision && self.trouble(uid).is_none()
         });
-        kept.map_or(runtime.image, |deployment| text(deployment, "/spec/template/spec/containers/0/image"))
+        kept.map_or(runtime.image, |deployment| image(deployment).unwrap_or_default())
     }
 }
 
-fn owners(object: &Value) -> &[Value] {
-    list(object, "/metadata/ownerReferences")
+/// Whether the previous run of a worker's container exceeded its memory limit.
+fn was_oom_killed(pod: &Pod) -> bool {
+    let last =
+        pod.container_statuses().first().and_then(|status| status.last_state.as_ref()?.terminated.as_ref());
+    last.is_some_and(|terminated| terminated.reason.as_deref() == Some("OOMKilled"))
+}
+
+fn image(deployment: &Deployment) -> Option<&str> {
+    deployment.spec.as_ref()?.template.spec.as_ref()?.containers.first()?.image.as_deref()
 }
 
 /// The revision that the workers of a Deployment report.
-pub fn revision(deployment: &Value) -> &str {
-    annotation(&deployment["spec"]["template"], REVISION).unwrap_or_default()
+pub fn revision(deployment: &Deployment) -> &str {
+    deployment.spec.as_ref().and_then(|spec| spec.template.annotation(REVISION)).unwrap_or_default()
 }
 
 impl KafkaMirrorLink {
@@ -139,8 +164,8 @@ impl KafkaMirrorLink {
         format!("{}-mirror", self.name)
     }
 
-    pub(super) fn owner_reference(&self, uid: &str) -> Value {
-        json!({"apiVersion": api::API_VERSION, "kind": "KafkaMirrorLink", "name": self.name, "uid": uid, "controller": true})
+    pub(super) fn owner_reference(&self, uid: &str) -> OwnerReference {
+        controller_reference("KafkaMirrorLink", &self.name, uid)
     }
 
     pub(super) fn conflict(&self, object: &str) -> Verdict {
@@ -160,11 +185,11 @@ impl KafkaMirrorLink {
         [source, target]: [Connection; 2],
         live: &WorkerObjects,
         runtime: &Runtime<'_>,
-    ) -> Result<[(Kind, Value); 3], Verdict> {
+    ) -> Result<[Object; 3], Verdict> {
         for kind in [Kind::Secret, Kind::NetworkPolicy, Kind::Deployment] {
             let Some(other) = live.get(kind).filter(|_| live.own(kind, uid).is_none()) else { continue };
             let object = format!("{} {}", kind.name(), self.workers_name());
-            return Err(match owners(other).iter().any(|owner| owner["kind"] == "KafkaMirrorLink") {
+            return Err(match other.owners().iter().any(|owner| owner.kind == "KafkaMirrorLink") {
                 true => Verdict::waits(
                     Reason::WaitingForDeletion,
                     format!(
@@ -176,10 +201,8 @@ impl KafkaMirrorLink {
         }
         let mut config = self.worker_config(source.endpoint, target.endpoint)?;
         let mut files: Files = source.files.into_iter().chain(target.files).collect();
-        let kept = live
-            .secret
-            .as_ref()
-            .and_then(|live| Secret::from_json(live).text(REVISION_KEY).map(str::to_owned));
+        let kept = live.secret.as_ref().and_then(|live| secret_bytes(Secret::of(live)?, REVISION_KEY));
+        let kept = kept.and_then(|key| String::from_utf8(key.to_vec()).ok()).filter(|key| !key.is_empty());
         let key = kept.map_or_else(pki::random_password, Ok).map_err(|error| {
             Verdict::waits(
                 Reason::CredentialsFailed,
@@ -190,107 +213,110 @@ impl KafkaMirrorLink {
         // JSON is YAML.
         files.insert(CONFIG_FILE.to_owned(), format!("{:#}\n", json!(config)).into_bytes());
         files.insert(REVISION_KEY.to_owned(), key.into_bytes());
-        let pod = with_pull_secrets(
-            self.pod(live.image(uid, &config.revision, runtime)),
-            runtime.image_pull_secrets,
-        );
-        let selector = json!({"matchLabels": {LINK: self.name}});
-        let policy = json!({
-            "podSelector": selector,
-            "policyTypes": ["Ingress"],
-            "ingress": [{"ports": [{"protocol": "TCP", "port": HTTP_PORT}]}],
-        });
-        let deployment = json!({
-            "replicas": self.spec.workers.replicas,
-            "selector": selector,
-            "revisionHistoryLimit": 1,
-            // Workers with an old file or old credentials stop whether or not the new ones become ready.
-            "strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": "100%", "maxSurge": 0}},
-            "template": {
-                "metadata": {"labels": self.labels(), "annotations": {REVISION: config.revision}},
-                "spec": pod,
-            },
-        });
+        let pod = self.pod(live.image(uid, &config.revision, runtime), runtime.image_pull_secrets);
         Ok([
-            (Kind::Secret, self.workers_secret(uid, &files)),
-            (Kind::NetworkPolicy, self.object(uid, Kind::NetworkPolicy, "spec", policy)),
-            (Kind::Deployment, self.object(uid, Kind::Deployment, "spec", deployment)),
+            self.workers_secret(uid, &files),
+            self.network_policy(uid).into(),
+            self.deployment(uid, &config.revision, pod).into(),
         ])
     }
 
     /// The workers' Secret with these files. The operator may not delete Secrets, so it empties this one instead.
-    pub fn workers_secret(&self, uid: &str, files: &Files) -> Value {
-        self.object(uid, Kind::Secret, "data", encoded(files))
+    pub fn workers_secret(&self, uid: &str, files: &Files) -> Object {
+        Secret { metadata: self.metadata(uid), data: Some(secret_data(files)), ..Default::default() }.into()
     }
 
-    fn labels(&self) -> Value {
-        json!({
-            "app.kubernetes.io/name": "ottla-mirror",
-            "app.kubernetes.io/instance": self.name,
-            MANAGED_BY.0: MANAGED_BY.1,
-            LINK: self.name,
-        })
-    }
-
-    fn object(&self, uid: &str, kind: Kind, field: &str, value: Value) -> Value {
-        let metadata = json!({
-            "name": self.workers_name(),
-            "namespace": self.namespace,
-            "labels": self.labels(),
-            "ownerReferences": [self.owner_reference(uid)],
-        });
-        json!({"apiVersion": kind.api_version(), "kind": kind.name(), "metadata": metadata, field: value})
-    }
-
-    fn pod(&self, image: &str) -> Value {
-        let probe = |path: &str, period: u8, failures: u8| {
-            let request = json!({"path": path, "port": HTTP_PORT});
-            json!({"httpGet": request, "periodSeconds": period, "timeoutSeconds": 5, "failureThreshold": failures})
+    fn network_policy(&self, uid: &str) -> NetworkPolicy {
+        let rule = NetworkPolicyIngressRule { from: None, ports: Some(vec![policy_port(HTTP_PORT)]) };
+        let spec = NetworkPolicySpec {
+            pod_selector: Some(self.selector()),
+            policy_types: Some(strings(["Ingress"])),
+            ingress: Some(vec![rule]),
+            egress: None,
         };
-        let apart = json!({"labelSelector": {"matchLabels": {LINK: self.name}}, "topologyKey": "kubernetes.io/hostname"});
-        json!({
-            "automountServiceAccountToken": false,
-            "enableServiceLinks": false,
-            "terminationGracePeriodSeconds": 30,
-            "affinity": {"podAntiAffinity": {
-                "preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "podAffinityTerm": apart}],
-            }},
-            "securityContext": {
-                "runAsNonRoot": true,
-                "runAsUser": USER,
-                "runAsGroup": USER,
-                "fsGroup": USER,
-                "seccompProfile": {"type": "RuntimeDefault"},
-            },
-            "containers": [{
-                "name": "mirror",
-                "image": image,
-                "imagePullPolicy": "IfNotPresent",
-                "command": ["ottla-mirror", "--config", format!("{DIRECTORY}/{CONFIG_FILE}"), "--http", format!(":{HTTP_PORT}")],
-                "ports": [{"name": "ottla-metrics", "containerPort": HTTP_PORT, "protocol": "TCP"}],
-                "livenessProbe": probe("/healthz", 10, 6),
-                "readinessProbe": probe("/readyz", 5, 2),
-                "resources": container_resources(self.spec.workers.resources.as_ref()),
-                "securityContext": {
-                    "allowPrivilegeEscalation": false,
-                    "capabilities": {"drop": ["ALL"]},
-                    "readOnlyRootFilesystem": true,
-                },
-                "terminationMessagePolicy": "FallbackToLogsOnError",
-                "volumeMounts": [{"name": "config", "mountPath": DIRECTORY, "readOnly": true}],
-            }],
-            "volumes": [{"name": "config", "secret": {"secretName": self.workers_name(), "defaultMode": 0o440}}],
-        })
+        NetworkPolicy { metadata: self.metadata(uid), spec: Some(spec) }
     }
-}
 
-fn encoded(files: &Files) -> Value {
-    let entries = files.iter().map(|(name, value)| (name.clone(), BASE64_STANDARD.encode(value).into()));
-    entries.collect::<Map<_, _>>().into()
+    fn deployment(&self, uid: &str, revision: &str, pod: PodSpec) -> Deployment {
+        // Workers with an old file or old credentials stop whether or not the new ones become ready.
+        let rolling_update = RollingUpdateDeployment {
+            max_unavailable: Some(IntOrString::String("100%".into())),
+            max_surge: Some(IntOrString::Int(0)),
+        };
+        let pod_metadata = ObjectMeta {
+            labels: Some(self.labels()),
+            annotations: Some(string_map([(REVISION, revision)])),
+            ..Default::default()
+        };
+        let spec = DeploymentSpec {
+            replicas: Some(self.spec.workers.replicas.into()),
+            selector: self.selector(),
+            revision_history_limit: Some(1),
+            strategy: Some(DeploymentStrategy {
+                type_: Some("RollingUpdate".into()),
+                rolling_update: Some(rolling_update),
+            }),
+            template: PodTemplateSpec { metadata: Some(pod_metadata), spec: Some(pod) },
+            ..Default::default()
+        };
+        Deployment { metadata: self.metadata(uid), spec: Some(spec), status: None }
+    }
+
+    fn labels(&self) -> StringMap {
+        string_map([
+            ("app.kubernetes.io/name", "ottla-mirror"),
+            ("app.kubernetes.io/instance", &self.name),
+            MANAGED_BY,
+            (LINK, &self.name),
+        ])
+    }
+
+    fn selector(&self) -> LabelSelector {
+        match_labels(string_map([(LINK, self.name.as_str())]))
+    }
+
+    fn metadata(&self, uid: &str) -> ObjectMeta {
+        ObjectMeta {
+            namespace: Some(self.namespace.clone()),
+            owner_references: Some(vec![self.owner_reference(uid)]),
+            ..metadata(self.workers_name(), self.labels())
+        }
+    }
+
+    fn pod(&self, image: &str, image_pull_secrets: &[String]) -> PodSpec {
+        let probe = |path, period, failures| Probe {
+            timeout_seconds: Some(5),
+            ..http_probe(path, HTTP_PORT, period, failures)
+        };
+        let (config, http) = (format!("{DIRECTORY}/{CONFIG_FILE}"), format!(":{HTTP_PORT}"));
+        let worker = Container {
+            command: Some(strings(["ottla-mirror", "--config", &config, "--http", &http])),
+            ports: Some(vec![container_port("ottla-metrics", HTTP_PORT)]),
+            liveness_probe: Some(probe("/healthz", 10, 6)),
+            readiness_probe: Some(probe("/readyz", 5, 2)),
+            resources: Some(resources(self.spec.workers.resources.as_ref())),
+            volume_mounts: Some(vec![VolumeMount { read_only: Some(true), ..mount("config", DIRECTORY) }]),
+            ..container("mirror", image)
+        };
+        PodSpec {
+            automount_service_account_token: Some(false),
+            enable_service_links: Some(false),
+            termination_grace_period_seconds: Some(30),
+            affinity: Some(spread(&self.selector(), &[("kubernetes.io/hostname", 100)])),
+            security_context: Some(pod_security()),
+            image_pull_secrets: pull_secrets(image_pull_secrets),
+            containers: vec![worker],
+            volumes: Some(vec![Volume {
+                secret: Some(secret_source(self.workers_name())),
+                ..volume("config")
+            }]),
+            ..Default::default()
+        }
+    }
 }
 
 fn digest(key: &str, config: &WorkerConfig, files: &Files) -> String {
-    let message = json!([config, encoded(files)]).to_string();
+    let message = json!([config, secret_data(files)]).to_string();
     let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key.as_bytes()), message.as_bytes());
     tag.as_ref()[..8].iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -8,10 +8,9 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use k8s_openapi::api::core::v1::Node;
 use kube::Api;
 use kube::api::{DynamicObject, ListParams, ObjectMeta};
-use plan::{Kind, ObjectId, Objects};
-use serde_json::Value;
+use plan::{Kind, Object, ObjectId, Objects};
 
-use crate::apply::{objects, to_value};
+use crate::apply::{objects, to_object};
 use crate::catalog::Key;
 use crate::context::Context;
 use crate::resources::{kafka_clusters, of_kind};
@@ -60,7 +59,7 @@ pub(super) async fn live_objects<E: Env>(
     for kind in [Kind::Service, Kind::PersistentVolumeClaim, Kind::StatefulSet] {
         for object in objects(context, &key.namespace, &of_kind(kind)).list(&labelled).await? {
             let id = ObjectId::new(kind, object.metadata.name.clone().unwrap_or_default());
-            live.insert(id, to_value(&object)?);
+            live.insert(id, to_object(kind, &object)?);
         }
     }
     let missing: Vec<ObjectId> = ids.into_iter().filter(|id| !live.contains_key(id)).collect();
@@ -74,10 +73,10 @@ pub(super) async fn named_objects<E: Env>(
     key: &Key,
     ids: Vec<ObjectId>,
 ) -> kube::Result<Objects> {
-    let found: Vec<Option<(ObjectId, Value)>> = stream::iter(ids)
+    let found: Vec<Option<(ObjectId, Object)>> = stream::iter(ids)
         .map(|id| async {
             let found = objects(context, &key.namespace, &of_kind(id.kind)).get_opt(&id.name).await?;
-            found.map(|object| to_value(&object).map(|object| (id, object))).transpose()
+            found.map(|object| to_object(id.kind, &object).map(|object| (id, object))).transpose()
         })
         .buffer_unordered(REQUEST_COUNT_MAX)
         .try_collect()

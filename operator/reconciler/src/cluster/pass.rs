@@ -13,13 +13,13 @@ use plan::Reason;
 use plan::cluster::{Certificates, Concern, Facts, ObjectChange, Plan, Problem, Restart, is_whole};
 use plan::managed::Grants;
 use plan::users::ClusterFacts;
-use plan::{Kind, ObjectId};
+use plan::{Kind, Object, ObjectExt, ObjectId};
 use serde_json::json;
 
 use super::observe::{self, Resource};
 use super::scale::{self, Scaled};
 use super::{STATES, State, Worker, brokers, certificates, features, listeners, preview, roll, volumes};
-use crate::apply::{FIELD_MANAGER, objects, replacing, to_value};
+use crate::apply::{FIELD_MANAGER, objects, replacing, to_object, to_value};
 use crate::catalog::{ClusterEntry, Key};
 use crate::resources::{kafka_clusters, of_kind};
 
@@ -286,7 +286,7 @@ async fn carry_out<E: Env>(
         }
         match merge(worker, key, facts, change).await {
             Ok(object) => {
-                tracing::info!(cluster = key.name, object = %id, %patch, "change");
+                tracing::info!(cluster = key.name, object = %id, patch = %patch.to_json(), "change");
                 facts.objects.insert(id.clone(), object);
                 has_written = true;
             }
@@ -355,7 +355,7 @@ pub(super) async fn write<E: Env>(
     key: &Key,
     facts: &mut Facts,
     id: &ObjectId,
-    wanted: &serde_json::Value,
+    wanted: &Object,
 ) -> kube::Result<bool> {
     let live = facts.objects.get(id);
     if plan::cluster::ends_pods(live, wanted) {
@@ -365,8 +365,8 @@ pub(super) async fn write<E: Env>(
     let Some(written) = worker.applied.apply(&worker.context, key, id, wanted, live).await? else {
         return Ok(false);
     };
-    let version = |object: &serde_json::Value| object["metadata"]["resourceVersion"].clone();
-    let has_changed = live.map(version) != Some(version(&written));
+
+    let has_changed = live.map(Object::resource_version) != Some(written.resource_version());
     if has_changed {
         tracing::info!(cluster = key.name, object = %id, "apply");
     }
@@ -381,11 +381,13 @@ pub(super) async fn remove<E: Env>(
     facts: &mut Facts,
     id: &ObjectId,
 ) -> kube::Result<()> {
-    let live = facts.objects.get(id).map_or(&serde_json::Value::Null, |live| live);
-    let has_nodes = !matches!(id.kind, Kind::Service | Kind::PodDisruptionBudget | Kind::Certificate)
-        && live["spec"]["replicas"] != 0;
+    let live = facts.objects.get(id);
+    let has_nodes = match live {
+        Some(Object::StatefulSet(set)) => set.spec.as_ref().and_then(|spec| spec.replicas) != Some(0),
+        _ => !matches!(id.kind, Kind::Service | Kind::PodDisruptionBudget | Kind::Certificate),
+    };
     assert!(!has_nodes, "what has data needs a proof");
-    let resource_version = live["metadata"]["resourceVersion"].as_str().map(str::to_owned);
+    let resource_version = live.and_then(|live| live.meta().resource_version.clone());
     let preconditions = Some(Preconditions { resource_version, uid: None });
     let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
     api.delete_opt(&id.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await?;
@@ -400,13 +402,13 @@ pub(super) async fn merge<E: Env>(
     key: &Key,
     facts: &Facts,
     change: &ObjectChange,
-) -> kube::Result<serde_json::Value> {
-    let ObjectChange { id, mut patch } = change.clone();
-    if let Some(live) = facts.objects.get(&id) {
-        patch["metadata"]["resourceVersion"] = live["metadata"]["resourceVersion"].clone();
+) -> kube::Result<Object> {
+    let (id, mut patch) = (&change.id, change.patch.to_json());
+    if let Some(live) = facts.objects.get(id) {
+        patch["metadata"]["resourceVersion"] = json!(live.meta().resource_version);
     }
     let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
-    to_value(&api.patch(&id.name, &params(), &Patch::Merge(patch)).await?)
+    to_object(id.kind, &api.patch(&id.name, &params(), &Patch::Merge(patch)).await?)
 }
 
 /// What the API server has against a write, in its own words: of a conflict they name the field and whose it is.

@@ -9,11 +9,11 @@ use env::Env;
 use gate::{Forgotten, Layout, MayLeave, MayRest, Standing, Vote};
 use kube::api::{DeleteParams, Preconditions};
 use model::{NodeId, TopicPartition};
-use plan::ObjectId;
 use plan::Reason;
 use plan::balance::{Moves, Placed};
 use plan::cluster::{Facts, Plan, Problem, Retired, Shrink};
 use plan::throttle::{Throttle, Transfer, Transfers};
+use plan::{Object, ObjectExt, ObjectId};
 use render::{Address, CONTROLLER_LISTENER};
 
 use super::Worker;
@@ -476,7 +476,7 @@ async fn reduce<E: Env>(
     key: &Key,
     facts: &Facts,
     id: &ObjectId,
-    object: &serde_json::Value,
+    object: &Object,
     _proof: &impl MayEnd,
 ) -> Option<Problem> {
     let live = facts.objects.get(id);
@@ -567,7 +567,7 @@ async fn delete_claim<E: Env>(
     forgotten: &Forgotten,
 ) -> Option<Problem> {
     assert!(claim.name.ends_with(&format!("-{}", forgotten.node())), "a proof for another broker");
-    let uid = facts.objects.get(claim)?["metadata"]["uid"].as_str()?.to_owned();
+    let uid = facts.objects.get(claim)?.meta().uid.clone()?;
     let preconditions = Some(Preconditions { uid: Some(uid), resource_version: None });
     let api = objects(&worker.context, &key.namespace, &of_kind(claim.kind));
     match api.delete(&claim.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await {

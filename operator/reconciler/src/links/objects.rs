@@ -2,16 +2,17 @@
 
 use api::kafka_mirror_link::Side;
 use env::Env;
+use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
-use kube::api::{ApiResource, DeleteParams, DynamicObject, ListParams, Preconditions};
-use plan::Kind;
+use kube::api::{ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, Preconditions};
 use plan::Reason;
 use plan::links::{Files, LINK, LINK_UID, WorkerObjects};
 use plan::managed::Verdict;
+use plan::{Kind, Object, ObjectExt};
 use serde_json::Value;
 
 use super::Resource;
-use crate::apply::{enforce, objects, to_value};
+use crate::apply::{enforce, objects, to_object, to_value};
 use crate::catalog::Key;
 use crate::context::Context;
 use crate::managed::visible;
@@ -26,14 +27,13 @@ pub(super) async fn get(api: &Api<DynamicObject>, name: &str) -> kube::Result<Op
 }
 
 /// Deletes exactly this object, unless it is being deleted already.
-pub(super) async fn delete(api: &Api<DynamicObject>, object: &Value) -> kube::Result<()> {
-    let field = |name: &str| object["metadata"][name].as_str().map(str::to_owned);
-    if field("deletionTimestamp").is_some() {
+pub(super) async fn delete(api: &Api<DynamicObject>, object: &ObjectMeta) -> kube::Result<()> {
+    if object.is_terminating() {
         return Ok(());
     }
-    let params =
-        DeleteParams::background().preconditions(Preconditions { uid: field("uid"), resource_version: None });
-    match api.delete(&field("name").unwrap_or_default(), &params).await {
+    let params = DeleteParams::background()
+        .preconditions(Preconditions { uid: object.uid.clone(), resource_version: None });
+    match api.delete(object.name(), &params).await {
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
         deleted => deleted.map(drop),
     }
@@ -45,33 +45,38 @@ pub(super) async fn observe<E: Env>(
     resource: &Resource,
 ) -> kube::Result<WorkerObjects> {
     let name = resource.object.workers_name();
-    let [secrets, policies, deployments, pods] =
-        [Kind::Secret, Kind::NetworkPolicy, Kind::Deployment, Kind::Pod]
-            .map(|kind| objects(context, &resource.key.namespace, &of_kind(kind)));
+    let namespace = &resource.key.namespace;
+    let name = &name;
+    let get = |kind| async move {
+        let found = objects(context, namespace, &of_kind(kind)).get_opt(name).await?;
+        found.map(|object| to_object(kind, &object)).transpose()
+    };
+    let pods: Api<Pod> = Api::namespaced(context.kube.clone(), namespace);
     // The API server's cache is recent enough for pods.
     let labelled = ListParams::default().labels(&format!("{LINK}={}", resource.key.name)).match_any();
     let (secret, network_policy, deployment, pods) = futures::try_join!(
-        get(&secrets, &name),
-        get(&policies, &name),
-        get(&deployments, &name),
+        get(Kind::Secret),
+        get(Kind::NetworkPolicy),
+        get(Kind::Deployment),
         pods.list(&labelled)
     )?;
-    let pods = pods.items.iter().map(to_value).collect::<kube::Result<_>>()?;
-    Ok(WorkerObjects { secret, network_policy, deployment, pods })
+
+    Ok(WorkerObjects { secret, network_policy, deployment, pods: pods.items })
 }
 
 /// Writes the workers' objects in order. Returns the Deployment.
 pub(super) async fn run_workers<E: Env>(
     context: &Context<E>,
     resource: &Resource,
-    wanted: &[(Kind, Value)],
+    wanted: &[Object],
     live: &WorkerObjects,
-) -> kube::Result<Option<Value>> {
+) -> kube::Result<Option<Object>> {
     let mut deployment = None;
-    for (kind, object) in wanted {
-        let api = objects(context, &resource.key.namespace, &of_kind(*kind));
-        let written = enforce(&api, object, live.get(*kind)).await?;
-        if *kind == Kind::Deployment {
+    for object in wanted {
+        let kind = object.kind();
+        let api = objects(context, &resource.key.namespace, &of_kind(kind));
+        let written = enforce(&api, object, live.get(kind)).await?;
+        if kind == Kind::Deployment {
             deployment = Some(written);
         }
     }
@@ -86,7 +91,7 @@ pub(super) async fn stop_workers<E: Env>(
 ) -> kube::Result<()> {
     let api = |kind| objects(context, &resource.key.namespace, &of_kind(kind));
     if let Some(deployment) = live.own(Kind::Deployment, &resource.uid) {
-        delete(&api(Kind::Deployment), deployment).await?;
+        delete(&api(Kind::Deployment), deployment.meta()).await?;
         tracing::info!(%resource, "stopped the workers of a link");
     }
     if let Some(secret) = live.own(Kind::Secret, &resource.uid) {
@@ -119,8 +124,8 @@ pub(super) async fn delete_users<E: Env>(
             if kept.contains(&side) && link.cluster_of(side).is_some_and(|(wanted, _)| wanted == namespace) {
                 continue;
             }
-            let user = to_value(&user)?;
-            delete(&objects(context, &namespace, &kafka_users()), &user).await?;
+            delete(&objects(context, &namespace, &kafka_users()), &user.metadata).await?;
+            let user = user.data;
             let mut conditions = user["status"]["conditions"].as_array().into_iter().flatten();
             if conditions.all(|condition| condition["type"] != "Stalled") {
                 clusters.push(Key {

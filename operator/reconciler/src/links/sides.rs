@@ -93,7 +93,9 @@ pub(super) async fn set_user<E: Env>(
     Ok(match (link.user_step(&resource.uid, side, wanted, live.as_ref()), live) {
         (UserStep::Apply(user), live) => Ok(Some(enforce(&users, &user, live.as_ref()).await?)),
         (UserStep::Delete, Some(live)) => {
-            delete(&users, &live).await?;
+            let metadata =
+                serde_json::from_value(live["metadata"].clone()).map_err(kube::Error::SerdeError)?;
+            delete(&users, &metadata).await?;
             tracing::info!(%resource, %side, "revoked the credentials of a link");
             Ok(None)
         }

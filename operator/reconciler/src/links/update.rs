@@ -7,10 +7,10 @@ use std::time::Duration;
 use api::kafka_mirror_link::{LinkState, MirrorMode, Side};
 use client::ClientError;
 use env::Env;
+use plan::Health;
 use plan::Reason;
 use plan::links::{Observed, Outcome, Runtime, Stored, WorkerObjects, revision};
 use plan::managed::Verdict;
-use plan::{Health, Kind};
 
 use super::{Report, Resource, objects, reports, sides};
 use crate::context::Context;
@@ -55,7 +55,7 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Out
     // Read before the clusters are, so that one that is missing then does not exist.
     let knows_clusters = context.clusters.is_complete();
     let mut live = objects::observe(context, resource).await;
-    let deployment = live.as_ref().ok().and_then(|live| Some((live, live.own(Kind::Deployment, uid)?)));
+    let deployment = live.as_ref().ok().and_then(|live| Some((live, live.own_deployment(uid)?)));
     // Before a failover, which ends the measuring of lag.
     let mut report = match deployment {
         Some((live, deployment)) => {
@@ -99,7 +99,7 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Out
     if let Ok(live) = &live
         && !is_finished
     {
-        report.take_if(|report| live.own(Kind::Deployment, uid).map(revision) != Some(&report.revision));
+        report.take_if(|report| live.own_deployment(uid).map(revision) != Some(&report.revision));
     }
     // Otherwise the workers report a target that is down, and know more about it.
     let matters = |verdict: &Verdict| {
@@ -183,7 +183,7 @@ async fn run<E: Env>(
             let connections = source.connection.and_then(|source| Ok([source, target.connection?]));
             match pending {
                 // New workers would start with a refused login.
-                Some(pending) if live.own(Kind::Deployment, uid).is_none() => Err(pending),
+                Some(pending) if live.own_deployment(uid).is_none() => Err(pending),
                 _ => connections
                     .and_then(|both| Ok((link.worker_objects(uid, both, live, &runtime)?, pending))),
             }

@@ -2,14 +2,14 @@
 
 use api::{IssuerRef, Listener};
 use render::ListenerFile;
-use serde_json::{Value, json};
 
 use super::files::Files;
 use super::secrets::{secret_id, writable};
 use super::{CertificateStep, hosts};
 use crate::cluster::names::labels;
 use crate::cluster::{Facts, Problem, ownership};
-use crate::object::{annotation, list, text};
+use crate::object::certificate::{CertificateSpec, PrivateKey};
+use crate::object::{Certificate, Object, ObjectExt, metadata, strings};
 use crate::security_names::cert_manager_certificate;
 use crate::{Kind, ObjectId, Reason};
 
@@ -26,7 +26,7 @@ pub(super) fn requested_before(facts: &Facts) -> Vec<ObjectId> {
 }
 
 /// The Certificates that the spec needs. Adds to `step` the deletion of others, and the problems.
-pub(super) fn certificates(facts: &Facts, step: &mut CertificateStep) -> Vec<Value> {
+pub(super) fn certificates(facts: &Facts, step: &mut CertificateStep) -> Vec<Object> {
     let files = Files::stored(facts);
     let (mut objects, mut wanted) = (Vec::new(), Vec::new());
     for listener in &facts.cluster.spec.listeners {
@@ -36,7 +36,7 @@ pub(super) fn certificates(facts: &Facts, step: &mut CertificateStep) -> Vec<Val
         wanted.push(id(facts, &listener.name));
         if !files.is_held(facts, listener, ListenerFile::Keystore) {
             match certificate(facts, &files, listener, issuer) {
-                Ok(object) => objects.push(object),
+                Ok(object) => objects.push(object.into()),
                 Err(problem) => step.problems.push(problem),
             }
         }
@@ -53,45 +53,36 @@ fn certificate(
     files: &Files,
     listener: &Listener,
     issuer: &IssuerRef,
-) -> Result<Value, Problem> {
+) -> Result<Certificate, Problem> {
     let id = id(facts, &listener.name);
-    let live = writable(facts, &id)?;
+    let live = writable::<Certificate>(facts, &id)?;
     // cert-manager would overwrite a Secret that it did not create.
     let target = secret_id(&id.name);
     if let Some(secret) = facts.objects.get(&target).filter(|_| live.is_none())
-        && annotation(secret, CERTIFICATE_NAME) != Some(&id.name)
+        && secret.annotation(CERTIFICATE_NAME) != Some(&id.name)
     {
         return Err(ownership::name_taken(facts, &target, secret));
     }
     let live = live.filter(|_| !files.has_other_source(listener, ListenerFile::Keystore));
-    let former = live.map(|live| list(live, "/spec/ipAddresses")).unwrap_or_default();
-    let former: Vec<String> = former.iter().map(|address| text(address, "").to_owned()).collect();
-    let (addresses, dns_names): (Vec<String>, Vec<String>) =
-        hosts::wanted(facts, listener, &former).into_iter().partition(|host| hosts::is_address(host));
-    let mut object = json!({
-        "apiVersion": Kind::Certificate.api_version(),
-        "kind": Kind::Certificate.name(),
-        "metadata": {"name": id.name, "labels": labels(&facts.cluster)},
-        "spec": {
-            "secretName": id.name,
-            "issuerRef": issuer,
-            "dnsNames": dns_names,
-            "usages": ["server auth", "digital signature", "key encipherment"],
-            "privateKey": {"encoding": "PKCS8", "rotationPolicy": "Always"},
-        },
-    });
-    if !addresses.is_empty() {
-        object["spec"]["ipAddresses"] = json!(addresses);
-    }
-    Ok(object)
+    let former = live.map_or(&[][..], |live| &live.spec.ip_addresses);
+    let (ip_addresses, dns_names): (Vec<String>, Vec<String>) =
+        hosts::wanted(facts, listener, former).into_iter().partition(|host| hosts::is_address(host));
+    let spec = CertificateSpec {
+        secret_name: id.name.clone(),
+        issuer_ref: Some(issuer.clone()),
+        dns_names,
+        ip_addresses,
+        usages: strings(["server auth", "digital signature", "key encipherment"]),
+        private_key: Some(PrivateKey { encoding: "PKCS8".into(), rotation_policy: "Always".into() }),
+    };
+    Ok(Certificate { metadata: metadata(id.name, labels(&facts.cluster)), spec, ..Certificate::default() })
 }
 
 /// Why the Secret of a listener's Certificate does not exist yet.
 pub(super) fn not_issued(facts: &Facts, listener: &Listener) -> Problem {
     let id = id(facts, &listener.name);
-    let conditions = facts.own(&id).map(|live| list(live, "/status/conditions")).unwrap_or_default();
-    let ready = conditions.iter().find(|condition| condition["type"] == "Ready");
-    let reason = ready.map_or("check that cert-manager is running", |ready| text(ready, "/message"));
+    let ready = facts.own_as(&id).and_then(Certificate::ready_message);
+    let reason = ready.unwrap_or("check that cert-manager is running");
     let message = format!("listener {} is waiting for cert-manager to issue {id}: {reason}", listener.name);
     Problem::passing(Reason::WaitingForCertificate, message)
 }

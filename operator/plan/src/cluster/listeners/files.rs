@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::{CaSource, Listener};
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Secret;
 use render::{ListenerFile, NodeSecurity, NodeSpec};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::secrets::{entries, secret, secret_id};
 use super::{cert_manager, hosts, stored_ca};
@@ -14,7 +15,7 @@ use crate::Reason;
 use crate::ca::CaRole;
 use crate::cluster::names::{NODE_SPEC, RENEW_CERTIFICATES};
 use crate::cluster::{Facts, Problem, approval, pods};
-use crate::object::annotation;
+use crate::object::{ObjectExt, StatefulSetExt, TypedObject, string_map};
 use crate::pki::{self, CertificateInfo, CertifiedKey, Usage};
 use crate::security_names::{CA_CERTIFICATE, cert_manager_certificate, listener_files};
 
@@ -44,18 +45,18 @@ impl Files {
 
     /// What the API server has.
     pub(in crate::cluster) fn stored(facts: &Facts) -> Self {
-        let Some(secret) = facts.own(&Self::id(facts)) else { return Self::default() };
-        let sources = annotation(secret, SOURCES).and_then(|text| serde_json::from_str(text).ok());
-        let renewal = annotation(secret, RENEW_CERTIFICATES).map(str::to_owned);
+        let Some(secret) = facts.own_as::<Secret>(&Self::id(facts)) else { return Self::default() };
+        let sources = secret.annotation(SOURCES).and_then(|text| serde_json::from_str(text).ok());
+        let renewal = secret.annotation(RENEW_CERTIFICATES).map(str::to_owned);
         Self { texts: entries(secret), sources: sources.unwrap_or_default(), renewal }
     }
 
-    pub(super) fn to_secret(&self, facts: &Facts) -> Value {
+    pub(super) fn to_secret(&self, facts: &Facts) -> Secret {
         let mut secret = secret(facts, &Self::id(facts), &self.texts);
-        secret["metadata"]["annotations"] = json!({SOURCES: json!(self.sources).to_string()});
-        if let Some(renewal) = &self.renewal {
-            secret["metadata"]["annotations"][RENEW_CERTIFICATES] = json!(renewal);
-        }
+        let sources = json!(self.sources).to_string();
+        let renewal = self.renewal.as_deref().map(|renewal| (RENEW_CERTIFICATES, renewal));
+        secret.metadata.annotations =
+            Some(string_map([(SOURCES, sources.as_str())].into_iter().chain(renewal)));
         secret
     }
 
@@ -135,7 +136,7 @@ impl Files {
         } else if certificate.is_some_and(|it| it.issuer_ref.is_some()) {
             let name = cert_manager_certificate(&facts.cluster.metadata.name, &listener.name);
             let is_requested = facts.own(&ObjectId::new(crate::Kind::Certificate, &name)).is_some();
-            let secret = facts.objects.get(&secret_id(&name)).filter(|_| is_requested);
+            let secret = facts.objects.get(&secret_id(&name)).and_then(Secret::of).filter(|_| is_requested);
             if secret.is_none_or(|secret| entries(secret).get("tls.crt").is_none_or(String::is_empty)) {
                 return Err(cert_manager::not_issued(facts, listener));
             }
@@ -225,9 +226,9 @@ fn companions(file: ListenerFile) -> &'static [ListenerFile] {
 
 /// The names of the files that the spec, a StatefulSet or a pod uses.
 fn used_files(facts: &Facts) -> BTreeSet<String> {
-    let templates = facts.own_stateful_sets().map(|set| &set["spec"]["template"]);
-    let running = templates.chain(pods::all(facts).map(|(_, pod)| pod));
-    let running = running.filter_map(|pod| NodeSpec::from_json(annotation(pod, NODE_SPEC)?).ok());
+    let templates = facts.own_stateful_sets().filter_map(|set| Some(set.template()?.meta()));
+    let running = templates.chain(pods::all(facts).map(|(_, pod)| pod.meta()));
+    let running = running.filter_map(|pod| NodeSpec::from_json(pod.annotation(NODE_SPEC)?).ok());
     let mut names = BTreeSet::new();
     for security in running.map(|spec| spec.security).chain([NodeSecurity::of(&facts.cluster.spec, true)]) {
         for (listener, file) in security.files() {
@@ -292,7 +293,7 @@ fn given(
 }
 
 fn read(facts: &Facts, listener: &Listener, name: &str) -> Result<BTreeMap<String, String>, Problem> {
-    facts.objects.get(&secret_id(name)).map(entries).ok_or_else(|| {
+    facts.objects.get(&secret_id(name)).and_then(Secret::of).map(entries).ok_or_else(|| {
         let message = format!(
             "listener {} needs Secret {name}, which does not exist: create it in the cluster's namespace",
             listener.name

@@ -7,7 +7,7 @@ use api::{Listener, ListenerType};
 
 use crate::cluster::names::{Names, broker_pools, node_ids};
 use crate::cluster::{Facts, pods};
-use crate::object::text;
+use crate::object::PodExt;
 
 /// How many addresses of Kubernetes nodes that have no pod of the cluster stay in a certificate.
 const FORMER_ADDRESSES_MAX: usize = 64;
@@ -55,7 +55,7 @@ pub(super) fn is_address(host: &str) -> bool {
 
 /// The addresses of the Kubernetes nodes that run a pod of the cluster.
 fn node_addresses(facts: &Facts) -> BTreeSet<IpAddr> {
-    pods::all(facts).filter_map(|(_, pod)| text(pod, "/status/hostIP").parse().ok()).collect()
+    pods::all(facts).filter_map(|(_, pod)| pod.host_ip()?.parse().ok()).collect()
 }
 
 fn namespace(facts: &Facts) -> &str {

@@ -128,7 +128,7 @@ fn a_ca_is_replaced_before_it_expires_and_at_once_if_it_has() {
 fn a_damaged_ca_is_reported_and_not_replaced() {
     let mut world = World::serving(cluster(SCRAM, ""));
     let (published, presented) = (world.published(), world.presented());
-    world.get(Kind::Secret, "demo-cluster-ca")["data"]["ca.key"] = json!("");
+    world.edit(Kind::Secret, "demo-cluster-ca")["data"]["ca.key"] = json!("");
     world.after_minutes(1);
     assert_eq!(world.health(), "False InvalidCertificate Stalled");
     assert_eq!((world.published(), world.presented()), (published, presented));

@@ -3,7 +3,6 @@
 use api::{Pool, Role};
 
 use super::*;
-use crate::object::list;
 
 /// A cluster with these numbers of combined, controller-only and broker-only nodes.
 fn mixed(counts: [u32; 3]) -> KafkaCluster {
@@ -31,9 +30,10 @@ fn mixed(counts: [u32; 3]) -> KafkaCluster {
 /// The names of the PDBs that select the pods of each pool.
 fn selecting(world: &World) -> Vec<Vec<&str>> {
     let of_pool = |pool: &Pool| {
-        let labels = names::pod_labels(&world.facts.cluster, pool);
+        let labels = json!(names::pod_labels(&world.facts.cluster, pool));
         let budgets = world.facts.objects.iter().filter(|(id, _)| id.kind == Kind::PodDisruptionBudget);
         let selected = budgets.filter(|(_, budget)| {
+            let budget = budget.to_json();
             assert_eq!(budget["spec"]["maxUnavailable"], 1);
             let selector = &budget["spec"]["selector"];
             let is_absent =
@@ -102,12 +102,12 @@ fn the_pdb_of_a_cluster_named_like_the_controllers_pdb_is_neither_used_nor_delet
     let mut other = World::new(other);
     other.facts.uid = "uid-other".to_owned();
     other.reconcile();
-    let budget = other.get(Kind::PodDisruptionBudget, "demo-controllers").clone();
+    let budget = other.get(Kind::PodDisruptionBudget, "demo-controllers");
     for counts in [[0, 3, 3], [2, 1, 0]] {
         let mut world = World::new(mixed(counts));
         world.put(Kind::PodDisruptionBudget, "demo-controllers", budget.clone());
         world.reconcile();
         assert_eq!(selecting(&world), [["demo"]; 2]);
-        assert_eq!(*world.get(Kind::PodDisruptionBudget, "demo-controllers"), budget);
+        assert_eq!(world.get(Kind::PodDisruptionBudget, "demo-controllers"), budget);
     }
 }

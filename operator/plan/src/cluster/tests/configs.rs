@@ -55,10 +55,10 @@ fn only_a_pod_that_has_no_image_starts_again_for_the_secrets_to_pull_it() {
     assert_eq!(template["spec"]["imagePullSecrets"], json!([{"name": "registry"}]));
 
     let waiting = json!({"waiting": {"reason": "ImagePullBackOff"}});
-    world.get(Kind::Pod, "demo-nodes-0")["status"] =
+    world.edit(Kind::Pod, "demo-nodes-0")["status"] =
         json!({"containerStatuses": [{"name": "broker", "state": waiting}]});
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-0: imagePullSecrets"]);
-    world.get(Kind::Pod, "demo-nodes-0")["spec"] = template["spec"].clone();
+    world.edit(Kind::Pod, "demo-nodes-0")["spec"] = template["spec"].clone();
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
 }
 
@@ -81,13 +81,13 @@ fn a_value_that_brokers_refuse_never_reaches_the_template() {
     world.reconcile();
     world.start_pod("demo");
     world.reconcile();
-    let before = world.get(Kind::StatefulSet, "demo-nodes").clone();
+    let before = world.get(Kind::StatefulSet, "demo-nodes");
     world.set_config("num.io.threads", Some("0"));
     world.facts.refused_configs = [("num.io.threads".to_owned(), "must be at least 1".to_owned())].into();
     world.reconcile();
     assert_eq!(world.health(), "False InvalidConfiguration Stalled");
     assert_eq!(world.message(), "spec.config.num.io.threads: must be at least 1");
-    assert_eq!(*world.get(Kind::StatefulSet, "demo-nodes"), before);
+    assert_eq!(world.get(Kind::StatefulSet, "demo-nodes"), before);
 }
 
 /// Brokers read it when they start, and would not.
@@ -97,12 +97,12 @@ fn a_value_of_the_wrong_type_restarts_nothing() {
     world.reconcile();
     world.start_pod("demo");
     world.reconcile();
-    let before = world.get(Kind::StatefulSet, "demo-nodes").clone();
+    let before = world.get(Kind::StatefulSet, "demo-nodes");
     world.set_config("num.partitions", Some("many"));
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     assert_eq!(world.health(), "False InvalidConfiguration Stalled");
     assert_eq!(world.message(), "spec.config.num.partitions: 'many' is not a number of type INT");
-    assert_eq!(*world.get(Kind::StatefulSet, "demo-nodes"), before);
+    assert_eq!(world.get(Kind::StatefulSet, "demo-nodes"), before);
 }
 
 #[test]
@@ -130,12 +130,12 @@ fn a_value_that_no_broker_has_seen_does_not_reach_the_template_of_one_that_serve
     world.reconcile();
     world.start_pod("demo");
     world.reconcile();
-    let before = world.get(Kind::StatefulSet, "demo-nodes").clone();
+    let before = world.get(Kind::StatefulSet, "demo-nodes");
     world.facts.configs = None;
     world.set_config("num.io.threads", Some("many"));
     world.reconcile();
     assert_eq!(world.health(), "False BrokerUnreachable Reconciling");
-    assert_eq!(*world.get(Kind::StatefulSet, "demo-nodes"), before);
+    assert_eq!(world.get(Kind::StatefulSet, "demo-nodes"), before);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use api::{ClusterState, DeletionPolicy, Pool, Role};
 
 use super::*;
+use crate::object::{ObjectExt, StatefulSetExt};
 
 const FIRST_ID: &str = "AAAAAAAAAAAAAAAAAAAAAA";
 
@@ -74,7 +75,7 @@ impl World {
 
     fn stateful_sets(&self) -> Vec<(&str, u64)> {
         let sets = self.facts.own_stateful_sets();
-        sets.map(|set| (text(set, "/metadata/name"), set["spec"]["replicas"].as_u64().unwrap())).collect()
+        sets.map(|set| (set.name(), set.replicas().unwrap() as u64)).collect()
     }
 
     #[track_caller]
@@ -113,7 +114,7 @@ fn the_retained_pvcs_of_another_cluster_are_used_only_after_they_are_relabelled(
     assert_eq!(second.stateful_sets(), []);
 
     let labels = json!({CLUSTER: "shop-eu", names::POOL: "nodes"});
-    second.get(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0")["metadata"]["labels"] = labels;
+    second.edit(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0")["metadata"]["labels"] = labels;
     assert_eq!(second.reconcile().cluster_id.as_deref(), Some(FIRST_ID));
     assert_eq!(second.stateful_sets(), [("shop-eu-nodes", 1)]);
 }
@@ -144,15 +145,17 @@ fn a_cluster_that_already_runs_on_the_pvc_of_another_keeps_its_pods_and_gives_up
     world.facts.cluster.spec.deletion_policy = DeletionPolicy::Delete;
     world.run();
     let uid = world.get(Kind::StatefulSet, "shop-eu-nodes")["metadata"]["uid"].clone();
-    let claim = world.get(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0");
+    let mut claim = world.edit(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0");
     claim["metadata"]["labels"][CLUSTER] = json!("shop");
     claim["metadata"]["ownerReferences"] = Value::Null;
-    let released = claim.clone();
-    claim["metadata"]["ownerReferences"] = json!([{"kind": "StatefulSet", "uid": uid}]);
+    drop(claim);
+    let released = world.get(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0");
+    world.edit(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0")["metadata"]["ownerReferences"] =
+        json!([{"kind": "StatefulSet", "uid": uid}]);
     world.facts.cluster.spec.pools[0].storage.size = "5Gi".parse().unwrap();
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     world.assert_stalled("ForeignVolume", &["data-shop-eu-nodes-0"]);
-    assert_eq!(*world.get(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0"), released);
+    assert_eq!(world.get(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0"), released);
     assert_eq!(world.stateful_sets(), [("shop-eu-nodes", 1)]);
 }
 
@@ -239,7 +242,7 @@ fn only_pvcs_that_may_have_data_of_this_cluster_stall_it() {
         (json!({"metadata": {"labels": {names::POOL: "original"}}}), false),
     ] {
         let mut old = World::running(cluster("c", &[("nodes", 0, 1)])).deleted();
-        merge(old.get(Kind::PersistentVolumeClaim, "data-c-nodes-0"), &patch);
+        merge(&mut old.edit(Kind::PersistentVolumeClaim, "data-c-nodes-0"), &patch);
         let mut world = old.with_new(cluster("c", &[("main", 0, 1)]));
         world.reconcile_beside(&old);
         assert_eq!(world.stateful_sets().is_empty(), stalls, "{patch}");

@@ -7,6 +7,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 
 use super::*;
+use crate::ObjectExt;
 
 /// What happens next.
 #[derive(Clone, Debug)]
@@ -139,7 +140,7 @@ impl Life {
             .into_iter()
             .filter_map(|(name, first)| {
                 let set = self.world.facts.objects.get(&ObjectId::new(Kind::StatefulSet, name))?;
-                Some((name.to_owned(), first, set["spec"]["replicas"].as_i64()? as i32))
+                Some((name.to_owned(), first, set.to_json()["spec"]["replicas"].as_i64()? as i32))
             })
             .collect();
         for (name, first, count) in sets {
@@ -176,7 +177,7 @@ proptest! {
         let pods = life.world.facts.objects.keys().filter(|id| id.kind == Kind::Pod).count() as u32;
         prop_assert_eq!(pods, life.wanted.spec.pools.iter().map(|pool| pool.replicas).sum::<u32>());
         for (id, pod) in life.world.facts.objects.iter().filter(|(id, _)| id.kind == Kind::Pod) {
-            let broker = annotation(pod, names::BROKER).unwrap_or_default();
+            let broker = pod.annotation(names::BROKER).unwrap_or_default();
             prop_assert!(broker.contains(&life.world.facts.operator_image), "{id:?} runs {broker}");
         }
     }

@@ -38,17 +38,17 @@ fn one_pod_restarts_at_a_time_and_the_active_controller_last() {
 
     // Those whose brokers run, but are not ready, go one by one too.
     for id in [0, 2] {
-        world.get(Kind::Pod, &format!("demo-nodes-{id}"))["status"]["conditions"] = json!([]);
+        world.edit(Kind::Pod, &format!("demo-nodes-{id}"))["status"]["conditions"] = json!([]);
     }
     assert_eq!(turns(&world, Some(0)), Ok(vec![0, 2]));
     let stopping = json!("2026-01-01T00:00:00Z");
-    world.get(Kind::Pod, "demo-nodes-0")["metadata"]["deletionTimestamp"] = stopping;
+    world.edit(Kind::Pod, "demo-nodes-0")["metadata"]["deletionTimestamp"] = stopping;
     assert_eq!(turns(&world, Some(0)), Err("Restarting".to_owned()));
-    world.get(Kind::Pod, "demo-nodes-2")["status"]["containerStatuses"] = json!([]);
+    world.edit(Kind::Pod, "demo-nodes-2")["status"]["containerStatuses"] = json!([]);
     assert_eq!(turns(&world, Some(0)), Ok(vec![2]));
     let was = |world: &mut World, id: i32| {
-        let running = world.get(Kind::Pod, "demo-nodes-1").clone();
-        let pod = world.get(Kind::Pod, &format!("demo-nodes-{id}"));
+        let running = world.get(Kind::Pod, "demo-nodes-1");
+        let mut pod = world.edit(Kind::Pod, &format!("demo-nodes-{id}"));
         pod["status"] = running["status"].clone();
         pod["metadata"]["deletionTimestamp"] = Value::Null;
     };
@@ -81,7 +81,7 @@ fn a_restart_can_be_asked_for_a_cluster_or_a_pod() {
     world.facts.cluster.metadata.annotations.clear();
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
 
-    world.get(Kind::Pod, "demo-nodes-1")["metadata"]["annotations"][names::RESTART] = json!("please");
+    world.edit(Kind::Pod, "demo-nodes-1")["metadata"]["annotations"][names::RESTART] = json!("please");
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-1: somebody asked for it"]);
     world.start_node("demo", 1);
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
@@ -98,7 +98,7 @@ fn a_pod_that_fails_after_its_restart_stops_the_roll_until_it_is_mended() {
     world.reconcile();
     world.start_node("demo", 1);
     let waiting = json!({"waiting": {"reason": "ImagePullBackOff", "message": "no such image"}});
-    world.get(Kind::Pod, "demo-nodes-1")["status"] =
+    world.edit(Kind::Pod, "demo-nodes-1")["status"] =
         json!({"containerStatuses": [{"name": "broker", "state": waiting}]});
     world.reconcile();
     assert_eq!(turns(&world, Some(0)), Err("RollStopped".to_owned()));
@@ -122,7 +122,7 @@ fn fifty_brokers_in_five_racks_restart_in_some_ten_steps() {
     let mut world = World::new(cluster);
     let start = |world: &mut World, id: i32| {
         world.start_node("demo", id);
-        let pod = world.get(Kind::Pod, &format!("demo-nodes-{id}"));
+        let mut pod = world.edit(Kind::Pod, &format!("demo-nodes-{id}"));
         pod["metadata"]["annotations"][names::RACK] = json!(format!("rack-{}", id % 5));
     };
     world.reconcile();
@@ -239,9 +239,10 @@ fn changes_wait_for_their_window_but_repairs_do_not() {
     assert_eq!(world.health(), "False WaitingForWindow Reconciling");
     assert!(world.message().ends_with("2026-01-03T02:00:00+00:00[UTC]"), "{}", world.message());
     // A broker that does not run has nothing to lose.
-    let status = &mut world.get(Kind::Pod, "demo-nodes-0")["status"];
-    status["conditions"][0]["status"] = json!("False");
-    status["containerStatuses"][0]["state"] = json!({"waiting": {"reason": "CrashLoopBackOff"}});
+    let mut pod = world.edit(Kind::Pod, "demo-nodes-0");
+    pod["status"]["conditions"][0]["status"] = json!("False");
+    pod["status"]["containerStatuses"][0]["state"] = json!({"waiting": {"reason": "CrashLoopBackOff"}});
+    drop(pod);
     assert!(world.reconcile().held.is_none());
 }
 
@@ -256,7 +257,7 @@ fn a_cluster_that_shall_not_run_ends_its_pods_and_comes_back() {
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     assert_eq!(world.health(), "False Stopping Reconciling");
     let [(id, object)] = ends(&world.facts).try_into().unwrap();
-    assert_eq!(object["spec"]["replicas"], 0);
+    assert_eq!(object.to_json()["spec"]["replicas"], 0);
     world.facts.objects.insert(id, object);
     world.facts.objects.remove(&ObjectId::new(Kind::Pod, "demo-nodes-0"));
     world.reconcile();
@@ -293,8 +294,7 @@ fn a_node_with_a_new_claim_begins_anew_once_it_may() {
     // Somebody has deleted claim and pod; both are there again, and the agent refuses the empty volume.
     world.facts.objects.remove(&ObjectId::new(Kind::PersistentVolumeClaim, "data-demo-nodes-1"));
     world.start_node("demo", 1);
-    let status = &mut world.get(Kind::Pod, "demo-nodes-1")["status"];
-    *status = json!({"podIP": "10.0.0.8", "containerStatuses": []});
+    world.edit(Kind::Pod, "demo-nodes-1")["status"] = json!({"podIP": "10.0.0.8", "containerStatuses": []});
     assert_eq!(renewed(&world.facts), [1].into());
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     world.facts.beginning_anew = [1].into();
@@ -352,7 +352,7 @@ fn a_fenced_broker_goes_first_and_holds_other_restarts_but_no_certificates() {
     world.reconcile();
     assert_eq!(world.health(), "False NotFenced Stalled");
     let agent = json!({"started": false, "state": {"running": {"startedAt": world.facts.now}}});
-    world.get(Kind::Pod, "demo-nodes-2")["status"] = json!({"initContainerStatuses": [agent]});
+    world.edit(Kind::Pod, "demo-nodes-2")["status"] = json!({"initContainerStatuses": [agent]});
     world.reconcile();
     assert_eq!(world.health(), "False Restarting Reconciling");
     world.second += 5;

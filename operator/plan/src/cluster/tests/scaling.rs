@@ -45,7 +45,7 @@ fn controllers_that_come_join_the_quorum_and_those_that_go_are_kept_also_when_no
     assert_eq!((voters(&world), world.facts.leaving.clone()), (vec![0, 1, 2], [1, 2].into()));
 
     // One of three is no majority: those that go start once more.
-    world.get(Kind::StatefulSet, "demo-nodes")["spec"]["replicas"] = json!(0);
+    world.edit(Kind::StatefulSet, "demo-nodes")["spec"]["replicas"] = json!(0);
     resize(&mut world, 1);
     assert_eq!(world.facts.leaving, [1, 2].into());
     assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"]["replicas"], 3);
@@ -94,7 +94,10 @@ fn a_broker_that_comes_restarts_nobody_and_one_that_goes_stays_until_it_is_empty
     let away = moves(&world.facts, &serving(0..4), (&used, &LogDirs::new())).unwrap();
     assert_eq!((away.targets.len(), gets(&away, 3)), (1, 0));
     let [ending] = shrinks(&world.facts).try_into().unwrap();
-    assert_eq!((&ending.nodes, &ending.object["spec"]["replicas"]), (&[NodeId(3)].into(), &json!(3)));
+    assert_eq!(
+        (&ending.nodes, &ending.object.to_json()["spec"]["replicas"]),
+        (&[NodeId(3)].into(), &json!(3))
+    );
 
     // Its claim is left, and it begins anew should it come again; unless it has got partitions meanwhile.
     world.facts.objects.insert(ending.id, ending.object);
@@ -209,7 +212,7 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
     let mut world = World::new(with_pools(&[("nodes", 0), ("large", 100)]));
     world.reconcile();
     world.start_node("demo", 0);
-    let mut claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0").clone();
+    let mut claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
     claim["metadata"]["labels"][POOL] = json!("large");
     world.reconcile();
     let change = |world: &mut World, pools| {
@@ -223,7 +226,10 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
     assert_eq!(plan.problems, []);
     assert_eq!((restarts(&plan), world.facts.leaving.clone()), (Vec::new(), [100].into()));
     let [ending] = shrinks(&world.facts).try_into().unwrap();
-    assert_eq!((&ending.nodes, &ending.object["spec"]["replicas"]), (&[NodeId(100)].into(), &json!(0)));
+    assert_eq!(
+        (&ending.nodes, &ending.object.to_json()["spec"]["replicas"]),
+        (&[NodeId(100)].into(), &json!(0))
+    );
 
     // The same ids cannot be another pool's meanwhile.
     let plan = change(&mut world, &[("nodes", 0), ("small", 100)]);
@@ -239,11 +245,11 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
     );
 
     // Its claim is left, then its StatefulSet.
-    let mut drained = ending.object;
+    let mut drained = ending.object.to_json();
     drained["status"]["replicas"] = json!(0);
-    world.facts.objects.insert(ending.id.clone(), drained);
+    world.facts.objects.insert(ending.id.clone(), typed(Kind::StatefulSet, drained));
     let left = ObjectId::new(Kind::PersistentVolumeClaim, "data1-demo-large-100");
-    world.facts.objects.insert(left.clone(), claim);
+    world.facts.objects.insert(left.clone(), typed(Kind::PersistentVolumeClaim, claim));
     // Any claim keeps the node's id taken, not only the first.
     assert_eq!(change(&mut world, &[("nodes", 0), ("small", 100)]).problems[0].reason.as_str(), "PoolTaken");
     let plan = change(&mut world, &[("nodes", 0)]);
@@ -271,7 +277,7 @@ fn a_pool_that_came_and_went_while_the_cluster_was_stopped_leaves_no_stateful_se
     });
     world.reconcile();
     let id = ObjectId::new(Kind::StatefulSet, "demo-more");
-    world.facts.objects.get_mut(&id).unwrap()["status"] = json!({"replicas": 0});
+    world.edit(id.kind, &id.name)["status"] = json!({"replicas": 0});
     world.facts.cluster = demo();
     world.facts.keep_running();
     assert!(crate::cluster::plan(&world.facts).deletions.contains(&id));

@@ -75,7 +75,7 @@ impl World {
     }
 
     pub(super) fn bytes(&self, secret: &str, key: &str) -> Vec<u8> {
-        let secret = &self.facts.objects[&ObjectId::new(Kind::Secret, secret)];
+        let secret = self.get(Kind::Secret, secret);
         BASE64_STANDARD.decode(secret["data"][key].as_str().unwrap()).unwrap()
     }
 
@@ -161,14 +161,14 @@ fn a_node_port_certificate_follows_the_pods_to_their_kubernetes_nodes() {
     let listener =
         "type: nodeport, tls: true, certificate: {alternativeNames: [kafka.example.com, '2001:db8:0::1']}";
     let mut world = World::serving(cluster(listener, ""));
-    world.get(Kind::Pod, "demo-nodes-0")["status"]["hostIP"] = json!("192.0.2.2");
+    world.edit(Kind::Pod, "demo-nodes-0")["status"]["hostIP"] = json!("192.0.2.2");
     world.after_minutes(1);
     for host in ["192.0.2.1", "192.0.2.2", "kafka.example.com", "2001:db8::1"] {
         assert!(world.presented().covers(host), "{host}");
     }
     assert!(world.entry("demo-listeners", "apps.addresses").contains("\n192.0.2.2\n"));
     let serial = world.presented().serial;
-    world.get(Kind::Pod, "demo-nodes-0")["status"]["hostIP"] = json!("192.0.2.1");
+    world.edit(Kind::Pod, "demo-nodes-0")["status"]["hostIP"] = json!("192.0.2.1");
     world.after_minutes(1);
     assert_eq!(world.presented().serial, serial);
 }
@@ -188,8 +188,8 @@ fn a_certificate_is_renewed_by_age_or_on_request_without_a_restart() {
     assert_ne!(world.presented().serial, second);
     assert_eq!(world.template(), template);
 
-    world.get(Kind::Secret, "demo-listeners")["metadata"]["resourceVersion"] = json!("7");
-    let patches: Vec<Value> = world.plan().changes.into_iter().map(|change| change.patch).collect();
+    world.edit(Kind::Secret, "demo-listeners")["metadata"]["resourceVersion"] = json!("7");
+    let patches: Vec<Value> = world.plan().changes.into_iter().map(|change| change.patch.to_json()).collect();
     assert_eq!(patches, [json!({"metadata": {"annotations": {"ottla.dev/listener-files": "7"}}})]);
 }
 
@@ -204,9 +204,9 @@ fn a_secret_of_another_owner_is_never_written() {
     ] {
         let mut world = World::secured(cluster(MUTUAL, ""));
         world.give(name, &[("ca.crt", "theirs")]);
-        let before = world.get(Kind::Secret, name).clone();
+        let before = world.get(Kind::Secret, name);
         world.settle();
-        assert_eq!(*world.get(Kind::Secret, name), before);
+        assert_eq!(world.get(Kind::Secret, name), before);
         assert_eq!(world.health(), "False NameTaken Stalled", "{name}");
         assert!(world.message().contains(name) && !world.has(Kind::StatefulSet, "demo-nodes"), "{name}");
     }
@@ -347,7 +347,7 @@ fn an_old_agent_refuses_a_secured_pod_and_the_status_names_the_image() {
     let message =
         "/etc/ottla/node-spec: node spec version 2 is newer than 1, the newest that this version understands";
     world.facts.configs = None;
-    world.get(Kind::Pod, "demo-nodes-0")["status"] = json!({"initContainerStatuses": [{
+    world.edit(Kind::Pod, "demo-nodes-0")["status"] = json!({"initContainerStatuses": [{
         "name": "agent",
         "state": {"waiting": {"reason": "CrashLoopBackOff"}},
         "lastState": {"terminated": {"message": message}},

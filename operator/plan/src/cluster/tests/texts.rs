@@ -5,7 +5,6 @@
 use render::{CertificateFiles, NodeSpec, Pod, server_properties};
 
 use super::*;
-use crate::object::list;
 
 const EVERYTHING: &str = include_str!("../../../../../e2e/valid/everything.yaml");
 const MARK: &str = "hostile";
@@ -55,9 +54,10 @@ fn made(mut cluster: KafkaCluster) -> Option<Made> {
     let name = format!("pod-{}", cluster.spec.pools[0].first_node_id);
     let plan = World::new(cluster).reconcile();
     for (id, object) in &plan.objects {
-        assert!(object["metadata"]["namespace"] == "ns" && !id.name.contains(MARK), "{id}");
+        assert!(object.to_json()["metadata"]["namespace"] == "ns" && !id.name.contains(MARK), "{id}");
     }
-    let template = &plan.objects.iter().find(|(id, _)| id.kind == Kind::StatefulSet)?.1["spec"]["template"];
+    let template =
+        &plan.objects.iter().find(|(id, _)| id.kind == Kind::StatefulSet)?.1.to_json()["spec"]["template"];
     let containers = list(template, "/spec/initContainers").iter().chain(list(template, "/spec/containers"));
     let processes =
         containers.flat_map(|one| ["command", "args", "env", "lifecycle"].map(|field| one[field].clone()));

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use api::ManifestFile;
+use k8s_openapi::api::core::v1::Pod;
 
 use super::*;
-use crate::Kind;
 use crate::pki::CertifiedKey;
+use crate::{Kind, Object};
 
 const EXTERNAL: &str = r#"source: {bootstrapServers: 'old:9092',
     authentication: {type: plain, username: "a\"\n: b", password: {name: login, key: password}}}"#;
@@ -34,7 +35,7 @@ fn objects(
     let target = access(&link, Side::Target, OPEN, "")?.connection(None).unwrap();
     let wanted =
         link.worker_objects(UID, [external(&link, Some(login(password)))?, target], live, runtime)?;
-    let [secret, network_policy, deployment] = wanted.map(|(_, object)| Some(object));
+    let [secret, network_policy, deployment] = wanted.map(Some);
     Ok(WorkerObjects { secret, network_policy, deployment, pods: Vec::new() })
 }
 
@@ -42,13 +43,13 @@ fn running() -> WorkerObjects {
     objects("", "first", &WorkerObjects::default(), &RUNTIME).unwrap()
 }
 
-fn pod(objects: &WorkerObjects, replica_set: &str, status: Value) -> Value {
-    let mut pod = objects.deployment.as_ref().unwrap()["spec"]["template"].clone();
+fn pod(objects: &WorkerObjects, replica_set: &str, status: Value) -> Pod {
+    let mut pod = objects.deployment.as_ref().unwrap().to_json()["spec"]["template"].clone();
     pod["metadata"]["name"] = json!("worker");
     pod["metadata"]["labels"]["pod-template-hash"] = json!("abc");
     pod["metadata"]["ownerReferences"] = json!([{"kind": "ReplicaSet", "name": replica_set}]);
     pod["status"] = status;
-    pod
+    serde_json::from_value(pod).unwrap()
 }
 
 #[test]
@@ -92,24 +93,25 @@ fn a_link_reads_only_labelled_secrets_that_belong_to_nothing_else() {
 #[test]
 fn the_workers_get_a_valid_file_the_named_keys_and_no_token() {
     let objects = objects("mode: MirrorMaker2", "first", &WorkerObjects::default(), &RUNTIME).unwrap();
-    let mut files = Secret::from_json(objects.secret.as_ref().unwrap()).data;
+    let mut files = Secret::from_json(&objects.secret.as_ref().unwrap().to_json()).data;
     assert_eq!(
         files.keys().collect::<Vec<_>>(),
         ["revision.key", "source.authentication.password", "worker.yaml"]
     );
     let file = ManifestFile { name: "worker.yaml".to_owned(), bytes: files.remove("worker.yaml").unwrap() };
     let (config, _) = file.parse_worker_config().unwrap();
-    let deployment = objects.deployment.as_ref().unwrap();
+    let deployment = objects.own_deployment(UID).unwrap();
     assert_eq!((config.name.as_str(), config.revision.as_str()), ("dr.copy", revision(deployment)));
     assert_eq!(config.mirror_maker2_names().unwrap().target_alias, "standby");
     assert_eq!(config.source.authentication.unwrap().username.unwrap(), "a\"\n: b");
-    assert_eq!(deployment["spec"]["template"]["spec"]["automountServiceAccountToken"], false);
+    assert_eq!(json!(deployment)["spec"]["template"]["spec"]["automountServiceAccountToken"], false);
 }
 
 #[test]
 fn workers_restart_for_their_file_and_credentials_but_not_for_an_operator_upgrade() {
     let live = running();
-    let template = |objects: &WorkerObjects| objects.deployment.as_ref().unwrap()["spec"]["template"].clone();
+    let template =
+        |objects: &WorkerObjects| objects.deployment.as_ref().unwrap().to_json()["spec"]["template"].clone();
     let upgraded = Runtime { image: "ottla:2", ..RUNTIME };
     for (fields, password, runtime, restarts) in [
         ("", "first", upgraded, false),
@@ -130,10 +132,10 @@ fn objects_of_other_owners_are_not_touched() {
         (json!([]), "NameConflict"),
         (json!([{"kind": "KafkaMirrorLink", "uid": "old"}]), "WaitingForDeletion"),
     ] {
-        let other = Some(json!({"metadata": {"ownerReferences": owners}}));
+        let other = |kind| Object::from_json(kind, json!({"metadata": {"ownerReferences": owners}})).ok();
         for live in [
-            WorkerObjects { secret: other.clone(), ..WorkerObjects::default() },
-            WorkerObjects { deployment: other.clone(), ..WorkerObjects::default() },
+            WorkerObjects { secret: other(Kind::Secret), ..WorkerObjects::default() },
+            WorkerObjects { deployment: other(Kind::Deployment), ..WorkerObjects::default() },
         ] {
             assert_eq!(objects("", "x", &live, &RUNTIME).err().unwrap().reason.as_str(), reason);
             assert!(live.own(Kind::Secret, UID).or(live.own(Kind::Deployment, UID)).is_none());
@@ -146,7 +148,7 @@ fn only_the_present_pods_of_the_deployment_are_polled_and_reported() {
     let mut live = running();
     let at = |ip: &str| json!({"phase": "Running", "podIP": ip});
     let mut old = pod(&live, "copy-mirror-abc", at("10.0.0.3"));
-    old["metadata"]["annotations"] = json!({});
+    old.metadata.annotations = None;
     live.pods =
         vec![pod(&live, "copy-mirror-abc", at("10.0.0.1")), pod(&live, "other-abc", at("10.0.0.2")), old];
     assert_eq!(live.addresses(UID), ["10.0.0.1:9406".parse().unwrap()]);
