@@ -1,40 +1,32 @@
-//! A tar (ustar) of plain files that belong to root and have no time.
+//! Reproducible tar archives: regular files in the ustar format, owned by root, with a modification time of zero.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result};
+use tar::{Builder, EntryType, Header};
 
-const BLOCK: usize = 512;
+pub struct Archive(Builder<Vec<u8>>);
 
-#[derive(Debug, Default)]
-pub struct Archive {
-    bytes: Vec<u8>,
+impl Default for Archive {
+    fn default() -> Archive {
+        Archive(Builder::new(Vec::new()))
+    }
 }
 
 impl Archive {
-    /// Names up to 100 bytes; directories on the way are the reader's to make.
+    /// Adds a file. Its parent directories get no entries; readers create them.
     pub fn add(&mut self, name: &str, mode: u32, content: &[u8]) -> Result<()> {
-        ensure!(name.len() < 100, "«{name}» is too long for a tar");
-        let mut header = [0; BLOCK];
-        let mut put = |at: usize, text: &str| header[at..at + text.len()].copy_from_slice(text.as_bytes());
-        put(0, name);
-        put(100, &format!("{mode:07o}"));
-        put(108, &format!("{:07o}", 0));
-        put(116, &format!("{:07o}", 0));
-        put(124, &format!("{:011o}", content.len()));
-        put(136, &format!("{:011o}", 0));
-        put(148, "        "); // the checksum counts itself as blanks
-        put(156, "0");
-        put(257, "ustar\u{0}00");
-        let sum: u32 = header.iter().map(|byte| u32::from(*byte)).sum();
-        header[148..156].copy_from_slice(format!("{sum:06o}\u{0} ").as_bytes());
-        self.bytes.extend_from_slice(&header);
-        self.bytes.extend_from_slice(content);
-        self.bytes.resize(self.bytes.len().next_multiple_of(BLOCK), 0);
-        Ok(())
+        let mut header = Header::new_ustar();
+        header.set_entry_type(EntryType::Regular);
+        header.set_mode(mode);
+        header.set_uid(0);
+        header.set_gid(0);
+        header.set_mtime(0);
+        header.set_size(content.len() as u64);
+        let added = self.0.append_data(&mut header, name, content);
+        added.with_context(|| format!("cannot add {name} to a tar archive"))
     }
 
-    pub fn finish(mut self) -> Vec<u8> {
-        self.bytes.extend_from_slice(&[0; 2 * BLOCK]);
-        self.bytes
+    pub fn finish(self) -> Vec<u8> {
+        self.0.into_inner().expect("writing to a Vec cannot fail")
     }
 }
 
@@ -45,9 +37,8 @@ mod tests {
 
     use super::*;
 
-    /// Goal: a tar that others read. Method: `tar` unpacks it.
     #[test]
-    fn tar_reads_what_is_written() {
+    fn the_tar_command_unpacks_an_archive() {
         let dir = tempfile::tempdir().unwrap();
         let mut archive = Archive::default();
         archive.add("bin/one", 0o755, b"first").unwrap();
