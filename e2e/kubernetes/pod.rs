@@ -1,5 +1,5 @@
-//! The program in the images that the checks of Kubernetes use, static and without dependencies: what holds a pod's
-//! namespaces, and a server with a disk and a neighbour.
+//! The static program in the test images for Kubernetes, without dependencies: the pause container, and a server that
+//! writes to its volume and connects to other pods.
 
 use std::env;
 use std::error::Error;
@@ -32,20 +32,20 @@ fn main() -> ExitCode {
     }
 }
 
-/// Adds a line to the journal, then tells everybody who connects its pod's name.
+/// Appends a line to the journal, then sends its pod's name to every client.
 fn serve(journal: &str) -> Result<(), Box<dyn Error>> {
     let name = env::var("HOSTNAME").unwrap_or_default();
     let mut file = File::options().create(true).append(true).open(journal)?;
     writeln!(file, "{name}")?;
     file.sync_all()?;
     for connection in TcpListener::bind(("0.0.0.0", PORT))?.incoming() {
-        // Whoever goes away meanwhile needs no answer.
+        // Ignore clients that disconnect.
         let _ = connection.and_then(|mut connection| connection.write_all(name.as_bytes()));
     }
     Ok(())
 }
 
-/// Prints the name of who serves on `host`.
+/// Prints the name of the pod that responds at `host`.
 fn ask(host: &str) -> Result<(), Box<dyn Error>> {
     let mut name = String::new();
     TcpStream::connect((host, PORT))?.read_to_string(&mut name)?;
@@ -53,7 +53,7 @@ fn ask(host: &str) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Writes so many MiB to a file, and through to the disk.
+/// Writes `mib` MiB to a file, and syncs it.
 fn fill(file: &str, mib: &str) -> Result<(), Box<dyn Error>> {
     let mut file = File::create(file)?;
     let block = vec![1; 1 << 20];

@@ -1,8 +1,7 @@
 //! Benchmarks: the same load on Ottla and on Apache Kafka 4.3.1, in the same run, interleaved, medians.
 //!
-//! What is measured first is processor time of the broker, user and system apart: on one small machine with the
-//! clients beside the broker it says more than throughput. The cases and their numbers are those of the project's
-//! performance plan. Nothing here is asserted; `verify` only runs it small to see that it works.
+//! The main figure is the broker's CPU time, split into user and system: on one small machine that also runs the clients,
+//! it says more than throughput. Nothing here is asserted; the stage `bench-smoke` only checks that every case runs.
 
 mod cases;
 mod cluster;
@@ -25,26 +24,26 @@ use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 
-/// How much load and how often.
+/// The size of the load and the number of rounds.
 #[derive(Clone, Copy, Debug)]
 pub struct Scale {
     /// Rounds of each case; one round runs it on both brokers.
     pub rounds: usize,
-    /// Amounts of records and seconds are divided by this.
+    /// Record counts and durations are divided by this.
     pub divisor: u64,
 }
 
 /// The full measurement.
 pub const FULL: Scale = Scale { rounds: 5, divisor: 1 };
-/// Only to see that every case runs and gives figures.
+/// Just enough to check that every case runs and yields its figures.
 const SMOKE: Scale = Scale { rounds: 1, divisor: 100 };
 
-/// One reading: what was measured and its value.
+/// One measured value.
 #[derive(Debug)]
 struct Reading {
     metric: Metric,
     value: f64,
-    /// Whose figure it is, if the case measures both sides in one call.
+    /// The broker that the value belongs to, if the case measures both in one call.
     kind: Option<Kind>,
 }
 
@@ -53,7 +52,7 @@ struct Reading {
 pub fn run(context: &Context, names: &[String], scale: Scale, write: bool) -> Result<()> {
     let mut report = Report::new(scale);
     let measured = measure(context, names, &[Kind::Ottla, Kind::Kafka], &mut report);
-    // Also what came before a failure: it took an hour.
+    // Print partial results after a failure too: they may have taken an hour.
     println!("{}", report.table());
     measured?;
     if write {
@@ -63,7 +62,7 @@ pub fn run(context: &Context, names: &[String], scale: Scale, write: bool) -> Re
     Ok(())
 }
 
-/// Every case once, small: a check a case, that each of its figures is there.
+/// Runs every case once at a small scale, and checks that it yields all its figures.
 pub fn smoke(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let kind = context.broker_kind();
@@ -74,7 +73,7 @@ pub fn smoke(context: &Context) -> Result<Tally> {
         checks.check(format_args!("case {} runs", case.number), complete);
     }
     let fleet = fleet::Size { clusters: 2, topics: 20, quiet_seconds: 1 };
-    checks.check("an operator with some clusters is measured", fleet::run(context, fleet));
+    checks.check("the fleet benchmark runs", fleet::run(context, fleet));
     Ok(checks.tally())
 }
 
@@ -86,7 +85,7 @@ fn measure(context: &Context, names: &[String], kinds: &[Kind], report: &mut Rep
     }
     for case in CASES.iter().filter(|case| names.is_empty() || names.iter().any(|name| name == case.number)) {
         for round in 0..scale.rounds {
-            // A B, B A, A B …: what drifts on the machine hits both alike.
+            // Alternate the order, so that drift in the machine's speed affects both brokers equally.
             let mut order = kinds.to_vec();
             if round % 2 == 1 {
                 order.reverse();
@@ -114,8 +113,7 @@ fn measure(context: &Context, names: &[String], kinds: &[Kind], report: &mut Rep
     Ok(())
 }
 
-/// A broker with default settings whose code is warm: a JVM compiles what it runs often, so it first gets a load that
-/// is not counted.
+/// Starts a broker with default settings. Apache Kafka first gets an unmeasured load, to warm up the JIT compiler.
 fn warm_broker(context: &Context, kind: Kind, scale: Scale) -> Result<Broker> {
     let broker = Broker::start(context, kind, &[])?;
     if kind == Kind::Kafka {

@@ -23,15 +23,15 @@ use crate::harness::up::Up;
 use crate::harness::{process, usage};
 
 const RECORDS: u64 = 1_000_000;
-/// Bytes of a record's value: its number, filled up.
+/// The size of a record's value, which is its zero-padded number.
 const VALUE_BYTES: usize = 100;
 /// The quickstart's listener, controller and metrics ports.
 const PORTS: RangeInclusive<u16> = 9092..=9094;
-/// How long one poll waits, and how often in a row it may find nothing.
+/// How long one poll waits, and how many consecutive polls may be empty.
 const POLL_LIMIT: Duration = Duration::from_secs(5);
 const EMPTY_POLLS_MAX: u32 = 24;
 
-/// Runs the demo; with `keep` it serves until it is interrupted.
+/// Runs the demo. With `keep` the cluster runs until interrupted.
 pub fn run(context: &Context, keep: bool) -> Result<()> {
     context.programs_named(&["ottla", "ottla-broker"])?;
     let mut command = Command::new(context.cli()?);
@@ -48,14 +48,14 @@ pub fn run(context: &Context, keep: bool) -> Result<()> {
     let ready_ms: f64 = up.text("/readyMs")?.parse()?;
 
     let bootstrap = address.clone();
-    let done = env::machine::run(2, move |machine| there_and_back(machine, bootstrap, topic))??;
+    let timings = env::machine::run(2, move |machine| round_trip(machine, bootstrap, topic))??;
     let memory = usage::memory(up.text("/nodes/0/pid")?.parse()?)?;
 
     let rate = |took: Duration| RECORDS as f64 / took.as_secs_f64();
     println!();
     println!("time to ready      {ready_ms:.0} ms (cluster and topic)");
-    println!("written            {RECORDS} records, {:.0} per second", rate(done.written));
-    println!("read back          {RECORDS} records, {:.0} per second, each exactly once", rate(done.read));
+    println!("written            {RECORDS} records, {:.0} per second", rate(timings.written));
+    println!("read back          {RECORDS} records, {:.0} per second, each exactly once", rate(timings.read));
     println!(
         "broker memory      {:.1} MiB resident, {:.1} MiB of it anonymous",
         memory.resident as f64 / f64::from(1 << 20),
@@ -70,17 +70,17 @@ pub fn run(context: &Context, keep: bool) -> Result<()> {
         process::expect_interruption();
         bail!("ottla up has exited:\n{}", up.wait()?);
     }
-    up.end(Signal::TERM)
+    up.stop(Signal::TERM)
 }
 
-/// What writing and reading took.
+/// How long producing and consuming took.
 #[derive(Debug)]
-struct Done {
+struct Timings {
     written: Duration,
     read: Duration,
 }
 
-async fn there_and_back(machine: Machine, address: String, topic: String) -> Result<Done> {
+async fn round_trip(machine: Machine, address: String, topic: String) -> Result<Timings> {
     let config = ClientConfig { bootstrap: vec![address], ..ClientConfig::default() };
     let client = Client::new(machine, config)?;
 
@@ -115,12 +115,12 @@ async fn there_and_back(machine: Machine, address: String, topic: String) -> Res
             bail!("{partition}: {error}");
         }
         empty_polls = if fetched.partitions.is_empty() { empty_polls + 1 } else { 0 };
-        ensure!(empty_polls < EMPTY_POLLS_MAX, "only {count} of {RECORDS} records came back");
+        ensure!(empty_polls < EMPTY_POLLS_MAX, "consumed only {count} of {RECORDS} records");
         for partition in fetched.partitions {
             for record in partition.records() {
                 let number = number(&record?.value.context("a record without a value")?)?;
                 let first = seen.get_mut(number as usize).context("a record that was never written")?;
-                ensure!(!std::mem::replace(first, true), "record {number} came twice");
+                ensure!(!std::mem::replace(first, true), "record {number} was consumed twice");
                 count += 1;
                 bar.inc(1);
             }
@@ -128,10 +128,10 @@ async fn there_and_back(machine: Machine, address: String, topic: String) -> Res
     }
     let read = started.elapsed();
     bar.finish();
-    Ok(Done { written, read })
+    Ok(Timings { written, read })
 }
 
-/// A record's value: its number in digits, filled up.
+/// A record's value: its zero-padded number.
 fn value(number: u64) -> Bytes {
     Bytes::from(format!("{number:0VALUE_BYTES$}"))
 }
@@ -142,7 +142,7 @@ fn number(value: &[u8]) -> Result<u64> {
 
 fn progress(what: &'static str) -> ProgressBar {
     let style = ProgressStyle::with_template("{msg:8} {bar:40} {human_pos:>9} {per_sec}");
-    ProgressBar::new(RECORDS).with_message(what).with_style(style.expect("a good template"))
+    ProgressBar::new(RECORDS).with_message(what).with_style(style.expect("the template is valid"))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! End-to-end checks of Ottla, and the commands `cargo demo`, `cargo verify`, `cargo measure` and `cargo dist`.
 //!
-//! Everything a check needs is started by the check, on free ports and in a scratch directory, and ends with it; what
-//! is slow to build is kept in `$HOME/.cache/ottla`.
+//! Each check starts what it needs, on free ports and in a scratch directory, and stops it afterwards. Slow build
+//! products are cached in `$HOME/.cache/ottla`.
 //!
 //! [`stages`] and [`demo`] use [`benchmarks`], [`packaging`] and [`harness`]; the harness uses none of the others.
 
@@ -55,19 +55,19 @@ enum Command {
         /// Only list the stages
         #[arg(long)]
         list: bool,
-        /// Whose broker to test; `kafka` proves the checks themselves
+        /// The broker to test; `kafka` validates the checks themselves
         #[arg(long, value_enum, default_value_t = Kind::Ottla)]
         broker: Kind,
     },
-    /// Start the quickstart, write and read back a million records, and say what that took
+    /// Start the quickstart, produce and consume a million records, and report the timings
     Demo {
-        /// Go on serving until Ctrl-C
+        /// Keep the cluster running until Ctrl-C
         #[arg(long)]
         keep: bool,
-        /// On the Kubernetes that the current kubeconfig names, or on one that it boots
+        /// Run on the Kubernetes cluster of the current kubeconfig, or boot one
         #[arg(long)]
         kubernetes: bool,
-        /// Ottla's image in a registry that this Kubernetes reaches
+        /// Ottla's image, in a registry that the cluster can reach
         #[arg(long, requires = "kubernetes", value_name = "REGISTRY/NAME:TAG")]
         image: Option<String>,
     },
@@ -78,10 +78,10 @@ enum Command {
         /// How often each case runs on each broker
         #[arg(long, default_value_t = benchmarks::FULL.rounds)]
         rounds: usize,
-        /// Divide the load by this, for a first look
+        /// Divide the load by this, for a quick run
         #[arg(long, default_value_t = benchmarks::FULL.divisor)]
         divisor: u64,
-        /// Write what was measured to `docs/benchmarks.md`
+        /// Write the results to `docs/benchmarks.md`
         #[arg(long)]
         write: bool,
         /// Instead of cases, run this stage of `verify` with the released programs and print its timings
@@ -94,10 +94,10 @@ enum Command {
     Compat {
         /// Suites to run; all when none is named
         suites: Vec<String>,
-        /// Against whose broker; `kafka` proves the suites and their lists
+        /// The broker to test; `kafka` validates the suites and their lists
         #[arg(long, value_enum, default_value_t = Kind::Ottla)]
         broker: Kind,
-        /// Write what was seen to `e2e/compat/SCORES.md`
+        /// Write the results to `e2e/compat/SCORES.md`
         #[arg(long)]
         write_scores: bool,
     },
@@ -115,12 +115,12 @@ enum Command {
         #[arg(long, value_name = "DIR", default_value = "dist")]
         output: PathBuf,
     },
-    /// A Kubernetes on this machine
+    /// Manage a Kubernetes cluster on this machine
     Kubernetes {
         #[command(subcommand)]
         command: kubernetes::Command,
     },
-    /// End what a run has left, when that run ends; started by every run
+    /// Clean up after a run when it exits; started by every run
     #[command(hide = true)]
     Guard,
 }
@@ -139,9 +139,9 @@ fn main() -> ExitCode {
 fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
     if !matches!(command, Command::Guard) {
         process::start_guard()?;
-        // A supervisor of a Kubernetes has more to end than its processes.
+        // A Kubernetes supervisor handles signals itself, because it has more than processes to remove.
         if !matches!(command, Command::Kubernetes { command: kubernetes::Command::Supervise { .. } }) {
-            process::end_all_on_signals()?;
+            process::terminate_all_on_signals()?;
         }
     }
     match command {

@@ -1,5 +1,5 @@
-//! What the chart takes from elsewhere, since Helm reads nothing outside of it: the definitions in `crds/`, and the
-//! operator's rights in `operator/reconciler/rbac.yaml`.
+//! Generates the chart's copies of the CRDs in `crds/` and of the operator's permissions in
+//! `operator/reconciler/rbac.yaml`, because Helm reads nothing outside the chart.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -11,17 +11,17 @@ fn root() -> PathBuf {
     PathBuf::from("..")
 }
 
-/// Writes a generated file that is not as it should be, and complains.
+/// Rewrites a stale generated file, and fails.
 fn ensure_fresh(path: &Path, wanted: &str) {
     if fs::read_to_string(path).ok().as_deref() != Some(wanted) {
         fs::write(path, wanted).unwrap();
-        panic!("{} was stale and has been written anew: look at it and commit it", path.display());
+        panic!("{} was stale and has been regenerated: review and commit it", path.display());
     }
 }
 
-/// Goal: the chart installs today's definitions, upgrades them with itself, and leaves them when it goes.
+/// The chart installs and upgrades the current CRDs, and keeps them when it is uninstalled.
 #[test]
-fn definitions_are_fresh() {
+fn crds_are_up_to_date() {
     let templates = root().join("charts/ottla/templates");
     let mut wanted = BTreeSet::new();
     for entry in fs::read_dir(root().join("crds")).unwrap() {
@@ -30,7 +30,7 @@ fn definitions_are_fresh() {
         let text = fs::read_to_string(&path).unwrap();
         assert!(!text.contains("{{"), "{name} would be changed by Helm");
         let metadata = "\nmetadata:\n";
-        assert_eq!(text.matches(metadata).count(), 1, "{name} has one definition");
+        assert_eq!(text.matches(metadata).count(), 1, "{name} must contain one CRD");
         let kept = text.replace(metadata, "\nmetadata:\n  annotations:\n    helm.sh/resource-policy: keep\n");
         let template = format!(
             "{{{{- /* Made of crds/{name} by e2e/tests/chart.rs. */}}}}\n{{{{- if .Values.crds.enabled }}}}\n{kept}{{{{- end }}}}\n"
@@ -47,12 +47,12 @@ fn definitions_are_fresh() {
 /// `rbac.yaml`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Rights {
-    /// In the namespaces whose resources count.
+struct Permissions {
+    /// The rules in the watched namespaces.
     watched: Vec<Rule>,
-    /// Of all Kubernetes nodes.
+    /// The rules for Kubernetes nodes.
     nodes: Vec<Rule>,
-    /// In the operator's own namespace.
+    /// The rules in the operator's own namespace.
     own: Vec<Rule>,
 }
 
@@ -64,14 +64,14 @@ struct Rule {
     verbs: Vec<String>,
 }
 
-fn rights() -> Rights {
+fn permissions() -> Permissions {
     let text = fs::read_to_string(root().join("operator/reconciler/rbac.yaml")).unwrap();
     serde_yaml::from_str(&text).unwrap()
 }
 
 #[test]
-fn rights_are_fresh() {
-    let Rights { watched, nodes, own } = rights();
+fn rbac_rules_are_up_to_date() {
+    let Permissions { watched, nodes, own } = permissions();
     let mut template =
         "{{- /* Made of operator/reconciler/rbac.yaml by e2e/tests/chart.rs. */}}\n".to_owned();
     for (name, rules) in [("watched", watched), ("nodes", nodes), ("own", own)] {
@@ -81,10 +81,9 @@ fn rights_are_fresh() {
     ensure_fresh(&root().join("charts/ottla/templates/_rules.tpl"), &template);
 }
 
-/// Goal: whoever breaks into the operator has no more than it needs: no rights to give itself more, to act as somebody
-/// else, to run things in pods, or to read all secrets.
+/// A compromised operator must not be able to escalate its permissions, impersonate, exec into pods, or list all Secrets.
 #[test]
-fn rights_are_few() {
+fn the_operator_has_least_privilege() {
     const DELETED: [&str; 9] = [
         "kafkausers",
         "deployments",
@@ -96,7 +95,7 @@ fn rights_are_few() {
         "leases",
         "certificates",
     ];
-    let Rights { watched, nodes, own } = rights();
+    let Permissions { watched, nodes, own } = permissions();
     for Rule { api_groups, resources, verbs } in watched.iter().chain(&nodes).chain(&own) {
         let all = || api_groups.iter().chain(resources).chain(verbs);
         assert!(!all().any(|word| word.contains('*')), "a wildcard: {resources:?}");

@@ -1,12 +1,12 @@
-//! Goal: a run that is killed leaves nothing behind. Method: the guard process, told of a child and of a directory as a
-//! run tells it, and then left alone.
+//! A killed run leaves nothing behind. The test sends the guard process a child and a directory as a run would, and then
+//! closes its input.
 
 use std::io::Write;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::{Command, Stdio};
 
 #[test]
-fn what_a_killed_run_has_started_is_ended() {
+fn the_guard_cleans_up_after_a_killed_run() {
     let scratch = tempfile::tempdir().unwrap();
     let kept = scratch.path().join("kept");
     let dir = scratch.path().join("dir");
@@ -24,7 +24,11 @@ fn what_a_killed_run_has_started_is_ended() {
 
     assert!(guard.wait().unwrap().success());
     assert_eq!(left.wait().unwrap().signal(), Some(9));
-    assert_eq!(ended.try_wait().unwrap(), None, "what has ended is not the run's any more");
+    assert_eq!(
+        ended.try_wait().unwrap(),
+        None,
+        "the guard must not kill a process that was reported as exited"
+    );
     ended.kill().unwrap();
     ended.wait().unwrap();
     assert!(!dir.exists());

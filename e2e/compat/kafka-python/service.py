@@ -5,24 +5,24 @@ Its tests run against a broker that is already there, so nothing is ever started
 
 from kafka import KafkaConsumer
 
-# A subscription that is made while the client's first metadata request is under way is not asked about before the next
-# refresh (kafka-python 3.0.12): after five minutes, longer than any test waits.
+# kafka-python 3.0.12 does not fetch metadata for a subscription made during its first metadata request until the next
+# refresh. By default that is after five minutes, longer than any test waits.
 KafkaConsumer.DEFAULT_CONFIG["metadata_max_age_ms"] = 1000
 
 
 class ExternalService:
-    """A broker that somebody else runs."""
+    """A broker that runs outside the tests."""
 
     def __init__(self, host, port):
         self.host = host
         self.port = port
 
     def dump_logs(self):
-        """Its log is with whoever runs it."""
+        """The harness has the broker's log."""
 
 
 class SpawnedService:
-    """A broker started by the tests; refused."""
+    """A broker that the tests would start, which is not supported."""
 
     def __init__(self, *args, **kwargs):
         raise RuntimeError("these tests run against a broker that is already there")

@@ -15,8 +15,8 @@ import org.apache.kafka.common.utils.Exit;
  * tools do.
  *
  * <p>A request is a line of tab-separated fields: limit in milliseconds, standard input, main class, arguments; within
- * a field \n, \t and \\ are escaped. The answer is a line "exit-code length" and that many bytes of what the tool
- * printed on both streams. A tool that runs longer than its limit answers 124 and ends this program.
+ * a field \n, \t and \\ are escaped. The response is a line "exit-code length" and that many bytes of what the tool
+ * printed on both streams. A tool that runs longer than its limit gets exit code 124, and this program exits.
  */
 public final class Tools {
     private static final int TIMED_OUT = 124;
@@ -29,7 +29,7 @@ public final class Tools {
     }
 
     public static void main(String[] arguments) throws Exception {
-        PrintStream answers = System.out;
+        PrintStream responses = System.out;
         BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = requests.readLine(); line != null; line = requests.readLine()) {
             String[] fields = line.split("\t", -1);
@@ -43,9 +43,9 @@ public final class Tools {
             synchronized (printed) {
                 bytes = printed.toByteArray();
             }
-            answers.println(code + " " + bytes.length);
-            answers.write(bytes);
-            answers.flush();
+            responses.println(code + " " + bytes.length);
+            responses.write(bytes);
+            responses.flush();
             if (code == TIMED_OUT) {
                 Runtime.getRuntime().halt(0);
             }

@@ -1,4 +1,4 @@
-//! What the fuzz targets have in common.
+//! Helpers that the fuzz targets share.
 
 #[path = "../../../broker/wire/tests/counting/mod.rs"]
 mod counting;
@@ -23,8 +23,8 @@ pub fn response_type(key: i16) -> Option<&'static MessageType> {
     MESSAGES.iter().find(|message| message.name == name)
 }
 
-/// Decodes and checks what holds for any bytes: no more memory is reserved than the limits allow, and what is accepted
-/// is written and read again as the same value.
+/// Decodes any bytes and checks two properties: the decoder allocates no more than the limits allow, and an accepted
+/// value survives a round trip.
 pub fn check_message(message: &MessageType, version: i16, bytes: Bytes, limits: Limits) {
     let bound = limits.budget_bytes(bytes.len());
     let bytes = shared(bytes);
@@ -39,7 +39,7 @@ pub fn check_message(message: &MessageType, version: i16, bytes: Bytes, limits: 
     assert_eq!(encode(&again, version), written);
 }
 
-/// The same bytes, with what it costs to share them already spent: it is not the decoder's.
+/// Makes `bytes` shared, so that the allocation of the first clone is not charged to the decoder.
 pub fn shared(bytes: Bytes) -> Bytes {
     let _first = bytes.clone();
     bytes

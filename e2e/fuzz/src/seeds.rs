@@ -1,4 +1,4 @@
-//! Corpora to start from: random valid inputs of each target, written before the fuzzer reads its corpus.
+//! Seed corpora: random valid inputs for each target, written before the fuzzer reads its corpus.
 
 use std::fs;
 use std::io::Result;
@@ -25,7 +25,7 @@ use wire::{
 
 use crate::encode_request;
 
-/// Names the folder to write to; without it nothing is written.
+/// The environment variable with the corpus directory. Without it nothing is written.
 const VARIABLE: &str = "OTTLA_FUZZ_SEEDS";
 /// Instances of each message and version.
 const EACH: u64 = 3;
@@ -61,19 +61,19 @@ pub fn cli_input() {
     }
 }
 
-/// The cluster that conversations are with, and a topic that it has.
+/// The cluster of the target `conversations`, and its topic.
 pub const CLUSTER_ID: &str = "MkU3OEVBNTcwNTJENDM2Qg";
 pub const TOPIC: &str = "t";
 
-/// What the node has chosen before a conversation begins.
+/// The values that the node assigned before a conversation starts.
 pub struct Known {
-    /// Of broker 2.
+    /// The epoch of broker 2.
     pub broker_epoch: i64,
-    /// Of [`TOPIC`].
+    /// The id of [`TOPIC`].
     pub topic_id: Uuid,
 }
 
-/// Of broker 2.
+/// The registration of broker 2.
 pub fn registration() -> BrokerRegistrationRequest {
     let listener =
         Listener { name: "PLAINTEXT".to_owned(), host: "two".to_owned(), port: 9092, security_protocol: 0 };
@@ -100,7 +100,7 @@ pub fn registration() -> BrokerRegistrationRequest {
     }
 }
 
-/// Of broker 2, which has caught up.
+/// A heartbeat of broker 2, which has caught up.
 pub fn heartbeat(broker_epoch: i64) -> BrokerHeartbeatRequest {
     BrokerHeartbeatRequest {
         broker_id: 2,
@@ -110,10 +110,10 @@ pub fn heartbeat(broker_epoch: i64) -> BrokerHeartbeatRequest {
     }
 }
 
-/// Requests to a node: some of each API alone, and a broker that follows, leads, and is to vote.
+/// Requests to a node: a few of each API alone, and those of a broker that becomes a follower, a leader and a voter.
 pub fn conversations(Known { broker_epoch, topic_id }: Known) {
     let Some(dir) = folder() else { return };
-    let said = |conversation: &[(u8, Bytes)]| {
+    let encode = |conversation: &[(u8, Bytes)]| {
         let mut input = BytesMut::new();
         for (listener, frame) in conversation {
             input.put_u8(*listener);
@@ -140,7 +140,7 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
             }
             frame.put_slice(&body(message, version, seed));
             let frame = frame.freeze();
-            write(&dir, &format!("{}-{seed}", message.name), &said(&[(0, frame.clone()), (1, frame)]));
+            write(&dir, &format!("{}-{seed}", message.name), &encode(&[(0, frame.clone()), (1, frame)]));
         }
     }
     let partition = |index| FetchPartition {
@@ -195,9 +195,9 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
         (1, encode_request(&voter, 0)),
         (1, encode_request(&removed, 0)),
     ];
-    write(&dir, "a-broker-joins", &said(&conversation));
+    write(&dir, "a-broker-joins", &encode(&conversation));
     for codec in Compression::ALL {
-        write(&dir, &format!("a-link-appends-{}", codec.name()), &said(&mirroring(codec)));
+        write(&dir, &format!("a-link-appends-{}", codec.name()), &encode(&mirroring(codec)));
     }
 }
 
@@ -222,7 +222,7 @@ fn mirroring(codec: Compression) -> [(u8, Bytes); 2] {
     ]
 }
 
-/// Bodies of responses behind API key and version.
+/// Response bodies, each after its API key and version.
 pub fn responses() {
     messages(|message, version, body| {
         let request = message.name.strip_suffix("Response")?.to_owned() + "Request";
@@ -302,18 +302,18 @@ pub fn group_log() {
         ("deleted", vec![group(1, members()), offset(Some(5)), offset(None), deleted()]),
     ];
     for (name, records) in logs {
-        for stands in [0, 2, 6, 14] {
+        for flags in [0, 2, 6, 14] {
             let mut input = BytesMut::new();
             for record in &records {
                 let (key, value) = record.encode().expect("a seed can be written");
-                input.put_u8(stands | u8::from(value.is_none()));
+                input.put_u8(flags | u8::from(value.is_none()));
                 let value = value.unwrap_or_default();
                 input.put_u16(key.len() as u16);
                 input.put_u16(value.len() as u16);
                 input.put_slice(&key);
                 input.put_slice(&value);
             }
-            write(&dir, &format!("{name}-{stands}"), &input);
+            write(&dir, &format!("{name}-{flags}"), &input);
         }
     }
 }
@@ -437,7 +437,7 @@ pub fn mirror() {
     }
 }
 
-/// Writes what `input` makes of instances of every message and version.
+/// Writes the input that `input` builds from instances of every message and version.
 fn messages(input: impl Fn(&MessageType, i16, &[u8]) -> Option<BytesMut>) {
     let Some(dir) = folder() else { return };
     for message in MESSAGES {

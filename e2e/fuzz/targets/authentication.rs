@@ -1,5 +1,5 @@
-//! Everything that a stranger or a configuration file feeds to authentication: SASL tokens, JSON Web Tokens and their
-//! keys, JAAS entries, mapping rules, certificates and key stores.
+//! All untrusted input and configuration that authentication parses: SASL tokens, JSON Web Tokens and their keys, JAAS
+//! entries, mapping rules, certificates and key stores.
 
 #![no_main]
 

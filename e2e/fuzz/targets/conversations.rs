@@ -1,7 +1,8 @@
-//! A node that is broker and active controller, asked one well-formed request after the other as by clients, brokers and
-//! controllers: whatever they say, the process lives and serves.
+//! Sends sequences of well-formed client, broker and controller requests to a node that is broker and active controller.
+//! Whatever they contain, the node must stay alive and keep responding.
 //!
-//! An input is a list of requests: a byte whose last bit chooses the listener, two of length, and the frame without its size.
+//! An input is a list of requests. Each is a byte whose lowest bit selects the listener, two bytes of length, and the
+//! frame without its size.
 
 #![no_main]
 
@@ -25,8 +26,8 @@ const HOST: &str = "node";
 const DIR: &str = "/data";
 const BROKER_PORT: u16 = 9092;
 const CONTROLLER_PORT: u16 = 9093;
-/// How long an answer is waited for: some requests have none.
-const PATIENCE: Duration = Duration::from_secs(2);
+/// How long to wait for a response; some requests have none.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 fuzz_target!(init: seeds::conversations(with_node(async |_, known| known)), |input: &[u8]| {
     let mut input = Bytes::copy_from_slice(input);
@@ -36,15 +37,15 @@ fuzz_target!(init: seeds::conversations(with_node(async |_, known| known)), |inp
             let length = usize::from(input.get_u16()).min(input.len());
             let request = input.split_to(length);
             if is_well_formed(&request) {
-                ask(client, port, &request).await;
+                send(client, port, &request).await;
             }
         }
         let metadata = encode_request(&MetadataRequest::default(), 12);
-        ask(client, BROKER_PORT, &metadata).await.expect("it serves");
+        send(client, BROKER_PORT, &metadata).await.expect("the node still responds");
     });
 });
 
-/// Runs a node, and a made-up second broker that leads one partition and follows it in another. It is the same each time.
+/// Runs a node and a fake second broker, which leads one partition and follows another. The setup is deterministic.
 fn with_node<T>(talk: impl AsyncFnOnce(&SimEnv, Known) -> T) -> T {
     let world = World::new(1);
     let host = world.host(HOST);
@@ -57,8 +58,8 @@ fn with_node<T>(talk: impl AsyncFnOnce(&SimEnv, Known) -> T) -> T {
         });
         world.sleep(Duration::from_secs(1)).await;
         let broker_epoch = call(&client, &seeds::registration(), 4).await.broker_epoch;
-        let heard = call(&client, &seeds::heartbeat(broker_epoch), 1).await;
-        assert!(heard.error_code == 0 && !heard.is_fenced, "{heard:?}");
+        let heartbeat = call(&client, &seeds::heartbeat(broker_epoch), 1).await;
+        assert!(heartbeat.error_code == 0 && !heartbeat.is_fenced, "{heartbeat:?}");
         let on = |partition_index, broker_ids| CreatableReplicaAssignment { partition_index, broker_ids };
         let topic = CreatableTopic {
             name: seeds::TOPIC.to_owned(),
@@ -72,15 +73,15 @@ fn with_node<T>(talk: impl AsyncFnOnce(&SimEnv, Known) -> T) -> T {
         assert_eq!(created.error_code, 0, "{created:?}");
         talk(&client, Known { broker_epoch, topic_id: created.topic_id }).await
     });
-    // Its parts hold each other.
+    // The world's parts hold reference cycles.
     world.end();
     outcome
 }
 
-/// Asks the controller what it has to answer.
+/// Sends a request to the controller, which must respond.
 async fn call<R: wire::Request>(client: &SimEnv, request: &R, version: i16) -> R::Response {
-    let answer = ask(client, CONTROLLER_PORT, &encode_request(request, version)).await.expect("it answers");
-    frame::decode_response::<R>(answer.slice(SIZE_PREFIX_BYTES..), version).expect("it is an answer").1
+    let response = send(client, CONTROLLER_PORT, &encode_request(request, version)).await.expect("the controller responds");
+    frame::decode_response::<R>(response.slice(SIZE_PREFIX_BYTES..), version).expect("the response is valid").1
 }
 
 fn is_well_formed(request: &Bytes) -> bool {
@@ -90,26 +91,26 @@ fn is_well_formed(request: &Bytes) -> bool {
         && (message.decode)(&mut Decoder::new(body.rest(), Limits::REQUEST), head.api_version).is_ok()
 }
 
-/// Sends a request by a connection of its own; the answer, if one comes.
-async fn ask(client: &SimEnv, port: u16, request: &Bytes) -> Option<Bytes> {
-    let answer = async {
+/// Sends a request on a new connection, and returns the response, if any.
+async fn send(client: &SimEnv, port: u16, request: &Bytes) -> Option<Bytes> {
+    let response = async {
         let (mut reader, mut writer) = client.net().connect(HOST, port).await.ok()?.split();
         let mut sent = BytesMut::new();
         sent.put_i32(request.len() as i32);
         sent.put_slice(request);
         writer.write(vec![Part::Bytes(sent.freeze())]).await.ok()?;
-        let mut answer = BytesMut::new();
-        while answer.len() < SIZE_PREFIX_BYTES
-            || answer.len() - SIZE_PREFIX_BYTES < (&answer[..]).get_i32() as usize
+        let mut response = BytesMut::new();
+        while response.len() < SIZE_PREFIX_BYTES
+            || response.len() - SIZE_PREFIX_BYTES < (&response[..]).get_i32() as usize
         {
-            answer.reserve(1 << 12);
-            if reader.read(&mut answer).await.ok()? == 0 {
+            response.reserve(1 << 12);
+            if reader.read(&mut response).await.ok()? == 0 {
                 return None;
             }
         }
-        Some(answer.freeze())
+        Some(response.freeze())
     };
-    env::timeout(client, PATIENCE, answer).await.flatten()
+    env::timeout(client, RESPONSE_TIMEOUT, response).await.flatten()
 }
 
 fn config() -> NodeConfig {

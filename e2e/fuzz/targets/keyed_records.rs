@@ -1,4 +1,4 @@
-//! Keys and values of the internal topics: a byte that says which topic, two of the key's length, key, value.
+//! Keys and values of the internal topics: a byte that selects the topic, two bytes of key length, the key and the value.
 
 #![no_main]
 

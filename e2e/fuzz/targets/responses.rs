@@ -1,4 +1,4 @@
-//! A body as a broker sends it, behind two bytes each of API key and version.
+//! A response body, after two bytes each of API key and version.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! The producer snapshot and the leader epochs beside a log: a byte that says which, and the file.
+//! A log's producer snapshot or leader epoch checkpoint: a byte that selects which, and the file.
 
 #![no_main]
 
@@ -6,13 +6,13 @@ use libfuzzer_sys::fuzz_target;
 use ottla_fuzz::seeds;
 use storage::{LeaderEpochs, ProducerState};
 
-/// Where the part of a snapshot begins that its checksum, right before it, covers.
+/// The start of the bytes that a snapshot's checksum covers. The checksum is right before them.
 const CHECKED_FROM: usize = 6;
 
 fuzz_target!(init: seeds::storage_files(), |input: &[u8]| {
     let Some((which, file)) = input.split_first() else { return };
     if which % 2 == 0 {
-        // As if whoever damaged it had computed its checksum too.
+        // Recompute the checksum, so that the input reaches the parser.
         let mut file = file.to_vec();
         if let Some((head, checked)) = file.split_at_mut_checked(CHECKED_FROM) {
             head[CHECKED_FROM - 4..].copy_from_slice(&crc32c::crc32c(checked).to_be_bytes());

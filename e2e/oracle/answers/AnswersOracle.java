@@ -18,18 +18,18 @@ import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Sends the same requests to two brokers, Apache Kafka's and another, and tells where their answers differ.
+ * Sends the same requests to two brokers, Apache Kafka's and another, and reports where their responses differ.
  *
  * <p>Arguments: for each broker, its addresses by listener as a JSON object. Every line of standard input is one request
  * as JSON, with the fields that e2e/src/stages/answers_oracle.rs describes. In a body "{id:topic}" stands for a topic's id,
- * "{dir}" for the log directory, "{member}" for the member id that a broker gave last, "{epoch}" and "{quorumEpoch}" for
- * the epochs of a broker and of the quorum that its controller told last; records are written as a batch's values
- * and what else is not as usual, see {@link Messages#batch}.
- * For every line, one comes back: "same NAME" or "differs NAME: what".
+ * "{dir}" for the log directory, "{member}" for the member id that a broker last returned, "{epoch}" and "{quorumEpoch}" for
+ * the epochs of a broker and of the quorum that its controller last returned. Records are written as a batch's values
+ * and its options; see {@link Messages#batch}.
+ * For every line it prints "same NAME" or "differs NAME: what".
  *
- * <p>What is each broker's own (ids of topics, its directory, ports) is replaced before answers are compared, lists of
- * objects are sorted, and of sentences only counts whether there is one. A request that changes nothing is sent again
- * while the answers differ, since a broker may not have seen yet what its controller has done.
+ * <p>Broker-specific values (topic ids, the log directory, ports) are replaced before the comparison, lists of objects
+ * are sorted, and error messages are compared only for their presence. A read-only request is retried while the
+ * responses differ, because a broker's metadata may lag behind its controller's.
  */
 public final class AnswersOracle {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -47,7 +47,7 @@ public final class AnswersOracle {
     private static final String TOKEN = "Token";
     /** Not an API: checks that the ACL matrix has covered every API of a listener. */
     private static final String UNTESTED = "UntestedApis";
-    /** Sentences: each broker has its own. */
+    /** The fields with free text, which differs between the brokers. */
     private static final Set<String> SENTENCES = Set.of("errorMessage", "documentation", "batchIndexErrorMessage");
 
     public static void main(String[] arguments) throws Exception {
@@ -101,7 +101,7 @@ public final class AnswersOracle {
         return String.join("; ", found);
     }
 
-    /** How the answers differ; empty when they do not. */
+    /** How the responses differ; empty when they do not. */
     private static String compare(Broker kafka, Broker other, JsonNode request) throws Exception {
         ApiMessageType api = api(request);
         Set<String> ignored = ignored(request);
@@ -135,14 +135,14 @@ public final class AnswersOracle {
     }
 
     /**
-     * Lets both judge each of `values` for each key of a resource that can be changed and that is not to be ignored;
-     * nothing is changed by it. An ignored name such as `ssl.*` stands for all keys with that first part.
+     * Has both brokers validate each of `values` for each alterable key of a resource that is not ignored, without
+     * changing anything. An ignored name such as `ssl.*` matches all keys with that prefix.
      */
     private static String sweep(Broker kafka, Broker other, JsonNode request) throws Exception {
         Set<String> ignored = ignored(request);
         JsonNode body = request.get("body");
         ObjectNode described = NODES.objectNode().put("resourceType", body.get("resourceType").asInt());
-        // All brokers together have only the keys that are set, so that those of one are taken.
+        // The cluster-wide default resource lists only the keys that are set, so take the keys of one broker.
         described.put("resourceName", body.get("resourceName").asText().isEmpty() ? "1" : body.get("resourceName").asText());
         JsonNode question = NODES.objectNode().set("resources", NODES.arrayNode().add(described));
         List<String> differences = new ArrayList<>();
@@ -208,7 +208,7 @@ public final class AnswersOracle {
         }
     }
 
-    /** What an object is called: its first text or number that is no error. */
+    /** An object's label: its first text or number that is not an error. */
     private static String label(JsonNode object) {
         for (Iterator<Map.Entry<String, JsonNode>> fields = object.fields(); fields.hasNext();) {
             Map.Entry<String, JsonNode> field = fields.next();
@@ -219,7 +219,7 @@ public final class AnswersOracle {
         return "";
     }
 
-    /** An answer without what is the broker's own. */
+    /** A response without its broker-specific values. */
     static JsonNode plain(JsonNode node, Broker broker, Set<String> ignored) {
         if (node.isObject()) {
             ObjectNode plain = NODES.objectNode();

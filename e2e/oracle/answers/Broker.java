@@ -23,7 +23,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 
-/** Connections to one broker and its controller, and what is that broker's own. */
+/** Connections to one broker and its controller, and the values that are specific to that broker. */
 final class Broker {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
     /** Responses with a list whose entries are identified by their position alone. */
@@ -71,7 +71,7 @@ final class Broker {
         return text.substring(0, start) + idsByTopic.get(topic) + text.substring(end + 1);
     }
 
-    /** Remembers the topic ids, the member id and the epochs that an answer tells. */
+    /** Remembers the topic ids, the member id and the epochs in a response. */
     private void remember(JsonNode answer) {
         Map.of("{epoch}", "/brokerEpoch", "{quorumEpoch}", "/currentLeader/leaderEpoch").forEach((name, at) -> {
             if (answer.at(at).asLong() > 0) {

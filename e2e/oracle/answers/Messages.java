@@ -70,10 +70,10 @@ final class Messages {
             : name.substring(0, dollar) + "JsonConverter$" + name.substring(dollar + 1) + "JsonConverter");
     }
 
-    /** The JSON of a message with what was not given at its defaults. */
+    /** The JSON of a message with defaults for the missing fields. */
     static JsonNode filled(Class<?> type, short version, JsonNode given) throws ReflectiveOperationException {
         ObjectNode full = (ObjectNode) write(type, type.getConstructor().newInstance(), version);
-        // Converters leave some fields out at their defaults; what was given is set whether it is there or not.
+        // Converters omit some fields that have their defaults, so set every given field even if it is absent.
         for (Iterator<String> names = given.fieldNames(); names.hasNext();) {
             String name = names.next();
             Field field = type.getDeclaredField(name);
@@ -140,7 +140,7 @@ final class Messages {
         return bytes;
     }
 
-    /** Whether a version has a field: older ones are asked without it. */
+    /** Whether a version has a field: requests in older versions omit it. */
     private static boolean isIn(Class<?> type, short version, String name) throws ReflectiveOperationException {
         Schema schema = ((Schema[]) type.getField("SCHEMAS").get(null))[version];
         for (BoundField field : schema.fields()) {

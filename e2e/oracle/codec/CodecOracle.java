@@ -35,10 +35,10 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * Apache Kafka's message classes as the judge of a codec.
+ * Apache Kafka's message classes as the reference for a codec.
  *
  * <p>{@code make MESSAGES OUT SEED EACH} writes random instances of every message and version named in MESSAGES (lines of
- * name, first and last version); {@code check IN OUT} reads instances and judges them. An instance is a line of name, version,
+ * name, first and last version); {@code check IN OUT} reads instances and checks them. An instance is a line of name, version,
  * bytes in hexadecimal and JSON, by tabs. The JSON is that of Kafka's converters, with records as base64.
  *
  * <p>OUT of {@code make} also has lines {@code unproven} for what this Kafka does not have, and {@code missing} for what it
@@ -332,7 +332,7 @@ public final class CodecOracle {
         return fill(java, struct(type), random, depth);
     }
 
-    /** The schema of a struct, which stands in a wrapper where null is allowed. */
+    /** The schema of a struct, which is inside a wrapper if it is nullable. */
     private static Schema struct(Type type) throws ReflectiveOperationException {
         if (type instanceof Schema schema) {
             return schema;
@@ -381,7 +381,7 @@ public final class CodecOracle {
         return records.length == 0 ? MemoryRecords.EMPTY : MemoryRecords.withRecords(Compression.NONE, records);
     }
 
-    /** A name without its case and separators: schemas have other ones than classes. */
+    /** A name without its case and separators: schemas and classes spell names differently. */
     private static String plain(String name) {
         return name.replace("_", "").toLowerCase(Locale.ROOT);
     }

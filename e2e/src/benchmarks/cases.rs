@@ -1,4 +1,4 @@
-//! The cases: what load, and which figures it gives.
+//! The benchmark cases: their loads and their figures.
 
 use std::fs::File;
 use std::time::{Duration, Instant};
@@ -76,7 +76,7 @@ pub const CASES: &[Case] = &[
     Case {
         number: "18",
         about: "Three brokers, failover with Kafka's default timeouts: 1,000 partitions that hold 1 GB in total, replication factor 3, 5,000 records per second.",
-        run: |context, kind, scale| cluster::failover(context, kind, scale, cluster::KAFKA_TIMES),
+        run: |context, kind, scale| cluster::failover(context, kind, scale, cluster::KAFKA_TIMEOUTS),
     },
     Case {
         number: "18a",
@@ -156,12 +156,12 @@ fn produce(
     Ok(readings)
 }
 
-/// The mean size of the batches in the topic's logs: what the client really made of its settings.
+/// The mean batch size in the topic's logs, which shows how the client really batched.
 fn mean_batch_bytes(volume: &Volume, partitions: i32) -> Result<f64> {
     let (mut bytes, mut batches) = (0, 0u64);
     for partition in 0..partitions {
         let dir = volume.partition(TOPIC, partition);
-        // A partition without records has none.
+        // An empty partition has no directory.
         if !dir.exists() {
             continue;
         }
@@ -222,7 +222,7 @@ fn start_and_idle(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
     // A used volume with a topic to write to.
     let broker = Broker::start(context, kind, &[])?;
     broker.create_topic(TOPIC, 1, &[])?;
-    // Apache Kafka may tell of a leader before it leads.
+    // Apache Kafka may advertise a leader before the replica has become the leader.
     let mut probe = broker.probe()?;
     process::wait_for("the first record", Duration::from_secs(30), || {
         Ok(probe.produce(TOPIC, 0, &batch::batch(0, &[b"first"])).ok())
@@ -264,8 +264,8 @@ fn start_and_idle(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
     Ok(readings)
 }
 
-/// Starts a broker and measures from the start of its process to its first answered Metadata and to its first
-/// acknowledged record.
+/// Starts a broker, and measures the time from process start to its first Metadata response and to its first acknowledged
+/// record.
 fn timed_start(context: &Context, kind: Kind, volume: Volume) -> Result<(Broker, Duration, Duration)> {
     const STEP: Duration = Duration::from_micros(200);
     let record = batch::batch(0, &[b"ack"]);
@@ -274,10 +274,14 @@ fn timed_start(context: &Context, kind: Kind, volume: Volume) -> Result<(Broker,
     let mut running = volume.launch(context, kind)?;
     let mut metadata = None;
     let ack = loop {
-        ensure!(started.elapsed() < Duration::from_secs(60), "it does not start");
+        ensure!(
+            started.elapsed() < Duration::from_secs(60),
+            "the broker did not acknowledge a record within 60 s of its start"
+        );
         running.alive()?;
         if let Ok(mut probe) = Probe::connect(address, Duration::from_secs(10)) {
-            if metadata.is_none() && probe.metadata(Some(&[])).is_ok_and(|answer| !answer.brokers.is_empty())
+            if metadata.is_none()
+                && probe.metadata(Some(&[])).is_ok_and(|response| !response.brokers.is_empty())
             {
                 metadata = Some(started.elapsed());
             }
@@ -290,10 +294,10 @@ fn timed_start(context: &Context, kind: Kind, volume: Volume) -> Result<(Broker,
     Ok((running, metadata.context("no metadata")?, ack))
 }
 
-/// What one load cost.
+/// The time and CPU that one load took.
 pub struct Measured {
     took: Duration,
-    /// Of all brokers.
+    /// The sum over all brokers.
     pub broker: Cpu,
     client: Cpu,
 }
@@ -315,12 +319,12 @@ impl Measured {
     }
 }
 
-/// Runs a load to its end and reads what broker and client used meanwhile.
+/// Runs a load to completion and measures the CPU time of the broker and the client.
 pub fn measure(broker: &Broker, load: Load) -> Result<Measured> {
     measure_by(|| broker.cpu(), &load, || load.start())
 }
 
-/// [`measure`] for what `broker_cpu` is read of, and a load that `start` starts.
+/// Like [`measure`], with functions that read the brokers' CPU time and start the load.
 pub fn measure_by(
     broker_cpu: impl Fn() -> Result<Cpu>,
     load: &Load,
@@ -331,7 +335,7 @@ pub fn measure_by(
     let mut client = start()?;
     let mut client_cpu = Cpu::default();
     process::wait_for("the load to end", Duration::from_secs(600), || {
-        // The reading right before it ends is the one that counts.
+        // Keep the last reading before the client exits.
         if let Ok(cpu) = usage::cpu(client.id()) {
             client_cpu = cpu;
         }

@@ -1,4 +1,4 @@
-//! The cases of a cluster: three nodes, each broker and controller, on hosts of their own, with a replica of each partition.
+//! The cases with three combined nodes on separate hosts, each with a replica of every partition.
 
 use std::net::SocketAddr;
 use std::ops::Range;
@@ -22,28 +22,28 @@ use crate::harness::probe::Probe;
 use crate::harness::usage::{self, Cpu};
 use crate::harness::{batch, process};
 
-/// Of each host; only what is used takes room.
+/// The size of each host's sparse disk image.
 const DISK_BYTES: u64 = 16 << 30;
-/// What a cluster needs of its own that begins with Kafka's times.
-pub const KAFKA_TIMES: &str = "min.insync.replicas=2\noffsets.topic.replication.factor=3\n";
+/// The settings of a cluster with Kafka's default timeouts.
+pub const KAFKA_TIMEOUTS: &str = "min.insync.replicas=2\noffsets.topic.replication.factor=3\n";
 
 fn start(context: &Context, kind: Kind, settings: &str) -> Result<Cluster> {
-    start_guarded(context, kind, settings, false)
+    start_cluster(context, kind, settings, false)
 }
 
-fn start_guarded(context: &Context, kind: Kind, settings: &str, is_guarded: bool) -> Result<Cluster> {
-    // Not while something is measured.
+fn start_cluster(context: &Context, kind: Kind, settings: &str, has_node_tls: bool) -> Result<Cluster> {
+    // Build it now, not during a measurement.
     Librdkafka::prepare()?;
-    let voters = Voters::Recorded;
-    Cluster::start(context, &Plan { kind, settings, voters, is_guarded, disk_bytes: DISK_BYTES })
+    let voters = Voters::Dynamic;
+    Cluster::start(context, &Plan { kind, settings, voters, has_node_tls, disk_bytes: DISK_BYTES })
 }
 
-/// Bulk produce to 16 partitions, among nodes that know each other by certificates if they are `guarded`.
-pub fn produce(context: &Context, kind: Kind, scale: Scale, is_guarded: bool) -> Result<Vec<Reading>> {
-    let mut cluster = start_guarded(context, kind, KAFKA_TIMES, is_guarded)?;
+/// Bulk produce to 16 partitions, with mutual TLS between the nodes if `has_node_tls`.
+pub fn produce(context: &Context, kind: Kind, scale: Scale, has_node_tls: bool) -> Result<Vec<Reading>> {
+    let mut cluster = start_cluster(context, kind, KAFKA_TIMEOUTS, has_node_tls)?;
     let records = 1_000_000 / scale.divisor;
     if kind == Kind::Kafka {
-        // For the JVMs to compile on.
+        // Warm up the JIT compilers.
         cluster.create_topic("warm-up", 16)?;
         fill(context, &cluster, "warm-up", records)?;
     }
@@ -68,7 +68,7 @@ fn fill(context: &Context, cluster: &Cluster, topic: &str, records: u64) -> Resu
     let log = context.scratch("load")?.join("log");
     let mut load = Load::produce_to(&cluster.bootstrap(), topic, records, RECORD_BYTES, log);
     load.options(&["-a", "-1", "-X", "linger.ms=10"]);
-    // Statistics each half second for a million records: a small load ends sooner.
+    // Statistics every 500 ms for a million records, and more often for a smaller load, which ends sooner.
     load.options(&["-T", &(records / 2000).max(1).to_string()]);
     let cpu = || {
         cluster.members.iter().try_fold(Cpu::default(), |sum, member| Ok(sum.plus(usage::cpu(member.id()?)?)))
@@ -78,8 +78,8 @@ fn fill(context: &Context, cluster: &Cluster, topic: &str, records: u64) -> Resu
     Ok((measured, load))
 }
 
-/// A leader, the active controller and a node that stops in order, under a steady load on many partitions. An error
-/// when a record is lost or repeated.
+/// Kills a leader, kills the active controller, and stops a node gracefully, under a steady load on many partitions.
+/// Fails if a record is lost or duplicated.
 pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> Result<Vec<Reading>> {
     let observed = Duration::from_secs(20) / scale.divisor.min(10) as u32;
     let mut cluster = start(context, kind, settings)?;
@@ -103,20 +103,20 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
         cluster.member(number).start(context)?;
         cluster.wait_until_in_sync()?;
         let took = started.elapsed();
-        // A node that was away for a moment may not have been missed yet.
+        // The controller may not have fenced a node that was down only briefly.
         process::wait_for_slowly("the leaders to return", Duration::from_secs(60), || {
             Ok(cluster.elect_preferred_leaders(TOPIC).ok())
         })?;
         Ok(took)
     };
-    // From before a fault on: most of the waiting is over when a process has ended.
+    // The interval starts before the fault: most of the wait is over when the process has exited.
     let observe = |since: i64| -> Result<Range<i64>> {
         std::thread::sleep(observed);
         Ok(since..now_ms()?)
     };
 
     let active = cluster.active_controller()?;
-    let leader = (1..=COUNT).find(|number| *number != active).context("there is one node")?;
+    let leader = (1..=COUNT).find(|number| *number != active).context("the cluster has only one node")?;
     let since = now_ms()?;
     cluster.member(leader).kill()?;
     let after_leader = observe(since)?;
@@ -136,7 +136,7 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
     let survivor = cluster.member(leader % COUNT + 1);
     for partition in 0..partition_count {
         let log = survivor.partition_log(TOPIC, partition)?;
-        // What the topic was filled with has no producer id.
+        // The records that filled the topic have no producer id.
         let filling =
             Batches::new(&log).map_while(Result::ok).take_while(|batch| batch.header.producer_id.0 < 0);
         let filled_bytes: usize = filling.map(|batch| batch.bytes.len()).sum();
@@ -157,19 +157,20 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
     Ok(readings)
 }
 
-/// Thousands of partitions, in several topics: one request makes fewer than ten thousand. A tenth of them have records.
+/// Thousands of partitions, a tenth of them with records. They are in several topics because one request creates fewer
+/// than 10,000.
 pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     const LONE: &str = "lone";
     const TOPICS: u64 = 10;
-    let mut cluster = start(context, kind, KAFKA_TIMES)?;
-    // Its only replica is on the first node, whose return it so shows.
+    let mut cluster = start(context, kind, KAFKA_TIMEOUTS)?;
+    // Its only replica is on node 1, so an acknowledgement shows that this node is back.
     let lone = CreateTopic {
         name: LONE.to_owned(),
         assignments: vec![vec![NodeId(1)]],
         configs: [("min.insync.replicas".to_owned(), "1".to_owned())].into(),
         ..CreateTopic::default()
     };
-    cluster.ask(|client| async move {
+    cluster.with_client(|client| async move {
         for (_, created) in client.create_topics(&[lone], false).await {
             created?;
         }
@@ -199,7 +200,10 @@ pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
             if acknowledged.is_ok() {
                 return Ok(());
             }
-            ensure!(started.elapsed() < Duration::from_secs(120), "it does not come back: {acknowledged:?}");
+            ensure!(
+                started.elapsed() < Duration::from_secs(120),
+                "node 1 did not acknowledge a record after its restart: {acknowledged:?}"
+            );
             std::thread::sleep(Duration::from_millis(5));
         }
     })?;
@@ -210,7 +214,7 @@ pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
     ])
 }
 
-/// The active controller of very many partitions dies.
+/// Kills the active controller of a cluster with very many partitions.
 pub fn large_failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> Result<Vec<Reading>> {
     const PARTITIONS_EACH: i32 = 2_000;
     let mut cluster = start(context, kind, settings)?;
@@ -236,7 +240,7 @@ pub fn large_failover(context: &Context, kind: Kind, scale: Scale, settings: &st
     ])
 }
 
-/// Kills the active controller: how long until another one is.
+/// Kills the active controller and returns the time until another one is active.
 fn kill_controller(cluster: &mut Cluster, active: u8) -> Result<Duration> {
     cluster.member(active).kill()?;
     let killed = Instant::now();
@@ -246,14 +250,14 @@ fn kill_controller(cluster: &mut Cluster, active: u8) -> Result<Duration> {
     Ok(killed.elapsed())
 }
 
-/// Of all nodes together, in bytes.
+/// The total RSS of all nodes, in bytes.
 fn resident(cluster: &Cluster) -> Result<u64> {
     cluster.members.iter().map(|member| Ok(usage::memory(member.id()?)?.resident)).sum()
 }
 
-/// Gives each partition of a topic a record.
+/// Produces one record to each partition of a topic.
 fn write_to_each(cluster: &Cluster, topic: String, partition_count: i32) -> Result<()> {
-    cluster.ask(|client| async move {
+    cluster.with_client(|client| async move {
         let producer = client::Producer::new(client, ProducerConfig::default());
         let mut deliveries = Vec::new();
         for partition in (0..partition_count).map(PartitionIndex).map(Some) {

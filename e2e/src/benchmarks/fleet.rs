@@ -1,5 +1,5 @@
-//! One operator with many clusters and topics: what it uses, and how soon things are ready. The API server is real, and so is
-//! the only broker of each cluster; Kubernetes nodes and pods are made up.
+//! Measures one operator with many clusters and topics: its resource usage and the time until resources are ready. The
+//! API server and each cluster's single broker are real; Kubernetes nodes and pods are faked.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
@@ -12,32 +12,32 @@ use serde_json::{Value, json};
 
 use crate::harness::broker::CLUSTER_ID;
 use crate::harness::context::Context;
-use crate::harness::operator_fixture::{Fixture, Guarded, NAMESPACE};
+use crate::harness::operator_fixture::{Fixture, NAMESPACE, PodBroker};
 use crate::harness::port::Port;
 use crate::harness::process::{self, Process};
 use crate::harness::{http, require, usage};
 
-/// How long anything may take.
+/// The deadline of every wait.
 const LIMIT: Duration = Duration::from_secs(900);
-/// How long an operator that has listed everything is given to look at it.
+/// How long the operator gets to reconcile after it has listed everything.
 const SETTLE: Duration = Duration::from_secs(10);
-/// Where topics are in the API.
+/// The API path of the topics.
 const TOPICS: &str = "/apis/ottla.dev/v1alpha1/namespaces/check/kafkatopics";
 /// How many objects the operator lists at once.
 const PAGE_SIZE: usize = 500;
-/// The topic that is edited while others are made.
+/// The topic that is edited while the others are created.
 const EDITED: &str = "edited";
 
-/// How many of each.
+/// The size of the fleet.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct Size {
-    /// Clusters, of one broker each
+    /// Number of clusters, with one broker each
     #[arg(long, default_value_t = 100)]
     pub clusters: usize,
-    /// Topics of all clusters together
+    /// Total number of topics
     #[arg(long, default_value_t = 10_000)]
     pub topics: usize,
-    /// How long it is looked at what an operator does that has nothing to do
+    /// How long to measure the idle operator
     #[arg(long, default_value_t = 60)]
     pub quiet_seconds: u64,
 }
@@ -45,22 +45,22 @@ pub struct Size {
 /// Measures and prints.
 pub fn run(context: &Context, size: Size) -> Result<()> {
     let mut fixture = Fixture::new(context)?;
-    let told = |what: &str, value: f64, unit: &str| println!("  {what:<60}{value:>10.1} {unit}");
+    let report = |what: &str, value: f64, unit: &str| println!("  {what:<60}{value:>10.1} {unit}");
     let name = |number: usize| format!("fleet{number}");
     let started = Instant::now();
     let mut brokers = Vec::new();
     for number in 0..size.clusters {
-        let broker = Guarded::start(context, fixture.certificates())?;
+        let broker = PodBroker::start(context, fixture.certificates())?;
         let manifest = identity(&name(number)) + &fixture.cluster_of(&name(number), &broker, "");
         fixture.kubernetes().apply(&manifest)?;
         fixture.start_pod_at(&name(number), broker.pod_address())?;
         brokers.push(broker);
     }
     wait_metric(&fixture, "clusters", size.clusters)?;
-    told("all clusters are ready after", started.elapsed().as_secs_f64(), "s");
+    report("time until all clusters are ready", started.elapsed().as_secs_f64(), "s");
 
     let api = Api::open(context, &fixture)?;
-    api.ask("POST", TOPICS, &topic(EDITED, &name(0)))?;
+    api.request("POST", TOPICS, &topic(EDITED, &name(0)))?;
     wait_metric(&fixture, "topics", 1)?;
     let mut apply = apply(
         context,
@@ -72,65 +72,65 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let (cpu, api_before) = (usage::cpu(fixture.operator())?, api_seconds()?);
     let mut edits = std::thread::scope(|scope| {
         let edits = scope.spawn(|| edit(&api, &is_over));
-        let made = process::run("curl", &mut apply, LIMIT)
+        let created = process::run("curl", &mut apply, LIMIT)
             .and_then(|output| output.success("curl"))
             .and_then(|_| wait_metric(&fixture, "topics", size.topics + 1));
         is_over.store(true, Ordering::Relaxed);
-        let edits = edits.join().map_err(|_| anyhow::anyhow!("the edits have panicked"))?;
-        made.and(edits)
+        let edits = edits.join().map_err(|_| anyhow::anyhow!("the thread that edits a topic panicked"))?;
+        created.and(edits)
     })?;
-    told(
-        "topics ready a second, while one after the other is applied",
+    report(
+        "topics ready per second, applied sequentially",
         size.topics as f64 / started.elapsed().as_secs_f64(),
         "",
     );
     let used = usage::cpu(fixture.operator())?.total().saturating_sub(cpu.total());
-    told("processor time of the operator for each", used.as_secs_f64() * 1e3 / size.topics as f64, "ms");
-    told("and of the API server", (api_seconds()? - api_before) * 1e3 / size.topics as f64, "ms");
+    report("operator CPU per topic", used.as_secs_f64() * 1e3 / size.topics as f64, "ms");
+    report("API server CPU per topic", (api_seconds()? - api_before) * 1e3 / size.topics as f64, "ms");
     edits.sort();
     let percentile = |share: f64| edits[((edits.len() - 1) as f64 * share) as usize].as_secs_f64() * 1e3;
-    told(&format!("an edit meanwhile is ready after, median of {}", edits.len()), percentile(0.5), "ms");
-    told("the same, 99th percentile", percentile(0.99), "ms");
+    report(
+        &format!("time until a concurrent edit is ready, median of {}", edits.len()),
+        percentile(0.5),
+        "ms",
+    );
+    report("the same, 99th percentile", percentile(0.99), "ms");
 
     let mebibytes = |bytes: u64| bytes as f64 / f64::from(1 << 20);
-    told("RSS of the operator", mebibytes(usage::memory(fixture.operator())?.resident), "MiB");
+    report("RSS of the operator", mebibytes(usage::memory(fixture.operator())?.resident), "MiB");
     let writes = api.count(is_write)?;
     fixture.stop_operator()?;
     let started = Instant::now();
     fixture.start_operator()?;
     let http = fixture.operator_http()?;
     process::wait_for("the operator to be ready", LIMIT, || Ok(http::get(http, "/readyz").ok()))?;
-    told("a new operator is ready, and leads, after", started.elapsed().as_secs_f64(), "s");
+    report("restart: time until the operator is ready and leads", started.elapsed().as_secs_f64(), "s");
     wait_metric(&fixture, "topics", size.topics + 1)?;
-    told("it has read all topics after", started.elapsed().as_secs_f64(), "s");
+    report("restart: time until it has read all topics", started.elapsed().as_secs_f64(), "s");
     wait_metric(&fixture, "clusters", size.clusters)?;
-    told("and has looked at all clusters after", started.elapsed().as_secs_f64(), "s");
+    report("restart: time until it has reconciled all clusters", started.elapsed().as_secs_f64(), "s");
     std::thread::sleep(SETTLE);
-    told("its writes until then", api.count(is_write)? - writes, "");
+    report("restart: API writes", api.count(is_write)? - writes, "");
     let before = usage::memory(fixture.operator())?;
-    told("its RSS", mebibytes(before.resident), "MiB");
-    told("the highest since its start", mebibytes(before.resident_peak), "MiB");
+    report("restart: RSS", mebibytes(before.resident), "MiB");
+    report("restart: peak RSS", mebibytes(before.resident_peak), "MiB");
     api.expire_watches(size)?;
     let peak = usage::memory(fixture.operator())?.resident_peak;
-    told(
-        "the highest after it had to list all again, of its RSS before",
-        peak as f64 / before.resident as f64,
-        "x",
-    );
+    report("peak RSS after a relist, relative to the RSS before", peak as f64 / before.resident as f64, "x");
 
     let (requests, writes, cpu) =
-        (api.count(is_of_operator)?, api.count(is_write)?, usage::cpu(fixture.operator())?);
+        (api.count(is_operator_request)?, api.count(is_write)?, usage::cpu(fixture.operator())?);
     std::thread::sleep(Duration::from_secs(size.quiet_seconds));
     let resources = (size.clusters + size.topics + 1) as f64;
-    let requests = (api.count(is_of_operator)? - requests) / size.quiet_seconds as f64;
-    told("requests a second and resource when nothing is to be done", requests / resources * 1e3, "/1000");
-    told("writes meanwhile", api.count(is_write)? - writes, "");
+    let requests = (api.count(is_operator_request)? - requests) / size.quiet_seconds as f64;
+    report("idle: requests per second and resource", requests / resources * 1e3, "/1000");
+    report("idle: API writes", api.count(is_write)? - writes, "");
     let used = usage::cpu(fixture.operator())?.total().saturating_sub(cpu.total());
-    told("processor time meanwhile", used.as_secs_f64(), "s");
+    report("idle: CPU time", used.as_secs_f64(), "s");
     Ok(())
 }
 
-/// The id that the broker was formatted with: the cluster takes it.
+/// The identity Secret with the cluster id that the broker was formatted with, which the cluster adopts.
 fn identity(cluster: &str) -> String {
     let labels = json!({"app.kubernetes.io/managed-by": "ottla-operator", "ottla.dev/cluster": cluster});
     let metadata = json!({"name": format!("{cluster}-identity"), "namespace": NAMESPACE, "labels": labels});
@@ -138,15 +138,15 @@ fn identity(cluster: &str) -> String {
     format!("{secret}\n---\n")
 }
 
-/// A topic of its own name.
+/// A `KafkaTopic` without `spec.topicName`.
 fn topic(name: &str, cluster: &str) -> String {
     let (metadata, spec) = (json!({"name": name}), json!({"cluster": cluster}));
     json!({"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": metadata, "spec": spec})
         .to_string()
 }
 
-/// What creates topics one after the other, by one connection: a proxy, or `kubectl`, would take a good part of the processors
-/// that are measured.
+/// A command that creates topics sequentially over one connection. A proxy or `kubectl` would take much of the CPU that
+/// is measured.
 fn apply(context: &Context, fixture: &Fixture, topics: impl Iterator<Item = String>) -> Result<Command> {
     require::debian_packages(&[("curl", "/usr/bin/curl")])?;
     let config: Value = serde_yaml::from_str(&std::fs::read_to_string(fixture.kubernetes().kubeconfig())?)?;
@@ -169,7 +169,7 @@ fn apply(context: &Context, fixture: &Fixture, topics: impl Iterator<Item = Stri
     Ok(curl)
 }
 
-/// Waits until the operator counts so many ready ones; to list them all would keep the API server from it.
+/// Waits until the operator's metric counts `count` ready resources. Listing them would slow down the API server.
 fn wait_metric(fixture: &Fixture, what: &str, count: usize) -> Result<()> {
     let line = format!("ottla_operator_{what}{{state=\"ready\"}} {count}\n");
     process::wait_every(Duration::from_millis(50), &format!("{count} {what}"), LIMIT, || {
@@ -179,11 +179,11 @@ fn wait_metric(fixture: &Fixture, what: &str, count: usize) -> Result<()> {
     })
 }
 
-/// Edits one topic again and again: how long each took to be ready.
+/// Edits one topic repeatedly, and returns how long each edit took to become ready.
 fn edit(api: &Api, is_over: &AtomicBool) -> Result<Vec<Duration>> {
     let path = format!("{TOPICS}/{EDITED}");
     let mut took = Vec::new();
-    // To ask again and again would add to the load that is measured.
+    // Polling would add to the load that is measured.
     let watch = api.send("GET", &format!("{TOPICS}?watch=true&fieldSelector=metadata.name={EDITED}"), "")?;
     let mut changes =
         BufReader::new(watch).lines().map_while(Result::ok).filter(|line| line.starts_with('{'));
@@ -193,7 +193,7 @@ fn edit(api: &Api, is_over: &AtomicBool) -> Result<Vec<Duration>> {
         }
         let started = Instant::now();
         let patch = json!({"spec": {"config": {"retention.ms": retention_ms}}}).to_string();
-        let generation = api.ask("PATCH", &path, &patch)?["metadata"]["generation"].clone();
+        let generation = api.request("PATCH", &path, &patch)?["metadata"]["generation"].clone();
         loop {
             let change: Value =
                 serde_json::from_str(&changes.next().context("the watch of edits has ended")?)?;
@@ -203,7 +203,7 @@ fn edit(api: &Api, is_over: &AtomicBool) -> Result<Vec<Duration>> {
             if is_ready && status["observedGeneration"] == generation {
                 break;
             }
-            ensure!(started.elapsed() < LIMIT, "the edit does not get ready: {status}");
+            ensure!(started.elapsed() < LIMIT, "the edited topic did not become ready: {status}");
         }
         took.push(started.elapsed());
         std::thread::sleep(Duration::from_millis(100));
@@ -226,16 +226,16 @@ impl Api {
         let proxy = Process::spawn("kubectl proxy", &mut proxy, &context.scratch("proxy")?.join("log"))?;
         let api = Api { address: (Ipv4Addr::LOCALHOST, port.number()).into(), _proxy: (proxy, port) };
         process::wait_for("kubectl proxy", Duration::from_secs(30), || {
-            Ok(api.ask("GET", "/version", "").ok())
+            Ok(api.request("GET", "/version", "").ok())
         })?;
         Ok(api)
     }
 
-    fn ask(&self, method: &str, path: &str, body: &str) -> Result<Value> {
+    fn request(&self, method: &str, path: &str, body: &str) -> Result<Value> {
         serde_json::from_str(&self.text(method, path, body)?).with_context(|| format!("{method} {path}"))
     }
 
-    /// Sends a request by HTTP/1.0, whose answers have no chunks.
+    /// Sends a request with HTTP/1.0, whose responses are not chunked.
     fn send(&self, method: &str, path: &str, body: &str) -> Result<TcpStream> {
         let mut stream = TcpStream::connect(self.address)?;
         stream.set_read_timeout(Some(LIMIT))?;
@@ -251,28 +251,27 @@ impl Api {
         Ok(stream)
     }
 
-    /// The body of an answer.
+    /// Sends a request and returns the response body.
     fn text(&self, method: &str, path: &str, body: &str) -> Result<String> {
-        let mut answer = String::new();
-        self.send(method, path, body)?.read_to_string(&mut answer)?;
-        let (head, body) = answer.split_once("\r\n\r\n").context("no HTTP answer")?;
+        let mut response = String::new();
+        self.send(method, path, body)?.read_to_string(&mut response)?;
+        let (head, body) = response.split_once("\r\n\r\n").context("malformed HTTP response")?;
         ensure!(
             head.split(' ').nth(1).is_some_and(|status| status.starts_with('2')),
-            "{method} {path}: {answer}"
+            "{method} {path}: {response}"
         );
         Ok(body.to_owned())
     }
 
-    /// Has the operator list all clusters and topics again: with a definition that changes, the API server forgets the
-    /// history that watches go on from.
+    /// Makes the operator relist all clusters and topics: when a CRD changes, the API server drops the history from which
+    /// watches resume.
     fn expire_watches(&self, size: Size) -> Result<()> {
         for (plural, count) in [("kafkaclusters", size.clusters), ("kafkatopics", size.topics)] {
             let is_list =
                 |line: &str| is_request(line, "verb", &["LIST"]) && is_request(line, "resource", &[plural]);
             let before = self.count(is_list)?;
-            let definition =
-                format!("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{plural}.ottla.dev");
-            self.ask("PATCH", &definition, r#"{"spec": {"names": {"categories": ["ottla", "relisted"]}}}"#)?;
+            let crd = format!("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{plural}.ottla.dev");
+            self.request("PATCH", &crd, r#"{"spec": {"names": {"categories": ["ottla", "relisted"]}}}"#)?;
             process::wait_for_slowly(&format!("all {plural} to be listed again"), SETTLE * 3, || {
                 Ok((self.count(is_list)? - before >= count.div_ceil(PAGE_SIZE) as f64).then_some(()))
             })?;
@@ -281,7 +280,7 @@ impl Api {
         Ok(())
     }
 
-    /// The sum of those of the API server's metrics that count.
+    /// The sum of the API server's metric lines that `counts` selects.
     fn count(&self, counts: impl Fn(&str) -> bool) -> Result<f64> {
         let page = self.text("GET", "/metrics", "")?;
         let lines = page.lines().filter(|line| counts(line));
@@ -290,12 +289,12 @@ impl Api {
 }
 
 /// Whether a metric counts the operator's requests: it is the only one with a ServiceAccount of its own.
-fn is_of_operator(line: &str) -> bool {
+fn is_operator_request(line: &str) -> bool {
     line.starts_with("apiserver_flowcontrol_dispatched_requests_total{")
         && line.contains("flow_schema=\"service-accounts\"")
 }
 
-/// Whether a metric counts writes of what an operator writes, but for its lease and events.
+/// Whether a metric counts writes of the kinds that the operator manages, excluding its Lease and events.
 fn is_write(line: &str) -> bool {
     const KINDS: [&str; 10] = [
         "kafkaclusters",

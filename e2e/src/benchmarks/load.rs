@@ -1,4 +1,4 @@
-//! Load from `rdkafka_performance`, and what comes before a load so that it is measured fairly.
+//! Generates load with `rdkafka_performance`, and warms up the broker and the machine before a measurement.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -26,7 +26,7 @@ impl Load {
         Load::produce_to(&broker.bootstrap(), topic, records, record_bytes, broker.volume().file("load"))
     }
 
-    /// [`Load::produce`] for a cluster that is found at `bootstrap`; `log` is where the program says what it does.
+    /// Like [`Load::produce`], for the cluster at `bootstrap`. The program's output goes to `log`.
     pub fn produce_to(bootstrap: &str, topic: &str, records: u64, record_bytes: u64, log: PathBuf) -> Load {
         let mut load = Load::new(bootstrap, topic, records, true, log);
         load.options(&["-P", "-s", &record_bytes.to_string()]);
@@ -59,7 +59,7 @@ impl Load {
         self.start_by(|program| Command::new(program))
     }
 
-    /// Starts the program by a command that `run` makes of its path.
+    /// Starts the program with the command that `run` builds from its path.
     pub fn start_by(&self, run: impl FnOnce(&Path) -> Command) -> Result<Process> {
         let _ = std::fs::remove_file(&self.log);
         let mut command = run(&Librdkafka::prepare()?.performance());
@@ -67,8 +67,8 @@ impl Load {
         Process::spawn("rdkafka_performance", &mut command, &self.log)
     }
 
-    /// An error when the ended program did not write or read all of its records. What it says of them counts, not its
-    /// status: its threads count without a lock, and it ends with 1 when they lost a step.
+    /// Fails if the exited program did not produce or consume all records. This trusts its output and not its exit
+    /// status: its threads count without a lock, and it exits with 1 when they lose an increment.
     pub fn check(&self, ended: &mut Process) -> Result<()> {
         let log = std::fs::read_to_string(&self.log)?;
         let status = ended.wait(Duration::ZERO)?;
@@ -76,7 +76,7 @@ impl Load {
         let done = count_before(&log, word).unwrap_or(0);
         ensure!(
             done >= self.records,
-            "rdkafka_performance did {done} of {} ({status}):\n{}",
+            "rdkafka_performance handled only {done} of {} records ({status}):\n{}",
             self.records,
             process::tail(&log, 15)
         );
@@ -95,13 +95,13 @@ impl Load {
     }
 }
 
-/// The last number that stands before `word` in a log.
+/// The last number that precedes `word` in a log.
 fn count_before(log: &str, word: &str) -> Option<u64> {
     let words: Vec<&str> = log.split_whitespace().collect();
     words.windows(2).rev().filter(|pair| pair[1] == word).find_map(|pair| pair[0].parse().ok())
 }
 
-/// A load for a JVM to compile on, counted by nobody.
+/// Runs an unmeasured load to warm up the JIT compiler.
 pub fn warm_up(broker: &Broker, scale: Scale) -> Result<()> {
     const TOPIC: &str = "warm-up";
     broker.create_topic(TOPIC, 1, &[])?;
@@ -116,7 +116,7 @@ pub fn warm_up(broker: &Broker, scale: Scale) -> Result<()> {
     finish(&drain)
 }
 
-/// Runs a load to its end.
+/// Runs a load to completion.
 pub fn finish(load: &Load) -> Result<()> {
     let mut process = load.start()?;
     process.wait(Duration::from_secs(600))?;

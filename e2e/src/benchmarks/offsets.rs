@@ -1,4 +1,4 @@
-//! How long groups wait for a coordinator that has to read their committed offsets first.
+//! How long a group coordinator takes to load its committed offsets.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -17,13 +17,13 @@ const GROUP: &str = "committers";
 const PARTITION_COUNT: i32 = 1000;
 const LIMIT: Duration = Duration::from_secs(120);
 
-/// A group commits three million offsets, none of which was compacted away when the broker starts again.
+/// A group commits three million offsets, and the broker restarts before any is compacted away.
 pub fn load(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     let rounds = (3000 / scale.divisor).max(1);
-    // Kafka's cleaner would have the partition otherwise.
+    // Otherwise Kafka's log cleaner would compact the partition.
     let broker = Broker::start(context, kind, &[("log.cleaner.enable", "false")])?;
     broker.create_topic(TOPIC, PARTITION_COUNT, &[])?;
-    ask(&broker, move |client| async move {
+    with_client(&broker, move |client| async move {
         for round in 0..rounds {
             let commit = |index| {
                 let partition = TopicPartition::new(TOPIC, PartitionIndex(index));
@@ -39,15 +39,17 @@ pub fn load(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
     let (volume, ..) = broker.stop(&[])?;
     let broker = volume.start(context, kind)?;
     let started = Instant::now();
-    ask(&broker, |client| async move {
+    with_client(&broker, |client| async move {
         let found = client.fetch_offsets(GROUP, None).await?;
         ensure!(found.len() == PARTITION_COUNT as usize, "{} offsets are left", found.len());
         Ok(())
     })?;
     let record_count = rounds * PARTITION_COUNT as u64;
     let load_ms = match kind {
-        // It may have everything before it serves anybody, and says how long that took.
-        Kind::Ottla => loaded(&broker.log()?, record_count).context("it does not say what it has loaded")?,
+        // Ottla may finish loading before it accepts requests, so take the time from its log.
+        Kind::Ottla => {
+            loaded(&broker.log()?, record_count).context("the broker did not log its load time")?
+        }
         Kind::Kafka => started.elapsed().as_millis() as u64,
     };
     broker.stop(&[])?.0.remove()?;
@@ -55,7 +57,7 @@ pub fn load(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
     Ok(vec![reading("load time per million committed offsets", "s", seconds)])
 }
 
-/// How long a broker says that it took to load that many records, or a few more.
+/// The load time in milliseconds that the broker logged for at least `record_count` records.
 fn loaded(log: &str, record_count: u64) -> Option<u64> {
     let number = |line: &str, before: &str| {
         let rest = &line[line.find(before)? + before.len()..];
@@ -65,16 +67,16 @@ fn loaded(log: &str, record_count: u64) -> Option<u64> {
     number(line, "\"load_ms\":")
 }
 
-/// Asks a broker something by a client of ours.
-fn ask<F: Future<Output = Result<()>> + Send + 'static>(
+/// Runs `action` with Ottla's client, connected to the broker.
+fn with_client<F: Future<Output = Result<()>> + Send + 'static>(
     broker: &Broker,
-    question: impl FnOnce(Client<Machine>) -> F,
+    action: impl FnOnce(Client<Machine>) -> F,
 ) -> Result<()> {
     let config =
         ClientConfig { bootstrap: vec![broker.bootstrap()], deadline: LIMIT, ..ClientConfig::default() };
     env::machine::run(1, |env| {
-        let asked = Client::new(env, config).map(question);
-        async move { asked?.await }
+        let pending = Client::new(env, config).map(action);
+        async move { pending?.await }
     })?
 }
 
@@ -83,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_broker_says_is_understood() {
+    fn the_load_time_is_parsed_from_the_log() {
         let log =
             r#"{"message":"loaded groups","partition":"__consumer_offsets-3","record_count":12,"load_ms":7}"#;
         assert_eq!((loaded(log, 12), loaded(log, 13)), (Some(7), None));

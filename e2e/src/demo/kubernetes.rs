@@ -1,5 +1,5 @@
-//! `cargo demo --kubernetes`: the chart and the quickstart on the Kubernetes that the current kubeconfig names, or on
-//! one of its own when there is none; records in and out again. It prints the commands that it runs.
+//! `cargo demo --kubernetes`: installs the chart and the quickstart, then produces and consumes records. It uses the
+//! cluster of the current kubeconfig, or boots one if there is none, and prints the commands that it runs.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -15,7 +15,7 @@ use crate::harness::require;
 use crate::packaging::image;
 
 const NAMESPACE: &str = "ottla-demo";
-/// The definitions of our resources.
+/// The names of Ottla's CRDs.
 const CLUSTERS: &str = "kafkaclusters.ottla.dev";
 const TOPICS: &str = "kafkatopics.ottla.dev";
 const USERS: &str = "kafkausers.ottla.dev";
@@ -27,11 +27,11 @@ const LIMIT: Duration = Duration::from_secs(300);
 struct Cluster {
     kubectl: PathBuf,
     helm: PathBuf,
-    /// That of the environment when `None`.
+    /// `None` uses the environment's kubeconfig.
     kubeconfig: Option<PathBuf>,
 }
 
-/// Runs the demo; `image` is where a Kubernetes that is not its own gets Ottla from.
+/// Runs the demo. An existing Kubernetes cluster pulls Ottla from `image`.
 pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
     if let Some(cluster) = Cluster::current(context)? {
         let image = image.context(
@@ -52,7 +52,7 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
         ])?;
         ensure!(
             installed.stdout.is_empty(),
-            "this Kubernetes has Ottla already: try `kubectl apply -f examples/quickstart.yaml`, or remove it as \
+            "Ottla is already installed in this cluster: try `kubectl apply -f examples/quickstart.yaml`, or remove it as \
              charts/ottla/README.md says"
         );
         let done = cluster.demo(context, image);
@@ -61,7 +61,7 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
     }
     ensure!(
         image.is_none(),
-        "--image is for a Kubernetes of your own, and no kubeconfig names one that answers"
+        "--image needs an existing Kubernetes cluster, but no kubeconfig names a reachable one"
     );
     println!("no kubeconfig names a reachable cluster; booting one on this machine");
     // Before the build, which takes minutes.
@@ -74,7 +74,7 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
     run_on_own(context, keep)
 }
 
-/// Runs the demo on a Kubernetes that it boots and removes; with `keep` it serves until it is interrupted.
+/// Runs the demo on a Kubernetes cluster that it boots and removes. With `keep` it runs until interrupted.
 pub fn run_on_own(context: &Context, keep: bool) -> Result<()> {
     let tar = context.scratch("demo")?.join("ottla.tar");
     let reference = image::reference();
@@ -99,7 +99,7 @@ pub fn run_on_own(context: &Context, keep: bool) -> Result<()> {
 }
 
 impl Cluster {
-    /// The one that the kubeconfig of the environment names, when it answers.
+    /// The cluster of the environment's kubeconfig, if it is reachable.
     fn current(context: &Context) -> Result<Option<Cluster>> {
         let default = || Some(PathBuf::from(std::env::var_os("HOME")?).join(".kube/config"));
         let named = std::env::var_os("KUBECONFIG").filter(|value| !value.is_empty());
@@ -153,7 +153,7 @@ impl Cluster {
         let read = ottla(&["consume", "greetings", "--from-beginning", "--exit-at-end"], "")?;
         let took = started.elapsed();
         let count = read.stdout.lines().count();
-        ensure!(count >= RECORDS, "only {count} of {RECORDS} records came back");
+        ensure!(count >= RECORDS, "consumed only {count} of {RECORDS} records");
 
         println!();
         println!("time to ready      {:.1} s (cluster and topic)", ready.as_secs_f64());
@@ -163,7 +163,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Removes what the demo has made, in the order that needs the operator last.
+    /// Removes what the demo created. Resources with finalizers go before the operator.
     fn remove(&self) -> Result<()> {
         self.run("kubectl", &["delete", "kafkatopic,kafkacluster", "--all"])?;
         self.run("helm", &["uninstall", "ottla", "--wait"])?;
@@ -175,7 +175,7 @@ impl Cluster {
         self.run_with_input(program, arguments, "")
     }
 
-    /// `kubectl`, without a word.
+    /// Runs `kubectl` without printing the command.
     fn kubectl(&self, arguments: &[&str]) -> Result<Output> {
         process::run("kubectl", Command::new(&self.kubectl).args(arguments), LIMIT)?.success("kubectl")
     }

@@ -1,5 +1,5 @@
-//! Record batches written by hand from the format's description (v2, uncompressed), so that the checks do not lean on
-//! the code that they check.
+//! Record batches (v2, uncompressed), encoded from the format's specification so that the checks do not depend on the
+//! code under test.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -16,7 +16,7 @@ pub fn size_bytes_at(log: &File, position: u64) -> std::io::Result<u64> {
     Ok(LOG_OVERHEAD_BYTES as u64 + u64::from(u32::from_be_bytes(length)))
 }
 
-/// A batch at offset 0 of `values` without keys, all at `timestamp_ms`, by no producer.
+/// A batch of `values` at offset 0, without keys or a producer id, all at `timestamp_ms`.
 pub fn batch(timestamp_ms: i64, values: &[&[u8]]) -> Vec<u8> {
     let mut records = Vec::new();
     for (index, value) in values.iter().enumerate() {
@@ -42,7 +42,7 @@ pub fn batch(timestamp_ms: i64, values: &[&[u8]]) -> Vec<u8> {
     checked.extend(records);
     let mut batch = Vec::with_capacity(21 + checked.len());
     batch.extend(0i64.to_be_bytes()); // base offset
-    batch.extend((9 + checked.len() as i32).to_be_bytes()); // what follows
+    batch.extend((9 + checked.len() as i32).to_be_bytes()); // batch length
     batch.extend((-1i32).to_be_bytes()); // leader epoch
     batch.push(2); // magic
     batch.extend(crc32c(&checked).to_be_bytes());
@@ -50,7 +50,7 @@ pub fn batch(timestamp_ms: i64, values: &[&[u8]]) -> Vec<u8> {
     batch
 }
 
-/// The whole batches at the start of `records`, as `(base offset, bytes)`.
+/// The complete batches at the start of `records`, as `(base offset, bytes)`.
 pub fn split(mut records: &[u8]) -> Vec<(i64, &[u8])> {
     let mut batches = Vec::new();
     while records.len() >= HEADER_BYTES {
@@ -67,7 +67,7 @@ pub fn split(mut records: &[u8]) -> Vec<(i64, &[u8])> {
     batches
 }
 
-/// The offset after the last record of a whole batch.
+/// The offset after the last record of a complete batch.
 pub fn next_offset(batch: &[u8]) -> i64 {
     let base = i64::from_be_bytes(batch[..8].try_into().expect("8 bytes"));
     let delta = i32::from_be_bytes(batch[23..27].try_into().expect("4 bytes"));

@@ -1,5 +1,5 @@
-//! One broker under test: Ottla's or Apache Kafka's, on the same `server.properties` and the same files, so that every
-//! check of ours can be shown to pass on Apache Kafka, and either can open what the other wrote.
+//! One broker under test, Ottla or Apache Kafka. Both use the same `server.properties` and the same files, so every check
+//! can be validated against Apache Kafka, and each can open the other's data.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -24,7 +24,7 @@ const STOP_LIMIT: Duration = Duration::from_secs(120);
 /// The id that every cluster is formatted with.
 pub const CLUSTER_ID: &str = "b3R0bGEtZTJlLWNsdXN0ZQ";
 
-/// Whose broker.
+/// The broker implementation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
 pub enum Kind {
     Ottla,
@@ -40,7 +40,7 @@ impl fmt::Display for Kind {
     }
 }
 
-/// The levels that a cluster is formatted with: everything that is not built yet is 0.
+/// The feature levels that a cluster is formatted with. Unimplemented features are at 0.
 pub const FEATURES: [&str; 5] = [
     "transaction.version=0",
     "group.version=0",
@@ -56,11 +56,11 @@ pub struct Volume {
     broker_port: Port,
     controller_port: Port,
     http_port: Port,
-    /// Options of the JVM when Apache Kafka runs here.
+    /// JVM options for Apache Kafka.
     java_options: Vec<String>,
 }
 
-/// A broker that answers.
+/// A running broker.
 #[derive(Debug)]
 pub struct Broker {
     kind: Kind,
@@ -69,7 +69,7 @@ pub struct Broker {
 }
 
 impl Volume {
-    /// An unformatted volume of a combined node whose settings suit one broker; `overrides` win.
+    /// An unformatted volume of a combined node, with settings for a single broker. `overrides` take precedence.
     pub fn new(context: &Context, overrides: &[(&str, &str)]) -> Result<Volume> {
         let volume = Volume {
             dir: context.scratch("volume")?,
@@ -89,7 +89,7 @@ impl Volume {
         Ok(volume)
     }
 
-    /// Writes `server.properties` anew.
+    /// Rewrites `server.properties`.
     pub fn configure(&self, overrides: &[(&str, &str)]) -> Result<()> {
         let (broker, controller) = (self.broker_port.number(), self.controller_port.number());
         let mut properties: BTreeMap<&str, String> = [
@@ -112,12 +112,12 @@ impl Volume {
         Ok(())
     }
 
-    /// Adds an option of the JVM, for when Apache Kafka runs here.
+    /// Adds a JVM option for Apache Kafka.
     pub fn add_java_option(&mut self, option: &str) {
         self.java_options.push(option.to_owned());
     }
 
-    /// Removes all of it: volumes of large loads are not kept until the end, as the others are.
+    /// Deletes the volume now and not at the end of the run, to free the disk space of a large load.
     pub fn remove(self) -> Result<()> {
         std::fs::remove_dir_all(&self.dir).with_context(|| self.dir.display().to_string())
     }
@@ -127,12 +127,12 @@ impl Volume {
         self.dir.join("server.properties")
     }
 
-    /// A file of the checks' own beside the node's.
+    /// The path of a test file beside the node's files.
     pub fn file(&self, name: &str) -> PathBuf {
         self.dir.join(name)
     }
 
-    /// The node's log directory, unless it was given others.
+    /// The node's log directory, unless `log.dirs` is overridden.
     pub fn log_dir(&self) -> PathBuf {
         self.dir.join("data")
     }
@@ -151,7 +151,7 @@ impl Volume {
         (Ipv4Addr::LOCALHOST, self.controller_port.number()).into()
     }
 
-    /// The address reserved for the HTTP endpoint, for those who configure one.
+    /// The address reserved for the HTTP endpoint, if a test configures one.
     pub fn http_address(&self) -> SocketAddr {
         (Ipv4Addr::LOCALHOST, self.http_port.number()).into()
     }
@@ -207,18 +207,18 @@ impl Volume {
         Ok(command)
     }
 
-    /// Starts a broker without waiting for anything. Its log is a new file.
+    /// Starts a broker process with a new log file, without waiting for it.
     pub fn spawn(&self, context: &Context, kind: Kind) -> Result<Process> {
         let log = tempfile::Builder::new().prefix("log-").tempfile_in(&self.dir)?.keep()?.1;
         Process::spawn(&format!("{kind} broker"), &mut self.command(context, kind)?, &log)
     }
 
-    /// Starts a broker without waiting until it serves.
+    /// Starts a broker without waiting until it is ready.
     pub fn launch(self, context: &Context, kind: Kind) -> Result<Broker> {
         Ok(Broker { kind, process: self.spawn(context, kind)?, volume: self })
     }
 
-    /// Starts a broker and waits until it serves.
+    /// Starts a broker and waits until it is ready.
     pub fn start(self, context: &Context, kind: Kind) -> Result<Broker> {
         let mut broker = self.launch(context, kind)?;
         broker.wait_ready()?;
@@ -227,7 +227,7 @@ impl Volume {
 }
 
 impl Broker {
-    /// A new broker of `kind` on a volume formatted by itself.
+    /// Starts a broker of `kind` on a new volume that its own tool formatted.
     pub fn start(context: &Context, kind: Kind, overrides: &[(&str, &str)]) -> Result<Broker> {
         Volume::formatted(context, kind, overrides)?.start(context, kind)
     }
@@ -249,7 +249,7 @@ impl Broker {
         self.volume.address()
     }
 
-    /// `host:port`, as clients want it.
+    /// The bootstrap address, `host:port`.
     pub fn bootstrap(&self) -> String {
         self.address().to_string()
     }
@@ -259,7 +259,7 @@ impl Broker {
         self.volume.controller_address().to_string()
     }
 
-    /// A connection of our own.
+    /// Opens a [`Probe`] connection.
     pub fn probe(&self) -> Result<Probe> {
         Probe::connect(self.address(), REQUEST_LIMIT)
     }
@@ -282,7 +282,7 @@ impl Broker {
         let mut probe = self.probe()?;
         let error = probe.create_topic(name, partitions, configs)?;
         if error != 0 {
-            bail!("creating topic {name} answered error code {error}");
+            bail!("creating topic {name} failed with error code {error}");
         }
         process::wait_for("the topic's leaders", REQUEST_LIMIT, || {
             let metadata = probe.metadata(Some(&[name]))?;
@@ -296,40 +296,40 @@ impl Broker {
         })
     }
 
-    /// Fails when the process has ended, with the end of its log.
+    /// Fails with the tail of the log if the process has exited.
     pub fn alive(&mut self) -> Result<()> {
         match self.process.status()? {
             None => Ok(()),
-            Some(status) => bail!("{} has ended ({status}):\n{}", self.kind, process::tail(&self.log()?, 20)),
+            Some(status) => bail!("{} exited ({status}):\n{}", self.kind, process::tail(&self.log()?, 20)),
         }
     }
 
-    /// Stops it with SIGTERM; an error when it did not end by itself, or logged a line at WARN or above that holds
-    /// none of the `expected` texts. Hands back the volume, how it ended, and how long stopping took.
+    /// Stops the broker with SIGTERM, and returns its volume, its exit status and the time it took to stop. Fails if it
+    /// does not exit cleanly, or if it logged a line at WARN or above that contains none of the `expected` texts.
     pub fn stop(mut self, expected: &[&str]) -> Result<(Volume, ExitStatus, Duration)> {
         self.alive()?;
         let (status, took) = self.process.stop(STOP_LIMIT)?;
         let log = self.log()?;
         let unexpected = warnings(self.kind, &log, expected);
         if !unexpected.is_empty() {
-            bail!("{} logged what was not expected:\n{}", self.kind, unexpected.join("\n"));
+            bail!("{} logged unexpected warnings or errors:\n{}", self.kind, unexpected.join("\n"));
         }
-        // A JVM that ends by SIGTERM says 143.
+        // A JVM exits with 143 after SIGTERM.
         let clean = status.success() || (self.kind == Kind::Kafka && status.code() == Some(143));
         if !clean {
-            bail!("{} ended with {status} after SIGTERM:\n{}", self.kind, process::tail(&log, 20));
+            bail!("{} exited with {status} after SIGTERM:\n{}", self.kind, process::tail(&log, 20));
         }
         Ok((self.volume, status, took))
     }
 
-    /// SIGKILL; hands back the volume as it was left.
+    /// Kills the broker with SIGKILL and returns its volume.
     pub fn kill(mut self) -> Result<Volume> {
         self.process.kill()?;
         Ok(self.volume)
     }
 
     fn wait_ready(&mut self) -> Result<()> {
-        process::wait_for("the broker to serve", START_LIMIT, || {
+        process::wait_for("the broker to become ready", START_LIMIT, || {
             self.alive()?;
             Ok(ready(self.volume.address()).then_some(()))
         })
@@ -337,15 +337,15 @@ impl Broker {
     }
 }
 
-/// Whether a broker at `address` answers Metadata with itself in it, which it does once it is registered.
+/// Whether the Metadata response of the broker at `address` lists a broker, which it does once it is registered.
 pub fn ready(address: SocketAddr) -> bool {
     Probe::connect(address, Duration::from_secs(5))
         .and_then(|mut probe| probe.metadata(Some(&[])))
         .is_ok_and(|metadata| !metadata.brokers.is_empty())
 }
 
-/// The lines of a broker's log at WARN or above that hold none of the `expected` texts. Apache Kafka's are its own
-/// affair: it is what we compare with.
+/// The log lines at WARN or above that contain none of the `expected` texts. Apache Kafka is the reference, so its log is
+/// not checked.
 fn warnings<'a>(kind: Kind, log: &'a str, expected: &[&str]) -> Vec<&'a str> {
     if kind == Kind::Kafka {
         return Vec::new();

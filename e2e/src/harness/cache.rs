@@ -1,7 +1,7 @@
-//! Slow products that are kept between runs: `$HOME/.cache/ottla/<name>-<key>`, rebuilt when missing.
+//! Caches slow build products between runs in `$HOME/.cache/ottla/<name>-<key>`.
 //!
-//! The key holds what the product depends on (versions, pinned manifests), so that a change builds a new one beside
-//! the old. Two runs at once build it once: the second waits for the first.
+//! The key is a hash of the product's inputs (versions, pinned manifests), so a change builds a new product beside the
+//! old one. Concurrent runs build it once: the second waits for the first.
 
 use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -18,7 +18,7 @@ pub fn root() -> Result<PathBuf> {
     Ok(PathBuf::from(home).join(".cache").join("ottla"))
 }
 
-/// The directory of product `name` for these `inputs`; `build` fills it when it is not there yet.
+/// The directory of product `name` for these `inputs`. `build` fills it on a cache miss.
 pub fn product(name: &str, inputs: &[&str], build: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
     let root = root()?;
     fs::create_dir_all(&root).with_context(|| root.display().to_string())?;
@@ -26,7 +26,7 @@ pub fn product(name: &str, inputs: &[&str], build: impl FnOnce(&Path) -> Result<
     inputs.hash(&mut hasher);
     let dir = root.join(format!("{name}-{:016x}", hasher.finish()));
     let lock = File::create(root.join(format!("{name}.lock")))?;
-    lock.lock().context("lock of the cache")?;
+    lock.lock().context("cannot lock the cache")?;
     if !dir.join(COMPLETE).exists() {
         println!("  building {name} (kept in {})", dir.display());
         let started = Instant::now();

@@ -16,8 +16,8 @@ pub fn count_tests(cargo: &mut std::process::Command) -> Result<Tally> {
     let mut checks = Checks::new();
     checks.add(Tally { passed: counts.passed, failed: counts.failed });
     checks.that("no test is ignored", counts.ignored == 0, format_args!("{} are", counts.ignored));
-    let ended = if output.status.success() { Ok(()) } else { Err(anyhow::anyhow!("{}", output.status)) };
-    if !checks.check("cargo test", ended) {
+    let exit = if output.status.success() { Ok(()) } else { Err(anyhow::anyhow!("{}", output.status)) };
+    if !checks.check("cargo test", exit) {
         println!("{}", failures(&output.stdout));
         println!("{}", process::tail(&output.stderr, 30));
     }
@@ -59,18 +59,18 @@ impl TestCounts {
     }
 }
 
-/// The parts of cargo's output that tell what failed.
+/// The failure sections of cargo's output.
 fn failures(output: &str) -> String {
-    let mut told = Vec::new();
+    let mut lines = Vec::new();
     let mut inside = false;
     for line in output.lines() {
         inside |= line == "failures:";
         if inside {
-            told.push(line);
+            lines.push(line);
         }
         inside &= !line.starts_with("test result:");
     }
-    process::tail(&told.join("\n"), 200)
+    process::tail(&lines.join("\n"), 200)
 }
 
 #[cfg(test)]

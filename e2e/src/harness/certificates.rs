@@ -1,30 +1,30 @@
-//! By what the nodes of a cluster know each other: one certificate for all of them, and the authority that signed it.
+//! The certificates for mutual TLS between nodes: one certificate for all nodes, and the CA that signed it.
 
 use std::path::Path;
 
 use anyhow::Result;
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 
-/// Texts in PEM.
+/// PEM texts.
 pub struct Certificates {
     /// A private key and its certificate.
     pub keystore: String,
-    /// The authority, which signs for nobody else.
+    /// The CA, which signs no other certificate.
     pub truststore: String,
 }
 
 impl Certificates {
     pub fn issue() -> Result<Certificates> {
-        let mut authority = CertificateParams::default();
-        authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        let mut ca = CertificateParams::default();
+        ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let key = KeyPair::generate()?;
-        let truststore = authority.self_signed(&key)?.pem();
-        let (issuer, key) = (Issuer::new(authority, key), KeyPair::generate()?);
+        let truststore = ca.self_signed(&key)?.pem();
+        let (issuer, key) = (Issuer::new(ca, key), KeyPair::generate()?);
         let node = CertificateParams::default().signed_by(&key, &issuer)?;
         Ok(Certificates { keystore: key.serialize_pem() + &node.pem(), truststore })
     }
 
-    /// Writes them as the files that a pod has.
+    /// Writes the files with the names that they have in a pod.
     pub fn write(&self, dir: &Path) -> Result<()> {
         std::fs::create_dir_all(dir)?;
         std::fs::write(dir.join("node.pem"), &self.keystore)?;
@@ -33,7 +33,7 @@ impl Certificates {
     }
 }
 
-/// The lines of `server.properties` by which a listener lets in only who has the certificates in `dir`.
+/// The `server.properties` entries with which a listener accepts only peers that have the certificates in `dir`.
 pub fn settings(listener: &str, dir: &Path) -> Vec<(String, String)> {
     let file = |name: &str| dir.join(name).display().to_string();
     let keys = [

@@ -1,9 +1,8 @@
 //! Other projects' client test suites against a broker, and the score of each.
 //!
-//! What a suite runs, and which of its tests are excluded with what reason, is in `e2e/compat/<suite>/suite.yaml`. A
-//! test that is neither passed nor excluded is a failure: one that times out, that skips itself, or that is named in
-//! the list but did not run. Exclusions are at most a tenth. The suites' own sources are fetched from the package
-//! registries into the cache and never kept here.
+//! `e2e/compat/<suite>/suite.yaml` lists a suite's tests, and its exclusions with their reasons. A test that neither
+//! passes nor is excluded fails, including one that times out, skips itself, or is listed but did not run. At most a
+//! tenth may be excluded. The suites' sources are fetched from package registries into the cache.
 
 pub mod franz_go;
 pub mod kafka_python;
@@ -25,13 +24,13 @@ use super::cluster::{self, DISK_BYTES};
 use super::context::Context;
 use super::tally::{Checks, Tally};
 
-/// Exclusions allowed, in hundredths of a suite's tests.
+/// The percentage of a suite's tests that may be excluded.
 const EXCLUDED_PERCENT_MAX: usize = 10;
 
 /// How one suite is run.
 struct Suite {
     name: &'static str,
-    /// Whether it runs on three brokers that keep three replicas of everything, not on one.
+    /// Whether it runs on three brokers with replication factor 3, instead of one broker.
     is_replicated: bool,
     /// What its tests expect of the broker's `server.properties`.
     settings: &'static [(&'static str, &'static str)],
@@ -40,14 +39,14 @@ struct Suite {
 
 /// What a suite is run against.
 struct Target<'a> {
-    /// Addresses of brokers, as clients want them.
+    /// The bootstrap addresses.
     bootstrap: String,
-    /// Where the brokers are, unless they are on this host.
+    /// The brokers' network, unless they run on this host.
     network: Option<&'a Network>,
 }
 
 impl Target<'_> {
-    /// A program that reaches the brokers.
+    /// A command that runs where it can reach the brokers.
     fn command(&self, program: impl AsRef<OsStr>) -> Command {
         match self.network {
             Some(network) => network.command(program),
@@ -62,13 +61,13 @@ const SUITES: &[Suite] = &[librdkafka::SUITE, franz_go::SUITE, kafka_python::SUI
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct List {
-    /// The release that is pinned.
+    /// The pinned release.
     version: String,
-    /// What the suite covers, for the page of scores.
+    /// What the suite covers, for `SCORES.md`.
     about: String,
     /// The tests that run, by the names that the suite gives them.
     tests: Vec<String>,
-    /// What is left out of it.
+    /// The excluded tests.
     #[serde(default)]
     exclusions: Vec<Exclusion>,
 }
@@ -76,7 +75,7 @@ struct List {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Exclusion {
-    /// A test's whole name.
+    /// A test's full name.
     test: String,
     reason: String,
 }
@@ -97,7 +96,7 @@ struct Case {
 #[derive(Debug, PartialEq, Eq)]
 enum Outcome {
     Passed,
-    /// With the end of what it printed.
+    /// Holds the tail of its output.
     Failed(String),
     /// It skipped itself, for this reason.
     Skipped(String),
@@ -117,7 +116,7 @@ impl Case {
     }
 }
 
-/// One suite as a stage of `verify`: its tests, and that `SCORES.md` says what was seen.
+/// Runs one suite as a stage, and checks that `SCORES.md` matches the results.
 pub fn check_suite(context: &Context, name: &str) -> Result<Tally> {
     let suite = find(name)?;
     let mut checks = Checks::new();
@@ -128,11 +127,11 @@ pub fn check_suite(context: &Context, name: &str) -> Result<Tally> {
     Ok(checks.tally())
 }
 
-/// Runs the named suites, or all; with `write_scores` their sections of `SCORES.md` are written anew.
+/// Runs the named suites, or all. With `write_scores`, rewrites their sections of `SCORES.md`.
 pub fn run(context: &Context, names: &[String], write_scores: bool) -> Result<bool> {
     ensure!(
         !write_scores || context.broker_kind() == Kind::Ottla,
-        "the scores are Ottla's, not Apache Kafka's"
+        "--write-scores records Ottla's scores and cannot be used with --broker kafka"
     );
     let suites: Vec<&Suite> = match names {
         [] => SUITES.iter().collect(),
@@ -159,7 +158,7 @@ fn find(name: &str) -> Result<&'static Suite> {
     })
 }
 
-/// Runs a suite on brokers of its own and counts its tests.
+/// Runs a suite on new brokers and counts its tests.
 fn score(context: &Context, suite: &Suite, checks: &mut Checks) -> Result<Score> {
     let path = context.root().join("e2e/compat").join(suite.name).join("suite.yaml");
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
@@ -173,14 +172,14 @@ fn score(context: &Context, suite: &Suite, checks: &mut Checks) -> Result<Score>
             &Plan {
                 kind,
                 settings: &settings,
-                voters: Voters::Recorded,
-                is_guarded: false,
+                voters: Voters::Dynamic,
+                has_node_tls: false,
                 disk_bytes: DISK_BYTES,
             },
         )?;
         let target = Target { bootstrap: brokers.bootstrap(), network: Some(&brokers.network) };
         let cases = (suite.run)(context, &target, &list)?;
-        checks.check("all is in sync in the end", brokers.wait_until_in_sync());
+        checks.check("all replicas are in sync afterwards", brokers.wait_until_in_sync());
         cases
     } else {
         let mut broker = Broker::start(context, kind, suite.settings)?;
@@ -189,10 +188,10 @@ fn score(context: &Context, suite: &Suite, checks: &mut Checks) -> Result<Score>
         checks.check("the broker's log", broker.stop(&[]).map(drop));
         cases
     };
-    Ok(judge(suite.name, &list, cases, checks))
+    Ok(check_cases(suite.name, &list, cases, checks))
 }
 
-fn judge(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -> Score {
+fn check_cases(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -> Score {
     let mut score = Score::new(name, list);
     for test in &list.tests {
         if !list.excludes(test) && !cases.iter().any(|case| covers(test, &case.name)) {
@@ -224,12 +223,12 @@ fn judge(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -> Scor
     score
 }
 
-/// Whether a case is the listed test or one of its subtests (`test/sub`, `test[parameter]`), or for a file all in it.
+/// Whether a case is the listed test, one of its subtests (`test/sub`, `test[parameter]`), or in the listed file.
 fn covers(test: &str, case: &str) -> bool {
     case.strip_prefix(test).is_some_and(|rest| rest.is_empty() || rest.starts_with(['/', '[', ':', '_']))
 }
 
-/// An error when a list names a test twice.
+/// Fails if a list names a test twice.
 fn distinct(names: &[String]) -> Result<()> {
     let mut seen = std::collections::BTreeSet::new();
     match names.iter().find(|name| !seen.insert(*name)) {
@@ -256,12 +255,12 @@ mod tests {
 
     fn failed(list: &List, cases: Vec<Case>) -> u64 {
         let mut checks = Checks::new();
-        judge("suite", list, cases, &mut checks);
+        check_cases("suite", list, cases, &mut checks);
         checks.tally().failed
     }
 
     #[test]
-    fn what_is_listed_must_run() {
+    fn a_listed_test_must_run() {
         assert_eq!(failed(&list(&[]), vec![Case::passed("a"), Case::passed("b/one")]), 0);
         assert_eq!(failed(&list(&[]), vec![Case::passed("a")]), 1);
     }

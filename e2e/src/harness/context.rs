@@ -1,4 +1,4 @@
-//! What every stage is given: where the workspace is, a scratch directory, and the built programs.
+//! The context of every stage: the workspace, a scratch directory, and the built programs.
 
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
@@ -25,7 +25,7 @@ pub enum Depth {
     Soak,
 }
 
-/// The surroundings of a run; its scratch directory goes with it.
+/// The environment of a run. Dropping it deletes the scratch directory.
 #[derive(Debug)]
 pub struct Context {
     root: PathBuf,
@@ -33,7 +33,7 @@ pub struct Context {
     depth: Depth,
     build: Build,
     broker_kind: Kind,
-    /// Where our programs are taken from instead of being built.
+    /// A directory of prebuilt programs, if one was given.
     programs: Option<PathBuf>,
     /// Our programs, copied here so that a later build does not replace them under a running test.
     bin: PathBuf,
@@ -56,7 +56,7 @@ impl Context {
         Context { depth, ..self }
     }
 
-    /// Sets whose broker is tested.
+    /// Selects the broker under test.
     pub fn with_broker(self, broker_kind: Kind) -> Context {
         Context { broker_kind, ..self }
     }
@@ -71,7 +71,7 @@ impl Context {
         Ok(tempfile::Builder::new().prefix(&format!("{purpose}-")).tempdir_in(self.scratch.path())?.keep())
     }
 
-    /// Whether the longer version of a check is asked for.
+    /// Whether the run has `--full` or `--soak`.
     pub fn full(&self) -> bool {
         self.depth >= Depth::Full
     }
@@ -85,7 +85,7 @@ impl Context {
         }
     }
 
-    /// Whose broker is tested: ours, or Apache Kafka's to prove a check.
+    /// The broker under test: Ottla, or Apache Kafka to validate a check.
     pub fn broker_kind(&self) -> Kind {
         self.broker_kind
     }
@@ -94,8 +94,8 @@ impl Context {
     pub fn cargo(&self, arguments: &[&str]) -> Command {
         let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
         cargo.current_dir(&self.root).args(arguments);
-        // `cargo run` set these for us. Build scripts that watch them would run again at every change between a build
-        // that we start and one from a shell.
+        // `cargo run` set these for us. Build scripts that watch them would rerun whenever builds alternate between this
+        // program and a shell.
         for (name, _) in std::env::vars_os() {
             if ["CARGO_PKG_", "CARGO_MANIFEST_"]
                 .iter()
@@ -107,7 +107,7 @@ impl Context {
         cargo
     }
 
-    /// What `cargo metadata` says of the workspace, without dependencies.
+    /// The output of `cargo metadata --no-deps`.
     pub fn metadata(&self) -> Result<serde_json::Value> {
         let mut cargo = self.cargo(&["metadata", "--format-version", "1", "--no-deps", "--offline"]);
         let output =
@@ -135,12 +135,12 @@ impl Context {
         self.program("ottla-mirror")
     }
 
-    /// All of our programs that users get.
+    /// All released programs.
     pub fn programs(&self) -> Result<Vec<PathBuf>> {
         self.programs_named(&PROGRAMS.map(|(name, _)| name))
     }
 
-    /// Where [`Context::programs`] are.
+    /// The directory of [`Context::programs`].
     pub fn programs_dir(&self) -> Result<&Path> {
         self.programs()?;
         Ok(&self.bin)
@@ -155,11 +155,11 @@ impl Context {
         Ok(self.kafka.get_or_init(|| kafka))
     }
 
-    /// Takes the target directory for the rest of this run: clones that share one would test each other's programs,
-    /// since a program has the same path for all of them.
+    /// Locks the target directory for the rest of this run. Clones that share it would otherwise test each other's
+    /// programs, which have the same paths.
     pub fn hold_target_directory(&self) -> Result<()> {
         if std::env::var_os("OTTLA_TARGET_HELD").is_some() {
-            return Ok(()); // .ci/run has taken it for us
+            return Ok(()); // .ci/run holds the lock
         }
         let target = self.target_directory()?;
         std::fs::create_dir_all(&target)?;
@@ -167,13 +167,13 @@ impl Context {
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             println!("waiting: another run uses {}", target.display());
         }
-        lock.lock().with_context(|| format!("lock of {}", target.display()))?;
-        // What .ci/keep-times knows of it will not be true any more.
+        lock.lock().with_context(|| format!("cannot lock {}", target.display()))?;
+        // This run invalidates the state that .ci/keep-times recorded.
         match std::fs::remove_file(target.join(".ottla-sources")) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
             _ => {}
         }
-        // Kept open until this process ends.
+        // Hold the lock until this process exits.
         std::mem::forget(lock);
         Ok(())
     }
@@ -205,8 +205,8 @@ impl Context {
     }
 }
 
-/// The workspace that cargo runs us for, else the one around the current directory. Where this program was built says
-/// nothing: clones may share a target directory.
+/// The workspace in which cargo runs this program, or else the one around the current directory. The build-time path is
+/// of no use, because clones may share a target directory.
 fn workspace() -> Result<PathBuf> {
     let start = match std::env::var_os("CARGO_MANIFEST_DIR") {
         Some(crate_dir) => PathBuf::from(crate_dir),

@@ -8,15 +8,15 @@ use anyhow::{Result, bail};
 
 const LIMIT: Duration = Duration::from_secs(120);
 
-/// The body of a `200` answer.
+/// Sends a GET request and returns the body. Fails unless the status is 200.
 pub fn get(address: SocketAddr, path: &str) -> Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, LIMIT)?;
     stream.set_read_timeout(Some(LIMIT))?;
     write!(stream, "GET {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n")?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer)?;
-    match answer.split_once("\r\n\r\n") {
+    let mut response = String::new();
+    stream.read_to_string(&mut response)?;
+    match response.split_once("\r\n\r\n") {
         Some((head, body)) if head.starts_with("HTTP/1.1 200 ") => Ok(body.to_owned()),
-        _ => bail!("GET {path} answered: {}", answer.lines().next().unwrap_or_default()),
+        _ => bail!("GET {path} returned: {}", response.lines().next().unwrap_or_default()),
     }
 }

@@ -44,7 +44,7 @@ impl Kafka {
         Ok(Kafka { jars: dir.join("jars") })
     }
 
-    /// `java` with the class path set and `heap_mib` of heap; main class and arguments are to be added.
+    /// A `java` command with the class path and `heap_mib` of heap. The caller adds the main class and arguments.
     pub fn java(&self, heap_mib: u32) -> Command {
         Kafka::java_with(heap_mib, &self.class_path())
     }
@@ -80,10 +80,10 @@ impl Kafka {
         java
     }
 
-    /// Runs one of its command line tools (a Java main class) to its end.
+    /// Runs a command line tool, given by its main class, to completion.
     pub fn tool(&self, main_class: &str, arguments: &[&str]) -> Result<process::Output> {
         let mut java = self.java(512);
-        // Short programs: the second compiler costs more than it gives.
+        // For short programs the C2 compiler costs more than it gains.
         java.arg("-XX:TieredStopAtLevel=1").arg(main_class).args(arguments);
         process::run(main_class, &mut java, Duration::from_secs(120))
     }

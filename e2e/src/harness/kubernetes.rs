@@ -1,10 +1,10 @@
-//! A Kubernetes on this machine, without Docker: control plane as processes of the host, every node a network and mount
-//! namespace with its own containerd, kubelet and kube-proxy, volumes on loop-mounted files.
+//! A local Kubernetes cluster without Docker. The control plane runs as host processes. Each node is a network and a
+//! mount namespace with its own containerd, kubelet and kube-proxy. Volumes are loop-mounted files.
 //!
 //! One background process, the [`supervisor`], owns an instance: it boots it, provisions volumes and load-balancer
-//! addresses, stops and starts nodes, and removes everything when it is told to or when its owner has died. An instance
-//! whose supervisor was killed is removed by the next `up` or `down`, from its record on disk. Several instances run
-//! beside each other: names and addresses are chosen free. Root only, since namespaces, mounts and cgroups are.
+//! addresses, stops and starts nodes, and removes everything on request or when its owner dies. If a supervisor is
+//! killed, the next `up` or `down` removes its instance, using the record on disk. Several instances can run at once,
+//! with distinct names and addresses. Namespaces, mounts and cgroups require root.
 //!
 //! The pod network is plain routing: no NetworkPolicy is enforced.
 
@@ -46,55 +46,55 @@ const KUBECTL_LIMIT: Duration = Duration::from_secs(180);
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Boot a Kubernetes and print its KUBECONFIG
+    /// Boot a Kubernetes cluster and print its KUBECONFIG
     Up {
         #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=i64::from(NODES_MAX)))]
         nodes: u8,
-        /// API server, etcd and controller manager alone
+        /// Run only the API server, etcd and the controller manager
         #[arg(long, conflicts_with = "nodes")]
         control_plane_only: bool,
         #[arg(long, default_value = DEFAULT_NAME)]
         name: String,
     },
-    /// Remove one, and what killed runs have left
+    /// Remove a cluster, and anything left by killed runs
     Down {
         #[arg(long, default_value = DEFAULT_NAME)]
         name: String,
     },
-    /// Switch a node off and on, or its network
+    /// Stop or start a node, or disconnect or reconnect its network
     Nodes {
-        act: NodeAct,
+        act: NodeAction,
         node: String,
         #[arg(long, default_value = DEFAULT_NAME)]
         name: String,
     },
-    /// Give an image (a tar as `docker save` writes it, or an OCI one) to every node
+    /// Load an image (a tar from `docker save`, or an OCI layout) into every node
     Load {
         image: PathBuf,
         #[arg(long, default_value = DEFAULT_NAME)]
         name: String,
     },
-    /// Build the programs, unless they are cached, and say where they are
+    /// Build the tools unless they are cached, and print their paths
     Tools,
-    /// Own an instance; started by `up`
+    /// Supervise an instance; started by `up`
     #[command(hide = true)]
     Supervise { name: String },
 }
 
-/// What can be done to a node.
+/// An action on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, serde::Serialize, serde::Deserialize)]
-pub enum NodeAct {
-    /// Kill everything on it at once, as a power cut would
+pub enum NodeAction {
+    /// Kill all its processes at once, like a power failure
     Stop,
     /// Boot it again, with its disks
     Start,
-    /// Take its network away
+    /// Disconnect its network
     Cut,
-    /// Give it back
+    /// Reconnect its network
     Heal,
 }
 
-/// Runs one of the subcommands; `context` is made only where the workspace is needed.
+/// Runs a subcommand. `context` is called only if the subcommand needs the workspace.
 pub fn command(command: Command, context: impl FnOnce() -> Result<Context>) -> Result<()> {
     match command {
         Command::Up { nodes, control_plane_only, name } => {
@@ -111,7 +111,7 @@ pub fn command(command: Command, context: impl FnOnce() -> Result<Context>) -> R
             let registry = Registry::lock()?;
             registry.sweep()?;
             match registry.find(&name)? {
-                Some(instance) => end(&instance),
+                Some(instance) => shut_down(&instance),
                 None => {
                     println!("{name} is not up");
                     Ok(())
@@ -119,11 +119,11 @@ pub fn command(command: Command, context: impl FnOnce() -> Result<Context>) -> R
             }
         }
         Command::Nodes { act, node, name } => {
-            supervisor::ask(&Instance::running(&name)?, &Request::Node { node, act })
+            supervisor::send(&Instance::running(&name)?, &Request::Node { node, act })
         }
         Command::Load { image, name } => {
             let image = image.canonicalize().with_context(|| image.display().to_string())?;
-            supervisor::ask(&Instance::running(&name)?, &Request::Load { image })
+            supervisor::send(&Instance::running(&name)?, &Request::Load { image })
         }
         Command::Tools => {
             let context = context()?;
@@ -138,17 +138,17 @@ pub fn command(command: Command, context: impl FnOnce() -> Result<Context>) -> R
 /// What to boot.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// A name of its own for this run when there is none.
+    /// A unique name is generated if this is `None`.
     pub name: Option<String>,
-    /// How many nodes; without any, the control plane alone (no scheduler, no DNS, no volumes).
+    /// The number of nodes. With none, only the control plane runs: no scheduler, DNS or volumes.
     pub nodes: u8,
-    /// Let it outlive this process.
+    /// Whether the cluster outlives this process.
     pub keep: bool,
-    /// An API server without controllers, and so without nodes: nothing happens but what it is asked.
+    /// Runs an API server without controllers or nodes, so that objects change only through requests.
     pub is_bare: bool,
 }
 
-/// A Kubernetes that runs; without [`Options::keep`] it is removed when this is dropped, and when this process dies.
+/// A running Kubernetes cluster. Without [`Options::keep`] it is removed on drop, or when this process dies.
 #[derive(Debug)]
 pub struct Kubernetes {
     pub instance: Instance,
@@ -157,7 +157,7 @@ pub struct Kubernetes {
 }
 
 impl Kubernetes {
-    /// Boots one and waits until its nodes are Ready. What killed runs have left is removed first.
+    /// Removes what killed runs have left, boots a cluster, and waits until its nodes are Ready.
     pub fn up(context: &Context, options: Options) -> Result<Kubernetes> {
         require::root().context("cannot boot Kubernetes on this machine")?;
         let tools = tools::prepare(context)?;
@@ -168,13 +168,13 @@ impl Kubernetes {
         registry.sweep()?;
         let mut instance = registry.add(options.clone(), tools, pause)?;
         let log = instance.log();
-        // This very file, also when a build has replaced it since.
+        // The running executable, even if a build has since replaced the file.
         let mut command = std::process::Command::new("/proc/self/exe");
         command.args(["kubernetes", "supervise", instance.name()]);
         let out = File::create(&log).with_context(|| log.display().to_string())?;
         command.stdin(Stdio::null()).stdout(out.try_clone()?).stderr(out);
-        // Not one of this run's processes: it notices this run's end, and must have the time to remove everything.
-        let supervisor = command.spawn().context("supervisor")?;
+        // Not a managed `Process`: the supervisor detects the end of this run, and needs time to remove everything.
+        let supervisor = command.spawn().context("cannot start the supervisor")?;
         instance.record.supervisor = Some(ProcessId::of(supervisor.id())?);
         instance.save()?;
         drop(registry);
@@ -185,7 +185,7 @@ impl Kubernetes {
         Ok(kubernetes)
     }
 
-    /// The administrator's.
+    /// The administrator's kubeconfig.
     pub fn kubeconfig(&self) -> PathBuf {
         self.instance.kubeconfig()
     }
@@ -194,7 +194,7 @@ impl Kubernetes {
         self.instance.record.tools.kubectl()
     }
 
-    /// `kubectl` with these arguments, to its end.
+    /// Runs `kubectl` to completion.
     pub fn kubectl(&self, arguments: &[&str]) -> Result<Output> {
         self.instance.kubectl(arguments, Stdio::null(), KUBECTL_LIMIT)
     }
@@ -204,8 +204,8 @@ impl Kubernetes {
         self.instance.apply(manifest)
     }
 
-    /// Gives it the definitions of our resources, and waits until they count. A warning is an error.
-    pub fn define(&self, context: &Context) -> Result<()> {
+    /// Applies Ottla's CRDs and waits until they are established. Fails on a warning.
+    pub fn install_crds(&self, context: &Context) -> Result<()> {
         let crds = context.root().join("crds").display().to_string();
         let output = self.kubectl(&["apply", "-f", &crds])?.success("kubectl apply")?;
         ensure!(!output.text().contains("Warning"), "{}", output.text());
@@ -213,7 +213,7 @@ impl Kubernetes {
         self.kubectl(&established)?.success("kubectl wait").map(drop)
     }
 
-    /// What `kubectl get` shows of one object, as JSON; `None` when it is not there.
+    /// One object from `kubectl get`, as JSON, or `None` if it does not exist.
     pub fn get(&self, arguments: &[&str]) -> Result<Option<serde_json::Value>> {
         let all = [&["get", "-o", "json", "--ignore-not-found"], arguments].concat();
         let output = self.kubectl(&all)?.success("kubectl get")?;
@@ -223,9 +223,9 @@ impl Kubernetes {
         Ok(Some(serde_json::from_str(&output.stdout)?))
     }
 
-    /// Gives every node an image: a tar as `docker save` writes it, or an OCI one.
+    /// Loads an image into every node, from a `docker save` or OCI tar.
     pub fn load_image(&self, tar: &Path) -> Result<()> {
-        self.ask(&Request::Load { image: tar.canonicalize()? })
+        self.send(&Request::Load { image: tar.canonicalize()? })
     }
 
     /// `node-1`, `node-2`, …
@@ -233,46 +233,46 @@ impl Kubernetes {
         Node { kubernetes: self, name: name.to_owned() }
     }
 
-    /// Where a node's ports are reached from this machine.
+    /// The address at which this machine reaches a node.
     pub fn node_address(&self, name: &str) -> Result<Ipv4Addr> {
         Ok(self.instance.record.slot.node(self.instance.record.node_number(name)?))
     }
 
-    /// Removes everything, and says what was left if that failed.
+    /// Removes the cluster. An error lists what is left.
     pub fn down(mut self) -> Result<()> {
-        self.keep = true; // not once more by `drop`
-        self.end()
+        self.keep = true; // so that `drop` does not remove it again
+        self.shut_down()
     }
 
-    fn ask(&self, request: &Request) -> Result<()> {
-        supervisor::ask(&self.instance, request)
+    fn send(&self, request: &Request) -> Result<()> {
+        supervisor::send(&self.instance, request)
     }
 
     fn wait_booted(&mut self, deadline: Instant) -> Result<()> {
         let left = deadline.saturating_duration_since(Instant::now());
         let ready = self.instance.ready();
         let supervisor = &mut self.supervisor;
-        let told = process::wait_for("Kubernetes", left, || match supervisor.try_wait()? {
-            Some(status) => bail!("its supervisor has ended ({status})"),
+        let booted = process::wait_for("Kubernetes", left, || match supervisor.try_wait()? {
+            Some(status) => bail!("its supervisor exited ({status})"),
             None => Ok(ready.exists().then_some(())),
         });
-        told.with_context(|| {
+        booted.with_context(|| {
             let log = std::fs::read_to_string(self.instance.log()).unwrap_or_default();
             format!("Kubernetes {} did not come up:\n{}", self.instance.name(), process::tail(&log, 60))
         })
     }
 
-    fn end(&mut self) -> Result<()> {
+    fn shut_down(&mut self) -> Result<()> {
         let _registry = Registry::lock()?;
-        end(&self.instance)?;
-        self.supervisor.wait().map(drop).context("the supervisor's end")
+        shut_down(&self.instance)?;
+        self.supervisor.wait().map(drop).context("cannot wait for the supervisor")
     }
 }
 
 impl Drop for Kubernetes {
     fn drop(&mut self) {
         if !self.keep
-            && let Err(error) = self.end()
+            && let Err(error) = self.shut_down()
         {
             eprintln!("error: {error:#}");
         }
@@ -287,27 +287,27 @@ pub struct Node<'a> {
 }
 
 impl Node<'_> {
-    /// Kills everything on it at once, as a power cut would; its disks stay.
+    /// Kills all its processes at once, like a power failure. Its disks are kept.
     pub fn stop(&self) -> Result<()> {
-        self.act(NodeAct::Stop)
+        self.act(NodeAction::Stop)
     }
 
-    /// Boots it again; whether it is Ready is for [`Node::wait_ready`].
+    /// Boots it again, without waiting; see [`Node::wait_ready`].
     pub fn start(&self) -> Result<()> {
-        self.act(NodeAct::Start)
+        self.act(NodeAction::Start)
     }
 
-    /// Takes its network away, both ways.
-    pub fn cut(&self) -> Result<()> {
-        self.act(NodeAct::Cut)
+    /// Disconnects its network in both directions.
+    pub fn disconnect(&self) -> Result<()> {
+        self.act(NodeAction::Cut)
     }
 
-    /// Gives the network back.
-    pub fn heal(&self) -> Result<()> {
-        self.act(NodeAct::Heal)
+    /// Reconnects its network.
+    pub fn reconnect(&self) -> Result<()> {
+        self.act(NodeAction::Heal)
     }
 
-    /// Waits until Kubernetes calls the node Ready, or until it no longer does.
+    /// Waits until the node's Ready condition equals `ready`.
     pub fn wait_ready(&self, ready: bool, limit: Duration) -> Result<()> {
         let what = format!("{} to be {}Ready", self.name, if ready { "" } else { "not " });
         process::wait_for_slowly(&what, limit, || {
@@ -316,20 +316,17 @@ impl Node<'_> {
         })
     }
 
-    fn act(&self, act: NodeAct) -> Result<()> {
-        self.kubernetes.ask(&Request::Node { node: self.name.clone(), act })
+    fn act(&self, act: NodeAction) -> Result<()> {
+        self.kubernetes.send(&Request::Node { node: self.name.clone(), act })
     }
 }
 
-/// Ends an instance, with the registry held: its supervisor does it, or we do where that one cannot.
-pub fn end(instance: &Instance) -> Result<()> {
+/// Removes an instance through its supervisor, or directly if that fails. The caller must hold the registry's lock.
+pub fn shut_down(instance: &Instance) -> Result<()> {
     instance.terminate();
-    let ended =
-        process::wait_for(
-            "the supervisor's end",
-            END_LIMIT,
-            || Ok((!instance.is_supervised()).then_some(())),
-        );
+    let ended = process::wait_for("the supervisor to exit", END_LIMIT, || {
+        Ok((!instance.is_supervised()).then_some(()))
+    });
     if ended.is_err() {
         instance.kill_supervisor();
     }

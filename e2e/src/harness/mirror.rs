@@ -14,7 +14,7 @@ use super::broker::{Broker, Kind, Volume};
 use super::context::Context;
 use super::process;
 
-/// How long any one condition may take.
+/// The deadline of every wait.
 pub const LIMIT: Duration = Duration::from_secs(120);
 
 /// Links tell clusters apart by id, so a target needs another id than [`crate::harness::broker::CLUSTER_ID`].

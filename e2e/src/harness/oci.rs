@@ -1,5 +1,5 @@
-//! Container images without Docker: a tar that is an OCI layout and what `docker save` writes at once, of static
-//! programs. The same content gives the same bytes.
+//! Builds container images of static programs without Docker. The tar is both an OCI layout and in the format of `docker
+//! save`. The same content gives the same bytes.
 
 use std::fs;
 use std::io::Write;
@@ -12,29 +12,29 @@ use serde_json::{Value, json};
 
 use super::archive::Archive;
 
-/// Whom the programs run as: nobody that the machine knows.
+/// The user and group of the programs: ids that no account on the host has.
 const USER: &str = "10001:10001";
-/// Without this file the C library asks DNS first, for `localhost` too.
+/// Without this file the C library queries DNS first, even for `localhost`.
 const NSSWITCH: &[u8] = b"hosts: files dns\n";
 
-/// What an image is made of.
+/// The contents of an image.
 #[derive(Debug)]
 pub struct Image<'a> {
-    /// With a registry, so that nothing completes the name; never `latest`, which would be pulled.
+    /// Includes the registry, so that the runtime does not add one. Never `latest`, which would be pulled.
     pub reference: &'a str,
     pub entrypoint: &'a [&'a str],
-    /// `org.opencontainers.image.*`, by their last words.
+    /// The labels `org.opencontainers.image.*`, without that prefix.
     pub labels: &'a [(&'a str, &'a str)],
-    /// Where the files of `/usr/bin` come from.
+    /// The files to copy into `/usr/bin`.
     pub programs: &'a [PathBuf],
 }
 
-/// What was written.
+/// An image that was written.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Written {
-    /// `sha256:…` of the manifest, by which registries know the image.
+    /// The manifest's digest, `sha256:…`, which identifies the image in registries.
     pub digest: String,
-    /// What is transferred of it.
+    /// The size of the compressed layer.
     pub compressed_bytes: usize,
 }
 
@@ -122,7 +122,7 @@ pub fn sha256(bytes: &[u8]) -> String {
 mod tests {
     use super::*;
 
-    /// Goal: the same programs give the same image, wherever they lie and whenever they were built.
+    /// Neither the programs' paths nor their modification times matter.
     #[test]
     fn an_image_depends_on_its_content_alone() {
         let write = |content: &str| {

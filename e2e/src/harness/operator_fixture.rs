@@ -1,8 +1,8 @@
-//! The operator without nodes: a real API server with Kubernetes' own controllers, the real `ottla-operator` with no more
-//! rights than `operator/reconciler/rbac.yaml` lists, and a real broker beside them.
+//! The operator without nodes: a real API server with Kubernetes' own controllers, the real `ottla-operator` with only
+//! the permissions in `operator/reconciler/rbac.yaml`, and a real broker.
 //!
-//! There is no kubelet: the pod that Kubernetes makes of the cluster's StatefulSet never runs. [`Fixture::start_pod`]
-//! gives it the status that a kubelet would, with the broker's address.
+//! There is no kubelet, so the pod of the cluster's StatefulSet never runs. [`Fixture::start_pod`] writes the status that
+//! a kubelet would, with the broker's address.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -23,9 +23,9 @@ use super::port::Port;
 use super::process::{self, Process};
 use super::timing;
 
-/// Where everything is.
+/// The namespace of all test objects.
 pub const NAMESPACE: &str = "check";
-/// The cluster that the broker serves.
+/// The name of the broker's `KafkaCluster`.
 pub const CLUSTER: &str = "demo";
 /// Its only pod: the broker's node id is 1.
 pub const POD: &str = "demo-nodes-1";
@@ -34,17 +34,17 @@ const LIMIT: Duration = Duration::from_secs(120);
 /// How long the operator should take to exit after SIGTERM.
 const STOP_TARGET: Duration = Duration::from_secs(2);
 
-/// A running operator with what it needs.
+/// A running operator, with its API server and a broker.
 pub struct Fixture {
     kubernetes: Kubernetes,
-    broker: Guarded,
-    /// By which brokers know who is of their cluster, also as files in `dir`.
+    broker: PodBroker,
+    /// The node certificates, which are also files in `dir`.
     certificates: Certificates,
     program: PathBuf,
     kubeconfig: PathBuf,
     dir: PathBuf,
     operator: Option<Operator>,
-    /// The brokers' image, as operators are told.
+    /// The brokers' image, passed to the operator as `--image`.
     image: &'static str,
     is_cluster_wide: bool,
 }
@@ -60,10 +60,10 @@ pub struct Setup {
     pub is_cluster_wide: bool,
 }
 
-/// A broker whose cluster knows it by certificates.
-pub struct Guarded {
+/// A broker that stands in for a pod, with mutual TLS on its replication listener.
+pub struct PodBroker {
     broker: Broker,
-    /// Makes its address as a pod its own.
+    /// Reserves the pod's loopback address, which is derived from the port number.
     slot: Port,
 }
 
@@ -74,12 +74,12 @@ pub struct Operator {
 }
 
 impl Fixture {
-    /// Everything but for a cluster; the operator runs.
+    /// Starts everything, including the operator, but creates no `KafkaCluster`.
     pub fn new(context: &Context) -> Result<Fixture> {
         Fixture::with(context, &Setup::default())
     }
 
-    /// The same with another broker or other rights.
+    /// Like [`Fixture::new`], with other broker settings or operator permissions.
     pub fn with(context: &Context, setup: &Setup) -> Result<Fixture> {
         let programs = context.programs()?;
         let program =
@@ -88,8 +88,8 @@ impl Fixture {
         let dir = context.scratch("operator")?;
         let certificates = Certificates::issue()?;
         certificates.write(&dir)?;
-        let broker = Guarded::start_with(context, &dir, setup)?;
-        kubernetes.define(context)?;
+        let broker = PodBroker::start_with(context, &dir, setup)?;
+        kubernetes.install_crds(context)?;
         let rules = std::fs::read_to_string(context.root().join("operator/reconciler/rbac.yaml"))?;
         kubernetes.apply(&account(&serde_yaml::from_str(&rules)?, setup.is_cluster_wide)?)?;
         let kubeconfig = kubeconfig(&kubernetes, &dir)?;
@@ -108,7 +108,7 @@ impl Fixture {
         Ok(fixture)
     }
 
-    /// The operator with a cluster that is ready.
+    /// Like [`Fixture::new`], with a cluster that is ready.
     pub fn up(context: &Context) -> Result<Fixture> {
         let fixture = Fixture::new(context)?;
         fixture.kubernetes.apply(&fixture.cluster(""))?;
@@ -117,13 +117,13 @@ impl Fixture {
         Ok(fixture)
     }
 
-    /// A manifest of the cluster that the broker serves; `more` are lines of its spec.
+    /// The manifest of the broker's cluster. `more` holds additional lines of its spec.
     pub fn cluster(&self, more: &str) -> String {
         self.cluster_of(CLUSTER, &self.broker, more)
     }
 
-    /// The same of a cluster of another name and with another broker.
-    pub fn cluster_of(&self, name: &str, broker: &Guarded, more: &str) -> String {
+    /// Like [`Fixture::cluster`], with another name and broker.
+    pub fn cluster_of(&self, name: &str, broker: &PodBroker, more: &str) -> String {
         let port = broker.broker.address().port();
         format!(
             "apiVersion: ottla.dev/v1alpha1\nkind: KafkaCluster\nmetadata: {{name: {name}, namespace: {NAMESPACE}}}\n\
@@ -132,17 +132,17 @@ impl Fixture {
         )
     }
 
-    /// Waits for the cluster's pod and has it run, as far as the API server is told.
+    /// Waits for the cluster's pod, and marks it as running and ready.
     pub fn start_pod(&self) -> Result<()> {
         self.start_pod_of(CLUSTER)
     }
 
-    /// The same for a cluster of another name, which has the same broker.
+    /// Like [`Fixture::start_pod`], for another cluster with the same broker.
     pub fn start_pod_of(&self, cluster: &str) -> Result<()> {
         self.start_pod_at(cluster, self.broker.pod_address())
     }
 
-    /// The same for a cluster whose broker is at another address.
+    /// Like [`Fixture::start_pod`], for a cluster whose broker is at `address`.
     pub fn start_pod_at(&self, cluster: &str, address: Ipv4Addr) -> Result<()> {
         let name = POD.replace(CLUSTER, cluster);
         process::wait_for_slowly("the cluster's pod", LIMIT, || {
@@ -150,7 +150,8 @@ impl Fixture {
             Ok(pod.filter(|pod| pod["metadata"]["deletionTimestamp"].is_null()).map(drop))
         })
         .with_context(|| self.events())?;
-        // Before it is asked: the broker has served before the operator could issue anything.
+        // The broker started before the operator could issue certificates, so store the broker's before the operator
+        // connects.
         let encoded = |text: &str| BASE64_STANDARD.encode(text);
         let Certificates { keystore, truststore } = &self.certificates;
         let own = json!({"data": {"node.pem": encoded(keystore), "authorities.pem": encoded(truststore)}});
@@ -168,15 +169,15 @@ impl Fixture {
             "conditions": [ready],
         });
         self.set_status(&name, &status)?;
-        // Without a kubelet a pod ends at once, which the budget's controller may miss; it would take the next one for
-        // the evicted one, for two minutes.
+        // Without a kubelet an evicted pod is deleted at once, which the disruption controller may miss. It would then
+        // mistake the new pod for the evicted one for two minutes.
         let patch = r#"{"status":{"disruptedPods":null}}"#;
         let arguments = ["-n", NAMESPACE, "patch", "poddisruptionbudget", cluster, "--subresource=status"];
         let patched = self.kubernetes.kubectl(&[&arguments[..], &["--type=merge", "-p", patch]].concat())?;
         patched.success("kubectl patch").map(drop)
     }
 
-    /// Tells the API server how the pod is.
+    /// Patches the pod's status.
     pub fn set_pod_status(&self, status: &Value) -> Result<()> {
         self.set_status(POD, status)
     }
@@ -188,7 +189,8 @@ impl Fixture {
         self.kubernetes.kubectl(&arguments)?.success("kubectl patch").map(drop)
     }
 
-    /// Waits until the cluster's newest spec is `Ready`, `Reconciling` or `Stalled`; returns the reason and message.
+    /// Waits until the condition `kind` (`Ready`, `Reconciling` or `Stalled`) is true for the cluster's current
+    /// generation. Returns its reason and message.
     pub fn wait_cluster(&self, kind: &str) -> Result<(String, String)> {
         let mut seen = Value::Null;
         let waited = process::wait_for_slowly(&format!("the cluster to be {kind}"), LIMIT, || {
@@ -196,10 +198,10 @@ impl Fixture {
             seen = cluster.context("no cluster")?;
             let (status, generation) = (&seen["status"], &seen["metadata"]["generation"]);
             let conditions = status["conditions"].as_array().map(Vec::as_slice).unwrap_or_default();
-            let is_so = conditions.iter().find(|one| one["type"] == kind && one["status"] == "True");
-            let word = |name: &str| is_so.and_then(|one| Some(one[name].as_str()?.to_owned()));
+            let found = conditions.iter().find(|one| one["type"] == kind && one["status"] == "True");
+            let field = |name: &str| found.and_then(|one| Some(one[name].as_str()?.to_owned()));
             let is_current = status["observedGeneration"] == *generation;
-            Ok(word("reason").zip(word("message")).filter(|_| is_current))
+            Ok(field("reason").zip(field("message")).filter(|_| is_current))
         });
         waited.with_context(|| format!("{}\n{}", seen["status"], self.log_tail()))
     }
@@ -209,7 +211,7 @@ impl Fixture {
         &self.dir
     }
 
-    /// The Kubernetes, without nodes.
+    /// The Kubernetes cluster, which has no nodes.
     pub fn kubernetes(&self) -> &Kubernetes {
         &self.kubernetes
     }
@@ -219,7 +221,7 @@ impl Fixture {
         self.broker.broker.bootstrap()
     }
 
-    /// A default of the whole cluster that was set while brokers run.
+    /// The value of a dynamic cluster-wide broker config.
     pub fn broker_default(&self, key: &str) -> Result<Option<String>> {
         let (bootstrap, key) = (vec![self.bootstrap()], key.to_owned());
         env::machine::run(1, |machine| async move {
@@ -232,9 +234,9 @@ impl Fixture {
         })?
     }
 
-    /// Where the operator's metrics and health are.
+    /// The address of the operator's metrics and health endpoints.
     pub fn operator_http(&self) -> Result<SocketAddr> {
-        Ok(self.operator.as_ref().context("no operator runs")?.http_address())
+        Ok(self.operator.as_ref().context("the operator is not running")?.http_address())
     }
 
     /// The operator's process id.
@@ -244,30 +246,30 @@ impl Fixture {
 
     /// Starts the operator as a pod of a fixed name.
     pub fn start_operator(&mut self) -> Result<()> {
-        ensure!(self.operator.is_none(), "the operator runs already");
+        ensure!(self.operator.is_none(), "the operator is already running");
         self.operator = Some(self.another_operator("operator-0")?);
         Ok(())
     }
 
-    /// SIGKILL.
+    /// Kills the operator with SIGKILL.
     pub fn kill_operator(&mut self) -> Result<()> {
-        self.operator.take().context("no operator runs")?.kill()
+        self.operator.take().context("the operator is not running")?.kill()
     }
 
-    /// SIGTERM; an error unless it exits by itself with code 0.
+    /// Stops the operator with SIGTERM. Fails unless it exits with code 0.
     pub fn stop_operator(&mut self) -> Result<()> {
-        let operator = self.operator.take().context("no operator runs")?;
+        let operator = self.operator.take().context("the operator is not running")?;
         operator.stop()
     }
 
-    /// Has another operator with another image of the brokers take over.
+    /// Restarts the operator with another broker image.
     pub fn upgrade_operator(&mut self, image: &'static str) -> Result<()> {
         self.stop_operator()?;
         self.image = image;
         self.start_operator()
     }
 
-    /// An operator of its own name, whose lines go to the same log.
+    /// Starts an operator with this name. All operators share one log.
     pub fn another_operator(&self, name: &str) -> Result<Operator> {
         let http = Port::reserve()?;
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, http.number()));
@@ -283,16 +285,17 @@ impl Fixture {
         Ok(Operator { process, http })
     }
 
-    /// Fails when an operator has ended by itself or has logged a line at WARN or above that has none of the `expected` texts.
+    /// Fails if the operator has exited, or has logged a line at WARN or above that contains none of the `expected`
+    /// texts.
     pub fn check_log(&mut self, expected: &[&str]) -> Result<()> {
         if let Some(operator) = &mut self.operator
             && let Some(status) = operator.process.status()?
         {
-            bail!("the operator has ended ({status}):\n{}", self.log_tail());
+            bail!("the operator exited ({status}):\n{}", self.log_tail());
         }
         let log = std::fs::read_to_string(self.log())?;
         let is_bad = |line: &&str| {
-            ["WARN", "ERROR", "panicked", "ottla-operator:"].iter().any(|word| line.contains(word))
+            ["WARN", "ERROR", "panicked", "ottla-operator:"].iter().any(|field| line.contains(field))
                 && !expected.iter().any(|text| line.contains(text))
         };
         let bad: Vec<&str> = log.lines().filter(is_bad).collect();
@@ -315,13 +318,13 @@ impl Fixture {
     }
 }
 
-impl Guarded {
-    /// A broker with a listener for clients, and one for its cluster at the address of its pod.
-    pub fn start(context: &Context, certificates: &Path) -> Result<Guarded> {
-        Guarded::start_with(context, certificates, &Setup::default())
+impl PodBroker {
+    /// Starts a broker with a client listener, and a replication listener at its pod's address.
+    pub fn start(context: &Context, certificates: &Path) -> Result<PodBroker> {
+        PodBroker::start_with(context, certificates, &Setup::default())
     }
 
-    fn start_with(context: &Context, certificates: &Path, setup: &Setup) -> Result<Guarded> {
+    fn start_with(context: &Context, certificates: &Path, setup: &Setup) -> Result<PodBroker> {
         let slot = Port::reserve()?;
         let volume = Volume::new(context, &[])?;
         let (clients, controller, pod) = (volume.address(), volume.controller_address(), pod_address(&slot));
@@ -344,7 +347,7 @@ impl Guarded {
             settings.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
         volume.configure(&settings)?;
         volume.format(context, Kind::Ottla)?.success("format")?;
-        Ok(Guarded { broker: volume.start(context, Kind::Ottla)?, slot })
+        Ok(PodBroker { broker: volume.start(context, Kind::Ottla)?, slot })
     }
 
     pub fn pod_address(&self) -> Ipv4Addr {
@@ -352,7 +355,7 @@ impl Guarded {
     }
 }
 
-/// An address of this machine that no other run has: the broker has the ports that all pods have.
+/// A loopback address that no other run uses. The broker needs one because all pods use the same ports.
 fn pod_address(slot: &Port) -> Ipv4Addr {
     let [high, low] = slot.number().to_be_bytes();
     Ipv4Addr::new(127, high, low, 1)
@@ -363,26 +366,27 @@ impl Operator {
         self.process.id()
     }
 
-    /// Where its metrics and health are.
+    /// The address of its metrics and health endpoints.
     pub fn http_address(&self) -> SocketAddr {
         (Ipv4Addr::LOCALHOST, self.http.number()).into()
     }
 
-    /// SIGKILL.
+    /// Kills it with SIGKILL.
     pub fn kill(mut self) -> Result<()> {
         self.process.kill().map(drop)
     }
 
-    /// SIGTERM; an error unless it exits by itself with code 0.
+    /// Stops it with SIGTERM. Fails unless it exits with code 0.
     pub fn stop(mut self) -> Result<()> {
         let (status, took) = self.process.stop(LIMIT)?;
-        ensure!(status.success(), "the operator ended with {status} after {took:?}");
+        ensure!(status.success(), "the operator exited with {status} after {took:?}");
         timing::record("operator: SIGTERM to exit", took, STOP_TARGET);
         Ok(())
     }
 }
 
-/// The namespace, under the restricted profile, with an account that may do what `rules` say and nothing else.
+/// The manifests of the namespace, with the restricted profile, and of a ServiceAccount with exactly the permissions in
+/// `rules`.
 fn account(rules: &Value, is_cluster_wide: bool) -> Result<String> {
     let metadata = |name: &str| json!({"name": name, "namespace": NAMESPACE});
     let mut objects = vec![
@@ -421,7 +425,7 @@ fn kubeconfig(kubernetes: &Kubernetes, dir: &Path) -> Result<PathBuf> {
     Ok(path)
 }
 
-/// The reason and message of a condition that is true of the newest spec.
+/// The reason and message of a condition, if it is true for the current generation.
 pub fn condition(object: &Value, kind: &str) -> Option<(String, String)> {
     let status = &object["status"];
     if status["observedGeneration"] != object["metadata"]["generation"] {

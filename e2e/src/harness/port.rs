@@ -1,8 +1,8 @@
 //! Free TCP ports on 127.0.0.1 that no other run on this machine takes.
 //!
-//! A port that was bound to 0 and closed again can be given to anybody, also as the source of a connection. So ports
-//! are taken outside the kernel's ephemeral range, and each is reserved for this process by an abstract Unix socket
-//! whose name holds the port: the kernel frees it when the process ends, whatever its end.
+//! After a bind to port 0 is closed, the kernel may give the port to any process, also as a connection's source port. So
+//! ports come from outside the ephemeral range. Each is reserved by an abstract Unix socket with the port in its name,
+//! which the kernel releases however the process exits.
 
 use std::net::TcpListener;
 use std::os::linux::net::SocketAddrExt;

@@ -1,5 +1,5 @@
-//! A Kafka client of a few requests in their oldest served versions, written by hand: what the checks themselves need
-//! to know of a broker, without leaning on the code that they check.
+//! A minimal Kafka client for the oldest supported versions of a few requests. It shares no code with the product, so
+//! that the checks do not depend on the code under test.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 
-/// Answers larger than this are a broken broker.
+/// A larger response means that the broker is broken.
 const RESPONSE_BYTES_MAX: usize = 256 << 20;
 
 /// One connection with one request at a time.
@@ -17,7 +17,7 @@ pub struct Probe {
     correlation: i32,
 }
 
-/// An API that a broker says it serves.
+/// An API and the versions that a broker supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ApiRange {
     pub key: i16,
@@ -25,7 +25,7 @@ pub struct ApiRange {
     pub max: i16,
 }
 
-/// A topic of a Metadata answer.
+/// A topic in a Metadata response.
 #[derive(Clone, Debug)]
 pub struct Topic {
     pub error: i16,
@@ -34,7 +34,7 @@ pub struct Topic {
     pub partitions: Vec<(i32, i16, i32)>,
 }
 
-/// A Metadata answer.
+/// A Metadata response.
 #[derive(Clone, Debug)]
 pub struct Metadata {
     /// Ids of the live brokers.
@@ -42,7 +42,7 @@ pub struct Metadata {
     pub topics: Vec<Topic>,
 }
 
-/// One partition's part of a Fetch answer.
+/// One partition of a Fetch response.
 #[derive(Clone, Debug)]
 pub struct Fetched {
     pub error: i16,
@@ -80,7 +80,7 @@ impl Acl {
 }
 
 impl Probe {
-    /// Connects; every later call answers within `limit` or fails.
+    /// Connects. Every later read and write times out after `limit`.
     pub fn connect(address: SocketAddr, limit: Duration) -> Result<Probe> {
         let stream = TcpStream::connect_timeout(&address, limit)?;
         stream.set_read_timeout(Some(limit))?;
@@ -89,32 +89,36 @@ impl Probe {
         Ok(Probe { stream, correlation: 0 })
     }
 
-    /// Sends a request with header version 1 and hands back the body of its answer (header version 0).
+    /// Sends a request with header version 1 and returns the body of its response (header version 0).
     pub fn request(&mut self, api_key: i16, version: i16, body: &[u8]) -> Result<Vec<u8>> {
         self.correlation += 1;
         self.stream.write_all(&frame(api_key, version, self.correlation, body))?;
         let mut size = [0; 4];
-        let answer = || format!("the answer to API {api_key} v{version}");
-        self.stream.read_exact(&mut size).with_context(answer)?;
+        let response = || format!("no response to API {api_key} v{version}");
+        self.stream.read_exact(&mut size).with_context(response)?;
         let size = usize::try_from(i32::from_be_bytes(size))?;
-        ensure!((4..=RESPONSE_BYTES_MAX).contains(&size), "an answer of {size} bytes");
-        let mut answer = vec![0; size];
-        self.stream.read_exact(&mut answer)?;
-        let body = answer.split_off(4);
-        let correlation = i32::from_be_bytes(answer.try_into().expect("4 bytes"));
-        ensure!(correlation == self.correlation, "answer {correlation} to request {}", self.correlation);
+        ensure!((4..=RESPONSE_BYTES_MAX).contains(&size), "invalid response size: {size} bytes");
+        let mut response = vec![0; size];
+        self.stream.read_exact(&mut response)?;
+        let body = response.split_off(4);
+        let correlation = i32::from_be_bytes(response.try_into().expect("4 bytes"));
+        ensure!(
+            correlation == self.correlation,
+            "got correlation id {correlation}, expected {}",
+            self.correlation
+        );
         Ok(body)
     }
 
     /// ApiVersions v0.
     pub fn api_versions(&mut self) -> Result<Vec<ApiRange>> {
-        let answer = self.request(18, 0, &[])?;
-        let mut read = Reader(&answer);
+        let response = self.request(18, 0, &[])?;
+        let mut read = Reader(&response);
         no_error("ApiVersions", read.i16()?)?;
         read.array(|read| Ok(ApiRange { key: read.i16()?, min: read.i16()?, max: read.i16()? }))
     }
 
-    /// Metadata v1: of all topics, or of the named ones (v1 asks for them to be created when the broker does that).
+    /// Metadata v1 of all topics, or of the named ones. In v1 the broker creates missing topics if auto-creation is on.
     pub fn metadata(&mut self, topics: Option<&[&str]>) -> Result<Metadata> {
         let mut body = Body::default();
         match topics {
@@ -124,8 +128,8 @@ impl Probe {
                 names.iter().for_each(|name| body.string(name));
             }
         }
-        let answer = self.request(3, 1, &body.0)?;
-        let mut read = Reader(&answer);
+        let response = self.request(3, 1, &body.0)?;
+        let mut read = Reader(&response);
         let brokers = read.array(|read| {
             let id = read.i32()?;
             read.string()?; // host
@@ -151,7 +155,7 @@ impl Probe {
         Ok(Metadata { brokers, topics })
     }
 
-    /// CreateTopics v2 of one topic with replication factor 1; hands back its error code.
+    /// CreateTopics v2 of one topic with replication factor 1; returns its error code.
     pub fn create_topic(&mut self, name: &str, partitions: i32, configs: &[(&str, &str)]) -> Result<i16> {
         let mut body = Body::default();
         body.i32(1);
@@ -165,9 +169,9 @@ impl Probe {
             body.string(value);
         }
         body.i32(30_000);
-        body.i8(0); // not only validated
-        let answer = self.request(19, 2, &body.0)?;
-        let mut read = Reader(&answer);
+        body.i8(0); // validate_only
+        let response = self.request(19, 2, &body.0)?;
+        let mut read = Reader(&response);
         read.i32()?; // throttle
         let errors = read.array(|read| {
             read.string()?;
@@ -175,7 +179,7 @@ impl Probe {
             read.string()?;
             Ok(error)
         })?;
-        ensure!(errors.len() == 1, "{} topics answered", errors.len());
+        ensure!(errors.len() == 1, "the response has {} topics, expected 1", errors.len());
         Ok(errors[0])
     }
 
@@ -224,10 +228,10 @@ impl Probe {
         Ok((error, String::from_utf8(read.bytes()?)?))
     }
 
-    /// Produce v7 (the first that takes zstd) of one batch with `acks=-1`; hands back its base offset.
+    /// Produce v7 (the first that takes zstd) of one batch with `acks=-1`; returns its base offset.
     pub fn produce(&mut self, topic: &str, partition: i32, batch: &[u8]) -> Result<i64> {
-        let answer = self.request(0, 7, &produce_body(topic, partition, batch))?;
-        let mut read = Reader(&answer);
+        let response = self.request(0, 7, &produce_body(topic, partition, batch))?;
+        let mut read = Reader(&response);
         let offsets = read.array(|read| {
             read.string()?;
             read.array(|read| {
@@ -239,15 +243,15 @@ impl Probe {
                 Ok((error, offset))
             })
         })?;
-        let [(error, offset)] = offsets.concat()[..] else { bail!("not one partition answered") };
+        let [(error, offset)] = offsets.concat()[..] else { bail!("expected one partition in the response") };
         no_error("Produce", error)?;
         Ok(offset)
     }
 
     /// Fetch v4 from one partition without waiting.
     pub fn fetch(&mut self, topic: &str, partition: i32, offset: i64, bytes_max: i32) -> Result<Fetched> {
-        let answer = self.request(1, 4, &fetch_body(topic, partition, offset, bytes_max))?;
-        let mut read = Reader(&answer);
+        let response = self.request(1, 4, &fetch_body(topic, partition, offset, bytes_max))?;
+        let mut read = Reader(&response);
         read.i32()?; // throttle
         let mut partitions = read
             .array(|read| {
@@ -262,7 +266,7 @@ impl Probe {
                 })
             })?
             .concat();
-        ensure!(partitions.len() == 1, "{} partitions answered", partitions.len());
+        ensure!(partitions.len() == 1, "the response has {} partitions, expected 1", partitions.len());
         Ok(partitions.remove(0))
     }
 
@@ -297,8 +301,8 @@ impl Probe {
         body.i32(1);
         body.i32(partition);
         body.i64(timestamp);
-        let answer = self.request(2, 1, &body.0)?;
-        let mut read = Reader(&answer);
+        let response = self.request(2, 1, &body.0)?;
+        let mut read = Reader(&response);
         let offsets = read.array(|read| {
             read.string()?;
             read.array(|read| {
@@ -308,7 +312,7 @@ impl Probe {
                 Ok((error, read.i64()?))
             })
         })?;
-        let [(error, offset)] = offsets.concat()[..] else { bail!("not one partition answered") };
+        let [(error, offset)] = offsets.concat()[..] else { bail!("expected one partition in the response") };
         no_error("ListOffsets", error)?;
         Ok(offset)
     }
@@ -360,13 +364,13 @@ pub fn fetch_body(topic: &str, partition: i32, offset: i64, bytes_max: i32) -> V
     body.0
 }
 
-/// The body of a Fetch v7 request without a session that waits for more than there will ever be, as long as there are
-/// weeks. It forgets `forgotten_count` partitions that it never named, four bytes each.
+/// The body of a sessionless Fetch v7 request that waits for weeks, for more bytes than will ever exist. It lists
+/// `forgotten_count` forgotten partitions, at four bytes each.
 pub fn endless_fetch_body(topic: &str, forgotten_count: i32) -> Vec<u8> {
     let mut body = Body::default();
     body.i32(-1); // no replica
-    body.i32(i32::MAX); // wait
-    body.i32(i32::MAX); // for so many bytes
+    body.i32(i32::MAX); // max wait
+    body.i32(i32::MAX); // min bytes
     body.i32(i32::MAX);
     body.i8(0); // read uncommitted
     body.i32(0); // no session
@@ -386,7 +390,7 @@ pub fn endless_fetch_body(topic: &str, forgotten_count: i32) -> Vec<u8> {
 }
 
 fn no_error(what: &str, code: i16) -> Result<()> {
-    ensure!(code == 0, "{what} answered error code {code}");
+    ensure!(code == 0, "{what} failed with error code {code}");
     Ok(())
 }
 
@@ -413,13 +417,13 @@ impl Body {
     }
 }
 
-/// An answer being read.
+/// A response being read.
 #[derive(Debug)]
 struct Reader<'a>(&'a [u8]);
 
 impl Reader<'_> {
     fn take<const N: usize>(&mut self) -> Result<[u8; N]> {
-        let Some((head, rest)) = self.0.split_first_chunk::<N>() else { bail!("the answer is too short") };
+        let Some((head, rest)) = self.0.split_first_chunk::<N>() else { bail!("the response is too short") };
         self.0 = rest;
         Ok(*head)
     }
@@ -436,7 +440,7 @@ impl Reader<'_> {
         Ok(i64::from_be_bytes(self.take()?))
     }
     fn slice(&mut self, size: usize) -> Result<Vec<u8>> {
-        let Some((head, rest)) = self.0.split_at_checked(size) else { bail!("the answer is too short") };
+        let Some((head, rest)) = self.0.split_at_checked(size) else { bail!("the response is too short") };
         self.0 = rest;
         Ok(head.to_vec())
     }

@@ -1,9 +1,9 @@
 //! Child processes that never outlive this one.
 //!
-//! Every process is started in a process group of its own and remembered by its id. It is ended when its [`Process`]
-//! is dropped, when this program is interrupted ([`end_all_on_signals`]), or when it panics: always by the id that
-//! `spawn` returned, never by name; SIGTERM first, so that it can end what it has started itself. When this program is
-//! killed, a [`guard`] process does that for it.
+//! Every process starts in its own process group and is tracked by its pid. It is terminated when its [`Process`] is
+//! dropped, when this program is interrupted ([`terminate_all_on_signals`]), or when it panics. Signals go to the pid, never to
+//! a name, and SIGTERM comes first so that a process can stop its own children. If this program is killed, a [`guard`]
+//! process cleans up.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -18,22 +18,22 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail};
 use rustix::process::{Pid, Signal};
 
-/// How often a condition is looked at while waiting for it.
+/// The polling interval of a wait.
 pub const POLL: Duration = Duration::from_millis(10);
-/// The same where looking starts a process.
+/// The polling interval for a condition that starts a process.
 const SLOW_POLL: Duration = Duration::from_millis(200);
 
-/// How long a process may take to end when nobody waits for it any more.
+/// The time between SIGTERM and SIGKILL during cleanup.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// An interruption from outside is how the command is meant to end.
+/// Whether an interruption is the normal way for the command to exit.
 static INTERRUPTION_EXPECTED: AtomicBool = AtomicBool::new(false);
 
-/// Process groups that run now, by the id of their first process.
+/// The running process groups, by the pid of their leader.
 static LIVE: Mutex<BTreeSet<u32>> = Mutex::new(BTreeSet::new());
 /// Directories to remove when interrupted.
 static SCRATCH: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
-/// The guard of this process, which notices its end.
+/// The guard process, which detects the exit of this one.
 static GUARD: Mutex<Option<Child>> = Mutex::new(None);
 
 /// A running child process with its output in a file.
@@ -45,7 +45,7 @@ pub struct Process {
     status: Option<ExitStatus>,
 }
 
-/// What a finished command left.
+/// The exit status and output of a finished command.
 #[derive(Debug)]
 pub struct Output {
     pub status: ExitStatus,
@@ -59,7 +59,7 @@ impl Output {
         format!("{}{}", self.stdout, self.stderr)
     }
 
-    /// The output, or an error that carries the end of what was printed.
+    /// The output if the command succeeded, or else an error with the tail of the output.
     pub fn success(self, name: &str) -> Result<Output> {
         if !self.status.success() {
             bail!("{name} failed ({}):\n{}", self.status, tail(&self.text(), 30));
@@ -105,7 +105,7 @@ impl Process {
         &self.log
     }
 
-    /// Its exit status, when it has ended.
+    /// Its exit status, if it has exited.
     pub fn status(&mut self) -> Result<Option<ExitStatus>> {
         if self.status.is_none() {
             self.status = self.child.try_wait()?;
@@ -119,7 +119,7 @@ impl Process {
             .with_context(|| format!("signal {signal:?} to {}", self.name))
     }
 
-    /// Waits for its end; an error when it runs longer than `limit`.
+    /// Waits for it to exit. Fails after `limit`.
     pub fn wait(&mut self, limit: Duration) -> Result<ExitStatus> {
         let started = Instant::now();
         loop {
@@ -127,13 +127,13 @@ impl Process {
                 return Ok(status);
             }
             if started.elapsed() > limit {
-                bail!("{} did not end within {limit:?}", self.name);
+                bail!("{} did not exit within {limit:?}", self.name);
             }
             std::thread::sleep(POLL);
         }
     }
 
-    /// SIGTERM, then SIGKILL after `grace`. Says how it ended and how long that took.
+    /// Sends SIGTERM, then SIGKILL after `grace`. Returns the exit status and the elapsed time.
     pub fn stop(&mut self, grace: Duration) -> Result<(ExitStatus, Duration)> {
         let started = Instant::now();
         if self.status()?.is_none() {
@@ -146,7 +146,7 @@ impl Process {
         Ok((status, started.elapsed()))
     }
 
-    /// SIGKILL.
+    /// Kills its process group with SIGKILL.
     pub fn kill(&mut self) -> Result<ExitStatus> {
         kill_group(self.id());
         self.wait(Duration::from_secs(30))
@@ -155,7 +155,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // A process with children of its own gets the chance to end them.
+        // Let the process stop its own children first.
         if matches!(self.status(), Ok(None)) && self.signal(Signal::TERM).is_ok() {
             let _ = self.wait(GRACE);
         }
@@ -165,7 +165,7 @@ impl Drop for Process {
     }
 }
 
-/// Runs `command` to its end and hands back what it printed; an error when it runs longer than `limit`.
+/// Runs `command` to completion and returns its output. Fails after `limit`.
 pub fn run(name: &str, command: &mut Command, limit: Duration) -> Result<Output> {
     run_with_input(name, command, Stdio::null(), limit)
 }
@@ -177,23 +177,23 @@ pub fn run_with_input(name: &str, command: &mut Command, input: Stdio, limit: Du
     let stdout = reader(child.stdout.take());
     let stderr = reader(child.stderr.take());
     let deadline = Instant::now() + limit;
-    let mut ended = None;
-    while ended.is_none() && Instant::now() < deadline {
-        ended = child.try_wait()?;
+    let mut exit = None;
+    while exit.is_none() && Instant::now() < deadline {
+        exit = child.try_wait()?;
         std::thread::sleep(POLL);
     }
-    // Also ends what the command may have left in its group, so that the pipes close.
+    // Also kill anything left in its group, so that the pipes close.
     kill_group(child.id());
     let status = child.wait()?;
     forget(child.id());
     let (stdout, stderr) = (join(stdout), join(stderr));
-    match ended {
+    match exit {
         Some(_) => Ok(Output { status, stdout, stderr }),
-        None => bail!("{name} did not end within {limit:?}:\n{}", tail(&format!("{stdout}{stderr}"), 30)),
+        None => bail!("{name} did not exit within {limit:?}:\n{}", tail(&format!("{stdout}{stderr}"), 30)),
     }
 }
 
-/// Runs `command` with its output on ours, so that the user sees its progress; an error unless it succeeds in `limit`.
+/// Runs `command` with inherited output, so that the user sees its progress. Fails unless it succeeds within `limit`.
 pub fn run_visibly(name: &str, command: &mut Command, limit: Duration) -> Result<()> {
     let child = spawn(name, command.stdin(Stdio::null()))?;
     let status = Process { name: name.to_owned(), child, log: PathBuf::new(), status: None }.wait(limit)?;
@@ -219,12 +219,12 @@ pub fn input(text: &str) -> Result<Stdio> {
     Ok(file.into())
 }
 
-/// Waits until `condition` answers a value; an error that says `what` was waited for when `limit` passes.
+/// Polls `condition` until it returns a value. After `limit`, fails with an error that names `what`.
 pub fn wait_for<T>(what: &str, limit: Duration, condition: impl FnMut() -> Result<Option<T>>) -> Result<T> {
     wait_every(POLL, what, limit, condition)
 }
 
-/// [`wait_for`] of a condition that is costly to look at.
+/// [`wait_for`] for a condition that is expensive to check.
 pub fn wait_for_slowly<T>(
     what: &str,
     limit: Duration,
@@ -233,7 +233,7 @@ pub fn wait_for_slowly<T>(
     wait_every(SLOW_POLL, what, limit, condition)
 }
 
-/// [`wait_for`] with so much time between two looks.
+/// [`wait_for`] with a given polling interval.
 pub fn wait_every<T>(
     interval: Duration,
     what: &str,
@@ -255,21 +255,21 @@ pub fn wait_every<T>(
 /// Removes `dir` when this program is interrupted or killed (its owner removes it otherwise).
 pub fn remove_on_signal(dir: &Path) {
     SCRATCH.lock().expect("scratch list").insert(dir.to_owned());
-    tell_guard(format_args!("scratch {}", dir.display()));
+    notify_guard(format_args!("scratch {}", dir.display()));
 }
 
 /// Starts the [`guard`] of this process.
 pub fn start_guard() -> Result<()> {
-    // This very file, also when a build has replaced it since.
+    // The running executable, even if a build has since replaced the file.
     let mut command = Command::new("/proc/self/exe");
     command.arg("guard").stdin(Stdio::piped()).stdout(Stdio::null()).process_group(0);
-    let child = command.spawn().context("the guard of processes")?;
+    let child = command.spawn().context("cannot start the guard process")?;
     *GUARD.lock().expect("guard") = Some(child);
     Ok(())
 }
 
-/// Reads which process groups live and which directories are scratch, a line each. When the lines end, whoever wrote
-/// them has: kills the groups that are left and removes the directories.
+/// Reads the live process groups and the scratch directories from standard input, one per line. End of input means that
+/// the parent has exited: then it kills the remaining groups and removes the directories.
 pub fn guard() {
     let mut live = BTreeSet::new();
     let mut scratch = Vec::new();
@@ -287,46 +287,46 @@ pub fn guard() {
     }
 }
 
-fn tell_guard(line: std::fmt::Arguments<'_>) {
+fn notify_guard(line: std::fmt::Arguments<'_>) {
     if let Ok(mut guard) = GUARD.lock()
         && let Some(stdin) = guard.as_mut().and_then(|guard| guard.stdin.as_mut())
     {
-        // Without a guard the other ways to end everything are left.
+        // If the guard is gone, `Drop` and the signal handlers still clean up.
         let _ = writeln!(stdin, "{line}");
     }
 }
 
-/// From now on SIGINT, SIGTERM, SIGHUP and panics end all children and remove the scratch directories.
-pub fn end_all_on_signals() -> Result<()> {
+/// Makes SIGINT, SIGTERM, SIGHUP and panics terminate all children and remove the scratch directories.
+pub fn terminate_all_on_signals() -> Result<()> {
     use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
     let mut signals = signal_hook::iterator::Signals::new([SIGINT, SIGTERM, SIGHUP])?;
     std::thread::spawn(move || {
         if let Some(signal) = signals.forever().next() {
-            end_all();
+            terminate_all();
             let expected = INTERRUPTION_EXPECTED.load(Ordering::Relaxed);
             std::process::exit(if expected { 0 } else { 128 + signal });
         }
     });
     let default = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
-        end_all();
+        terminate_all();
         default(info);
     }));
     Ok(())
 }
 
-/// An interruption from now on is a good end.
+/// Makes an interruption exit with code 0 from now on.
 pub fn expect_interruption() {
     INTERRUPTION_EXPECTED.store(true, Ordering::Relaxed);
 }
 
-fn end_all() {
+fn terminate_all() {
     let live = LIVE.lock().map(|live| live.clone()).unwrap_or_default();
     for id in &live {
         let _ = rustix::process::kill_process_group(pid(*id), Signal::TERM);
     }
     let deadline = Instant::now() + GRACE;
-    while live.iter().any(|id| runs(*id)) && Instant::now() < deadline {
+    while live.iter().any(|id| is_running(*id)) && Instant::now() < deadline {
         std::thread::sleep(POLL);
     }
     live.into_iter().for_each(kill_group);
@@ -344,7 +344,7 @@ fn spawn(name: &str, command: &mut Command) -> Result<Child> {
         .spawn()
         .with_context(|| format!("{name}: cannot start {}", command.get_program().display()))?;
     live.insert(child.id());
-    tell_guard(format_args!("started {}", child.id()));
+    notify_guard(format_args!("started {}", child.id()));
     Ok(child)
 }
 
@@ -352,16 +352,16 @@ fn forget(id: u32) {
     if let Ok(mut live) = LIVE.lock() {
         live.remove(&id);
     }
-    tell_guard(format_args!("ended {id}"));
+    notify_guard(format_args!("ended {id}"));
 }
 
 fn kill_group(id: u32) {
-    // An error means that the group has ended already.
+    // An error means that the group no longer exists.
     let _ = rustix::process::kill_process_group(pid(id), Signal::KILL);
 }
 
-/// Whether a process that we started still runs; one that has ended and was not waited for does not.
-fn runs(id: u32) -> bool {
+/// Whether a child is running and not a zombie.
+fn is_running(id: u32) -> bool {
     std::fs::read_to_string(format!("/proc/{id}/stat"))
         .is_ok_and(|stat| stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with('Z')))
 }

@@ -10,7 +10,7 @@ use super::context::Context;
 use super::{process, require};
 
 pub const BUILD_LIMIT: Duration = Duration::from_secs(3000);
-/// The programs that users get, each with its package.
+/// The released programs, each with its package.
 pub const PROGRAMS: [(&str, &str); 5] = [
     ("ottla", "ottla-cli"),
     ("ottla-agent", "ottla-agent"),

@@ -1,5 +1,5 @@
-//! What the machine must have. A missing Debian package is installed when we may (root, apt); what we cannot install
-//! is an error that says what to do.
+//! Checks the machine's prerequisites. As root, missing Debian packages are installed with apt. Anything else that is
+//! missing is an error that says what to do.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, bail};
 
 use super::process;
 
-/// A JDK 17 or later: the compiler too.
+/// A JDK 17 or later, including the compiler.
 pub fn java() -> Result<()> {
     let hint = "a JDK 17 (Debian: openjdk-17-jdk-headless)";
     on_path("java", "openjdk-17-jdk-headless")?;
@@ -29,7 +29,7 @@ pub fn maven() -> Result<()> {
     version("mvn", &["-version"], "Maven (Debian: maven)").map(drop)
 }
 
-/// Go as the modules here want it.
+/// The Go version that the modules here require.
 pub fn go() -> Result<()> {
     let hint = "Go 1.26 or later (go.dev/dl; Debian's is too old)";
     let output = version("go", &["version"], hint)?;
@@ -47,7 +47,7 @@ pub fn python() -> Result<()> {
     if numbers(&output) < vec![3, 11] {
         bail!("python3 is too old, install {hint}: {output}");
     }
-    // Debian's Python has `venv` without what it needs to make one.
+    // Debian's `venv` cannot create an environment without the package python3-venv.
     let probe = &["-c", "import venv, ensurepip"];
     if version("python3", probe, hint).is_err() {
         install(&["python3-venv"])?;
@@ -86,7 +86,7 @@ pub fn root() -> Result<()> {
         .map(drop)
 }
 
-/// What connects network namespaces, filters their packets and creates their disks.
+/// The tools that connect network namespaces, filter their packets and create their disks.
 pub fn namespace_tools() -> Result<()> {
     debian_packages(&[
         ("iproute2", "/usr/sbin/ip"),
@@ -98,7 +98,7 @@ pub fn namespace_tools() -> Result<()> {
     ])
 }
 
-/// What a kubelet runs pods with.
+/// The container runtime and network plugins for kubelet.
 pub fn container_runtime() -> Result<()> {
     debian_packages(&[
         ("containerd", "/usr/bin/containerd"),
@@ -137,7 +137,7 @@ pub fn rust_component(component: &str, subcommand: &str) -> Result<()> {
     Ok(())
 }
 
-/// Debian packages, each given with a file that it brings.
+/// Debian packages, each with a file that it installs.
 pub fn debian_packages(packages: &[(&str, &str)]) -> Result<()> {
     let missing: Vec<&str> = packages
         .iter()
@@ -150,7 +150,7 @@ pub fn debian_packages(packages: &[(&str, &str)]) -> Result<()> {
     install(&missing)
 }
 
-/// Where a program is, when it is on the path.
+/// The path of a program on `PATH`.
 pub fn find(program: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).map(|dir| dir.join(program)).find(|program| program.exists())

@@ -18,7 +18,7 @@ const LIMIT: Duration = Duration::from_secs(4 * 3600);
 pub struct Simulator(PathBuf);
 
 impl Simulator {
-    /// Always with assertions, without which nodes make no deliberate mistakes.
+    /// Builds it with assertions, because the deliberate mistakes are compiled out without them.
     pub fn build(context: &Context) -> Result<Simulator> {
         Ok(Simulator(Build::Verify.run(context, &[PROGRAM])?.join(PROGRAM)))
     }
@@ -30,7 +30,7 @@ impl Simulator {
     }
 }
 
-/// What was wrong with each seed that failed: `seed 7 FAILED: lost: …`.
+/// The failure message of each failed seed: `seed 7 FAILED: lost: …`.
 pub fn verdicts(output: &Output) -> BTreeMap<u64, String> {
     let parse = |line: &str| -> Option<(u64, String)> {
         let (seed, verdict) = line.strip_prefix("seed ")?.split_once(" FAILED: ")?;

@@ -1,5 +1,5 @@
-//! Calls of command line programs as data: a YAML list of steps, each a call and what it must show. Client suites and
-//! the checks of our own command line are written so.
+//! Calls of command line programs as data: a YAML list of steps, each a call and its expected output. The checks of
+//! Kafka's tools and of `ottla` use this format.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,36 +12,35 @@ use serde_json::Value;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Step {
-    /// What it shows, begun with the group it belongs to: `group: text`.
+    /// The check's name, prefixed with its group: `group: text`.
     pub name: String,
     /// The program, or the first words of the command.
     pub tool: String,
-    /// Arguments, separated by blanks.
+    /// Arguments, separated by spaces.
     pub args: String,
     /// Standard input.
     #[serde(default)]
     pub input: String,
-    /// The exit code that is right.
+    /// The expected exit code.
     #[serde(default)]
     exit: i32,
-    /// Texts that must be printed; blanks count as one.
+    /// Texts that must be printed. Runs of whitespace count as one space.
     #[serde(default)]
     shows: Vec<String>,
     /// Texts that must not be printed.
     #[serde(default)]
     hides: Vec<String>,
-    /// What standard output alone must be.
+    /// Expectations for standard output alone.
     stdout: Option<Stdout>,
 }
 
-/// What standard output must be.
+/// Expectations for standard output.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Stdout {
-    /// How many lines it has.
+    /// The number of lines.
     lines: Option<usize>,
-    /// It is JSON, one document or several, and these values are in it: a JSON pointer each, which begins with the
-    /// number of the document.
+    /// Expected values in one or more JSON documents, by JSON pointer. A pointer starts with the index of the document.
     json: Option<BTreeMap<String, Value>>,
 }
 
@@ -52,9 +51,9 @@ impl Step {
         serde_yaml::from_str(&text).with_context(|| path.display().to_string())
     }
 
-    /// Judges a call whose streams are known one by one.
-    pub fn judge_streams(&self, exit: i32, stdout: &str, stderr: &str) -> Result<()> {
-        self.judge_text(exit, &format!("{stdout}{stderr}"))?;
+    /// Checks a call whose standard output and standard error are separate.
+    pub fn check_streams(&self, exit: i32, stdout: &str, stderr: &str) -> Result<()> {
+        self.check_text(exit, &format!("{stdout}{stderr}"))?;
         let Some(expected) = &self.stdout else { return Ok(()) };
         if let Some(lines) = expected.lines {
             let found = stdout.lines().count();
@@ -73,21 +72,21 @@ impl Step {
         Ok(())
     }
 
-    /// An error that says what was expected and what was printed, on whichever stream.
-    pub fn judge(&self, exit: i32, printed: &str) -> Result<()> {
-        ensure!(self.stdout.is_none(), "standard output cannot be told from standard error here");
-        self.judge_text(exit, printed)
+    /// Checks a call whose output streams are merged.
+    pub fn check(&self, exit: i32, printed: &str) -> Result<()> {
+        ensure!(self.stdout.is_none(), "the step checks standard output, but this tool's streams are merged");
+        self.check_text(exit, printed)
     }
 
-    fn judge_text(&self, exit: i32, printed: &str) -> Result<()> {
+    fn check_text(&self, exit: i32, printed: &str) -> Result<()> {
         let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
         let shown = words(printed);
         ensure!(exit == self.exit, "exit code {exit} instead of {}:\n{printed}", self.exit);
         for text in &self.shows {
-            ensure!(shown.contains(&words(text)), "does not show «{text}»:\n{printed}");
+            ensure!(shown.contains(&words(text)), "the output lacks '{text}':\n{printed}");
         }
         for text in &self.hides {
-            ensure!(!shown.contains(&words(text)), "shows «{text}»:\n{printed}");
+            ensure!(!shown.contains(&words(text)), "the output contains '{text}':\n{printed}");
         }
         Ok(())
     }
@@ -98,26 +97,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_step_is_judged() {
+    fn exit_code_and_texts_are_checked() {
         let step: Step =
             serde_yaml::from_str("{name: n, tool: t, args: '', shows: ['a b'], hides: [c]}").expect("a step");
-        assert!(step.judge(0, "x a\n   b y").is_ok());
-        assert!(step.judge(1, "a b").is_err(), "exit code");
-        assert!(step.judge(0, "a").is_err(), "missing text");
-        assert!(step.judge(0, "a b c").is_err(), "text that must not be there");
+        assert!(step.check(0, "x a\n   b y").is_ok());
+        assert!(step.check(1, "a b").is_err(), "exit code");
+        assert!(step.check(0, "a").is_err(), "missing text");
+        assert!(step.check(0, "a b c").is_err(), "text that must not be there");
     }
 
     #[test]
-    fn standard_output_is_judged_alone() {
+    fn standard_output_is_checked_separately() {
         let step: Step = serde_yaml::from_str(
             "{name: n, tool: t, args: '', stdout: {lines: 2, json: {/0/a: [1], /1/b: x}}}",
         )
         .expect("a step");
         let good = "{\"a\": [1]}\n{\"b\": \"x\"}\n";
-        assert!(step.judge_streams(0, good, "a hint\n").is_ok());
-        assert!(step.judge_streams(0, "{\"a\": [1]} {\"b\": \"x\"}\n", "").is_err(), "lines");
-        assert!(step.judge_streams(0, "{\"a\": [2]}\n{\"b\": \"x\"}\n", "").is_err(), "another value");
-        assert!(step.judge_streams(0, "a\nb\n", "").is_err(), "no JSON");
-        assert!(step.judge(0, good).is_err(), "one stream only");
+        assert!(step.check_streams(0, good, "a hint\n").is_ok());
+        assert!(step.check_streams(0, "{\"a\": [1]} {\"b\": \"x\"}\n", "").is_err(), "lines");
+        assert!(step.check_streams(0, "{\"a\": [2]}\n{\"b\": \"x\"}\n", "").is_err(), "another value");
+        assert!(step.check_streams(0, "a\nb\n", "").is_err(), "no JSON");
+        assert!(step.check(0, good).is_err(), "one stream only");
     }
 }

@@ -1,15 +1,15 @@
-//! Counts of checks. A stage hands back a [`Tally`]; [`Checks`] collects one check at a time and prints what fails.
+//! Counts checks. A stage returns a [`Tally`]; [`Checks`] counts one check at a time and prints the failures.
 
 use std::fmt::Display;
 use std::ops::AddAssign;
 use std::sync::Mutex;
 
-/// The checks of this process that failed, each in a line: who has only the end of a long output finds them there.
+/// One line for each failed check, repeated at the end of the run for readers who see only the tail of the output.
 static FAILURES: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 const FAILURE_LENGTH_MAX: usize = 400;
 
-/// What has failed in this process so far, in the order in which it did.
+/// The failures of this process so far, in order.
 pub fn failures() -> Vec<String> {
     FAILURES.lock().expect("no panic while held").clone()
 }
@@ -34,7 +34,7 @@ impl AddAssign for Tally {
     }
 }
 
-/// Checks made one by one.
+/// A running count of checks.
 #[derive(Debug, Default)]
 pub struct Checks {
     tally: Tally,
@@ -61,12 +61,12 @@ impl Checks {
         true
     }
 
-    /// Counts one check of a condition; `detail` says what was seen when it does not hold.
+    /// Counts one check of a condition. `detail` describes what was found if it does not hold.
     pub fn that(&mut self, name: impl Display, holds: bool, detail: impl Display) -> bool {
         self.check(name, if holds { Ok(()) } else { Err(anyhow::anyhow!("{detail}")) })
     }
 
-    /// Counts the checks of a part that counted for itself.
+    /// Adds the counts of other checks.
     pub fn add(&mut self, tally: Tally) {
         self.tally += tally;
     }

@@ -13,12 +13,12 @@ use super::process::{self, Output, Process};
 
 const LIMIT: Duration = Duration::from_secs(120);
 
-/// A cluster that runs.
+/// A cluster that `ottla up` runs.
 pub struct Up {
     process: Process,
     /// The `ottla` that started it.
     cli: PathBuf,
-    /// What it said once it was ready.
+    /// The JSON line that it printed when it became ready.
     ready: Value,
 }
 
@@ -34,16 +34,16 @@ impl Up {
         let ready = process::wait_for("the cluster", LIMIT, || {
             let text = std::fs::read_to_string(&log)?;
             if let Some(status) = process.status()? {
-                anyhow::bail!("ottla up has ended ({status}): {text}");
+                anyhow::bail!("ottla up exited ({status}): {text}");
             }
-            // A line without its end may be half of it.
+            // A line without a newline may be incomplete.
             let whole = text.split_inclusive('\n').find(|line| line.starts_with('{') && line.ends_with('\n'));
             whole.map(serde_json::from_str::<Value>).transpose().map_err(Into::into)
         })?;
         Ok(Up { process, cli: command.get_program().into(), ready })
     }
 
-    /// A part of what it said.
+    /// A value from the JSON line that it printed when it became ready.
     pub fn text(&self, pointer: &str) -> Result<String> {
         let value = self.ready.pointer(pointer).with_context(|| format!("no {pointer} in {}", self.ready))?;
         Ok(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
@@ -59,7 +59,7 @@ impl Up {
         process::run_with_input(&name, &mut command, std::fs::File::open(file)?.into(), LIMIT)?.success(&name)
     }
 
-    /// Kills a node, which is started again.
+    /// Kills a node with SIGKILL. `ottla up` restarts it.
     pub fn kill(&self, node: usize) -> Result<()> {
         let killed = Pid::from_raw(self.text(&format!("/nodes/{node}/pid"))?.parse()?);
         Ok(kill_process(killed.context("no pid")?, Signal::KILL)?)
@@ -71,7 +71,7 @@ impl Up {
     }
 
     /// Waits until every replica is in sync.
-    pub fn in_sync(&self, context: &Context) -> Result<()> {
+    pub fn wait_until_in_sync(&self, context: &Context) -> Result<()> {
         process::wait_for("all replicas to be in sync", LIMIT, || {
             let describe = self.ottla(context, &["topics", "describe", "--under-replicated"], "");
             Ok(describe.is_ok().then_some(()))
@@ -84,14 +84,14 @@ impl Up {
         Ok(process::tail(&std::fs::read_to_string(self.process.log())?, 20))
     }
 
-    /// Ends it by `signal`, and waits until its broker is gone too.
-    pub fn end(mut self, signal: Signal) -> Result<()> {
+    /// Stops it with `signal`, and waits until its broker has exited too.
+    pub fn stop(mut self, signal: Signal) -> Result<()> {
         let broker = PathBuf::from(format!("/proc/{}", self.text("/nodes/0/pid")?));
-        ensure!(broker.exists(), "no broker runs");
+        ensure!(broker.exists(), "the broker is not running");
         self.process.signal(signal)?;
         let status = self.process.wait(LIMIT)?;
-        ensure!(status.success() || signal == Signal::KILL, "it ended with {status}");
-        process::wait_for("the end of its broker", LIMIT, || Ok((!broker.exists()).then_some(())))
+        ensure!(status.success() || signal == Signal::KILL, "ottla up exited with {status}");
+        process::wait_for("the broker to exit", LIMIT, || Ok((!broker.exists()).then_some(())))
     }
 }
 

@@ -1,4 +1,4 @@
-//! What a process uses, as `/proc` says: memory and processor time.
+//! The memory and CPU time of a process, from `/proc`.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ pub struct Memory {
     pub anonymous: u64,
 }
 
-/// Processor time of a process, all its threads.
+/// The CPU time of all threads of a process.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Cpu {
     pub user: Duration,
@@ -27,12 +27,12 @@ impl Cpu {
         self.user + self.system
     }
 
-    /// What both used.
+    /// The sum of both.
     pub fn plus(self, other: Cpu) -> Cpu {
         Cpu { user: self.user + other.user, system: self.system + other.system }
     }
 
-    /// What was used since `earlier`.
+    /// The CPU time used since `earlier`.
     pub fn since(&self, earlier: Cpu) -> Cpu {
         Cpu { user: self.user - earlier.user, system: self.system - earlier.system }
     }
@@ -40,7 +40,7 @@ impl Cpu {
 
 /// The memory of process `id`.
 pub fn memory(id: u32) -> Result<Memory> {
-    let status = std::fs::read_to_string(format!("/proc/{id}/status")).context("the process has ended")?;
+    let status = std::fs::read_to_string(format!("/proc/{id}/status")).context("the process has exited")?;
     let field = |name: &str| {
         status
             .lines()
@@ -53,10 +53,10 @@ pub fn memory(id: u32) -> Result<Memory> {
     Ok(Memory { resident: field("VmRSS:")?, resident_peak: field("VmHWM:")?, anonymous: field("RssAnon:")? })
 }
 
-/// The processor time of process `id` so far; the clock ticks every 10 ms.
+/// The CPU time of process `id` so far, with a resolution of 10 ms.
 pub fn cpu(id: u32) -> Result<Cpu> {
-    let stat = std::fs::read_to_string(format!("/proc/{id}/stat")).context("the process has ended")?;
-    // The second field is the name in brackets, which may hold blanks.
+    let stat = std::fs::read_to_string(format!("/proc/{id}/stat")).context("the process has exited")?;
+    // The second field is the name in parentheses, which may contain spaces.
     let rest = stat.rsplit_once(')').context("no name in stat")?.1;
     let ticks = |index: usize| -> Result<Duration> {
         let value: u64 = rest.split_whitespace().nth(index).context("short stat")?.parse()?;

@@ -23,7 +23,7 @@ pub struct Release {
     pub chart: PathBuf,
 }
 
-/// The subcommand.
+/// Runs the subcommand `dist`.
 pub fn command(context: &Context, dir: &Path) -> Result<()> {
     let Release { tarball, image, chart } = write(context, dir)?;
     for file in [tarball, image, chart, dir.join(CHECKSUMS)] {

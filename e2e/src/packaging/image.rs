@@ -10,24 +10,25 @@ use crate::harness::context::Context;
 use crate::harness::oci::{Image, Written};
 use crate::harness::{process, require};
 
-/// Docker's own images are here: nobody else can give one this name, and `docker load` shows it as `ottla`.
+/// The namespace of Docker's official images: no third party can publish under this name, and `docker load` shows it as
+/// `ottla`.
 const REPOSITORY: &str = "docker.io/library/ottla";
-/// What a node has to fetch, at most: 10 MiB for each of the five programs.
+/// The limit on what a node must pull: 10 MiB for each of the five programs.
 const COMPRESSED_BYTES_MAX: usize = 50 << 20;
 
-/// The image that the chart installs unless told otherwise.
+/// The image that the chart installs by default.
 pub fn reference() -> String {
     format!("{REPOSITORY}:{}", env!("CARGO_PKG_VERSION"))
 }
 
-/// Writes the image to a file, its programs built when they are not.
+/// Writes the image to a file, building its programs if needed.
 pub fn write(context: &Context, reference: &str, to: &Path) -> Result<Written> {
     require::static_libc().context("cannot build the image's static programs")?;
-    write_of(context, &context.programs()?, reference, to)
+    write_with(context, &context.programs()?, reference, to)
 }
 
-/// The same of the programs of any build.
-pub fn write_of(context: &Context, built: &[PathBuf], reference: &str, to: &Path) -> Result<Written> {
+/// Like [`write`], with the programs of any build.
+pub fn write_with(context: &Context, built: &[PathBuf], reference: &str, to: &Path) -> Result<Written> {
     let programs = stripped(context, built)?;
     let image = Image {
         reference,
@@ -52,7 +53,7 @@ pub fn write_of(context: &Context, built: &[PathBuf], reference: &str, to: &Path
     Ok(written)
 }
 
-/// The subcommand.
+/// Runs the subcommand `image`.
 pub fn command(context: &Context, reference: Option<String>, to: &Path) -> Result<()> {
     let reference = reference.unwrap_or_else(self::reference);
     let written = write(context, &reference, to)?;
@@ -79,14 +80,14 @@ pub fn stripped(context: &Context, built: &[PathBuf]) -> Result<Vec<PathBuf>> {
     Ok(programs)
 }
 
-/// Without what only a debugger reads; names of functions stay, for backtraces.
+/// Strips debug information, but keeps function names for backtraces.
 fn strip(program: &Path, to: &PathBuf) -> Result<()> {
     let mut strip = Command::new("strip");
     strip.arg("--strip-debug").arg("-o").arg(to).arg(program);
     process::run("strip", &mut strip, Duration::from_secs(60))?.success("strip").map(drop)
 }
 
-/// Whether an ELF file of 64 bits starts without an interpreter.
+/// Whether a 64-bit ELF file has no interpreter.
 fn is_static(elf: &[u8]) -> bool {
     const INTERPRETER: usize = 3;
     let number = |at: usize, bytes: usize| -> usize {
@@ -101,7 +102,7 @@ fn is_static(elf: &[u8]) -> bool {
 mod tests {
     use super::*;
 
-    /// Tests are built as usual: with the machine's C library.
+    /// Test binaries are linked dynamically.
     #[test]
     fn a_program_with_an_interpreter_is_not_static() {
         let own = std::fs::read("/proc/self/exe").unwrap();

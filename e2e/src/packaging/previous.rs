@@ -1,4 +1,4 @@
-//! The build that upgrades come from, and may go back to: made of this repository's own history.
+//! The older build for upgrade and downgrade tests, built from this repository's history.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -14,7 +14,7 @@ const PROGRAMS: [&str; 4] = ["ottla", "ottla-agent", "ottla-broker", "ottla-oper
 /// The oldest commit whose nodes can be in one cluster with today's; it becomes the last release's once there is one.
 const COMMIT: &str = "8d7373908d9972f628ee3c3e215b46d8fe7e6c32";
 
-/// Its programs, static and hardly optimised.
+/// Builds its programs, static and unoptimised.
 pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
     let dir = cache::product("previous", &[COMMIT], |dir| {
         let source = context.scratch("previous")?;
@@ -24,7 +24,7 @@ pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
         run("git clone", Command::new("git").args(["clone", "--no-checkout"]).arg(context.root()).arg("."))?;
         run("git checkout", Command::new("git").args(["checkout", COMMIT]))
             .context("the whole history is needed: git fetch --unshallow")?;
-        // With a target named, build scripts and macros are not static.
+        // With an explicit target, the flags do not apply to build scripts and procedural macros.
         let target = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
         let mut cargo = context.cargo(&["build", "--locked", "--target", &target, "--target-dir", "target"]);
         cargo.args([

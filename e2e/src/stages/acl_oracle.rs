@@ -1,7 +1,7 @@
 //! The stage `acl-oracle`: authorization, SASL errors and the security admin APIs against Apache Kafka's.
 //!
-//! The requests are in `e2e/oracle/acls`, and the answers oracle compares the responses. At the end the two brokers
-//! swap their volumes, so that each reads the ACLs, quotas and credentials that the other stored.
+//! The requests are in `e2e/oracle/acls`, and [`answers_oracle`] compares the responses. At the end the two brokers swap
+//! their volumes, so that each reads the ACLs, quotas and credentials that the other stored.
 
 mod users;
 

@@ -1,5 +1,6 @@
-//! The agent of a broker's pod, with real brokers: what it lets start, what it refuses, and who survives whom. A pod is
-//! a directory here: the projected annotations, the volume, `/run/ottla` and the termination message.
+//! The stage `agent`: the sidecar of a broker pod, with real brokers. It checks which volumes the agent accepts and
+//! refuses, and that agent and broker survive each other's restarts. A directory stands in for the pod: the projected
+//! annotations, the volume, `/run/ottla` and the termination message.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -20,7 +21,7 @@ use crate::harness::{timing, usage};
 
 const LIMIT: Duration = Duration::from_secs(120);
 const CLUSTER: &str = "b3R0bGEtZTJlLWNsdXN0ZQ";
-/// Of the node's log directory.
+/// The id of the node's log directory.
 const DIRECTORY: &str = "b3R0bGEtZTJlLWRpci0wMQ";
 const OTHER_CLUSTER: &str = "b3R0bGEtZTJlLW90aGVyMQ";
 const POD: &str = "demo-nodes-3";
@@ -32,19 +33,18 @@ const STOP_TARGET: Duration = Duration::from_millis(1500);
 /// How long `pre-stop` should delay a stop when the agent does not respond.
 const PRE_STOP_TARGET: Duration = Duration::from_secs(1);
 
-/// The stage.
 pub fn run(context: &Context) -> Result<Tally> {
-    // Beside each other, as in the image.
+    // All three go into one directory, as in the image.
     context.cli()?;
     context.broker()?;
     context.agent()?;
     let mut checks = Checks::new();
-    lives(context, &mut checks)?;
-    checks.check("an interrupted formatting is finished", format_again(context));
-    checks.check("a changed configuration is told", changes(context));
+    lifecycle(context, &mut checks)?;
+    checks.check("an interrupted format is completed", format_again(context));
+    checks.check("a changed configuration is logged", changes(context));
     checks.check("a broker waits for its rack, and the volume remembers it", waits_for_rack(context));
     checks.check("a volume that is lost under a running pod is not formatted again", loses_volume(context));
-    checks.check("pre-stop does not wait for an agent that is silent or away", pre_stop_alone(context));
+    checks.check("pre-stop does not wait for an unresponsive or absent agent", pre_stop_alone(context));
     for refusal in REFUSALS {
         checks.check(format_args!("refused: {}", refusal.what), refuse(context, refusal));
     }
@@ -62,7 +62,7 @@ struct Pod {
 }
 
 impl Pod {
-    /// Node 3 of a cluster that has not served yet, with an empty volume.
+    /// Node 3 of a new cluster, with an empty volume.
     fn new(context: &Context) -> Result<Pod> {
         let pod = Pod {
             dir: context.scratch("pod")?,
@@ -141,20 +141,20 @@ impl Pod {
         Ok(command)
     }
 
-    /// Starts the agent and waits for what holds the broker back.
+    /// Starts the agent and waits for its startup probe, which gates the broker.
     fn start_agent(&self, context: &Context) -> Result<Process> {
         self.start_agent_until(context, 200)
     }
 
-    /// Starts the agent and waits until its startup probe is answered so.
-    fn start_agent_until(&self, context: &Context, answer: u16) -> Result<Process> {
+    /// Starts the agent and waits until its startup probe returns `expected`.
+    fn start_agent_until(&self, context: &Context, expected: u16) -> Result<Process> {
         let log = context.scratch("agent")?.join("log");
         let mut agent = Process::spawn("ottla-agent", &mut self.agent(context)?, &log)?;
         process::wait_for("the agent", LIMIT, || {
             if let Some(status) = agent.status()? {
-                bail!("the agent has ended ({status}): {}", std::fs::read_to_string(&log)?);
+                bail!("the agent exited ({status}): {}", std::fs::read_to_string(&log)?);
             }
-            Ok(self.ask("GET /startupz").ok().filter(|(status, _)| *status == answer).map(drop))
+            Ok(self.request("GET /startupz").ok().filter(|(status, _)| *status == expected).map(drop))
         })?;
         Ok(agent)
     }
@@ -170,19 +170,19 @@ impl Pod {
     fn wait_ready(&self, is_ready: bool) -> Result<()> {
         let expected = if is_ready { 200 } else { 503 };
         process::wait_for("the pod's readiness to change", LIMIT, || {
-            Ok((self.ask("GET /readyz")?.0 == expected).then_some(()))
+            Ok((self.request("GET /readyz")?.0 == expected).then_some(()))
         })
     }
 
-    /// Status and body of the agent's answer.
-    fn ask(&self, request: &str) -> Result<(u16, String)> {
+    /// Sends an HTTP request to the agent, and returns the status and the body.
+    fn request(&self, request: &str) -> Result<(u16, String)> {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, self.agent.number()));
         let mut stream = TcpStream::connect(address)?;
         stream.set_read_timeout(Some(LIMIT))?;
         write!(stream, "{request} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n")?;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer)?;
-        let (head, body) = answer.split_once("\r\n\r\n").context("no HTTP answer")?;
+        let mut response = String::new();
+        stream.read_to_string(&mut response)?;
+        let (head, body) = response.split_once("\r\n\r\n").context("malformed HTTP response")?;
         Ok((head.split(' ').nth(1).context("no status")?.parse()?, body.to_owned()))
     }
 
@@ -192,7 +192,7 @@ impl Pod {
         process::run("pre-stop", &mut command, LIMIT)?.success("pre-stop")
     }
 
-    /// `ottla` as a client outside, at the address that clients are told.
+    /// Runs `ottla` as an external client, at the advertised address.
     fn ottla(&self, context: &Context, arguments: &[&str], input: &str) -> Result<String> {
         let mut command = Command::new(context.cli()?);
         command.args(arguments).env("OTTLA_BOOTSTRAP", format!("127.0.0.1:{}", self.listener.number()));
@@ -208,23 +208,23 @@ impl Pod {
     }
 }
 
-/// One pod from its first start to its end; each step needs those before it.
-fn lives(context: &Context, checks: &mut Checks) -> Result<()> {
+/// One pod from its first start to its termination. Each step depends on the previous ones.
+fn lifecycle(context: &Context, checks: &mut Checks) -> Result<()> {
     let pod = Pod::new(context)?;
     let mut agent = pod.start_agent(context)?;
     let formatted = std::fs::read_to_string(pod.data().join("meta.properties"))?;
     let is_ours = formatted.contains("node.id=3\n") && formatted.contains(&format!("cluster.id={CLUSTER}\n"));
     checks.that("an empty volume is formatted for this node", is_ours, &formatted);
-    let (status, reason) = pod.ask("GET /readyz")?;
-    checks.that("no broker, not ready", status == 503, format_args!("{status} {reason}"));
+    let (status, reason) = pod.request("GET /readyz")?;
+    checks.that("without a broker the pod is not ready", status == 503, format_args!("{status} {reason}"));
 
     let mut broker = pod.start_broker(context)?;
     pod.ottla(context, &["topics", "create", "life"], "")?;
     pod.ottla(context, &["produce", "life"], "one\ntwo\n")?;
-    checks.check("the broker serves with the rendered configuration", pod.read_back(context));
+    checks.check("the broker runs with the rendered configuration", pod.read_back(context));
     checks.check("/metrics", metrics(&pod));
-    let refused = pod.ask("GET /stopping")?.0;
-    checks.that("/stopping must be posted", refused == 403, refused);
+    let refused = pod.request("GET /stopping")?.0;
+    checks.that("/stopping requires POST", refused == 403, refused);
 
     broker.kill()?;
     checks.check("a broker that was killed: not ready", pod.wait_ready(false));
@@ -238,25 +238,25 @@ fn lives(context: &Context, checks: &mut Checks) -> Result<()> {
     checks.check("the agent is back: the pod is ready", pod.wait_ready(true));
     let after = (std::fs::read(pod.properties())?, modified(&pod.properties())?);
     checks.that("the agent is back: the configuration was not touched", before == after, "it was written");
-    checks.that("the agent is back: the broker never stopped", broker.status()?.is_none(), "it has ended");
+    checks.that("the agent is back: the broker never stopped", broker.status()?.is_none(), "it exited");
 
     pod.pre_stop(context)?;
     checks.check("pre-stop: not ready while the broker still serves", pod.wait_ready(false));
     checks.check("pre-stop: the broker still serves", pod.read_back(context));
     let (status, _) = broker.stop(LIMIT)?;
     checks.that("the broker stops", status.success(), status);
-    // A kubelet does not start a container again within milliseconds.
-    process::wait_for("the agent to see its end", LIMIT, || {
-        Ok(pod.ask("GET /readyz")?.1.contains("does not answer").then_some(()))
+    // A kubelet does not restart a container within milliseconds.
+    process::wait_for("the agent to detect that the broker exited", LIMIT, || {
+        Ok(pod.request("GET /readyz")?.1.contains("does not answer").then_some(()))
     })?;
     let mut broker = pod.start_broker(context).context("a broker whose container alone was stopped")?;
 
     let memory = usage::memory(agent.id())?.resident_peak;
-    println!("  the agent used {:.1} MiB at most", memory as f64 / f64::from(1 << 20));
+    println!("  the agent's peak RSS is {:.1} MiB", memory as f64 / f64::from(1 << 20));
     checks.that("the agent is small", memory <= RESIDENT_BYTES_MAX, format_args!("{memory} bytes"));
     broker.stop(LIMIT)?;
     let (status, took) = agent.stop(LIMIT)?;
-    checks.that("the agent ends by SIGTERM", status.success(), status);
+    checks.that("the agent exits cleanly on SIGTERM", status.success(), status);
     timing::record("agent: SIGTERM to exit", took, STOP_TARGET);
     let log = std::fs::read_to_string(agent.log())?;
     let is_quiet = !["WARN", "ERROR", "panicked"].iter().any(|level| log.contains(level));
@@ -265,7 +265,7 @@ fn lives(context: &Context, checks: &mut Checks) -> Result<()> {
 }
 
 fn metrics(pod: &Pod) -> Result<()> {
-    let (_, page) = pod.ask("GET /metrics")?;
+    let (_, page) = pod.request("GET /metrics")?;
     let series: BTreeMap<&str, f64> = page
         .lines()
         .filter_map(|line| line.split_once(' '))
@@ -279,7 +279,7 @@ fn metrics(pod: &Pod) -> Result<()> {
     Ok(())
 }
 
-/// What a formatting that was killed leaves is beside the place of the logs, and does not count.
+/// A format that was killed leaves a directory beside the log directory, which the agent must discard.
 fn format_again(context: &Context) -> Result<()> {
     let pod = Pod::new(context)?;
     let unfinished = pod.dir.join("volume/data.formatting");
@@ -287,12 +287,12 @@ fn format_again(context: &Context) -> Result<()> {
     std::fs::write(unfinished.join("bootstrap.checkpoint"), "")?;
     std::fs::create_dir(pod.data())?;
     let _agent = pod.start_agent(context)?;
-    ensure!(!unfinished.exists(), "it is still there");
+    ensure!(!unfinished.exists(), "the unfinished directory still exists");
     pod.start_broker(context)?.stop(LIMIT)?;
     Ok(())
 }
 
-/// An agent that comes back to other annotations renders them, and says so.
+/// An agent that restarts with changed annotations renders them, and logs a warning.
 fn changes(context: &Context) -> Result<()> {
     let pod = Pod::new(context)?;
     pod.start_agent(context)?;
@@ -300,43 +300,51 @@ fn changes(context: &Context) -> Result<()> {
     let agent = pod.start_agent(context)?;
     ensure!(
         std::fs::read_to_string(pod.properties())?.contains("\nnum.partitions=7\n"),
-        "the old one is there"
+        "server.properties was not updated"
     );
     let log = std::fs::read_to_string(agent.log())?;
-    ensure!(log.contains("WARN") && log.contains("the configuration has changed"), "it says nothing: {log}");
+    ensure!(
+        log.contains("WARN") && log.contains("the configuration has changed"),
+        "the agent logged no warning: {log}"
+    );
     Ok(())
 }
 
-/// The operator writes it on the pod only when that runs on a node already.
+/// The operator annotates the pod with its rack only after the pod is scheduled.
 fn waits_for_rack(context: &Context) -> Result<()> {
     let pod = Pod::new(context)?;
     pod.annotate("node-spec", &json!({"rack": "example.com/room"}))?;
-    let told = pod.dir.join("rack");
-    std::fs::write(&told, "")?;
+    let rack_file = pod.dir.join("rack");
+    std::fs::write(&rack_file, "")?;
     let _agent = pod.start_agent_until(context, 503)?;
-    let (_, reason) = pod.ask("GET /startupz")?;
-    ensure!(reason.contains("waits for its rack, the label example.com/room"), "it says: {reason}");
-    ensure!(!pod.properties().exists() && !pod.data().exists(), "it did not wait");
+    let (_, reason) = pod.request("GET /startupz")?;
+    ensure!(reason.contains("waits for its rack, the label example.com/room"), "unexpected reason: {reason}");
+    ensure!(!pod.properties().exists() && !pod.data().exists(), "the agent did not wait for the rack");
 
-    std::fs::write(&told, "b12")?;
-    process::wait_for("the agent to go on", LIMIT, || {
-        Ok(pod.ask("GET /startupz").ok().filter(|(status, _)| *status == 200).map(drop))
+    std::fs::write(&rack_file, "b12")?;
+    process::wait_for("the agent to continue", LIMIT, || {
+        Ok(pod.request("GET /startupz").ok().filter(|(status, _)| *status == 200).map(drop))
     })?;
     let properties = std::fs::read_to_string(pod.properties())?;
     ensure!(properties.contains("\nbroker.rack=b12\n"), "the configuration is {properties}");
     let remembered = std::fs::read_to_string(pod.dir.join("volume/rack"))?;
-    ensure!(remembered == "example.com/room=b12\n", "remembered is {remembered}");
+    ensure!(remembered == "example.com/room=b12\n", "the volume stores the rack {remembered}");
     Ok(())
 }
 
-/// The pod was made when its cluster was new, and still says so.
+/// The pod was created when its cluster was new, and its annotation still says so.
 fn loses_volume(context: &Context) -> Result<()> {
     let pod = Pod::new(context)?;
     pod.start_agent(context)?;
     std::fs::remove_dir_all(pod.data())?;
     let refused = process::run("ottla-agent", &mut pod.agent(context)?, LIMIT)?;
-    ensure!(refused.status.code() == Some(21), "it ended with {}: {}", refused.status, refused.stderr);
-    ensure!(!pod.data().exists(), "it wrote to the volume");
+    ensure!(
+        refused.status.code() == Some(21),
+        "the process exited with {}: {}",
+        refused.status,
+        refused.stderr
+    );
+    ensure!(!pod.data().exists(), "the agent wrote to the volume");
     Ok(())
 }
 
@@ -346,26 +354,26 @@ fn pre_stop_alone(context: &Context) -> Result<()> {
         let started = Instant::now();
         let output = pod.pre_stop(context)?;
         timing::record("agent: preStop hook without a responding agent", started.elapsed(), PRE_STOP_TARGET);
-        ensure!(output.stderr.contains(says), "it does not say «{says}»: {}", output.stderr);
+        ensure!(output.stderr.contains(says), "the output lacks '{says}': {}", output.stderr);
         Ok(())
     };
     check("the agent does not answer: ")?;
-    let silent = TcpListener::bind(("127.0.0.1", pod.agent.number()))?;
+    let unresponsive = TcpListener::bind(("127.0.0.1", pod.agent.number()))?;
     check("the agent does not answer: ")?;
     // Each request has its own connection, which is still in the accept queue.
-    silent.set_nonblocking(true)?;
-    let requests = silent.incoming().map_while(Result::ok).count();
+    unresponsive.set_nonblocking(true)?;
+    let requests = unresponsive.incoming().map_while(Result::ok).count();
     ensure!(requests == 1, "pre-stop sent {requests} requests to an unresponsive agent, expected 1");
     Ok(())
 }
 
-/// Why the agent lets no broker start.
+/// A reason for the agent to refuse to start the broker.
 struct Refusal {
     what: &'static str,
     code: i32,
-    /// What the line must hold.
+    /// Texts that the error must contain.
     says: &'static [&'static str],
-    damage: fn(&Context, &Pod) -> Result<()>,
+    prepare: fn(&Context, &Pod) -> Result<()>,
 }
 
 const REFUSALS: &[Refusal] = &[
@@ -373,40 +381,40 @@ const REFUSALS: &[Refusal] = &[
         what: "the volume of another cluster",
         code: 12,
         says: &["data-demo-nodes-3", "node 3 of cluster b3R0bGEtZTJlLW90aGVyMQ", CLUSTER, "give the claim"],
-        damage: |context, pod| format(context, pod, OTHER_CLUSTER, 3),
+        prepare: |context, pod| format(context, pod, OTHER_CLUSTER, 3),
     },
     Refusal {
         what: "the volume of another node",
         code: 12,
         says: &["belongs to node 7", "this is node 3"],
-        damage: |context, pod| format(context, pod, CLUSTER, 7),
+        prepare: |context, pod| format(context, pod, CLUSTER, 7),
     },
     Refusal {
-        what: "an empty volume of a cluster that has served",
+        what: "an empty volume of a cluster that was already formed",
         code: 21,
         says: &["data-demo-nodes-3 is empty", CLUSTER, "delete the KafkaCluster"],
-        damage: |_, pod| pod.annotate("placement", &json!({"formedNodes": [3]})),
+        prepare: |_, pod| pod.annotate("placement", &json!({"formedNodes": [3]})),
     },
     Refusal {
-        what: "somebody else's files",
+        what: "foreign files",
         code: 22,
         says: &["'PG_VERSION'", "an empty one"],
-        damage: |_, pod| {
+        prepare: |_, pod| {
             std::fs::create_dir(pod.data())?;
             Ok(std::fs::write(pod.data().join("PG_VERSION"), "17\n")?)
         },
     },
     Refusal {
-        what: "somebody else's files at the volume's root",
+        what: "foreign files at the volume's root",
         code: 22,
         says: &["'base'", "an empty one"],
-        damage: |_, pod| Ok(std::fs::create_dir(pod.dir.join("volume/base"))?),
+        prepare: |_, pod| Ok(std::fs::create_dir(pod.dir.join("volume/base"))?),
     },
     Refusal {
         what: "a damaged volume",
         code: 15,
         says: &["meta.properties is damaged: "],
-        damage: |_, pod| {
+        prepare: |_, pod| {
             std::fs::create_dir(pod.data())?;
             Ok(std::fs::write(pod.data().join("meta.properties"), "version=1\n")?)
         },
@@ -415,19 +423,19 @@ const REFUSALS: &[Refusal] = &[
         what: "no volume",
         code: 15,
         says: &["no volume is mounted"],
-        damage: |_, pod| Ok(std::fs::remove_dir(pod.dir.join("volume"))?),
+        prepare: |_, pod| Ok(std::fs::remove_dir(pod.dir.join("volume"))?),
     },
     Refusal {
         what: "a pod without the annotation",
         code: 10,
         says: &["/node-spec: the pod lacks this annotation"],
-        damage: |_, pod| Ok(std::fs::write(pod.dir.join("node-spec"), "")?),
+        prepare: |_, pod| Ok(std::fs::write(pod.dir.join("node-spec"), "")?),
     },
     Refusal {
-        what: "an annotation that is cut off",
+        what: "a truncated annotation",
         code: 10,
         says: &["/placement: not a placement: EOF"],
-        damage: |_, pod| {
+        prepare: |_, pod| {
             let path = pod.dir.join("placement");
             let text = std::fs::read_to_string(&path)?;
             Ok(std::fs::write(&path, &text[..text.len() / 2])?)
@@ -437,35 +445,36 @@ const REFUSALS: &[Refusal] = &[
         what: "an annotation of a newer operator",
         code: 10,
         says: &["/placement: placement version 9 is newer than 3"],
-        damage: |_, pod| pod.annotate("placement", &json!({"version": 9})),
+        prepare: |_, pod| pod.annotate("placement", &json!({"version": 9})),
     },
     Refusal {
         what: "a node port that is missing",
         code: 10,
         says: &["listeners.external.nodePorts has no port for node 3"],
-        damage: |_, pod| {
+        prepare: |_, pod| {
             let listeners = json!({"external": {"port": 9094, "nodePorts": {"0": 31094}}});
             pod.annotate("placement", &json!({"listeners": listeners}))
         },
     },
 ];
 
-/// One line, also as the termination message, an exit code of its kind, no configuration, and an untouched volume.
+/// The agent must print one line, which is also the termination message, exit with the refusal's code, write no
+/// configuration, and leave the volume unchanged.
 fn refuse(context: &Context, refusal: &Refusal) -> Result<()> {
     let pod = Pod::new(context)?;
-    (refusal.damage)(context, &pod)?;
+    (refusal.prepare)(context, &pod)?;
     let before = files(&pod.dir.join("volume"))?;
     let refused = process::run("ottla-agent", &mut pod.agent(context)?, LIMIT)?;
     let (code, text) = (refused.status.code(), refused.stderr.trim_end());
-    ensure!(code == Some(refusal.code), "it ended with {}: {text}", refused.status);
-    ensure!(text.lines().count() == 1, "not one line: {text}");
+    ensure!(code == Some(refusal.code), "the process exited with {}: {text}", refused.status);
+    ensure!(text.lines().count() == 1, "expected one line, got: {text}");
     for part in refusal.says {
-        ensure!(text.contains(part), "it does not say «{part}»: {text}");
+        ensure!(text.contains(part), "the output lacks '{part}': {text}");
     }
     let message = std::fs::read_to_string(pod.termination_log())?;
-    ensure!(text == format!("ottla-agent: {message}"), "the termination message is «{message}»");
-    ensure!(!pod.properties().exists(), "it left a configuration");
-    ensure!(files(&pod.dir.join("volume"))? == before, "it changed the volume");
+    ensure!(text == format!("ottla-agent: {message}"), "the termination message is '{message}'");
+    ensure!(!pod.properties().exists(), "the agent wrote a configuration");
+    ensure!(files(&pod.dir.join("volume"))? == before, "the agent changed the volume");
     Ok(())
 }
 
@@ -482,7 +491,7 @@ fn modified(path: &Path) -> Result<SystemTime> {
     Ok(std::fs::metadata(path)?.modified()?)
 }
 
-/// All that is below a directory: when it was changed, and the bytes of files.
+/// The modification time and content of everything below a directory.
 fn files(dir: &Path) -> Result<BTreeMap<PathBuf, (SystemTime, Vec<u8>)>> {
     let mut found = BTreeMap::new();
     if !dir.exists() {

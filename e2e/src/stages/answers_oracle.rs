@@ -1,8 +1,8 @@
-//! The answers to administrative requests against those of Apache Kafka.
+//! The stage `answers-oracle`: compares the responses to admin requests with Apache Kafka's.
 //!
-//! Both brokers are new and run side by side; `e2e/oracle/answers/requests.yaml` says what both are asked, in order,
-//! and `AnswersOracle.java` compares what they answer, field by field. Where answers differ on purpose, the list says
-//! why; such a request fails the check once the answers are the same, so that the list stays true.
+//! Two new brokers run side by side and get the requests of `e2e/oracle/answers/requests.yaml` in order.
+//! `AnswersOracle.java` compares the responses field by field. An intended difference has its reason in that file, and
+//! fails the check once the responses are equal, so that the file stays accurate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
 
 const LIMIT: Duration = Duration::from_secs(1800);
-/// Fewer partitions of the offsets topic than by default: each broker makes them while it is asked.
+/// Fewer partitions than by default, because each broker creates the offsets topic while a request waits.
 const SETTINGS: [(&str, &str); 1] = [("offsets.topic.num.partitions", "4")];
 
 /// One request to both brokers.
@@ -28,12 +28,12 @@ pub struct Request {
     pub api: String,
     /// `controller` when it goes to the controller's listener.
     pub listener: Option<String>,
-    /// The newest when there is none.
+    /// The newest version if empty.
     #[serde(default)]
     pub versions: Vec<i16>,
     /// The fields that are not at their defaults.
     pub body: Value,
-    /// Whether it is sent again until neither answer has an error.
+    /// Whether it is retried until neither response has an error.
     #[serde(default)]
     pub awaited: bool,
     /// Texts that Apache Kafka's response must contain as JSON, so that two empty responses do not pass.
@@ -43,9 +43,9 @@ pub struct Request {
     #[serde(default)]
     pub ignore: Vec<String>,
     pub because: Option<String>,
-    /// Why the answers differ on purpose.
+    /// The reason for an intended difference.
     pub differs: Option<String>,
-    /// Who logs in to send it. The mechanism is PLAIN and the password `secret` by default.
+    /// The user who sends it. The mechanism is PLAIN and the password `secret` by default.
     pub user: Option<String>,
     pub mechanism: Option<String>,
     pub password: Option<String>,
@@ -61,7 +61,7 @@ pub struct Request {
     /// In the matrix: only authorization errors are compared.
     #[serde(default)]
     pub only_denials: bool,
-    /// In the matrix: the request needs no rights. Any other must have different outcomes for different users.
+    /// In the matrix: the request needs no permissions. Any other must have different outcomes for different users.
     #[serde(default)]
     pub open: bool,
 }
@@ -69,7 +69,7 @@ pub struct Request {
 /// A broker's `host:port` by listener: `broker` and `controller`, and with SASL `sasl-broker` and `sasl-controller`.
 pub type Addresses = BTreeMap<&'static str, String>;
 
-/// The stage: every request is a check.
+/// Every request is a check.
 pub fn run(context: &Context) -> Result<Tally> {
     let requests = read(context, "answers/requests.yaml")?;
     let mut checks = Checks::new();
@@ -97,10 +97,12 @@ pub fn check(
         // Apache Kafka does not differ from itself.
         let differs = request.differs.as_ref().filter(|_| context.broker_kind() != Kind::Kafka);
         let result = match (verdicts.get(&request.name), differs) {
-            (None, _) => Err(anyhow!("it was not compared")),
+            (None, _) => Err(anyhow!("the request was not compared")),
             (Some(None), None) | (Some(Some(_)), Some(_)) => Ok(()),
             (Some(Some(difference)), None) => Err(anyhow!("{difference}")),
-            (Some(None), Some(reason)) => Err(anyhow!("the answers are the same; the list says: {reason}")),
+            (Some(None), Some(reason)) => {
+                Err(anyhow!("the responses are equal, but are listed as differing: {reason}"))
+            }
         };
         checks.check(&request.name, result);
     }
@@ -114,7 +116,7 @@ pub fn read(context: &Context, file: &str) -> Result<Vec<Request>> {
     serde_yaml::from_str(&text).with_context(|| path.display().to_string())
 }
 
-/// How the answers to each request differ, by its name.
+/// The difference between the responses to each request, by its name.
 fn compare(
     context: &Context,
     requests: &[Request],
@@ -122,10 +124,10 @@ fn compare(
 ) -> Result<BTreeMap<String, Option<String>>> {
     let mut names = BTreeSet::new();
     for request in requests {
-        ensure!(names.insert(&request.name), "two requests are named «{}»", request.name);
+        ensure!(names.insert(&request.name), "two requests are named '{}'", request.name);
         ensure!(
             request.ignore.is_empty() == request.because.is_none(),
-            "«{}» ignores fields without a reason, or has a reason and ignores none",
+            "'{}' ignores fields without a reason, or has a reason and ignores none",
             request.name
         );
     }

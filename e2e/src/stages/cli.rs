@@ -1,5 +1,5 @@
-//! The `ottla` command against a broker, as `e2e/cli/steps.yaml` says, and against three of them, as `cluster.yaml` does.
-//! `special.yaml` is for a broker with unusual settings.
+//! The stage `cli`: runs `ottla` against one broker (`e2e/cli/steps.yaml`), a broker with unusual settings
+//! (`special.yaml`), and three brokers (`cluster.yaml`).
 
 use std::fs::File;
 use std::io::Write;
@@ -19,19 +19,19 @@ use crate::harness::up::Up;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
-/// The stage: a check a step.
+/// Every step is a check.
 pub fn run(context: &Context) -> Result<Tally> {
     let steps = Step::read(&context.root().join("e2e/cli/steps.yaml"))?;
     let mut checks = Checks::new();
     let broker = Broker::start(context, context.broker_kind(), &[])?;
     for step in &steps {
-        let taken = take(context, &broker.bootstrap(), &broker.volume().log_dir(), step);
-        checks.check(&step.name, taken);
+        let result = run_step(context, &broker.bootstrap(), &broker.volume().log_dir(), step);
+        checks.check(&step.name, result);
     }
     for (name, signal) in [("sigint", Signal::INT), ("sigterm", Signal::TERM), ("sighup", Signal::HUP)] {
         checks.check(
             format_args!("groups: a consumer that gets {name} commits and leaves"),
-            leaves(context, &broker, name, signal),
+            leaves_group(context, &broker, name, signal),
         );
     }
     checks.check("the broker's log", broker.stop(&[]).map(drop));
@@ -39,7 +39,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let dir = context.scratch("cli-cluster")?;
     let up = Up::start(context, &context.root().join("examples/three-brokers.yaml"), &dir.join("up"))?;
     cluster(context, &up, &dir, &mut checks)?;
-    checks.check("the cluster ends", up.end(Signal::INT));
+    checks.check("the cluster stops cleanly", up.stop(Signal::INT));
     Ok(checks.tally())
 }
 
@@ -50,7 +50,7 @@ fn special(context: &Context, checks: &mut Checks) -> Result<()> {
     let log_dirs = format!("{0}/a,{0}/b", dir.display());
     let broker = Broker::start(context, context.broker_kind(), &[("log.dirs", &log_dirs), (KEY, "3")])?;
     for step in &Step::read(&context.root().join("e2e/cli/special.yaml"))? {
-        checks.check(&step.name, take(context, &broker.bootstrap(), &dir, step));
+        checks.check(&step.name, run_step(context, &broker.bootstrap(), &dir, step));
     }
     let is_named = broker.log()?.contains(&format!("{KEY} is 3"));
     checks.check(
@@ -61,13 +61,13 @@ fn special(context: &Context, checks: &mut Checks) -> Result<()> {
     Ok(())
 }
 
-/// Three brokers: all well, then one of them stopped for longer than its session lasts, then back again.
+/// Three brokers: healthy, then with one suspended for longer than its session timeout, then healthy again.
 fn cluster(context: &Context, up: &Up, dir: &Path, checks: &mut Checks) -> Result<()> {
     let steps = Step::read(&context.root().join("e2e/cli/cluster.yaml"))?;
     let bootstrap = up.text("/bootstrap")?;
-    let mut take_all = |when: &str| {
+    let mut run_steps = |when: &str| {
         for step in steps.iter().filter(|step| step.name.starts_with(&format!("{when}: "))) {
-            checks.check(&step.name, take(context, &bootstrap, dir, step));
+            checks.check(&step.name, run_step(context, &bootstrap, dir, step));
         }
     };
     let unhealthy = |option: &str, exit: i32| {
@@ -77,26 +77,26 @@ fn cluster(context: &Context, up: &Up, dir: &Path, checks: &mut Checks) -> Resul
             Ok((process::run(option, &mut ottla, LIMIT)?.status.code() == Some(exit)).then_some(()))
         })
     };
-    // As Kafka's tool writes it.
+    // In the format of Kafka's tool.
     let plan =
         r#"{"version":1,"partitions":[{"topic":"waiting","partition":0,"replicas":[2],"log_dirs":["any"]}]}"#;
     std::fs::write(dir.join("waiting.json"), plan)?;
-    take_all("three brokers");
+    run_steps("three brokers");
     let last = Pid::from_raw(up.text("/nodes/2/pid")?.parse()?).context("no process")?;
     kill_process(last, Signal::STOP)?;
-    let is_gone = unhealthy("--unavailable", 3);
-    if is_gone.is_ok() {
-        take_all("one stopped");
+    let unavailable = unhealthy("--unavailable", 3);
+    if unavailable.is_ok() {
+        run_steps("one stopped");
     }
     kill_process(last, Signal::CONT)?;
-    is_gone?;
+    unavailable?;
     unhealthy("--unhealthy", 0)?;
-    take_all("all back");
+    run_steps("all back");
     Ok(())
 }
 
 /// Runs a step; `{data}` in its arguments and input is `dir`.
-fn take(context: &Context, bootstrap: &str, dir: &Path, step: &Step) -> Result<()> {
+fn run_step(context: &Context, bootstrap: &str, dir: &Path, step: &Step) -> Result<()> {
     let mut input = tempfile::tempfile_in(context.scratch("cli")?)?;
     let data = dir.display().to_string();
     input.write_all(step.input.replace("{data}", &data).as_bytes())?;
@@ -108,12 +108,12 @@ fn take(context: &Context, bootstrap: &str, dir: &Path, step: &Step) -> Result<(
         .env("OTTLA_BOOTSTRAP", format!("PLAINTEXT://{bootstrap}"))
         .env("NO_COLOR", "1");
     let output = process::run_with_input(&step.tool, &mut ottla, input.into(), LIMIT)?;
-    let exit = output.status.code().context("ended by a signal")?;
-    step.judge_streams(exit, &output.stdout, &output.stderr)
+    let exit = output.status.code().context("ottla was killed by a signal")?;
+    step.check_streams(exit, &output.stdout, &output.stderr)
 }
 
-/// A member that is told to end has left its group when it has ended, with all that it printed committed.
-fn leaves(context: &Context, broker: &Broker, group: &str, signal: Signal) -> Result<()> {
+/// A consumer that gets `signal` must commit everything that it printed and leave its group before it exits.
+fn leaves_group(context: &Context, broker: &Broker, group: &str, signal: Signal) -> Result<()> {
     let bootstrap = broker.bootstrap();
     let ottla = |arguments: &[&str]| -> Result<Command> {
         let mut command = Command::new(context.cli()?);
@@ -133,7 +133,7 @@ fn leaves(context: &Context, broker: &Broker, group: &str, signal: Signal) -> Re
     })?;
     member.signal(signal)?;
     let status = member.wait(LIMIT)?;
-    ensure!(status.success(), "it ended with {status}: {}", std::fs::read_to_string(&log)?);
+    ensure!(status.success(), "the process exited with {status}: {}", std::fs::read_to_string(&log)?);
     let described = process::run("groups", &mut ottla(&["groups", "describe", group, "-o", "json"])?, LIMIT)?
         .success("groups describe")?;
     let json: serde_json::Value = serde_json::from_str(&described.stdout)?;

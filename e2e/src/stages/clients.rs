@@ -70,7 +70,7 @@ impl Driver {
     }
 }
 
-/// Gives the driver the scenario's commands and checks each result. Fails when the driver does not get to the end.
+/// Sends the scenario's commands to the driver and checks each result. Fails if the driver exits early.
 fn play(name: &str, driver: &mut Command, scenario: &Scenario, checks: &mut Checks) -> Result<()> {
     let commands: String = scenario.steps.iter().map(|step| format!("{}\n", step.command)).collect();
     let output = process::run_with_input(name, driver, process::input(&commands)?, LIMIT)?;
@@ -80,7 +80,7 @@ fn play(name: &str, driver: &mut Command, scenario: &Scenario, checks: &mut Chec
     }
     ensure!(
         output.status.success() && results.len() == scenario.steps.len(),
-        "the driver ended ({}) at \"{}\":\n{}",
+        "the driver exited ({}) at \"{}\":\n{}",
         output.status,
         scenario.steps.get(results.len()).map_or("its shutdown", |step| &step.name),
         process::tail(&output.stderr, 40)

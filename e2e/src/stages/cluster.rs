@@ -19,36 +19,36 @@ use crate::harness::tally::{Checks, Tally};
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    let (recorded, configured) = (Voters::Recorded, Voters::Configured);
-    for (what, kind, voters, is_guarded, faults) in [
-        ("three nodes", Kind::Ottla, recorded, true, FAULTS.to_vec()),
-        ("controllers whose votes come and go", Kind::Ottla, recorded, false, QUORUM_CHANGES.to_vec()),
+    let (dynamic_quorum, static_quorum) = (Voters::Dynamic, Voters::Static);
+    for (what, kind, voters, has_node_tls, faults) in [
+        ("three nodes", Kind::Ottla, dynamic_quorum, true, FAULTS.to_vec()),
+        ("voters that are added and removed", Kind::Ottla, dynamic_quorum, false, QUORUM_CHANGES.to_vec()),
         (
             "Apache Kafka's nodes, replaced one by one",
             Kind::Kafka,
-            configured,
+            static_quorum,
             true,
             replacements(context.full()),
         ),
     ] {
         println!("  {what}:");
-        checks.add(withstand(context, kind, voters, is_guarded, &faults)?);
+        checks.add(run_with_faults(context, kind, voters, has_node_tls, &faults)?);
     }
     Ok(checks.tally())
 }
 
-/// Lets a cluster work under faults, and judges what its clients were told and what is on its disks.
-pub fn withstand(
+/// Runs a workload under faults, then checks the clients' results and the logs on disk.
+pub fn run_with_faults(
     context: &Context,
     kind: Kind,
     voters: Voters,
-    is_guarded: bool,
+    has_node_tls: bool,
     faults: &[(&str, Fault)],
 ) -> Result<Tally> {
     let mut checks = Checks::new();
-    // A snapshot of the metadata every few changes.
+    // Take a metadata snapshot every few changes.
     let settings = format!("{SETTINGS}metadata.log.max.record.bytes.between.snapshots=2000\n");
-    let plan = Plan { kind, settings: &settings, voters, is_guarded, disk_bytes: DISK_BYTES };
+    let plan = Plan { kind, settings: &settings, voters, has_node_tls, disk_bytes: DISK_BYTES };
     let mut cluster = Cluster::start(context, &plan)?;
     cluster.create_topic(TOPIC, PARTITION_COUNT)?;
     let workload = Workload::start(context, &cluster.network, &cluster.bootstrap())?;
@@ -60,7 +60,7 @@ pub fn withstand(
             .and_then(|()| workload.wait_for_progress());
         let (took, gap) = (started.elapsed(), workload.acknowledged()?.longest_gap(since));
         println!(
-            "  {what}: {:.1} s, the longest without an acknowledgement {:.1} s",
+            "  {what}: {:.1} s, longest gap between acknowledgements {:.1} s",
             took.as_secs_f64(),
             gap.as_secs_f64()
         );
@@ -83,7 +83,7 @@ pub fn withstand(
     for member in &mut cluster.members {
         match member.kind {
             Kind::Ottla => member.stop().map(drop)?,
-            // It would wait for minutes for a quorum that has stopped.
+            // Its graceful shutdown would wait for minutes for the stopped quorum.
             Kind::Kafka => member.kill()?,
         }
     }
@@ -91,11 +91,11 @@ pub fn withstand(
         let logs = cluster.members.iter().map(|member| member.partition_log(TOPIC, partition));
         let logs = logs.collect::<Result<Vec<_>>>()?;
         checks.that(
-            format_args!("partition {partition} is the same on all nodes"),
+            format_args!("partition {partition} is identical on all nodes"),
             logs.iter().all(|log| *log == logs[0]),
             format_args!("{:?} bytes", logs.iter().map(Vec::len).collect::<Vec<_>>()),
         );
-        let name = format!("partition {partition} has everything once and in order");
+        let name = format!("partition {partition} has every record once and in order");
         checks.check(name, workload::check_log(&acknowledged, partition, &logs[0]));
     }
     Ok(checks.tally())

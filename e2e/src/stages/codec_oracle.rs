@@ -1,8 +1,8 @@
-//! The wire codec against Apache Kafka's own message classes.
+//! The stage `codec-oracle`: compares the wire codec with Apache Kafka's own message classes.
 //!
-//! Random instances of every message in every version go both ways: what Kafka writes, ours reads to the same JSON and
-//! writes to the same bytes; what ours writes, Kafka reads to the same JSON and writes to the same bytes. What this
-//! Kafka does not have is listed as unproven; what it has and ours lacks is a failure.
+//! Random instances of every message in every version go both ways: each side must decode what the other encoded to the
+//! same JSON, and encode it again to the same bytes. What only Ottla has is listed as unproven; what only this Kafka
+//! release has is a failure.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -22,22 +22,22 @@ const LIMIT: Duration = Duration::from_secs(1200);
 /// How many differences are printed.
 const SHOWN_MAX: usize = 20;
 
-/// What was compared.
+/// The results of a comparison.
 #[derive(Debug)]
 pub struct Report {
     /// Pairs of message and version, each by several instances in both directions.
     pub compared: usize,
     /// Instances in both directions.
     pub instances: usize,
-    /// What ours has and this Kafka does not: messages with versions, and fields.
+    /// The message versions and fields that only Ottla has.
     pub unproven: Vec<String>,
-    /// What this Kafka has and ours does not.
+    /// Those that only this Kafka release has.
     pub missing: Vec<String>,
     /// Instances that are not the same on both sides, and how.
     pub differences: Vec<String>,
 }
 
-/// The stage: every pair of message and version is a check.
+/// Every pair of message and version is a check.
 pub fn run(context: &Context) -> Result<Tally> {
     let seed = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH)?.as_secs();
     let report = compare(context, seed)?;
@@ -60,7 +60,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     Ok(checks.tally())
 }
 
-/// Compares, with instances made from `seed`.
+/// Compares instances generated from `seed`.
 pub fn compare(context: &Context, seed: u64) -> Result<Report> {
     let dir = context.scratch("oracle-codec")?;
     let path = |name: &str| dir.join(name).display().to_string();
@@ -69,10 +69,11 @@ pub fn compare(context: &Context, seed: u64) -> Result<Report> {
 
     let listed = ours(context, &["messages", &path("messages")])?;
     kafka(context, &["make", &path("messages"), &path("made"), &seed, &each])?;
-    let made = std::fs::read_to_string(dir.join("made"))?;
+    let generated = std::fs::read_to_string(dir.join("made"))?;
     let named = |word: &str| -> Vec<String> {
         let prefix = format!("{word}\t");
-        made.lines()
+        generated
+            .lines()
             .chain(listed.lines())
             .filter_map(|line| line.strip_prefix(&prefix))
             .map(str::to_owned)
@@ -81,7 +82,7 @@ pub fn compare(context: &Context, seed: u64) -> Result<Report> {
     let (unproven, missing) = (named("unproven"), named("missing"));
 
     let is_instance = |line: &&str| line.split('\t').count() == 4;
-    let theirs: Vec<&str> = made.lines().filter(is_instance).collect();
+    let theirs: Vec<&str> = generated.lines().filter(is_instance).collect();
     std::fs::write(dir.join("theirs"), theirs.join("\n"))?;
     ours(context, &["check", &path("theirs"), &path("theirs-judged")])?;
 
@@ -91,11 +92,15 @@ pub fn compare(context: &Context, seed: u64) -> Result<Report> {
     std::fs::write(dir.join("ours"), ours.join("\n"))?;
     kafka(context, &["check", &path("ours"), &path("ours-judged")])?;
 
-    let mut differences = judged(&theirs, &dir.join("theirs-judged"))?;
-    differences.extend(judged(&ours, &dir.join("ours-judged"))?);
+    let mut differences = failures(&theirs, &dir.join("theirs-judged"))?;
+    differences.extend(failures(&ours, &dir.join("ours-judged"))?);
     let pairs: BTreeSet<String> = theirs.iter().map(|line| pair(line)).collect();
     let both: BTreeSet<String> = ours.iter().map(|line| pair(line)).collect();
-    ensure!(pairs == both, "the two sides made different messages: {:?}", pairs.symmetric_difference(&both));
+    ensure!(
+        pairs == both,
+        "the two sides generated different messages: {:?}",
+        pairs.symmetric_difference(&both)
+    );
     Ok(Report { compared: pairs.len(), instances: theirs.len() + ours.len(), unproven, missing, differences })
 }
 
@@ -105,17 +110,22 @@ fn pair(line: &str) -> String {
     format!("{} v{}", parts.next().unwrap_or_default(), parts.next().unwrap_or_default())
 }
 
-/// The instances that were not judged `ok`, as `FetchRequest v4: reason; bytes …`.
-fn judged(instances: &[&str], judgements: &Path) -> Result<Vec<String>> {
-    let judgements = std::fs::read_to_string(judgements)?;
-    let judgements: Vec<&str> = judgements.lines().collect();
-    ensure!(judgements.len() == instances.len(), "{} of {} were judged", judgements.len(), instances.len());
-    let bad = instances.iter().zip(judgements).filter(|(_, judgement)| *judgement != "ok");
-    let tell = |(instance, judgement): (&&str, &str)| {
+/// The instances whose result is not `ok`, as `FetchRequest v4: reason; bytes …`.
+fn failures(instances: &[&str], results: &Path) -> Result<Vec<String>> {
+    let results = std::fs::read_to_string(results)?;
+    let results: Vec<&str> = results.lines().collect();
+    ensure!(
+        results.len() == instances.len(),
+        "only {} of {} instances were checked",
+        results.len(),
+        instances.len()
+    );
+    let bad = instances.iter().zip(results).filter(|(_, result)| *result != "ok");
+    let describe = |(instance, result): (&&str, &str)| {
         let bytes = instance.split('\t').nth(2).unwrap_or_default();
-        format!("{}: {}; bytes {bytes}", pair(instance), judgement.trim_start_matches("differs\t"))
+        format!("{}: {}; bytes {bytes}", pair(instance), result.trim_start_matches("differs\t"))
     };
-    Ok(bad.map(tell).collect())
+    Ok(bad.map(describe).collect())
 }
 
 fn ours(context: &Context, arguments: &[&str]) -> Result<String> {

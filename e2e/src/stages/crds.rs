@@ -1,5 +1,5 @@
-//! The custom resources against a real API server: the CustomResourceDefinitions are accepted without a warning, good
-//! manifests get their defaults, and each mistake in `e2e/invalid` is refused with words that name its field.
+//! The stage `crds`: the custom resources against a real API server. The CRDs are accepted without a warning, valid
+//! manifests get their defaults, and each manifest in `e2e/invalid` is rejected with a message that names its field.
 
 use std::path::{Path, PathBuf};
 
@@ -10,17 +10,16 @@ use crate::harness::context::Context;
 use crate::harness::kubernetes::{Kubernetes, Options};
 use crate::harness::tally::{Checks, Tally};
 
-/// The stage.
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let kubernetes = Kubernetes::up(context, Options::default())?;
     let api = Api(&kubernetes);
-    if !checks.check("the definitions are accepted", api.define(context)) {
+    if !checks.check("the CRDs are accepted", api.install_crds(context)) {
         return Ok(checks.tally());
     }
     let invalid = manifests(&context.root().join("e2e/invalid"))?;
-    for (file, refused) in invalid.iter().zip(api.refuses_all(&invalid)) {
-        checks.check(format_args!("refused: {}", name(file)), refused);
+    for (file, rejected) in invalid.iter().zip(api.rejects_all(&invalid)) {
+        checks.check(format_args!("rejected: {}", name(file)), rejected);
     }
     let valid = manifests(&context.root().join("e2e/valid"))?;
     for file in valid.into_iter().chain(manifests(&context.root().join("examples"))?) {
@@ -31,160 +30,160 @@ pub fn run(context: &Context) -> Result<Tally> {
     for change in CHANGES {
         checks.check(format_args!("a change: {}", change.patch), api.changes(change));
     }
-    checks.check("kubectl get shows what counts", api.columns());
+    checks.check("kubectl get shows the printer columns", api.columns());
     kubernetes.down()?;
     Ok(checks.tally())
 }
 
-/// A change of a resource of `e2e/valid`, in the order in which they are made.
+/// A patch of a resource from `e2e/valid`. The patches are applied in order.
 struct Change {
     /// Kind and name.
     resource: &'static str,
     patch: &'static str,
-    /// What the refusal says; nothing when the change is accepted.
-    refusal: &'static str,
+    /// The expected error; empty if the patch is accepted.
+    error: &'static str,
 }
 
 const CHANGES: &[Change] = &[
     Change {
         resource: "okml/smallest",
         patch: r#"[{"op": "replace", "path": "/spec/mode", "value": "MirrorMaker2"}]"#,
-        refusal: "spec.mode: Forbidden: a link cannot change its mode",
+        error: "spec.mode: Forbidden: a link cannot change its mode",
     },
     Change {
         resource: "okml/smallest",
         patch: r#"[{"op": "replace", "path": "/spec/target/cluster", "value": "third"}]"#,
-        refusal: "spec.target: Forbidden: a link cannot move to another target",
+        error: "spec.target: Forbidden: a link cannot move to another target",
     },
     Change {
         resource: "okml/smallest",
         patch: r#"[{"op": "replace", "path": "/spec/state", "value": "FailedOver"}]"#,
-        refusal: "",
+        error: "",
     },
     Change {
         resource: "okml/smallest",
         patch: r#"[{"op": "replace", "path": "/spec/state", "value": "Mirroring"}]"#,
-        refusal: "",
+        error: "",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/firstNodeId", "value": 0}]"#,
-        refusal: "spec.pools[0].firstNodeId: Forbidden: a node's id cannot be changed",
+        error: "spec.pools[0].firstNodeId: Forbidden: a node's id cannot be changed",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/name", "value": "others"}]"#,
-        refusal: "spec.pools: Forbidden: a pool has node ids of another one that was there before",
+        error: "spec.pools: Forbidden: a pool has node ids of another one that was there before",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": "1Ti"}]"#,
-        refusal: "spec.pools[0].storage.size: Forbidden: volumes can grow, not shrink",
+        error: "spec.pools[0].storage.size: Forbidden: volumes can grow, not shrink",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": "2Ti"}]"#,
-        refusal: "",
+        error: "",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/class", "value": "slow"}]"#,
-        refusal: "spec.pools[0].storage.class: Forbidden: a volume cannot change its storage class",
+        error: "spec.pools[0].storage.class: Forbidden: a volume cannot change its storage class",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "remove", "path": "/spec/pools/0/storage/class"}]"#,
-        refusal: "spec.pools[0].storage.class: Forbidden: a volume cannot change its storage class",
+        error: "spec.pools[0].storage.class: Forbidden: a volume cannot change its storage class",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "add", "path": "/spec/pools/0/storage/volumes", "value": 3}]"#,
-        refusal: "spec.pools[0].storage.volumes: Forbidden: the nodes of a pool keep their number of volumes",
+        error: "spec.pools[0].storage.volumes: Forbidden: the nodes of a pool keep their number of volumes",
     },
-    // A word that kubectl reads as false, unless the definition has it in quotes.
+    // kubectl reads `Off` as false unless the CRD quotes it.
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/rebalance/mode", "value": "Off"}]"#,
-        refusal: "",
+        error: "",
     },
-    // A wrong cluster can be mended while there is no topic.
+    // A wrong cluster can be corrected until the topic exists.
     Change {
         resource: "okt/orders",
         patch: r#"[{"op": "replace", "path": "/spec/cluster", "value": "smallest"}]"#,
-        refusal: "",
+        error: "",
     },
     Change {
         resource: "okt/orders",
         patch: r#"[{"op": "replace", "path": "/spec/topicName", "value": "orders"}]"#,
-        refusal: "",
+        error: "",
     },
     Change {
         resource: "okt/orders --subresource=status",
         patch: r#"[{"op": "add", "path": "/status/topicId", "value": "AAAAAAAAAAAAAAAAAAAAAQ"}]"#,
-        refusal: "",
+        error: "",
     },
     Change {
         resource: "okt/orders",
         patch: r#"[{"op": "replace", "path": "/spec/cluster", "value": "everything"}]"#,
-        refusal: "spec.cluster: Forbidden: a topic cannot move to another cluster",
+        error: "spec.cluster: Forbidden: a topic cannot move to another cluster",
     },
     Change {
         resource: "okt/orders",
         patch: r#"[{"op": "replace", "path": "/spec/topicName", "value": "others"}]"#,
-        refusal: "spec.topicName: Forbidden: a topic cannot be renamed",
+        error: "spec.topicName: Forbidden: a topic cannot be renamed",
     },
-    // The name is the resource's, which it was called already.
-    Change { resource: "okt/orders", patch: r#"[{"op": "remove", "path": "/spec/topicName"}]"#, refusal: "" },
+    // The topic name defaults to the resource's name, which is the same.
+    Change { resource: "okt/orders", patch: r#"[{"op": "remove", "path": "/spec/topicName"}]"#, error: "" },
     Change {
         resource: "okt/orders",
         patch: r#"[{"op": "replace", "path": "/spec/partitions", "value": 1}]"#,
-        refusal: "",
+        error: "",
     },
     // A user's principal can be corrected until the resource owns it.
     Change {
         resource: "oku/subject",
         patch: r#"[{"op": "replace", "path": "/spec/userName", "value": "jane"}]"#,
-        refusal: "",
+        error: "",
     },
     Change {
         resource: "oku/subject --subresource=status",
         patch: r#"[{"op": "add", "path": "/status/username", "value": "jane"}]"#,
-        refusal: "",
+        error: "",
     },
     Change {
         resource: "oku/subject",
         patch: r#"[{"op": "remove", "path": "/spec/userName"}]"#,
-        refusal: "spec.userName: Forbidden: a user cannot be renamed",
+        error: "spec.userName: Forbidden: a user cannot be renamed",
     },
     Change {
         resource: "oku/subject",
         patch: r#"[{"op": "replace", "path": "/spec/cluster", "value": "smallest"}]"#,
-        refusal: "spec.cluster: Forbidden: a user cannot move to another cluster",
+        error: "spec.cluster: Forbidden: a user cannot move to another cluster",
     },
     Change {
         resource: "oku/subject",
         patch: r#"[{"op": "add", "path": "/spec/clusterNamespace", "value": "other"}]"#,
-        refusal: "spec.clusterNamespace: Forbidden: a user cannot move to another cluster",
+        error: "spec.clusterNamespace: Forbidden: a user cannot move to another cluster",
     },
     Change {
         resource: "oku/subject",
         patch: r#"[{"op": "add", "path": "/spec/authentication", "value": {"type": "tls-external"}}]"#,
-        refusal: "spec.authentication: Forbidden: a change to or from tls and tls-external",
+        error: "spec.authentication: Forbidden: a change to or from tls and tls-external",
     },
     Change {
         resource: "oku/subject",
         patch: r#"[{"op": "add", "path": "/spec/authentication", "value": {"type": "scram-sha-256"}}]"#,
-        refusal: "",
+        error: "",
     },
 ];
 
-/// What is asked of the API server.
+/// The checks against the API server.
 struct Api<'a>(&'a Kubernetes);
 
 impl Api<'_> {
-    fn define(&self, context: &Context) -> Result<()> {
-        self.0.define(context)?;
-        let all = self.0.get(&["crd"])?.context("no definition")?;
+    fn install_crds(&self, context: &Context) -> Result<()> {
+        self.0.install_crds(context)?;
+        let all = self.0.get(&["crd"])?.context("no CRDs")?;
         for crd in all["items"].as_array().context("no list")? {
             for condition in crd["status"]["conditions"].as_array().context("no conditions")? {
                 let is_good = ["Established", "NamesAccepted"]
@@ -195,26 +194,29 @@ impl Api<'_> {
         Ok(())
     }
 
-    /// Several at a time: starting kubectl takes longer than what it asks.
-    fn refuses_all(&self, files: &[PathBuf]) -> Vec<Result<()>> {
+    /// Runs several at a time, because starting kubectl takes longer than its request.
+    fn rejects_all(&self, files: &[PathBuf]) -> Vec<Result<()>> {
         std::thread::scope(|scope| {
-            let refuses = |part: &[PathBuf]| part.iter().map(|file| self.refuses(file)).collect::<Vec<_>>();
+            let rejects = |part: &[PathBuf]| part.iter().map(|file| self.rejects(file)).collect::<Vec<_>>();
             let parts = files.chunks(files.len().div_ceil(4).max(1));
-            let threads: Vec<_> = parts.map(|part| scope.spawn(move || refuses(part))).collect();
+            let threads: Vec<_> = parts.map(|part| scope.spawn(move || rejects(part))).collect();
             threads.into_iter().flat_map(|thread| thread.join().expect("checks do not panic")).collect()
         })
     }
 
-    /// The file's first line says at which field, and with which words.
-    fn refuses(&self, file: &Path) -> Result<()> {
+    /// The file's first line names the field and the expected message.
+    fn rejects(&self, file: &Path) -> Result<()> {
         let text = std::fs::read_to_string(file)?;
         let expected = text.lines().next().and_then(|line| line.strip_prefix("# refused: "));
         let (field, words) =
             expected.and_then(|line| line.split_once(": ")).context("no '# refused: FIELD: WORDS'")?;
         let output = self.0.kubectl(&["apply", "-f", &file.display().to_string()])?;
-        let told = output.text();
-        ensure!(!output.status.success(), "it was accepted: {told}");
-        ensure!(told.contains(field) && told.contains(words), "it does not say «{field}: {words}»: {told}");
+        let message = output.text();
+        ensure!(!output.status.success(), "the manifest was accepted: {message}");
+        ensure!(
+            message.contains(field) && message.contains(words),
+            "the output lacks '{field}: {words}': {message}"
+        );
         Ok(())
     }
 
@@ -259,12 +261,12 @@ impl Api<'_> {
         let mut arguments = vec!["patch", "--type=json", "-p", change.patch];
         arguments.extend(change.resource.split(' '));
         let output = self.0.kubectl(&arguments)?;
-        if change.refusal.is_empty() {
+        if change.error.is_empty() {
             return output.success("kubectl patch").map(drop);
         }
-        let told = output.text();
-        ensure!(!output.status.success(), "it was accepted: {told}");
-        ensure!(told.contains(change.refusal), "it does not say «{}»: {told}", change.refusal);
+        let message = output.text();
+        ensure!(!output.status.success(), "the patch was accepted: {message}");
+        ensure!(message.contains(change.error), "the output lacks '{}': {message}", change.error);
         Ok(())
     }
 
@@ -293,7 +295,7 @@ impl Api<'_> {
         ] {
             let output = self.0.kubectl(&[&["get"], arguments].concat())?.success("kubectl get")?;
             let words: Vec<&str> = output.stdout.split_whitespace().collect();
-            ensure!(words.join(" ").contains(expected), "it does not show «{expected}»: {}", output.stdout);
+            ensure!(words.join(" ").contains(expected), "the output lacks '{expected}': {}", output.stdout);
         }
         Ok(())
     }

@@ -10,6 +10,6 @@ use crate::harness::tally::{Checks, Tally};
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     checks.add(quickstart::run(context)?);
-    checks.check("it does on a Kubernetes too", demo::kubernetes::run_on_own(context, false));
+    checks.check("the demo runs on Kubernetes too", demo::kubernetes::run_on_own(context, false));
     Ok(checks.tally())
 }

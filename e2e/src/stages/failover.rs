@@ -3,12 +3,12 @@
 use anyhow::Result;
 
 use super::cluster::faults::KILLED_LEADER;
-use super::cluster::withstand;
+use super::cluster::run_with_faults;
 use crate::harness::broker::Kind;
 use crate::harness::cluster::nodes::Voters;
 use crate::harness::context::Context;
 use crate::harness::tally::Tally;
 
 pub fn run(context: &Context) -> Result<Tally> {
-    withstand(context, Kind::Ottla, Voters::Recorded, true, &[KILLED_LEADER])
+    run_with_faults(context, Kind::Ottla, Voters::Dynamic, true, &[KILLED_LEADER])
 }

@@ -1,5 +1,5 @@
-//! The fuzz targets of `e2e/fuzz`: built by the stable toolchain, each run for a while from a corpus of random valid
-//! inputs that it makes itself.
+//! The stage `fuzz`: builds the targets of `e2e/fuzz` with the stable toolchain, and runs each for a fixed time. A target
+//! generates its own corpus of random valid inputs.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -25,22 +25,22 @@ const TARGETS: [&str; 12] = [
     "authentication",
     "mirror",
 ];
-/// Clients, brokers and controllers that say anything to a node. It takes minutes to build, so only `--full` runs it.
+/// Sends arbitrary client, broker and controller requests to a node. It takes minutes to build, so only `--full` runs it.
 const CONVERSATIONS: &str = "conversations";
 const BUILD_LIMIT: Duration = Duration::from_secs(1800);
-/// Beyond the time that a target is given: reading the corpus, one slow input.
+/// Extra time beyond a target's duration, for reading the corpus and for one slow input.
 const GRACE: Duration = Duration::from_secs(300);
-/// A target with fewer coverage counters was not built to fuzz our code.
+/// A target with fewer coverage counters was built without instrumenting our code.
 const COUNTERS_MIN: u64 = 1_000;
 const INPUT_BYTES_MAX: u32 = 4096;
-/// Coverage counters, as libFuzzer wants them, by options that stable rustc has.
+/// Enables libFuzzer's coverage counters with options that stable rustc has.
 const RUSTFLAGS: &str = "-Cpasses=sancov-module \
     -Cllvm-args=-sanitizer-coverage-level=4 \
     -Cllvm-args=-sanitizer-coverage-inline-8bit-counters \
     -Cllvm-args=-sanitizer-coverage-pc-table \
     -Cllvm-args=-sanitizer-coverage-trace-compares";
 
-/// The stage: a check a target.
+/// Every target is a check.
 pub fn run(context: &Context) -> Result<Tally> {
     let seconds_each = context.by_depth(20, 150, 600);
     let programs = build(context)?;
@@ -60,11 +60,11 @@ pub fn run(context: &Context) -> Result<Tally> {
     Ok(checks.tally())
 }
 
-/// Builds all targets and answers where they are.
+/// Builds all targets and returns their directory.
 fn build(context: &Context) -> Result<PathBuf> {
     let target_directory = context.target_directory()?.join("fuzz");
     let host = programs::host()?;
-    // With a target named, the counters are left out of build scripts, where nothing would receive them.
+    // With an explicit target, build scripts get no counters, which nothing there would link.
     let mut cargo = context.cargo(&["build", "--release", "--quiet", "--target", &host]);
     if context.full() {
         cargo.args(["--features", CONVERSATIONS]);
@@ -76,7 +76,7 @@ fn build(context: &Context) -> Result<PathBuf> {
     Ok(target_directory.join(host).join("release"))
 }
 
-/// Runs one target; answers what it did, or the input that it failed on.
+/// Runs one target and returns its statistics. An error contains the failing input.
 fn fuzz(context: &Context, program: &Path, target: &str, seconds: u64) -> Result<String> {
     let dir = context.scratch(&format!("fuzz-{target}"))?;
     let (corpus, failures) = (dir.join("corpus"), dir.join("failures"));
@@ -100,7 +100,7 @@ fn fuzz(context: &Context, program: &Path, target: &str, seconds: u64) -> Result
     Ok(format!("{executions} inputs, {covered} of {counters} counters reached"))
 }
 
-/// The input that made a target fail, in hexadecimal: a test of that name should keep it.
+/// The input that made a target fail, in hexadecimal, for use in a regression test.
 fn first_failure(failures: &Path) -> Result<String> {
     let Some(entry) = std::fs::read_dir(failures)?.next() else { return Ok("none was kept".to_owned()) };
     let bytes = std::fs::read(entry?.path())?;

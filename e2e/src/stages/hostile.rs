@@ -1,6 +1,6 @@
-//! Clients that mean harm: malformed frames over every API and version, frames announced far larger than they are,
-//! fetches that wait without end, batches that decompress to far more than they are, and a client that asks for much and
-//! reads nothing. The broker must stay alive, serve others meanwhile, and not grow. All but the last at default settings.
+//! The stage `hostile`: malformed frames of every API and version, frames with a false size, fetches that wait forever,
+//! decompression bombs, and a client that never reads its responses. The broker must stay alive, keep serving other
+//! clients, and keep its memory bounded. All but the last run with default settings.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -19,33 +19,33 @@ use crate::harness::{batch, process, timing};
 
 const FRAMES: usize = 15_000;
 const CONNECTIONS: usize = 500;
-/// What the broker may grow by.
+/// The limit on the growth of the broker's RSS.
 const GROWTH_BYTES_MAX: u64 = 64 << 20;
 const TOPIC: &str = "hostile";
-/// What well-behaved clients send meanwhile, more than a connection's first buffer takes.
+/// The record size of well-behaved clients: larger than a connection's initial buffer.
 const RECORD_BYTES: usize = 64 << 10;
 /// How long such a client should wait for each response, and the deadline after which it counts as not served.
 const SERVICE_TARGET: Duration = Duration::from_secs(1);
 const SERVICE_LIMIT: Duration = Duration::from_secs(60);
-/// How often it is tried during an attack.
+/// How many round trips such a client makes for each check.
 const SERVICE_COUNT: usize = 10;
-/// Connections with as many fetches that wait as one may have, and the partitions that each forgets: five times their
-/// frames is more than small requests may hold.
+/// Connections that each have the maximum number of waiting fetches, and the forgotten partitions of each fetch. Five
+/// times the size of their frames exceeds the memory for small requests.
 const FETCHER_COUNT: usize = 200;
 const FETCHES_PER_CONNECTION: i32 = 5;
 const FORGOTTEN_PARTITIONS: i32 = 7_500;
-/// How many clients attack at the same time where one would be enough.
+/// The number of concurrent clients in an attack that needs only one.
 const ATTACKER_COUNT: usize = 4;
-/// Keys that no broker serves, tried too.
+/// API keys up to this one are tried, including unsupported ones.
 const API_KEY_MAX: i16 = 100;
-/// How long an answer to a malformed frame is waited for; most are refused at once, some ask the broker to wait.
-const ANSWER_LIMIT: Duration = Duration::from_millis(200);
+/// How long to wait for the response to a malformed frame. Most are rejected at once; some parse as requests that wait.
+const RESPONSE_LIMIT: Duration = Duration::from_millis(200);
 /// Idle connections, and those that do not read, are closed after this time.
 const IDLE_LIMIT_MS: &str = "4000";
 
-/// An answer that is not taken is given up after this time and what its bytes need at a slow pace.
+/// The broker abandons an unread response after this time plus the time that its bytes take at a slow rate.
 const REQUEST_LIMIT_MS: &str = "2000";
-/// What each request of a client that does not read asks for; a few of them are more than the sockets hold.
+/// The fetch size of the client that does not read. A few such responses overflow the socket buffers.
 const UNREAD_BYTES: i32 = 2 << 20;
 
 /// All attacks, one after the other.
@@ -57,68 +57,71 @@ pub fn run(context: &Context) -> Result<Tally> {
 }
 
 fn at_default_settings(context: &Context, checks: &mut Checks) -> Result<()> {
-    let mut guard = Guard::new(Broker::start(context, context.broker_kind(), &[])?)?;
-    let sent = malformed_frames(&guard.broker);
+    let mut victim = Victim::new(Broker::start(context, context.broker_kind(), &[])?)?;
+    let sent = malformed_frames(&victim.broker);
     checks.check(format_args!("{FRAMES} malformed frames are sent"), sent);
-    guard.check(checks, "malformed frames");
+    victim.check(checks, "malformed frames");
 
     let mut announcements =
         vec![("2 GiB", i32::MAX, 100, CONNECTIONS), ("less than nothing", -1, 100, CONNECTIONS)];
-    if guard.is_ours() {
-        // Within the limit, so it must be taken; Apache Kafka reserves it at once and dies of it.
+    if victim.is_ours() {
+        // This is within the limit, so it must be accepted. Apache Kafka allocates it at once and runs out of memory.
         announcements.push(("100 MiB", 100 << 20, 100, CONNECTIONS));
         announcements.push(("100 MiB and begin to send them", 100 << 20, 64 << 10, CONNECTIONS));
         announcements.push(("1 MiB", 1 << 20, 100, CONNECTIONS));
     }
     for (what, announced, sent_bytes, count) in announcements {
-        let held = announce(guard.broker.address(), announced, sent_bytes, count);
+        let held = announce(victim.broker.address(), announced, sent_bytes, count);
         let opened = held.as_ref().map(drop).map_err(|error| anyhow::anyhow!("{error:#}"));
         checks.check(format_args!("{count} connections announce {what}"), opened);
-        guard.check(checks, &format!("connections that announce {what}"));
+        victim.check(checks, &format!("connections that announce {what}"));
         drop(held);
     }
 
-    if guard.is_ours() {
-        // Apache Kafka bounds no memory of requests at default settings.
-        let held = endless_fetches(&guard.broker);
+    if victim.is_ours() {
+        // With default settings Apache Kafka does not bound the memory of requests.
+        let held = endless_fetches(&victim.broker);
         let opened = held.as_ref().map(drop).map_err(|error| anyhow::anyhow!("{error:#}"));
         checks.check(format_args!("{FETCHER_COUNT} connections send fetches that wait without end"), opened);
-        guard.check(checks, "fetches that wait without end");
+        victim.check(checks, "fetches that wait without end");
         drop(held);
-        // Apache Kafka decompresses what it is sent on the threads that serve everybody, as much as it is.
+        // Apache Kafka decompresses on its shared request threads, without a size limit.
         for bomb in [Compression::Zstd, Compression::Gzip, Compression::Lz4, Compression::Snappy] {
             let name = bomb.name();
-            let served = decompression(&guard.broker, bomb);
+            let served = decompression(&victim.broker, bomb);
             checks.check(format_args!("others are served while {name} is decompressed"), served);
-            guard.check(checks, &format!("records that {name} made small"));
+            victim.check(checks, &format!("records that {name} made small"));
         }
     }
-    checks.check("the broker logged nothing unexpected and stops", guard.broker.stop(&[]).map(drop));
+    checks.check("the broker logged nothing unexpected and stops", victim.broker.stop(&[]).map(drop));
     Ok(())
 }
 
 fn with_short_limits(context: &Context, checks: &mut Checks) -> Result<()> {
     let limits = [("connections.max.idle.ms", IDLE_LIMIT_MS), ("request.timeout.ms", REQUEST_LIMIT_MS)];
-    let mut guard = Guard::new(Broker::start(context, context.broker_kind(), &limits)?)?;
-    let dropped = stop_reading(&guard.broker);
+    let mut victim = Victim::new(Broker::start(context, context.broker_kind(), &limits)?)?;
+    let dropped = stop_reading(&victim.broker);
     checks.check("a client that stops reading is dropped", dropped);
-    guard.check(checks, "a client that stopped reading");
-    checks.check("the broker logged nothing unexpected and stops with it", guard.broker.stop(&[]).map(drop));
+    victim.check(checks, "a client that stopped reading");
+    checks.check(
+        "the broker with short timeouts logged nothing unexpected and stops",
+        victim.broker.stop(&[]).map(drop),
+    );
     Ok(())
 }
 
-/// The broker under attack and its memory before.
-struct Guard {
+/// The broker under attack, and its RSS before the attack.
+struct Victim {
     broker: Broker,
     before: u64,
 }
 
-impl Guard {
-    fn new(broker: Broker) -> Result<Guard> {
+impl Victim {
+    fn new(broker: Broker) -> Result<Victim> {
         broker.create_topic(TOPIC, 1, &[])?;
-        serves(&broker)?;
+        check_responsive(&broker)?;
         let before = broker.memory()?.resident;
-        Ok(Guard { broker, before })
+        Ok(Victim { broker, before })
     }
 
     fn is_ours(&self) -> bool {
@@ -126,24 +129,24 @@ impl Guard {
     }
 
     fn check(&mut self, checks: &mut Checks, what: &str) {
-        let served = self.broker.alive().and_then(|()| serves(&self.broker)).map(|slowest| {
+        let served = self.broker.alive().and_then(|()| check_responsive(&self.broker)).map(|slowest| {
             timing::record(&format!("broker: slowest response after {what}"), slowest, SERVICE_TARGET);
         });
         checks.check(format_args!("alive after {what}"), served);
-        // A JVM's heap grows as it likes: the bound is ours alone.
+        // A JVM sizes its own heap, so the bound applies only to Ottla.
         if self.is_ours() {
-            let small = self.broker.memory().and_then(|memory| {
+            let bounded = self.broker.memory().and_then(|memory| {
                 let growth = memory.resident_peak.saturating_sub(self.before);
-                ensure!(growth <= GROWTH_BYTES_MAX, "it grew by {} MiB", growth >> 20);
+                ensure!(growth <= GROWTH_BYTES_MAX, "the RSS grew by {} MiB", growth >> 20);
                 Ok(())
             });
-            checks.check(format_args!("small after {what}"), small);
+            checks.check(format_args!("memory is bounded after {what}"), bounded);
         }
     }
 }
 
-/// Other clients, each on a connection of its own, can still write and read. Returns the slowest response time.
-fn serves(broker: &Broker) -> Result<Duration> {
+/// Checks that other clients can still produce and fetch on new connections. Returns the slowest response time.
+fn check_responsive(broker: &Broker) -> Result<Duration> {
     let value = vec![b'a'; RECORD_BYTES];
     let mut slowest = Duration::ZERO;
     for _ in 0..SERVICE_COUNT {
@@ -163,17 +166,17 @@ fn serves(broker: &Broker) -> Result<Duration> {
     Ok(slowest)
 }
 
-/// Several clients produce records that are small only as long as they are compressed, and look for one by its time.
+/// Several clients produce a decompression bomb, and look up a record in it by timestamp.
 fn decompression(broker: &Broker, codec: Compression) -> Result<()> {
-    /// The time of the record behind the large one.
+    /// The timestamp of the record after the large one.
     const WANTED: TimestampMs = TimestampMs(2_000);
-    // Snappy cannot make them any smaller, and `max.message.bytes` is 1 MiB.
+    // Snappy cannot compress more than this into `max.message.bytes`, which is 1 MiB.
     let value_bytes = if codec == Compression::Snappy { 20 << 20 } else { 120 << 20 };
     let mut bomb = BatchBuilder::new().compression(codec, None);
     bomb.push(TimestampMs(1_000), Some(b"key"), Some(&vec![0; value_bytes]), &[]);
     bomb.push(WANTED, Some(b"key"), None, &[]);
     let bomb = bomb.build();
-    // The broker must look at the records of such a topic.
+    // The broker must read the records of a compacted topic to validate their keys.
     let topic = format!("{TOPIC}-{}", codec.name());
     broker.create_topic(&topic, 1, &[("cleanup.policy", "compact")])?;
     let attack = || -> Result<()> {
@@ -187,7 +190,7 @@ fn decompression(broker: &Broker, codec: Compression) -> Result<()> {
         let attackers: Vec<_> = (0..ATTACKER_COUNT).map(|_| scope.spawn(attack)).collect();
         let mut slowest = Duration::ZERO;
         while attackers.iter().any(|attacker| !attacker.is_finished()) {
-            slowest = slowest.max(serves(broker)?);
+            slowest = slowest.max(check_responsive(broker)?);
         }
         let what = format!("broker: slowest response while {} is decompressed", codec.name());
         timing::record(&what, slowest, SERVICE_TARGET);
@@ -195,8 +198,8 @@ fn decompression(broker: &Broker, codec: Compression) -> Result<()> {
     })
 }
 
-/// Sends every served version of every API, one version beyond on both sides, and keys that nobody serves, with bodies
-/// of several malformed kinds.
+/// Sends malformed bodies of several kinds for every supported version of every API, one version beyond each end, and
+/// unsupported API keys.
 fn malformed_frames(broker: &Broker) -> Result<()> {
     let served = broker.probe()?.api_versions()?;
     let targets: Vec<(i16, i16)> = (-1..=API_KEY_MAX)
@@ -217,8 +220,8 @@ fn malformed_frames(broker: &Broker) -> Result<()> {
             Some(stream) => stream,
             None => connect(broker.address())?,
         };
-        // A refused connection is what we are after; the next frame takes a new one.
-        if stream.write_all(&frame).is_ok() && matches!(answer(&mut stream), Answer::Given) {
+        // The broker is expected to close the connection; the next frame opens a new one.
+        if stream.write_all(&frame).is_ok() && matches!(read_reaction(&mut stream), Reaction::Responded) {
             connection = Some(stream);
         }
     }
@@ -241,53 +244,53 @@ fn malformed(random: &mut Random, key: i16, version: i16, round: usize) -> Vec<u
     };
     let mut frame = probe::frame(key, version, 1, &body);
     if round.is_multiple_of(7) {
-        // Bits flipped behind the API key and version, where the header's client id and tagged fields are.
+        // Flip a bit after the API key and version, where the header's client id and tagged fields are.
         let at = 8 + random.below(frame.len() - 8);
         frame[at] ^= 1 << random.below(8);
     }
     frame
 }
 
-enum Answer {
-    Given,
+enum Reaction {
+    Responded,
     Closed,
-    /// Neither in time: the frame was understood as something that waits.
+    /// No response in time: the frame parsed as a request that waits.
     None,
 }
 
-fn answer(stream: &mut TcpStream) -> Answer {
+fn read_reaction(stream: &mut TcpStream) -> Reaction {
     let mut size = [0; 4];
     match stream.read_exact(&mut size) {
         Ok(()) => {
             let size = u64::from(u32::from_be_bytes(size));
             match std::io::copy(&mut stream.take(size), &mut std::io::sink()) {
-                Ok(read) if read == size => Answer::Given,
-                _ => Answer::Closed,
+                Ok(read) if read == size => Reaction::Responded,
+                _ => Reaction::Closed,
             }
         }
         Err(error)
             if matches!(error.kind(), std::io::ErrorKind::WouldBlock | std::io::ErrorKind::TimedOut) =>
         {
-            Answer::None
+            Reaction::None
         }
-        Err(_) => Answer::Closed,
+        Err(_) => Reaction::Closed,
     }
 }
 
 fn connect(address: SocketAddr) -> Result<TcpStream> {
     let stream = TcpStream::connect_timeout(&address, SERVICE_LIMIT).context("connect")?;
-    stream.set_read_timeout(Some(ANSWER_LIMIT))?;
+    stream.set_read_timeout(Some(RESPONSE_LIMIT))?;
     stream.set_write_timeout(Some(SERVICE_LIMIT))?;
     Ok(stream)
 }
 
-/// Opens `count` connections that announce a frame of `size_bytes` and send a little of it; hands them back still open.
+/// Opens `count` connections that announce a frame of `size_bytes` and send only a little of it. Returns them open.
 fn announce(address: SocketAddr, size_bytes: i32, sent_bytes: usize, count: usize) -> Result<Vec<TcpStream>> {
     let sent = vec![0; sent_bytes];
     (0..count)
         .map(|_| {
             let mut stream = connect(address)?;
-            // The broker may have refused it already.
+            // The broker may have closed the connection already.
             let _ = stream.write_all(&size_bytes.to_be_bytes());
             let _ = stream.write_all(&sent);
             Ok(stream)
@@ -295,8 +298,7 @@ fn announce(address: SocketAddr, size_bytes: i32, sent_bytes: usize, count: usiz
         .collect()
 }
 
-/// Opens connections whose fetches ask for more than will ever be there and give the broker weeks to find it; hands them
-/// back still open.
+/// Opens connections whose fetches wait for weeks, for more data than will ever exist. Returns them open.
 fn endless_fetches(broker: &Broker) -> Result<Vec<TcpStream>> {
     let topic = format!("{TOPIC}-empty");
     broker.create_topic(&topic, 1, &[])?;
@@ -312,7 +314,7 @@ fn endless_fetches(broker: &Broker) -> Result<Vec<TcpStream>> {
         .collect()
 }
 
-/// Asks for far more than the sockets hold, reads nothing, and waits until the broker closes the connection.
+/// Fetches far more than the socket buffers hold, reads nothing, and waits until the broker closes the connection.
 fn stop_reading(broker: &Broker) -> Result<()> {
     let value = vec![7; 900_000];
     let mut probe = broker.probe()?;
@@ -326,7 +328,7 @@ fn stop_reading(broker: &Broker) -> Result<()> {
     stream.set_nonblocking(true)?;
     for correlation in 0..200 {
         let frame = probe::frame(1, 4, correlation, &probe::fetch_body(TOPIC, 0, first, UNREAD_BYTES));
-        // When the broker reads no further the rest would block: enough was asked for.
+        // Once the broker stops reading, the write would block: enough has been requested.
         if stream.write_all(&frame).is_err() {
             break;
         }
@@ -337,8 +339,7 @@ fn stop_reading(broker: &Broker) -> Result<()> {
     })
 }
 
-/// Whether the connection between two ports of this machine is still established, as `/proc/net/tcp` says from the
-/// side of `local`.
+/// Whether `/proc/net/tcp` shows the connection from port `local` to port `remote` as established.
 fn established(local: u16, remote: u16) -> Result<bool> {
     const ESTABLISHED: &str = "01";
     let table = std::fs::read_to_string("/proc/net/tcp")?;
@@ -352,7 +353,7 @@ fn established(local: u16, remote: u16) -> Result<bool> {
     }))
 }
 
-/// A small generator of its own, so that every run sends the same frames.
+/// A xorshift generator, so that every run sends the same frames.
 struct Random(u64);
 
 impl Random {

@@ -1,4 +1,4 @@
-//! Installs Ottla as the README says, outside the checkout, and uses the installed programs.
+//! The stage `install`: installs Ottla as the README says, outside the checkout, and uses the installed programs.
 
 use std::path::Path;
 use std::process::Command;
@@ -16,7 +16,7 @@ use crate::packaging::dist;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
-/// The stage `install`: both ways to install.
+/// Checks both ways to install.
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     checks.add(super::dist::run(context)?);
@@ -67,7 +67,7 @@ fn use_programs(context: &Context, bin: &Path) -> Result<()> {
         let read = up.ottla(context, &["consume", topic, "--from-beginning", "--exit-at-end"], "")?.stdout;
         ensure!(read == "hello\n", "produced \"hello\" to {topic}, but consumed {read:?}");
         ensure!(home.join(".ottla").join(cluster).is_dir(), "the data is not in .ottla/{cluster}");
-        up.end(Signal::INT)?;
+        up.stop(Signal::INT)?;
     }
     Ok(())
 }

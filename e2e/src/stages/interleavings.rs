@@ -1,4 +1,5 @@
-//! Seeds of `ottla-interleavings`, which runs the operator on a model of Kubernetes; and that model against a real API server.
+//! The stage `interleavings`: runs seeds of `ottla-interleavings`, which tests the operator on a model of Kubernetes, and
+//! checks that model against a real API server.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -18,10 +19,10 @@ use crate::harness::tally::{Checks, Tally};
 const PROGRAM: &str = "ottla-interleavings";
 const LIMIT: Duration = Duration::from_secs(2 * 3600);
 
-/// How much is run.
+/// The size of a run.
 struct Size {
     seeds: u64,
-    /// How many of them a real API server is asked too.
+    /// How many seeds are also replayed against a real API server.
     replayed_seeds: u64,
     interleavings_min: u64,
 }
@@ -30,8 +31,8 @@ const SHORT: Size = Size { seeds: 8, replayed_seeds: 2, interleavings_min: 100 }
 const FULL: Size = Size { seeds: 600, replayed_seeds: 10, interleavings_min: 15_000 };
 const SOAK: Size = Size { seeds: 3_300, replayed_seeds: 20, interleavings_min: 100_000 };
 
-/// What has to happen in some seed, or they would show too little.
-const HAPPENINGS: [&str; 9] = [
+/// The events that must occur in some seed, or the run covers too little.
+const REQUIRED_EVENTS: [&str; 9] = [
     "conflicts",
     "expired watches",
     "stale watches",
@@ -50,14 +51,14 @@ struct Summary {
     counts: BTreeMap<String, u64>,
 }
 
-/// The stage: a check a seed, and that there was enough of everything.
+/// Every seed is a check, and so is each minimum count.
 pub fn run(context: &Context) -> Result<Tally> {
     let (size, program) = (context.by_depth(SHORT, FULL, SOAK), build(context)?);
     let mut checks = Checks::new();
     let (first, summary) = seeds(&mut checks, &mut Command::new(&program), size.seeds)?;
     println!("  {:?}", summary.counts);
     for (what, least) in
-        HAPPENINGS.map(|what| (what, 1)).into_iter().chain([("interleavings", size.interleavings_min)])
+        REQUIRED_EVENTS.map(|what| (what, 1)).into_iter().chain([("interleavings", size.interleavings_min)])
     {
         let count = summary.counts.get(what).copied().unwrap_or_default();
         checks.that(
@@ -68,24 +69,24 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
 
     let kubernetes = Kubernetes::up(context, Options { is_bare: true, ..Options::default() })?;
-    kubernetes.define(context)?;
+    kubernetes.install_crds(context)?;
     let mut replay = Command::new(&program);
     replay.arg("--replay").env("KUBECONFIG", kubernetes.kubeconfig());
     let (again, summary) = seeds(&mut checks, &mut replay, size.replayed_seeds)?;
     let count = summary.counts.get("replayed calls").context("no run was replayed")?;
-    println!("  a real API server has answered {count} calls as the model has");
+    println!("  a real API server and the model agreed on {count} calls");
     let (first, again) = (hashes(&first), hashes(&again));
     let is_same = again.iter().all(|(seed, hash)| first.get(seed) == Some(hash));
-    checks.that("a seed gives the same in two processes", is_same, format_args!("{again:?} differ"));
+    checks.that("a seed is deterministic across processes", is_same, format_args!("{again:?} differ"));
     Ok(checks.tally())
 }
 
-/// An optimised program is ten times as fast, and takes longer to build than a few seeds to run.
+/// An optimised build is ten times as fast, but compiling it takes longer than running a few seeds.
 fn build(context: &Context) -> Result<PathBuf> {
     if context.full() {
         return Ok(Build::Verify.run(context, &[PROGRAM])?.join(PROGRAM));
     }
-    // With a test among the targets, all crates are used as the stage `test` has built them.
+    // With a test among the targets, cargo reuses the crates that the stage `test` built.
     let mut cargo = context.cargo(&["build", "--workspace", "--bin", PROGRAM, "--test", "chart"]);
     process::run_visibly("cargo build", &mut cargo, LIMIT)?;
     Ok(context.target_directory()?.join("debug").join(PROGRAM))

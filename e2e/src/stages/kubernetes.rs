@@ -1,5 +1,5 @@
-//! Proves the Kubernetes that other checks stand on: pods with volumes, names and addresses on two nodes, nodes that
-//! fail and come back, several instances at once, and that nothing is left of any of them, however they end.
+//! The stage `kubernetes`: tests the Kubernetes cluster that other stages rely on. It covers volumes, DNS and addresses
+//! on two nodes, node failure and recovery, concurrent instances, and complete cleanup however an instance ends.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -19,14 +19,14 @@ use crate::harness::process::{self, Process};
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::timing;
 
-/// How long any of it may take; on a slow machine Kubernetes takes its time.
+/// The deadline of every wait, generous for slow machines.
 const LIMIT: Duration = Duration::from_secs(180);
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 /// How long a control plane alone, and one with two Ready nodes, should take to start.
 const CONTROL_PLANE_TARGET: Duration = Duration::from_secs(6);
 const NODES_TARGET: Duration = Duration::from_secs(15);
 const POD_IMAGE: &str = "docker.io/ottla.local/pod:1";
-/// Two servers, one a zone, with a volume each, under the rules of the restricted profile.
+/// Two servers, one per zone, with a volume each, under the restricted Pod Security profile.
 const MANIFEST: &str = "
 apiVersion: v1
 kind: Namespace
@@ -88,7 +88,6 @@ spec:
         volumeMounts: [{name: data, mountPath: /data}]
 ";
 
-/// The stage.
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let tar = context.scratch("kubernetes")?.join("pod.tar");
@@ -99,26 +98,31 @@ pub fn run(context: &Context) -> Result<Tally> {
     let kubernetes = Kubernetes::up(context, Options { nodes: 2, ..Options::default() })?;
     timing::record("test Kubernetes: start to two Ready nodes", started.elapsed(), NODES_TARGET);
     let check = Check(&kubernetes);
-    checks.check("two servers run, one a zone", check.deploy(&tar));
+    checks.check("two servers run, one per zone", check.deploy(&tar));
     checks.check("a pod that is not root writes to its volume", check.journal("pod-0", 1));
     checks.check("pods find each other by name", check.names());
-    checks.check("a NodePort answers on both nodes", check.node_port());
-    checks.check("a load balancer answers", check.balanced());
-    checks.check("a volume is as large as asked for, and grows in use", check.grows());
+    checks.check("a NodePort is reachable on both nodes", check.node_port());
+    checks.check("a load balancer is reachable", check.balanced());
+    checks.check("a volume has the requested size, and expands online", check.grows());
 
-    // While Kubernetes takes its time to notice.
-    let cut = kubernetes.node("node-2").cut();
-    checks.check("more instances beside it, one of them killed", beside(context));
-    checks
-        .check("a node without network is not Ready until it has it again", cut.and_then(|()| check.heals()));
+    // Disconnect now, because Kubernetes is slow to notice.
+    let disconnected = kubernetes.node("node-2").disconnect();
+    checks.check(
+        "more instances run at the same time, and a killed one is removed",
+        concurrent_instances(context),
+    );
+    checks.check(
+        "a disconnected node is NotReady until it is reconnected",
+        disconnected.and_then(|()| check.reconnects()),
+    );
     checks.check("a node that was stopped comes back with its pods' data", check.restarts());
     checks.check("an `up` that is killed leaves nothing", killed(context));
-    checks.check("a claim's volume goes with it", check.deletes());
-    checks.check("nothing is left of it", ends(kubernetes));
+    checks.check("a volume is deleted with its PVC", check.deletes());
+    checks.check("nothing is left of the cluster", down_with_volumes(kubernetes));
     Ok(checks.tally())
 }
 
-/// What is asked of a Kubernetes with two nodes.
+/// The checks of a cluster with two nodes.
 struct Check<'a>(&'a Kubernetes);
 
 impl Check<'_> {
@@ -135,10 +139,10 @@ impl Check<'_> {
     }
 
     fn wait_pods(&self) -> Result<()> {
-        let told = self.wait("both pods to be ready", &["statefulset", "pod", "-n", "check"], |set| {
+        let ready = self.wait("both pods to be ready", &["statefulset", "pod", "-n", "check"], |set| {
             set["status"]["readyReplicas"] == 2
         });
-        told.with_context(|| {
+        ready.with_context(|| {
             let seen = self.0.kubectl(&["get", "pods,pvc,pv,events", "-n", "check", "-o", "wide"]);
             seen.map(|output| output.text()).unwrap_or_default()
         })
@@ -147,23 +151,26 @@ impl Check<'_> {
     /// The journal of a pod has a line for each of its starts.
     fn journal(&self, pod: &str, starts: usize) -> Result<()> {
         let text = self.exec(pod, &["read", "/data/journal"])?;
-        ensure!(text.lines().count() == starts && text.lines().all(|line| line == pod), "it is «{text}»");
+        ensure!(
+            text.lines().count() == starts && text.lines().all(|line| line == pod),
+            "the journal is '{text}'"
+        );
         Ok(())
     }
 
     fn names(&self) -> Result<()> {
-        for (asking, name, expected) in [
+        for (client, name, expected) in [
             ("pod-0", "pod-1.pods", "pod-1"),
             ("pod-1", "pod-0.pods.check.svc.cluster.local", "pod-0"),
             ("pod-1", "outside", "pod-"),
         ] {
-            // DNS learns of a ready pod a moment after everybody else.
-            let mut answer = String::new();
+            // DNS learns of a ready pod slightly later than the API server.
+            let mut response = String::new();
             self.wait_with(&format!("{name} to have an address"), || {
-                answer = self.exec(asking, &["ask", name]).unwrap_or_else(|error| format!("{error:#}"));
-                Ok(answer.starts_with(expected))
+                response = self.exec(client, &["ask", name]).unwrap_or_else(|error| format!("{error:#}"));
+                Ok(response.starts_with(expected))
             })
-            .with_context(|| format!("{name} seen from {asking} is «{answer}»"))?;
+            .with_context(|| format!("{name} seen from {client} is '{response}'"))?;
         }
         Ok(())
     }
@@ -172,7 +179,7 @@ impl Check<'_> {
         let service = self.object(&["service", "outside", "-n", "check"])?;
         let port = u16::try_from(service["spec"]["ports"][0]["nodePort"].as_u64().context("no port")?)?;
         for node in ["node-1", "node-2"] {
-            self.wait_answer(SocketAddr::from((self.0.node_address(node)?, port)))?;
+            self.wait_for_response(SocketAddr::from((self.0.node_address(node)?, port)))?;
         }
         Ok(())
     }
@@ -184,7 +191,7 @@ impl Check<'_> {
         let service = ["service", "balanced", "-n", "check"];
         self.wait("an address", &service, |service| address(service).is_some())?;
         let address = address(&self.object(&service)?).context("no address")?;
-        self.wait_answer((address, 8080).into())
+        self.wait_for_response((address, 8080).into())
     }
 
     fn grows(&self) -> Result<()> {
@@ -195,16 +202,16 @@ impl Check<'_> {
         self.0
             .kubectl(&["patch", "pvc", "data-pod-0", "-n", "check", "-p", larger])?
             .success("kubectl patch")?;
-        self.wait("the claim to grow", &["pvc", "data-pod-0", "-n", "check"], |claim| {
+        self.wait("the PVC to be expanded", &["pvc", "data-pod-0", "-n", "check"], |claim| {
             claim["status"]["capacity"]["storage"] == "96Mi"
         })?;
         fill().map(drop)
     }
 
-    fn heals(&self) -> Result<()> {
+    fn reconnects(&self) -> Result<()> {
         let node = self.0.node("node-2");
         node.wait_ready(false, LIMIT)?;
-        node.heal()?;
+        node.reconnect()?;
         node.wait_ready(true, LIMIT)?;
         self.wait_pods()
     }
@@ -215,10 +222,13 @@ impl Check<'_> {
         let before = self.exec("pod-1", &["read", "/data/journal"])?.lines().count();
         node.stop()?;
         let kubelet = SocketAddr::from((self.0.node_address(&name)?, 10250));
-        ensure!(TcpStream::connect_timeout(&kubelet, CONNECT_LIMIT).is_err(), "its kubelet answers still");
+        ensure!(
+            TcpStream::connect_timeout(&kubelet, CONNECT_LIMIT).is_err(),
+            "the stopped node's kubelet still accepts connections"
+        );
         let started = Instant::now();
         node.start()?;
-        // It may be Ready from before for a while: what counts is that the pod has started once more.
+        // Its Ready status may be stale, so wait until the pod has started again.
         self.wait_with("pod-1 to start again", || {
             let lines = self.exec("pod-1", &["read", "/data/journal"]).map(|text| text.lines().count());
             Ok(lines.is_ok_and(|lines| lines == before + 1))
@@ -232,7 +242,7 @@ impl Check<'_> {
     fn deletes(&self) -> Result<()> {
         let delete = ["delete", "statefulset", "pod", "-n", "check", "--cascade=foreground"];
         self.0.kubectl(&delete)?.success("kubectl delete")?;
-        self.wait_with("the volumes' end", || {
+        self.wait_with("the volumes to be deleted", || {
             let volumes = self.0.kubectl(&["get", "pv", "-o", "name"])?.success("kubectl get")?;
             Ok(volumes.stdout.trim().is_empty())
         })
@@ -252,61 +262,59 @@ impl Check<'_> {
         self.0.get(arguments)?.with_context(|| format!("no {}", arguments.join(" ")))
     }
 
-    fn wait(&self, what: &str, object: &[&str], is_right: impl Fn(&Value) -> bool) -> Result<()> {
-        self.wait_with(what, || Ok(self.0.get(object)?.is_some_and(|object| is_right(&object))))
+    fn wait(&self, what: &str, object: &[&str], matches: impl Fn(&Value) -> bool) -> Result<()> {
+        self.wait_with(what, || Ok(self.0.get(object)?.is_some_and(|object| matches(&object))))
     }
 
-    fn wait_with(&self, what: &str, mut is_right: impl FnMut() -> Result<bool>) -> Result<()> {
-        process::wait_for_slowly(what, LIMIT, || Ok(is_right()?.then_some(())))
+    fn wait_with(&self, what: &str, mut matches: impl FnMut() -> Result<bool>) -> Result<()> {
+        process::wait_for_slowly(what, LIMIT, || Ok(matches()?.then_some(())))
     }
 
-    /// Waits until one of the servers answers there.
-    fn wait_answer(&self, address: SocketAddr) -> Result<()> {
-        self.wait_with(&format!("an answer on {address}"), || {
+    /// Waits until one of the servers responds at `address`.
+    fn wait_for_response(&self, address: SocketAddr) -> Result<()> {
+        self.wait_with(&format!("a response from {address}"), || {
             let Ok(mut connection) = TcpStream::connect_timeout(&address, CONNECT_LIMIT) else {
                 return Ok(false);
             };
             connection.set_read_timeout(Some(CONNECT_LIMIT))?;
-            let mut answer = String::new();
-            Ok(connection.read_to_string(&mut answer).is_ok() && answer.starts_with("pod-"))
+            let mut response = String::new();
+            Ok(connection.read_to_string(&mut response).is_ok() && response.starts_with("pod-"))
         })
     }
 }
 
-/// A second instance; its supervisor is killed, and what it left is removed. Then two control planes alone, which know
-/// nothing of each other.
-fn beside(context: &Context) -> Result<()> {
+/// Boots a second instance, kills its supervisor, and checks the cleanup. Then boots two control planes and checks that
+/// they are independent.
+fn concurrent_instances(context: &Context) -> Result<()> {
     let second = Kubernetes::up(context, Options { nodes: 1, ..Options::default() })?;
     let nodes = second.kubectl(&["get", "nodes", "-o", "name"])?.success("kubectl get")?;
     ensure!(nodes.stdout.trim() == "node/node-1", "it has {}", nodes.stdout);
     let traces = traces_of(&second.instance, &["process", "mount", "link", "route", "cgroup", "namespace"])?;
     second.instance.kill_supervisor();
-    process::wait_for(
-        "its supervisor's end",
-        LIMIT,
-        || Ok((!second.instance.is_supervised()).then_some(())),
-    )?;
+    process::wait_for("the supervisor to exit", LIMIT, || {
+        Ok((!second.instance.is_supervised()).then_some(()))
+    })?;
     traces_of(&second.instance, &["link", "route", "cgroup"])?;
 
-    // As `up` and `down` do first; looked at before the next takes the same names.
+    // `up` and `down` do this first. Check the result before the next instance reuses the names.
     Registry::lock()?.sweep()?;
-    nothing(&traces)?;
+    check_gone(&traces)?;
 
     let third = Kubernetes::up(context, Options::default())?;
     let started = Instant::now();
     let fourth = Kubernetes::up(context, Options::default())?;
     timing::record("test Kubernetes: start of a control plane", started.elapsed(), CONTROL_PLANE_TARGET);
     fourth.kubectl(&["create", "configmap", "one"])?.success("kubectl create")?;
-    ensure!(third.get(&["configmap", "one"])?.is_none(), "two instances are one");
+    ensure!(third.get(&["configmap", "one"])?.is_none(), "two instances share their objects");
     for control_plane in [third, fourth] {
         let traces = traces_of(&control_plane.instance, &["process", "link", "cgroup"])?;
         control_plane.down()?;
-        nothing(&traces)?;
+        check_gone(&traces)?;
     }
     Ok(())
 }
 
-/// `up` as its own process, killed while it boots: the supervisor notices.
+/// Kills an `up` process during the boot. The supervisor must notice and clean up.
 fn killed(context: &Context) -> Result<()> {
     let name = format!("killed-{}", std::process::id());
     let log = context.scratch("killed")?.join("log");
@@ -316,30 +324,30 @@ fn killed(context: &Context) -> Result<()> {
     let mut up = Process::spawn("kubernetes up", &mut command, &log)?;
     let instance = process::wait_for("a half-booted Kubernetes", LIMIT, || {
         if let Some(status) = up.status()? {
-            bail!("it has ended ({status}):\n{}", std::fs::read_to_string(&log)?);
+            bail!("it exited ({status}):\n{}", std::fs::read_to_string(&log)?);
         }
         let Ok(instance) = Instance::open(&name) else { return Ok(None) };
         Ok(traces_of(&instance, &["process", "mount", "link", "namespace"]).is_ok().then_some(instance))
     })?;
-    ensure!(!instance.ready().exists(), "it was up already");
+    ensure!(!instance.ready().exists(), "the boot finished before the kill");
     let traces = traces_of(&instance, &["process", "link"])?;
     up.kill()?;
     process::wait_for("its removal", LIMIT, || Ok((!instance.dir().exists()).then_some(())))?;
-    nothing(&traces)?;
+    check_gone(&traces)?;
     let registry = Registry::lock()?;
-    ensure!(registry.find(&name)?.is_none(), "it is still known");
-    kubernetes::end(&instance)
+    ensure!(registry.find(&name)?.is_none(), "the instance is still registered");
+    kubernetes::shut_down(&instance)
 }
 
-/// `down`, of an instance with volumes still mounted.
-fn ends(kubernetes: Kubernetes) -> Result<()> {
+/// Removes an instance whose volumes are still mounted.
+fn down_with_volumes(kubernetes: Kubernetes) -> Result<()> {
     let check = Check(&kubernetes);
     kubernetes.apply(MANIFEST)?;
     check.wait_pods()?;
     down(kubernetes, &["process", "mount", "loop", "link", "route", "cgroup", "namespace"])
 }
 
-/// `down`, with the proof that nothing is left of what there was, at least one of each of these kinds.
+/// Removes an instance and checks that nothing is left. It must have had a resource of each of these kinds.
 pub fn down(kubernetes: Kubernetes, kinds: &[&str]) -> Result<()> {
     let traces = traces_of(&kubernetes.instance, kinds)?;
     let instance = kubernetes.instance.clone();
@@ -347,10 +355,10 @@ pub fn down(kubernetes: Kubernetes, kinds: &[&str]) -> Result<()> {
     kubernetes.down()?;
     println!("  removed in {:.1} s", started.elapsed().as_secs_f64());
     ensure!(!instance.dir().exists() && !instance.log().exists(), "files are left");
-    nothing(&traces)
+    check_gone(&traces)
 }
 
-/// What there is of an instance, at least one of each of these kinds.
+/// The resources of an instance. Fails unless there is one of each of these kinds.
 fn traces_of(instance: &Instance, kinds: &[&str]) -> Result<Traces> {
     let mut traces = Traces::of(instance);
     traces.note_namespaces()?;
@@ -361,7 +369,7 @@ fn traces_of(instance: &Instance, kinds: &[&str]) -> Result<Traces> {
     Ok(traces)
 }
 
-fn nothing(traces: &Traces) -> Result<()> {
+fn check_gone(traces: &Traces) -> Result<()> {
     let left = traces.find()?;
     ensure!(left.is_empty(), "left: {}", left.join(", "));
     Ok(())

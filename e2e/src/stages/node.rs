@@ -1,5 +1,5 @@
-//! One node's life: what it refuses to start on and how it says so, how fast it stops, what its HTTP endpoint answers,
-//! and what a new start finds after a kill.
+//! The stage `node`: one broker's startup errors and exit codes, its shutdown time, its HTTP endpoint, and its recovery
+//! after a kill.
 
 use std::collections::BTreeMap;
 use std::net::TcpListener;
@@ -19,7 +19,6 @@ const LIMIT: Duration = Duration::from_secs(120);
 /// How long a graceful stop should take.
 const STOP_TARGET: Duration = Duration::from_millis(500);
 
-/// The stage.
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     refusals(context, &mut checks)?;
@@ -29,13 +28,13 @@ pub fn run(context: &Context) -> Result<Tally> {
     Ok(checks.tally())
 }
 
-/// What is wrong with a volume, and a word that the refusal must hold.
+/// A startup error: how to cause it, and a text that the message must contain.
 struct Refusal {
     what: &'static str,
     says: &'static str,
     /// Refusals of the same kind have the same exit code.
     group: &'static str,
-    damage: fn(&Volume) -> Result<Option<TcpListener>>,
+    prepare: fn(&Volume) -> Result<Option<TcpListener>>,
 }
 
 const UNKNOWN_KEY: &str = "a typo in the configuration";
@@ -45,37 +44,37 @@ const REFUSALS: [Refusal; 6] = [
         what: UNKNOWN_KEY,
         group: "configuration",
         says: "log.retention.hours",
-        damage: |volume| volume.configure(&[("log.retention.hour", "1")]).map(|()| None),
+        prepare: |volume| volume.configure(&[("log.retention.hour", "1")]).map(|()| None),
     },
     Refusal {
         what: "a bad value in the configuration",
         group: "configuration",
         says: "num.partitions",
-        damage: |volume| volume.configure(&[("num.partitions", "many")]).map(|()| None),
+        prepare: |volume| volume.configure(&[("num.partitions", "many")]).map(|()| None),
     },
     Refusal {
         what: "a port in use",
         group: "port",
         says: "in use",
-        damage: |volume| Ok(Some(TcpListener::bind(volume.address())?)),
+        prepare: |volume| Ok(Some(TcpListener::bind(volume.address())?)),
     },
     Refusal {
         what: "another node's directory",
         group: "identity",
         says: "node",
-        damage: |volume| replace(volume, "node.id=1", "node.id=77").map(|()| None),
+        prepare: |volume| replace(volume, "node.id=1", "node.id=77").map(|()| None),
     },
     Refusal {
         what: "a directory that is not formatted",
         group: "not formatted",
         says: "format",
-        damage: |volume| Ok(std::fs::remove_dir_all(volume.log_dir()).map(|()| None)?),
+        prepare: |volume| Ok(std::fs::remove_dir_all(volume.log_dir()).map(|()| None)?),
     },
     Refusal {
         what: "a directory that cannot be written",
         group: "not writable",
         says: "data",
-        damage: |volume| {
+        prepare: |volume| {
             // Permissions do not stop root: a file stands where the directory should be.
             std::fs::remove_dir_all(volume.log_dir())?;
             std::fs::write(volume.log_dir(), "")?;
@@ -84,22 +83,22 @@ const REFUSALS: [Refusal; 6] = [
     },
 ];
 
-/// Every refusal is one line on standard error and has an exit code that tells its group from others. Apache Kafka
-/// takes unknown keys for those of plug-ins and has one exit code for all: only that it refuses is checked of it.
+/// Every startup error is one line on standard error, with an exit code for its group. Apache Kafka treats unknown keys
+/// as plug-in settings and has a single exit code, so for it only the failure itself is checked.
 fn refusals(context: &Context, checks: &mut Checks) -> Result<()> {
     let ours = context.broker_kind() == Kind::Ottla;
     let mut groups: BTreeMap<i32, &str> = BTreeMap::new();
-    for Refusal { what, says, group, damage } in &REFUSALS {
+    for Refusal { what, says, group, prepare } in &REFUSALS {
         if !ours && *what == UNKNOWN_KEY {
             continue;
         }
-        let refused = refuse(context, says, *damage);
+        let refused = refuse(context, says, *prepare);
         if let Ok(code) = refused {
             let known = *groups.entry(code).or_insert(group);
             checks.that(
                 format_args!("{what} has the exit code of its kind"),
                 known == *group || !ours,
-                format_args!("{code} is also that of «{known}»"),
+                format_args!("{code} is also that of '{known}'"),
             );
         }
         checks.check(format_args!("{what} is refused"), refused.map(drop));
@@ -107,17 +106,17 @@ fn refusals(context: &Context, checks: &mut Checks) -> Result<()> {
     Ok(())
 }
 
-fn refuse(context: &Context, says: &str, damage: fn(&Volume) -> Result<Option<TcpListener>>) -> Result<i32> {
+fn refuse(context: &Context, says: &str, prepare: fn(&Volume) -> Result<Option<TcpListener>>) -> Result<i32> {
     let kind = context.broker_kind();
     let volume = Volume::formatted(context, kind, &[])?;
-    let _held = damage(&volume)?;
+    let _held = prepare(&volume)?;
     let output = process::run("broker", &mut volume.command(context, kind)?, LIMIT)?;
-    let code = output.status.code().context("ended by a signal")?;
-    ensure!(code != 0, "it ended well");
+    let code = output.status.code().context("the broker was killed by a signal")?;
+    ensure!(code != 0, "the broker exited with code 0");
     if kind == Kind::Ottla {
         let lines: Vec<&str> = output.stderr.lines().filter(|line| !line.trim().is_empty()).collect();
         ensure!(lines.len() == 1, "not one line but {}:\n{}", lines.len(), output.stderr);
-        ensure!(lines[0].contains(says), "it does not say «{says}»: {}", lines[0]);
+        ensure!(lines[0].contains(says), "the output lacks '{says}': {}", lines[0]);
     }
     Ok(code)
 }
@@ -134,7 +133,7 @@ fn format_twice(context: &Context) -> Result<()> {
     let volume = Volume::formatted(context, context.broker_kind(), &[])?;
     let before = std::fs::read(volume.log_dir().join("meta.properties"))?;
     let again = volume.format(context, context.broker_kind())?;
-    ensure!(!again.status.success(), "it formatted again");
+    ensure!(!again.status.success(), "the directory was formatted again");
     ensure!(
         before == std::fs::read(volume.log_dir().join("meta.properties"))?,
         "meta.properties has changed"
@@ -146,7 +145,7 @@ fn serves_and_stops(context: &Context, checks: &mut Checks) -> Result<()> {
     let kind = context.broker_kind();
     let volume = Volume::new(context, &[])?;
     let http = volume.http_address();
-    // Apache Kafka takes the key for a plug-in's and says nothing.
+    // Apache Kafka treats the key as a plug-in setting and ignores it.
     volume.configure(&[("ottla.http.listener", &http.to_string())])?;
     volume.format(context, kind)?.success("format")?;
     let broker = volume.start(context, kind)?;
@@ -164,21 +163,22 @@ fn serves_and_stops(context: &Context, checks: &mut Checks) -> Result<()> {
             "kafka_controller_kafkacontroller_activecontrollercount",
             "kafka_network_requestmetrics_requests_total",
         ] {
-            let there = metrics.as_ref().is_ok_and(|text| text.lines().any(|line| line.starts_with(series)));
-            checks.that(format_args!("/metrics has {series}"), there, "it is not there");
+            let is_present =
+                metrics.as_ref().is_ok_and(|text| text.lines().any(|line| line.starts_with(series)));
+            checks.that(format_args!("/metrics has {series}"), is_present, "the series is missing");
         }
     }
     let stopped = broker.stop(&[]);
     if let Ok((volume, _, took)) = &stopped {
         timing::record("broker: SIGTERM to exit", *took, STOP_TARGET);
         let marker = volume.log_dir().join(".kafka_cleanshutdown");
-        checks.that("it leaves the mark of a clean stop", marker.exists(), "there is none");
+        checks.that("the broker writes its clean shutdown marker", marker.exists(), "there is none");
     }
-    checks.check("it stops by SIGTERM", stopped.map(drop));
+    checks.check("the broker stops cleanly on SIGTERM", stopped.map(drop));
     Ok(())
 }
 
-/// Acknowledged batches are there after SIGKILL and a new start, and writing goes on behind them.
+/// Acknowledged batches survive SIGKILL and a restart, and new records follow them.
 fn survives_kill(context: &Context) -> Result<()> {
     let kind = context.broker_kind();
     let broker = Broker::start(context, kind, &[])?;
@@ -189,7 +189,7 @@ fn survives_kill(context: &Context) -> Result<()> {
         offsets.push(probe.produce(TOPIC, 0, &batch::batch(i64::from(number), &[&number.to_be_bytes()]))?);
     }
     let before = probe.fetch_all(TOPIC, 0, 0)?;
-    let broker = broker.kill()?.start(context, kind).context("a new start after the kill")?;
+    let broker = broker.kill()?.start(context, kind).context("the restart after the kill failed")?;
     let mut probe = broker.probe()?;
     let after = process::wait_for("the high watermark", LIMIT, || {
         let end = probe.list_offset(TOPIC, 0, -1)?;

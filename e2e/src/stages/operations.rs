@@ -8,6 +8,6 @@ use crate::harness::context::Context;
 use crate::harness::tally::Tally;
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let pages = scenario("the commands of docs/operations work as written", replicated::followed);
+    let pages = scenario("the commands of docs/operations work as written", replicated::pages_work);
     runner::run(context, &[INSTALL, LARGE_CLUSTER, OPERATOR_UPGRADE, pages])
 }

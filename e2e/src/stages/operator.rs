@@ -26,7 +26,7 @@ const SCENARIOS: &[Scenario] = &[
         "Kafka's clients produce and consume from outside; the operator writes nothing",
         scenarios::clients,
     ),
-    scenario("ottla plan previews a change; ottla restart restarts", changes::foretold),
+    scenario("ottla plan previews a change; ottla restart restarts", changes::previewed),
     scenario("a deleted pod is recreated, and its consumer group resumes", faults::pod_deleted),
     scenario("a killed broker is restarted in its pod", faults::broker_killed),
     scenario("a killed agent does not restart the broker", faults::agent_killed),
@@ -35,12 +35,15 @@ const SCENARIOS: &[Scenario] = &[
     LARGE_CLUSTER,
     ROLL,
     OPERATOR_UPGRADE,
-    scenario("a broken image stops at one pod; a reverted upgrade spares the rest", upgrades::taken_back),
+    scenario("a broken image stops at one pod; a reverted upgrade spares the rest", upgrades::reverted),
     scenario("a broker is fenced and unfenced", changes::fenced),
     scenario("two added brokers get partitions, and are drained before removal", |lab| {
         beside_quickstart(lab, replicated::scaled)
     }),
-    extra("a new replica catches up though clients write faster than the throttle", changes::outrun),
+    extra(
+        "a new replica catches up though clients write faster than the throttle",
+        changes::throttled_catch_up,
+    ),
     scenario("three controllers scale to one, three, five and three", replicated::reformed),
     scenario("all certificates are replaced without a restart", changes::renewed),
     extra("a pool of brokers is added and removed", changes::repooled),
@@ -48,17 +51,20 @@ const SCENARIOS: &[Scenario] = &[
     extra("every Kubernetes node is drained while no operator runs", replicated::drained),
     extra("a broker that is deleted despite the PDB waits for the other one", replicated::deleted_together),
     scenario("one of three Kubernetes nodes is lost while clients write", replicated::node_lost),
-    scenario("clusters serve without the operator; its return changes nothing", faults::operator_gone),
+    scenario("clusters keep running without the operator; its return changes nothing", faults::operator_gone),
     scenario("an operator that is killed repeatedly still converges", faults::operator_killed),
     scenario("a topic is altered and deleted", scenarios::topic_altered),
     scenario("a topic of another namespace waits for its grant, and outlives it", scenarios::topic_elsewhere),
     scenario("resources of the same names in another namespace change nothing here", |lab| {
-        beside_quickstart(lab, neighbours::namesakes)
+        beside_quickstart(lab, neighbours::same_names)
     }),
-    scenario("the operator cannot list Secrets or exec; brokers have no permissions", neighbours::rights),
+    scenario(
+        "the operator cannot list Secrets or exec; brokers have no permissions",
+        neighbours::permissions,
+    ),
     scenario("a deleted cluster finds its data when it is applied again", scenarios::applied_again),
     scenario("another cluster's volume is refused and not written", volumes::foreign),
-    scenario("a volume is expanded while its broker runs", volumes::grown),
+    scenario("a volume is expanded while its broker runs", volumes::expanded),
     scenario("partitions are balanced over a broker's volumes", volumes::levelled),
     scenario(
         "a deleted StatefulSet keeps its PVCs under deletionPolicy Delete",
@@ -66,5 +72,8 @@ const SCENARIOS: &[Scenario] = &[
     ),
     scenario("a chart upgrade updates the CRDs and restarts nothing", scenarios::upgraded),
     scenario("Helm uninstalls the operator; the cluster keeps serving", scenarios::uninstalled),
-    scenario("after deletion only CRDs and PVCs are left, and the namespace can go", scenarios::removed),
+    scenario(
+        "after deletion only CRDs and PVCs are left, and the namespace can be deleted",
+        scenarios::removed,
+    ),
 ];

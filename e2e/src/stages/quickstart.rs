@@ -8,7 +8,9 @@ use crate::harness::tally::{Checks, Tally};
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    checks
-        .check("the quickstart runs, a million records go in and come out again", demo::run(context, false));
+    checks.check(
+        "the quickstart runs, and a million records are produced and consumed",
+        demo::run(context, false),
+    );
     Ok(checks.tally())
 }

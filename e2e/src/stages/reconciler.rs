@@ -1,5 +1,5 @@
-//! `KafkaCluster` resources against a real API server and Kubernetes' own controllers, without nodes: what the operator
-//! makes of them, what it leaves alone, and who writes when there are two operators.
+//! The stage `reconciler`: `KafkaCluster` resources against a real API server and Kubernetes' own controllers, without
+//! nodes. It checks what the operator creates, what it leaves alone, and leader election.
 
 mod volumes;
 
@@ -15,8 +15,8 @@ use crate::harness::tally::{Checks, Tally};
 use crate::harness::{http, process, timing, usage};
 
 const LIMIT: Duration = Duration::from_secs(120);
-/// How long nothing may be written when nothing has changed.
-const STILL: Duration = Duration::from_secs(60);
+/// How long to watch an idle operator for writes.
+const IDLE_TIME: Duration = Duration::from_secs(60);
 /// How long a standby operator should take to lead once the lease is released.
 const HANDOVER_TARGET: Duration = Duration::from_secs(3);
 /// How often the operator is killed.
@@ -24,7 +24,7 @@ const KILLS: u64 = 20;
 const RESIDENT_MAX: u64 = 30 << 20;
 /// The path of the custom resources' API group and version.
 const OTTLA_API: &str = "/apis/ottla.dev/v1alpha1";
-/// All kinds of objects that the operator makes, or has made.
+/// All kinds of objects that the operator creates, directly or indirectly.
 const KINDS: &str = "kafkacluster,secret,serviceaccount,service,poddisruptionbudget,networkpolicy,statefulset,\
                      controllerrevision,persistentvolumeclaim,pod";
 
@@ -32,23 +32,23 @@ const KINDS: &str = "kafkacluster,secret,serviceaccount,service,poddisruptionbud
 type Scenario = (&'static str, fn(&mut Lab) -> Result<()>);
 
 const SCENARIOS: &[Scenario] = &[
-    ("all objects are there, and the cluster's", objects),
-    ("nothing is written at rest, nor by an operator that starts anew", still),
-    ("a config that brokers can take live restarts nothing", live_config),
-    ("a value that brokers refuse is said with its key, and reaches no pod", refused_config),
-    ("a feature gets the level that is named; one that is refused is told, also to Prometheus", features),
-    ("a restart is told before it happens", restart),
-    ("what others delete or change comes back", mended),
-    ("a field of somebody else is left to them, and named", conflict),
-    ("a listener for clients from outside comes and goes", listener),
-    ("a claim that cannot grow is named, with the API server's words", grown),
-    ("a pod that fails says why, and starts again with what is mended", failing),
-    ("an object of somebody else is left alone, and named", foreign),
-    ("a new image comes to one cluster after the other", upgrade),
-    ("an operator that is killed while clusters come and go ends right", killed),
-    ("of two operators one leads; the other takes over", two),
-    ("a cluster that is deleted and applied again has its id and claims", again),
-    ("claims go with the cluster where it says so", with_claims),
+    ("all objects exist, and the cluster owns them", objects),
+    ("an idle or restarted operator writes nothing", still),
+    ("a dynamic config restarts nothing", live_config),
+    ("a value that the brokers reject is reported with its key, and reaches no pod", rejected_config),
+    ("a feature is set to its level; a rejected level is reported in the status and the metrics", features),
+    ("a restart is announced before it happens", restart),
+    ("deleted or changed objects are restored", restored),
+    ("a field of another field manager is left alone, and reported", conflict),
+    ("an external listener is added and removed", listener),
+    ("a PVC that cannot be expanded is reported with the API server's error", expansion_rejected),
+    ("a failing pod is reported with its cause, and restarts with a corrected config", failing),
+    ("an object of another owner is left alone, and reported", foreign),
+    ("a new image is rolled out to one cluster after the other", upgrade),
+    ("an operator that is killed while clusters are created and deleted converges", killed),
+    ("of two operators one leads; the other takes over", leader_election),
+    ("a cluster that is deleted and applied again keeps its id and PVCs", applied_again),
+    ("deletionPolicy Delete deletes the PVCs with the cluster", pvcs_deleted),
     (
         "only the deletion of the KafkaCluster deletes PVCs, in each cascade mode",
         volumes::stateful_set_deleted,
@@ -59,7 +59,6 @@ const SCENARIOS: &[Scenario] = &[
     ("only one voter can be evicted where combined and dedicated controllers mix", volumes::mixed_voters),
 ];
 
-/// The stage.
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let started = Instant::now();
@@ -92,15 +91,15 @@ impl Lab {
         self.find(kind, name)?.with_context(|| format!("no {kind} {name}"))
     }
 
-    /// Waits until an object is as wanted.
-    fn wait(&self, kind: &str, name: &str, is_so: impl Fn(&Value) -> bool) -> Result<Value> {
+    /// Waits until an object satisfies `matches`.
+    fn wait(&self, kind: &str, name: &str, matches: impl Fn(&Value) -> bool) -> Result<Value> {
         process::wait_for_slowly(&format!("{kind} {name}"), LIMIT, || {
-            Ok(self.find(kind, name)?.filter(|one| is_so(one)))
+            Ok(self.find(kind, name)?.filter(|one| matches(one)))
         })
     }
 
     fn wait_gone(&self, kind: &str, name: &str) -> Result<()> {
-        let what = format!("the end of {kind} {name}");
+        let what = format!("the deletion of {kind} {name}");
         process::wait_for_slowly(&what, LIMIT, || Ok(self.find(kind, name)?.is_none().then_some(())))
     }
 
@@ -134,12 +133,12 @@ impl Lab {
         })
     }
 
-    /// Changes the cluster's spec; `more` are further lines of it.
+    /// Applies the cluster's manifest. `more` holds additional lines of its spec.
     fn apply(&self, more: &str) -> Result<()> {
         self.fixture.kubernetes().apply(&self.fixture.cluster(more))
     }
 
-    /// The resource version of everything there is.
+    /// The resource versions of all objects.
     fn versions(&self) -> Result<BTreeMap<String, String>> {
         let format =
             r#"jsonpath={range .items[*]}{.kind}/{.metadata.name} {.metadata.resourceVersion}{"\n"}{end}"#;
@@ -148,7 +147,7 @@ impl Lab {
         Ok(pairs.map(|(name, version)| (name.to_owned(), version.to_owned())).collect())
     }
 
-    /// Everything stays as it is for `time`.
+    /// Checks that no object changes for `time`.
     fn stays(&self, before: &BTreeMap<String, String>, time: Duration) -> Result<()> {
         let started = Instant::now();
         process::wait_for_slowly("time to pass", time + LIMIT, || {
@@ -168,7 +167,7 @@ impl Lab {
         uid.context("no uid")
     }
 
-    /// Waits until the operator has ended the pod `uid` and there is another one, and has that one run.
+    /// Waits until the operator has replaced the pod `uid`, and marks the new pod as running.
     fn wait_restart(&self, uid: &str) -> Result<()> {
         self.wait("pod", POD, |pod| pod["metadata"]["uid"] != uid)?;
         self.fixture.start_pod()?;
@@ -201,36 +200,36 @@ fn objects(lab: &mut Lab) -> Result<()> {
     let annotations = &claim["metadata"]["annotations"];
     ensure!(
         annotations["ottla.dev/cluster-id"] == cluster["status"]["clusterId"],
-        "the claim is marked {annotations}"
+        "the PVC has the annotations {annotations}"
     );
-    ensure!(annotations["ottla.dev/formed"] == "true", "the claim is marked {annotations}");
+    ensure!(annotations["ottla.dev/formed"] == "true", "the PVC has the annotations {annotations}");
     ensure!(cluster["status"]["nodes"] == "1/1", "{}", cluster["status"]);
     let memory = usage::memory(lab.fixture.operator())?.resident;
-    println!("  the operator has {:.1} MiB", memory as f64 / f64::from(1 << 20));
+    println!("  the operator's RSS is {:.1} MiB", memory as f64 / f64::from(1 << 20));
     ensure!(memory <= RESIDENT_MAX, "more than {RESIDENT_MAX} bytes");
     Ok(())
 }
 
 fn still(lab: &mut Lab) -> Result<()> {
     let before = lab.versions()?;
-    lab.stays(&before, STILL)?;
+    lab.stays(&before, IDLE_TIME)?;
     lab.fixture.stop_operator()?;
-    ensure!(lab.find("lease", "ottla-operator")?.is_none(), "it has left its lease");
+    ensure!(lab.find("lease", "ottla-operator")?.is_none(), "the operator did not release its lease");
     lab.fixture.start_operator()?;
-    wait_passes(&lab.fixture, 1)?;
+    wait_for_reconciliations(&lab.fixture, 1)?;
     lab.stays(&before, Duration::ZERO)
 }
 
-/// Waits until the operator has looked at clusters so often.
-fn wait_passes(fixture: &Fixture, count: u64) -> Result<()> {
+/// Waits until the operator has reconciled clusters `count` times.
+fn wait_for_reconciliations(fixture: &Fixture, count: u64) -> Result<()> {
     let name = r#"ottla_operator_reconciles_total{kind="KafkaCluster",result="success"}"#;
-    process::wait_for("the operator to look at the cluster", LIMIT, || {
-        let passes = metric(fixture.operator_http()?, name)?;
-        Ok((passes >= count as f64).then_some(()))
+    process::wait_for("the operator to reconcile the cluster", LIMIT, || {
+        let reconciliations = metric(fixture.operator_http()?, name)?;
+        Ok((reconciliations >= count as f64).then_some(()))
     })
 }
 
-/// A metric's value; 0 while it is not there.
+/// A metric's value, or 0 if it is missing.
 fn metric(address: std::net::SocketAddr, name: &str) -> Result<f64> {
     // It may not listen yet.
     let Ok(text) = http::get(address, "/metrics") else { return Ok(0.0) };
@@ -249,7 +248,7 @@ fn live_config(lab: &mut Lab) -> Result<()> {
     lab.fixture.wait_cluster("Ready")?;
     let live = lab.fixture.broker_default("log.retention.ms")?;
     ensure!(live.is_none(), "the brokers' default is still {live:?}");
-    // The second event of a reason had the words of the first.
+    // The second event with the same reason must not repeat the message of the first.
     let events = lab.kubectl(&["get", "events", "-o", "jsonpath={.items[*].message}"])?;
     for value in ["3600000", "what the brokers started with"] {
         ensure!(events.contains(&format!("config log.retention.ms becomes {value}")), "events: {events}");
@@ -257,9 +256,9 @@ fn live_config(lab: &mut Lab) -> Result<()> {
     Ok(())
 }
 
-fn refused_config(lab: &mut Lab) -> Result<()> {
+fn rejected_config(lab: &mut Lab) -> Result<()> {
     let before = lab.object("statefulset", "demo-nodes")?["spec"].clone();
-    // More than the rounds of one look, and whether volumes are kept counts nevertheless.
+    // More invalid keys than one reconciliation has rounds. The deletion policy must take effect regardless.
     lab.apply(
         "  deletionPolicy: Delete\n  config: {log.retention.ms: soon, log.retention.bytes: x, log.segment.bytes: x, \
          log.roll.ms: x, log.flush.interval.ms: x, log.flush.interval.messages: x, message.max.bytes: x, \
@@ -270,12 +269,12 @@ fn refused_config(lab: &mut Lab) -> Result<()> {
     ensure!(message.matches("spec.config.").count() == 10, "{message}");
     ensure!(message.contains("spec.config.log.retention.ms: "), "{message}");
     let now = lab.object("statefulset", "demo-nodes")?["spec"].clone();
-    ensure!(now["template"] == before["template"], "the template has it");
+    ensure!(now["template"] == before["template"], "the invalid config reached the pod template");
     let owner = &lab.object("persistentvolumeclaim", "data-demo-nodes-1")?["metadata"]["ownerReferences"][0];
     ensure!(owner["kind"] == "KafkaCluster", "the PVC would outlive the cluster");
     lab.apply("")?;
     lab.fixture.wait_cluster("Ready")?;
-    ensure!(lab.object("statefulset", "demo-nodes")?["spec"] == before, "it is not as it was");
+    ensure!(lab.object("statefulset", "demo-nodes")?["spec"] == before, "the StatefulSet was not restored");
     Ok(())
 }
 
@@ -294,28 +293,28 @@ fn features(lab: &mut Lab) -> Result<()> {
     for level in [0, 1] {
         lab.apply(&format!("  features: {{{ELR}: {level}}}"))?;
         lab.fixture.wait_cluster("Ready")?;
-        // Without the word of the spec it is what the broker says.
+        // Without a level in the spec, the status shows the broker's level.
         lab.apply("")?;
         lab.fixture.wait_cluster("Ready")?;
         lab.wait("kafkacluster", CLUSTER, |cluster| cluster["status"]["features"][ELR]["level"] == level)?;
     }
-    ensure!(blocked_since()? == 0.0, "Prometheus is still told of it");
+    ensure!(blocked_since()? == 0.0, "the metric still reports the blocked condition");
     Ok(())
 }
 
 fn restart(lab: &mut Lab) -> Result<()> {
     let (uid, since) = (lab.pod_uid()?, lab.current_version()?);
     lab.apply("  config: {auto.create.topics.enable: \"false\"}")?;
-    let told = lab.wait_change(OTTLA_API, "kafkaclusters", since, |event| {
+    let announced = lab.wait_change(OTTLA_API, "kafkaclusters", since, |event| {
         !event["object"]["status"]["plan"]["restarts"][0].is_null()
     })?;
     let deleted = lab.wait_change("/api/v1", "pods", since, |event| {
         let metadata = &event["object"]["metadata"];
         metadata["uid"] == uid && (event["type"] == "DELETED" || !metadata["deletionTimestamp"].is_null())
     })?;
-    let restart = &told["status"]["plan"]["restarts"][0];
+    let restart = &announced["status"]["plan"]["restarts"][0];
     // Both are revisions of the same etcd.
-    let is_announced = resource_version(&told)? < resource_version(&deleted)?;
+    let is_announced = resource_version(&announced)? < resource_version(&deleted)?;
     ensure!(is_announced, "the pod was deleted before the status announced its restart");
     ensure!(restart["pod"] == POD, "{restart}");
     ensure!(restart["reasons"][0] == "config auto.create.topics.enable", "{restart}");
@@ -324,13 +323,13 @@ fn restart(lab: &mut Lab) -> Result<()> {
     ensure!(events.contains("Restarting") && events.contains("PodRestarts"), "events: {events}");
     ensure!(lab.object("kafkacluster", CLUSTER)?["status"]["plan"].is_null(), "there is still a plan");
 
-    // As anybody can ask for one.
+    // A user can request a restart with an annotation.
     let uid = lab.pod_uid()?;
     lab.kubectl(&["annotate", "kafkacluster", CLUSTER, "ottla.dev/restart=now"])?;
     lab.wait_restart(&uid)
 }
 
-fn mended(lab: &mut Lab) -> Result<()> {
+fn restored(lab: &mut Lab) -> Result<()> {
     let uid = lab.object("service", "demo-bootstrap")?["metadata"]["uid"].clone();
     lab.kubectl(&["delete", "service", "demo-bootstrap"])?;
     lab.wait("service", "demo-bootstrap", |service| service["metadata"]["uid"] != uid)?;
@@ -353,7 +352,10 @@ fn conflict(lab: &mut Lab) -> Result<()> {
     let (reason, message) = lab.fixture.wait_cluster("Stalled")?;
     ensure!(reason == "FieldConflict", "{reason}: {message}");
     ensure!(message.contains("somebody") && message.contains("maxUnavailable"), "{message}");
-    ensure!(lab.object("poddisruptionbudget", "demo")?["spec"]["maxUnavailable"] == 0, "it was taken back");
+    ensure!(
+        lab.object("poddisruptionbudget", "demo")?["spec"]["maxUnavailable"] == 0,
+        "the operator overwrote the field"
+    );
     lab.kubectl(&[
         "patch",
         "poddisruptionbudget",
@@ -377,8 +379,8 @@ fn listener(lab: &mut Lab) -> Result<()> {
     ensure!(placement.contains(&format!(r#""nodePorts":{{"1":{port}}}"#)), "no port {port} in {placement}");
     let cluster = lab.object("kafkacluster", CLUSTER)?;
     let bootstrap = lab.object("service", "demo-external-bootstrap")?["spec"]["ports"][0]["nodePort"].clone();
-    let told = &cluster["status"]["listeners"][1]["bootstrap"];
-    ensure!(*told == format!("127.0.0.1:{bootstrap}"), "clients are told {told}");
+    let announced = &cluster["status"]["listeners"][1]["bootstrap"];
+    ensure!(*announced == format!("127.0.0.1:{bootstrap}"), "the status advertises {announced}");
 
     let uid = lab.pod_uid()?;
     lab.apply("")?;
@@ -386,10 +388,10 @@ fn listener(lab: &mut Lab) -> Result<()> {
     lab.wait_restart(&uid)
 }
 
-fn grown(lab: &mut Lab) -> Result<()> {
+fn expansion_rejected(lab: &mut Lab) -> Result<()> {
     let manifest = lab.fixture.cluster("").replace("size: 1Gi", "size: 2Gi");
     lab.fixture.kubernetes().apply(&manifest)?;
-    // Without a volume behind it a claim cannot grow; the API server says so, and the status says it on.
+    // An unbound PVC cannot be expanded. The API server rejects the change, and the status passes its error on.
     let (reason, message) = lab.fixture.wait_cluster("Stalled")?;
     ensure!(reason == "Refused" && message.contains("data-demo-nodes-1"), "{reason}: {message}");
     lab.kubectl(&["delete", "kafkacluster", CLUSTER])?;
@@ -416,7 +418,7 @@ fn failing(lab: &mut Lab) -> Result<()> {
         "{reason}: {message}"
     );
 
-    // A mended configuration gets it out of there.
+    // A changed configuration restarts the failing pod.
     let uid = lab.pod_uid()?;
     lab.apply("  config: {auto.create.topics.enable: \"false\"}")?;
     lab.wait_restart(&uid)?;
@@ -438,8 +440,8 @@ fn foreign(lab: &mut Lab) -> Result<()> {
     let message = other["status"]["conditions"][0]["message"].as_str().unwrap_or_default();
     ensure!(message.contains("Service other-bootstrap is there already"), "{message}");
     let after = lab.object("service", "other-bootstrap")?["metadata"]["resourceVersion"].clone();
-    ensure!(before == after, "it was written");
-    // It can be mended without touching the cluster.
+    ensure!(before == after, "the operator changed the Service");
+    // The conflict can be resolved without touching the cluster.
     lab.kubectl(&["delete", "service", "other-bootstrap"])?;
     lab.wait("service", "other-bootstrap", |service| {
         service["metadata"]["labels"]["ottla.dev/cluster"] == "other"
@@ -460,23 +462,23 @@ fn upgrade(lab: &mut Lab) -> Result<()> {
     let before = [uid(lab, 0)?, uid(lab, 1)?];
 
     lab.fixture.upgrade_operator("ottla:2")?;
-    let waits = process::wait_for_slowly("a cluster that waits for the other", LIMIT, || {
+    let waiting = process::wait_for_slowly("a cluster that waits for the other", LIMIT, || {
         let clusters = [lab.object("kafkacluster", CLUSTERS[0])?, lab.object("kafkacluster", CLUSTERS[1])?];
         Ok(clusters.iter().position(|cluster| reason(cluster) == "WaitingForUpgrade"))
     })?;
-    let first = 1 - waits;
+    let first = 1 - waiting;
     lab.wait("pod", &pod(first), |pod| pod["metadata"]["uid"] != before[first])?;
-    // The next operator knows whose turn it is.
+    // A restarted operator knows which cluster is next.
     let since = lab.current_version()?;
     lab.fixture.upgrade_operator("ottla:2")?;
     lab.wait_change(OTTLA_API, "kafkaclusters", since, |event| {
-        event["object"]["metadata"]["name"] == CLUSTERS[waits] && reason(&event["object"]) == "Restarting"
+        event["object"]["metadata"]["name"] == CLUSTERS[waiting] && reason(&event["object"]) == "Restarting"
     })?;
-    lab.wait("kafkacluster", CLUSTERS[waits], |cluster| reason(cluster) == "WaitingForUpgrade")?;
-    ensure!(uid(lab, waits)? == before[waits], "both restart at once");
+    lab.wait("kafkacluster", CLUSTERS[waiting], |cluster| reason(cluster) == "WaitingForUpgrade")?;
+    ensure!(uid(lab, waiting)? == before[waiting], "both restart at once");
     lab.fixture.start_pod_of(CLUSTERS[first])?;
-    lab.wait("pod", &pod(waits), |pod| pod["metadata"]["uid"] != before[waits])?;
-    lab.fixture.start_pod_of(CLUSTERS[waits])?;
+    lab.wait("pod", &pod(waiting), |pod| pod["metadata"]["uid"] != before[waiting])?;
+    lab.fixture.start_pod_of(CLUSTERS[waiting])?;
     for cluster in CLUSTERS {
         lab.wait("kafkacluster", cluster, |cluster| reason(cluster) == "Ready")?;
     }
@@ -484,7 +486,7 @@ fn upgrade(lab: &mut Lab) -> Result<()> {
     lab.wait_gone("pod", "other-nodes-1")
 }
 
-/// Ever later while it makes a cluster, and while the cluster goes.
+/// Kills the operator later in each round, while the cluster is deleted and created again.
 fn killed(lab: &mut Lab) -> Result<()> {
     for round in 0..KILLS {
         let deletion = lab.kubectl(&["delete", "kafkacluster", CLUSTER]);
@@ -502,7 +504,7 @@ fn killed(lab: &mut Lab) -> Result<()> {
     objects(lab)
 }
 
-fn two(lab: &mut Lab) -> Result<()> {
+fn leader_election(lab: &mut Lab) -> Result<()> {
     let leads = |operator: &Operator| metric(operator.http_address(), "ottla_operator_leading");
     let second = lab.fixture.another_operator("operator-1")?;
     process::wait_for("the second operator", LIMIT, || {
@@ -518,7 +520,7 @@ fn two(lab: &mut Lab) -> Result<()> {
     let is_released = lab.object("lease", "ottla-operator")?["metadata"]["uid"] != lease;
     ensure!(is_released, "the first operator did not release its lease; the second waited for it to expire");
 
-    // The one that leads now dies without a word: the other waits until its lease has run out.
+    // The leader is killed without releasing its lease, so the other operator waits until it expires.
     lab.fixture.start_operator()?;
     second.kill()?;
     let (started, first) = (Instant::now(), lab.fixture.operator_http()?);
@@ -530,7 +532,7 @@ fn two(lab: &mut Lab) -> Result<()> {
     lab.wait("service", "demo-bootstrap", |_| true).map(drop)
 }
 
-fn again(lab: &mut Lab) -> Result<()> {
+fn applied_again(lab: &mut Lab) -> Result<()> {
     let id = lab.object("kafkacluster", CLUSTER)?["status"]["clusterId"].clone();
     let claim = lab.object("persistentvolumeclaim", "data-demo-nodes-1")?["metadata"]["uid"].clone();
     lab.kubectl(&["delete", "kafkacluster", CLUSTER])?;
@@ -545,13 +547,13 @@ fn again(lab: &mut Lab) -> Result<()> {
     })?;
     lab.fixture.start_pod()?;
     lab.fixture.wait_cluster("Ready")?;
-    ensure!(lab.object("kafkacluster", CLUSTER)?["status"]["clusterId"] == id, "it has another id");
+    ensure!(lab.object("kafkacluster", CLUSTER)?["status"]["clusterId"] == id, "the cluster id changed");
     let now = lab.object("persistentvolumeclaim", "data-demo-nodes-1")?["metadata"]["uid"].clone();
-    ensure!(now == claim, "it has another claim");
+    ensure!(now == claim, "the PVC was replaced");
     Ok(())
 }
 
-fn with_claims(lab: &mut Lab) -> Result<()> {
+fn pvcs_deleted(lab: &mut Lab) -> Result<()> {
     const CLAIM: &str = "data-demo-nodes-1";
     let is_owned = |claim: &Value| !claim["metadata"]["ownerReferences"][0].is_null();
     lab.apply("  deletionPolicy: Delete")?;
@@ -559,7 +561,7 @@ fn with_claims(lab: &mut Lab) -> Result<()> {
     let id = lab.object("kafkacluster", CLUSTER)?["status"]["clusterId"].clone();
     let claim = lab.wait("persistentvolumeclaim", CLAIM, is_owned)?["metadata"]["uid"].clone();
     lab.kubectl(&["delete", "kafkacluster", CLUSTER])?;
-    // At once, while Kubernetes still deletes the claim of the first one.
+    // At once, while Kubernetes is still deleting the first cluster's PVC.
     lab.apply("  deletionPolicy: Delete")?;
     lab.wait("pod", POD, |pod| {
         let placement = pod["metadata"]["annotations"]["ottla.dev/placement"].as_str().unwrap_or_default();
@@ -568,9 +570,9 @@ fn with_claims(lab: &mut Lab) -> Result<()> {
     lab.fixture.start_pod()?;
     lab.fixture.wait_cluster("Ready")?;
     let cluster = lab.object("kafkacluster", CLUSTER)?;
-    ensure!(cluster["status"]["clusterId"] != id, "it has the id of the one whose data is gone");
+    ensure!(cluster["status"]["clusterId"] != id, "the new cluster has the id of the deleted one");
     let now = lab.wait("persistentvolumeclaim", CLAIM, is_owned)?["metadata"]["uid"].clone();
-    ensure!(now != claim, "it has the claim of the first one");
+    ensure!(now != claim, "the new cluster has the PVC of the deleted one");
 
     lab.kubectl(&["delete", "kafkacluster", CLUSTER])?;
     lab.wait_gone("persistentvolumeclaim", CLAIM)?;

@@ -1,4 +1,5 @@
-//! Opens the data directories that released versions wrote (`e2e/released`) and reads everything back.
+//! The stage `released-data`: opens the data directories that released versions wrote (`e2e/released`) and reads
+//! everything back.
 
 use std::fs;
 use std::ops::RangeInclusive;
@@ -22,7 +23,7 @@ const LIMIT: Duration = Duration::from_secs(120);
 /// Added to `spec.config`: the samples are older than the default retention of records and of committed offsets.
 const KEEP_EVERYTHING: &str = "log.retention.ms: -1, offsets.retention.minutes: 2147483647, ";
 
-/// The stage: one check for each sample.
+/// Every sample is a check.
 pub fn run(context: &Context) -> Result<Tally> {
     context.broker()?; // beside `ottla`, where `up` finds it
     let reserve = || Ok(PORTS.map(Port::try_reserve).collect::<Option<Vec<Port>>>());
@@ -53,7 +54,7 @@ fn read_back(context: &Context, sample: &Path) -> Result<()> {
     command.current_dir(sample).args(["up", "-f", "cluster.yaml", "--data-dir", "data"]);
     let up = Up::spawn(context, &mut command)?;
     ensure!(stored["clusterId"] == up.text("/clusterId")?, "the cluster id has changed");
-    up.in_sync(context)?;
+    up.wait_until_in_sync(context)?;
 
     let mut topics = Vec::new();
     for file in entries(sample)? {
@@ -72,7 +73,7 @@ fn read_back(context: &Context, sample: &Path) -> Result<()> {
 
     let topic = topics.first().context("the sample has no expected-TOPIC.jsonl")?;
     up.ottla(context, &["produce", topic], "new\n").context("the cluster takes no new records")?;
-    up.end(Signal::INT)
+    up.stop(Signal::INT)
 }
 
 /// JSON lines as an array, ordered by partition and offset.

@@ -1,5 +1,5 @@
-//! What users do with Ottla on Kubernetes, from `helm install` to `helm uninstall`, and what happens to them meanwhile.
-//! Each stage lists the scenarios that it gives to [`runner::run`].
+//! The scenarios on a three-node Kubernetes cluster, from `helm install` to `helm uninstall`. Each stage lists the
+//! scenarios that it passes to [`runner::run`].
 
 pub mod changes;
 mod clients;
@@ -26,18 +26,18 @@ use self::lab::{LIMIT, Lab, NAMESPACE, text};
 use crate::harness::process;
 use crate::packaging::{dist, image};
 
-/// The quickstart's cluster, and the pod and the claim of its only node.
+/// The quickstart's cluster, and the pod and the PVC of its only node.
 const CLUSTER: &str = "quickstart";
 const POD: &str = "pod/quickstart-nodes-0";
 const CLAIM: &str = "data-quickstart-nodes-0";
 /// From `kubectl apply` to Ready, with the image on the node.
 const READY_MAX: Duration = Duration::from_secs(15);
 
-/// The quickstart with a listener that is reached from outside, as the README has it.
+/// The quickstart with an external listener, as in the README.
 fn manifest(lab: &Lab) -> Result<String> {
     let text = std::fs::read_to_string(lab.context.root().join("examples/quickstart.yaml"))?;
     let internal = "  - {name: internal, port: 9092, type: internal}\n";
-    ensure!(text.contains(internal), "the quickstart has no «{internal}»");
+    ensure!(text.contains(internal), "the quickstart has no '{internal}'");
     Ok(text.replace(internal, &format!("{internal}  - {{name: external, port: 9094, type: nodeport}}\n")))
 }
 
@@ -67,7 +67,7 @@ pub fn chart(lab: &Lab) -> Result<()> {
     ensure!(!lint.contains("[WARNING]"), "{lint}");
     let render = |values: &str| lab.helm(&["template", "ottla", &lab.chart(), "--set", values]);
     for typo in ["imgae.tag=1", "metrics.podMonitor.enable=true", "watchNamespaces=one", "replicas=two"] {
-        let refused = render(typo).err().with_context(|| format!("{typo} was taken"))?;
+        let refused = render(typo).err().with_context(|| format!("{typo} was accepted"))?;
         let field = typo.split(['=', '.']).next().unwrap_or(typo);
         ensure!(format!("{refused:#}").contains(field), "{typo}: {refused:#}");
     }
@@ -77,11 +77,11 @@ pub fn chart(lab: &Lab) -> Result<()> {
         let rendered = render(values)?;
         Ok(rendered.lines().filter_map(|line| Some(line.strip_prefix("kind: ")?.to_owned())).collect())
     };
-    let everywhere = kinds("replicas=2")?;
-    ensure!(everywhere.iter().any(|kind| kind == "ClusterRole"), "no ClusterRole among {everywhere:?}");
-    let somewhere = kinds("watchNamespaces={one,two},metrics.podMonitor.enabled=true")?;
-    ensure!(!somewhere.iter().any(|kind| kind == "ClusterRole"), "a ClusterRole among {somewhere:?}");
-    let roles = somewhere.iter().filter(|kind| *kind == "Role").count();
+    let cluster_wide = kinds("replicas=2")?;
+    ensure!(cluster_wide.iter().any(|kind| kind == "ClusterRole"), "no ClusterRole among {cluster_wide:?}");
+    let namespaced = kinds("watchNamespaces={one,two},metrics.podMonitor.enabled=true")?;
+    ensure!(!namespaced.iter().any(|kind| kind == "ClusterRole"), "a ClusterRole among {namespaced:?}");
+    let roles = namespaced.iter().filter(|kind| *kind == "Role").count();
     ensure!(roles == 3, "{roles} Roles, not one for each namespace");
     let with_nodes = kinds("watchNamespaces={one,two},readNodes=true")?;
     ensure!(with_nodes.iter().any(|kind| kind == "ClusterRole"), "no ClusterRole among {with_nodes:?}");
@@ -130,7 +130,7 @@ pub fn clients(lab: &Lab) -> Result<()> {
         println!("         {client}: {:.1} s", started.elapsed().as_secs_f64());
     }
     let after = lab.versions()?;
-    ensure!(before == after, "something was written: {}", difference(&before, &after));
+    ensure!(before == after, "the operator changed objects: {}", difference(&before, &after));
     Ok(())
 }
 
@@ -144,18 +144,18 @@ pub fn topic_altered(lab: &Lab) -> Result<()> {
     )?;
     lab.wait_ready("kafkatopic/letters")?;
     let described = describe()?.to_string();
-    ensure!(described.contains("86400000"), "it is {described}");
+    ensure!(described.contains("86400000"), "the topic is described as {described}");
     let partitions = lab.get("kafkatopic/letters")?["status"]["partitions"].clone();
     ensure!(partitions == 5, "it has {partitions} partitions");
 
-    // Kafka cannot do that: a person has to decide.
+    // Kafka cannot remove partitions, so the topic stalls until a user corrects it.
     lab.apply(&topic("letters", 2))?;
     lab.wait("kafkatopic/letters", "condition=Stalled")?;
     lab.apply(&topic("letters", 5))?;
     lab.wait_ready("kafkatopic/letters")?;
 
     lab.kubectl(&["delete", "kafkatopic/letters"])?;
-    ensure!(!has_topic(lab, "letters")?, "it is still there");
+    ensure!(!has_topic(lab, "letters")?, "the topic still exists");
     Ok(())
 }
 
@@ -181,7 +181,7 @@ pub fn topic_elsewhere(lab: &Lab) -> Result<()> {
     lab.kubectl(&["patch", "kafkacluster", CLUSTER, "--type=merge", "--patch", grant])?;
     shop(&["wait", "kafkatopic/orders", "--for=condition=Ready", "--timeout=60s"])?;
     shop(&["delete", "namespace", "shop", "--timeout=60s"])?;
-    ensure!(has_topic(lab, "orders")?, "the topic went with a namespace");
+    ensure!(has_topic(lab, "orders")?, "the topic was deleted with its namespace");
     lab.ottla(CLUSTER, &["topics", "delete", "orders"], "").map(drop)
 }
 
@@ -191,14 +191,14 @@ pub fn applied_again(lab: &Lab) -> Result<()> {
     };
     let (cluster_id, written) = (id(lab)?, lab.consume(CLUSTER, "greetings")?);
     delete_cluster(lab, CLUSTER)?;
-    ensure!(lab.find(&format!("pvc/{CLAIM}"))?.is_some(), "its claim is gone");
+    ensure!(lab.find(&format!("pvc/{CLAIM}"))?.is_some(), "the PVC was deleted");
 
     lab.apply(&manifest(lab)?)?;
     lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
     lab.wait_ready("kafkatopic/greetings")?;
-    ensure!(id(lab)? == cluster_id, "it is another cluster");
+    ensure!(id(lab)? == cluster_id, "the cluster id changed");
     let read = lab.consume(CLUSTER, "greetings")?;
-    ensure!(read == written && !read.is_empty(), "written were {written:?}, read back {read:?}");
+    ensure!(read == written && !read.is_empty(), "wrote {written:?}, but read back {read:?}");
     Ok(())
 }
 
@@ -211,8 +211,8 @@ fn delete_cluster(lab: &Lab, name: &str) -> Result<()> {
 
 pub fn upgraded(lab: &Lab) -> Result<()> {
     let columns = |lab: &Lab| -> Result<usize> {
-        let definition = lab.get("crd/kafkatopics.ottla.dev")?;
-        let columns = definition.pointer("/spec/versions/0/additionalPrinterColumns");
+        let crd = lab.get("crd/kafkatopics.ottla.dev")?;
+        let columns = crd.pointer("/spec/versions/0/additionalPrinterColumns");
         Ok(columns.and_then(serde_json::Value::as_array).map_or(0, Vec::len))
     };
     let (pod, all) = (text(&lab.get(POD)?, "/metadata/uid").to_owned(), columns(lab)?);
@@ -220,14 +220,14 @@ pub fn upgraded(lab: &Lab) -> Result<()> {
     let copy = process::run("cp", Command::new("cp").arg("-r").arg(lab.chart()).arg(&older), LIMIT)?;
     copy.success("cp")?;
     let template = older.join("templates/crd-kafkatopics.ottla.dev.yaml");
-    let definition = fs::read_to_string(&template)?;
+    let crd = fs::read_to_string(&template)?;
     let column =
         "    - jsonPath: .spec.cluster\n      name: Cluster\n      priority: 0\n      type: string\n";
-    fs::write(&template, definition.replace(column, ""))?;
+    fs::write(&template, crd.replace(column, ""))?;
     lab.install_chart(&older.display().to_string(), &[])?;
-    ensure!(columns(lab)? < all, "nothing was removed");
+    ensure!(columns(lab)? < all, "the older chart did not change the CRD");
     lab.install(&[])?;
-    ensure!(columns(lab)? == all, "the definitions are as old as before");
+    ensure!(columns(lab)? == all, "the chart upgrade did not update the CRD");
     ensure!(text(&lab.get(POD)?, "/metadata/uid") == pod, "the broker was restarted");
     Ok(())
 }
@@ -237,17 +237,17 @@ pub fn uninstalled(lab: &Lab) -> Result<()> {
     lab.produce(CLUSTER, "greetings", &["still here".to_owned()])?;
     let read = lab.consume(CLUSTER, "greetings")?;
     ensure!(read.iter().any(|line| line == "still here"), "read back: {read:?}");
-    definitions(lab)
+    check_crds(lab)
 }
 
 pub fn removed(lab: &Lab) -> Result<()> {
-    // With its rights in this namespace alone.
+    // With permissions in this namespace only.
     lab.install(&["--set", &format!("watchNamespaces={{{NAMESPACE}}}")])?;
     let roles = lab.kubernetes.kubectl(&["get", "clusterrole", "-o", "name"])?.success("kubectl get")?.stdout;
-    ensure!(!roles.contains("ottla"), "it has a ClusterRole: {roles}");
+    ensure!(!roles.contains("ottla"), "the operator has a ClusterRole: {roles}");
     lab.kubectl(&["delete", "kafkatopic,kafkacluster", "--all", "--timeout=60s"])?;
     lab.uninstall()?;
-    definitions(lab)?;
+    check_crds(lab)?;
     let ours = "pods,statefulsets,services,secrets,serviceaccounts,poddisruptionbudgets,networkpolicies,\
                 deployments,roles,rolebindings,leases,configmaps,kafkaclusters,kafkatopics";
     let left = || -> Result<Vec<String>> {
@@ -255,7 +255,7 @@ pub fn removed(lab: &Lab) -> Result<()> {
         let of_kubernetes = ["serviceaccount/default", "configmap/kube-root-ca.crt"];
         Ok(left.lines().filter(|name| !of_kubernetes.contains(name)).map(str::to_owned).collect())
     };
-    process::wait_for_slowly("the end of all that the operator made", LIMIT, || {
+    process::wait_for_slowly("the deletion of the operator's objects", LIMIT, || {
         Ok(left()?.is_empty().then_some(()))
     })
     .with_context(|| format!("left: {:?}", left()))?;
@@ -266,8 +266,8 @@ pub fn removed(lab: &Lab) -> Result<()> {
         .map(drop)
 }
 
-/// The definitions of our resources are there.
-fn definitions(lab: &Lab) -> Result<()> {
+/// Checks that Ottla's CRDs exist.
+fn check_crds(lab: &Lab) -> Result<()> {
     lab.kubectl(&[
         "get",
         "crd/kafkaclusters.ottla.dev",
@@ -278,7 +278,7 @@ fn definitions(lab: &Lab) -> Result<()> {
     .map(drop)
 }
 
-/// What two listings of versions do not have in common.
+/// The differences between two listings of resource versions.
 fn difference(
     before: &std::collections::BTreeMap<String, String>,
     after: &std::collections::BTreeMap<String, String>,

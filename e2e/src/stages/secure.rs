@@ -17,7 +17,7 @@ const SCENARIOS: &[Scenario] = &[
         "Java clients connect with the Secrets of users, and have exactly their ACLs",
         secure::users_connect,
     ),
-    scenario("kubectl exec runs ottla with every right", secure::administered),
+    scenario("kubectl exec runs ottla with all permissions", secure::administered),
     scenario(
         "the nodes' ports and a client listener refuse each other's certificates",
         secure::authorities_are_separate,

@@ -19,7 +19,7 @@ use crate::harness::context::Context;
 use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
 
-/// How long a condition is waited for.
+/// The deadline of every wait.
 const LIMIT: Duration = Duration::from_secs(120);
 /// A topic that every user of the stage may use.
 const SHARED_TOPIC: &str = "app.shared";
@@ -36,7 +36,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             scope.spawn(move || {
                 let mut checks = Checks::new();
                 let result = part(context, secured, name, &mut checks);
-                checks.check(format_args!("{name}: runs to its end"), result);
+                checks.check(format_args!("{name}: runs to completion"), result);
                 checks.tally()
             })
         };

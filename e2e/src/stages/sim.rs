@@ -1,5 +1,4 @@
-//! Seeds of the simulator: the program `ottla-sim` of crate `sim`, which judges whole clusters under faults, and has to find
-//! bugs that are planted in the world around the nodes, and mistakes that the nodes make on purpose.
+//! The stage `sim`: runs seeds of `ottla-sim`, which checks the invariants of whole simulated clusters under faults.
 
 use anyhow::{Context as _, Result};
 use serde::Deserialize;
@@ -9,10 +8,10 @@ use crate::harness::process::{self, Output};
 use crate::harness::simulator::{Simulator, hashes, verdicts};
 use crate::harness::tally::{Checks, Tally};
 
-/// Seeds that are run twice, by two processes.
+/// How many seeds run twice, in separate processes.
 const SEEDS_AGAIN: u64 = 8;
 const SEEDS_AGAIN_FULL: u64 = 32;
-/// What every seed must do at least, or it would show too little.
+/// The minimum activity of every seed, below which it covers too little.
 const OPERATIONS_PER_SECOND_MIN: f64 = 100.0;
 const FAULTS_MIN: f64 = 5.0;
 const SIMULATED_SECONDS_MIN: f64 = 90.0;
@@ -31,7 +30,7 @@ struct Summary {
     faults_min: f64,
 }
 
-/// The stage `sim`: a check for each seed, that each seed did enough, and that a seed is deterministic.
+/// Checks each seed, that each seed did enough, and that seeds are deterministic.
 pub fn run(context: &Context) -> Result<Tally> {
     let simulator = Simulator::build(context)?;
     let count = context.by_depth(200, 1_000, 20_000);
@@ -46,13 +45,13 @@ pub fn run(context: &Context) -> Result<Tally> {
             println!("  seed {seed}: {verdict}");
         }
     }
-    println!("  {} simulated hours, {} times as fast as real ones", summary.cluster_hours, summary.factor);
+    println!("  {} simulated hours, {} times as fast as real time", summary.cluster_hours, summary.factor);
     let ran = summary.passed + summary.failed.len() as u64;
     checks.that("every seed is run", ran == count, format_args!("{ran} of {count}"));
     checks.that(
         "every seed has enough operations",
         summary.operations_per_second_min >= OPERATIONS_PER_SECOND_MIN,
-        format_args!("one has {} a simulated second", summary.operations_per_second_min),
+        format_args!("one has only {} per simulated second", summary.operations_per_second_min),
     );
     checks.that(
         "every seed has enough faults",
@@ -67,7 +66,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let (first, again) = (hashes(&output), hashes(&again));
     let differing: Vec<&u64> = again.keys().filter(|seed| first.get(seed) != again.get(seed)).collect();
     checks.that(
-        "a seed gives the same in two processes",
+        "a seed is deterministic across processes",
         again.len() as u64 == again_count && differing.is_empty(),
         format_args!("{} were run again, and {differing:?} differ", again.len()),
     );

@@ -1,8 +1,8 @@
-//! Files on disk: Apache Kafka's `DumpLogSegments` reads what we wrote, Apache Kafka opens a volume that we formatted
-//! and used, and we open one of its own, batch for batch.
+//! The stage `storage-oracle`: Apache Kafka's `DumpLogSegments` reads Ottla's files, and each broker opens a volume that
+//! the other formatted and used, and serves the same batches.
 //!
-//! `DumpLogSegments` exits 0 on most damage, so its output is read line by line: a line that is not one of the few
-//! kinds that an undamaged file gives is a fault. That this sees damage is itself checked, on damaged copies.
+//! `DumpLogSegments` exits with 0 on most corruption, so its output is parsed: any line that an intact file would not
+//! produce is a failure. Damaged copies verify that this detects corruption.
 
 mod mirror;
 
@@ -36,16 +36,19 @@ pub fn run(context: &Context) -> Result<Tally> {
     check_damage(context, &mut checks, &volume)?;
     let volume = open_by_both(context, &mut checks, Kind::Kafka, ours)?;
     check_files(context.kafka()?, &mut checks, &format!("kafka then {ours}"), &volume)?;
-    checks.check("logs move between directories, on either", move_logs(context, ours));
+    checks.check("logs move between directories on both brokers", move_logs(context, ours));
     if ours == Kind::Ottla {
-        checks.check("a cluster with a higher level is not joined", join_higher(context, volume));
+        checks.check(
+            "a broker refuses to join a cluster with an unsupported feature level",
+            join_higher(context, volume),
+        );
         checks.check("Apache Kafka serves a mirror topic with gaps", mirror::open_by_kafka(context));
     }
     Ok(checks.tally())
 }
 
-/// A node has two log directories. Kafka's tool moves all of a topic into the second one, Apache Kafka opens both and moves it
-/// into the first, and ours opens them again.
+/// A node has two log directories. Kafka's tool moves a topic to the second one. Then Apache Kafka opens both and moves
+/// it to the first, and Ottla opens them again.
 fn move_logs(context: &Context, ours: Kind) -> Result<()> {
     const TOOL: &str = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand";
     let (kafka, mut volume) = (context.kafka()?, Volume::new(context, &[])?);
@@ -86,7 +89,11 @@ fn move_logs(context: &Context, ours: Kind) -> Result<()> {
                 (0..PARTITIONS).flat_map(|index| dirs.iter().map(move |other| (index, other)))
             {
                 let log = other.join(format!("{TOPIC}-{index}"));
-                ensure!(log.exists() == (other == dir), "{kind} has left {} as it was", log.display());
+                ensure!(
+                    log.exists() == (other == dir),
+                    "{kind} did not move the log to or from {}",
+                    log.display()
+                );
             }
             ensure!(read()? == before, "{kind} serves other records after the move");
         }
@@ -95,7 +102,8 @@ fn move_logs(context: &Context, ours: Kind) -> Result<()> {
     Ok(())
 }
 
-/// Apache Kafka finalizes a level that we do not have; an empty broker of ours ends with its name instead of joining.
+/// Apache Kafka finalizes a feature level that Ottla lacks. An empty Ottla broker must exit and name it instead of
+/// joining.
 fn join_higher(context: &Context, volume: Volume) -> Result<()> {
     const LIMIT: Duration = Duration::from_secs(60);
     const UNSUPPORTED_LEVEL: i32 = 14;
@@ -118,9 +126,14 @@ fn join_higher(context: &Context, volume: Volume) -> Result<()> {
         .args(["storage", "format", "--no-initial-controllers", "-t", CLUSTER_ID, "-c"])
         .arg(ours.properties());
     process::run("storage format", &mut format, LIMIT)?.success("storage format")?;
-    let ended = process::run("ottla-broker", &mut ours.command(context, Kind::Ottla)?, LIMIT)?;
-    let is_named = ended.text().contains("group.version at level 1");
-    ensure!(ended.status.code() == Some(UNSUPPORTED_LEVEL) && is_named, "{}: {}", ended.status, ended.text());
+    let output = process::run("ottla-broker", &mut ours.command(context, Kind::Ottla)?, LIMIT)?;
+    let is_named = output.text().contains("group.version at level 1");
+    ensure!(
+        output.status.code() == Some(UNSUPPORTED_LEVEL) && is_named,
+        "{}: {}",
+        output.status,
+        output.text()
+    );
     kafka.kill().map(drop)
 }
 
@@ -136,7 +149,7 @@ fn open_by_both(context: &Context, checks: &mut Checks, first: Kind, second: Kin
         produce(kafka, &broker, TOPIC, codec)?;
     }
     consume(kafka, &broker, 1_000)?;
-    let written = Seen::of(kafka, &broker)?;
+    let written = View::of(kafka, &broker)?;
     let records: i64 = written.end_offsets.iter().sum();
     checks.that(
         name("all records are there"),
@@ -147,13 +160,13 @@ fn open_by_both(context: &Context, checks: &mut Checks, first: Kind, second: Kin
     check_files(kafka, checks, &name("after the first"), &volume)?;
 
     let broker = volume.start(context, second)?;
-    let served = Seen::of(kafka, &broker)?;
+    let served = View::of(kafka, &broker)?;
     checks.check(name("the same is served"), written.same(&served));
     broker.create_topic("later", 1, &[])?;
     produce(kafka, &broker, TOPIC, "zstd")?;
     produce(kafka, &broker, "later", "none")?;
     consume(kafka, &broker, 500)?;
-    let added = Seen::of(kafka, &broker)?;
+    let added = View::of(kafka, &broker)?;
     checks.check(name("what was there is still there"), added.begins_with(&written));
     checks.that(
         name("producers added records"),
@@ -163,7 +176,7 @@ fn open_by_both(context: &Context, checks: &mut Checks, first: Kind, second: Kin
     let (volume, ..) = broker.stop(&[])?;
 
     let broker = volume.start(context, first)?;
-    let back = Seen::of(kafka, &broker)?;
+    let back = View::of(kafka, &broker)?;
     checks.check(name("the same is served by the first again"), added.same(&back));
     let later = broker.probe()?.list_offset("later", 0, -1)?;
     checks.that(name("the later topic"), later == RECORDS as i64, format_args!("ends at {later}"));
@@ -171,8 +184,8 @@ fn open_by_both(context: &Context, checks: &mut Checks, first: Kind, second: Kin
     Ok(volume)
 }
 
-/// What a broker serves of the topic and the group.
-struct Seen {
+/// A broker's view of the topic and the group.
+struct View {
     /// All bytes of each partition, as fetched.
     records: Vec<Vec<u8>>,
     end_offsets: Vec<i64>,
@@ -182,10 +195,10 @@ struct Seen {
     committed: Vec<String>,
 }
 
-impl Seen {
-    fn of(kafka: &Kafka, broker: &Broker) -> Result<Seen> {
+impl View {
+    fn of(kafka: &Kafka, broker: &Broker) -> Result<View> {
         let mut probe = broker.probe()?;
-        let mut seen = Seen {
+        let mut view = View {
             records: Vec::new(),
             end_offsets: Vec::new(),
             offsets_by_time: Vec::new(),
@@ -198,14 +211,14 @@ impl Seen {
             // A timestamp among the records written first, which later ones do not change.
             let (_, early) = batches.get(10).context("fewer than ten batches")?;
             let time = i64::from_be_bytes(early[35..43].try_into().expect("8 bytes"));
-            seen.offsets_by_time.push(probe.list_offset(TOPIC, partition, time)?);
-            seen.end_offsets.push(probe.list_offset(TOPIC, partition, -1)?);
-            seen.records.push(records);
+            view.offsets_by_time.push(probe.list_offset(TOPIC, partition, time)?);
+            view.end_offsets.push(probe.list_offset(TOPIC, partition, -1)?);
+            view.records.push(records);
         }
-        Ok(seen)
+        Ok(view)
     }
 
-    fn same(&self, other: &Seen) -> Result<()> {
+    fn same(&self, other: &View) -> Result<()> {
         ensure!(
             self.end_offsets == other.end_offsets,
             "ends {:?} and {:?}",
@@ -221,7 +234,7 @@ impl Seen {
         other.begins_with(self)
     }
 
-    fn begins_with(&self, earlier: &Seen) -> Result<()> {
+    fn begins_with(&self, earlier: &View) -> Result<()> {
         for (partition, (records, earlier)) in self.records.iter().zip(&earlier.records).enumerate() {
             let (now, before) = (batch::split(records), batch::split(earlier));
             ensure!(
@@ -309,7 +322,7 @@ fn committed(kafka: &Kafka, broker: &Broker) -> Result<Vec<String>> {
     Ok(lines)
 }
 
-/// Every kind of file in a stopped node's log directory, read by `DumpLogSegments`; one check a partition directory.
+/// Reads every kind of file in a stopped node's log directory with `DumpLogSegments`.
 fn check_files(kafka: &Kafka, checks: &mut Checks, name: &str, volume: &Volume) -> Result<()> {
     let mut plain = Vec::new();
     let mut offsets = Vec::new();
@@ -361,7 +374,7 @@ fn check_damage(context: &Context, checks: &mut Checks, volume: &Volume) -> Resu
     let metadata = volume.partition("__cluster_metadata", 0);
     let cases: [(&Path, &str, Damage, Option<&str>); 8] = [
         (&topic, "log", Damage::Flip { at: 1.0 / 3.0 }, None),
-        (&topic, "log", Damage::Cut { bytes: 11 }, None),
+        (&topic, "log", Damage::Truncate { bytes: 11 }, None),
         (&topic, "index", Damage::FlipEntry { size: 8, field: 6 }, None),
         (&topic, "index", Damage::FlipEntry { size: 8, field: 1 }, None),
         (&topic, "timeindex", Damage::FlipEntry { size: 12, field: 6 }, None),
@@ -379,9 +392,9 @@ fn check_damage(context: &Context, checks: &mut Checks, volume: &Volume) -> Resu
         damage.inflict(first)?;
         let after = dump(kafka, std::slice::from_ref(first), decoder);
         checks.that(
-            format_args!("damage ({damage:?}) in a .{extension} is seen"),
+            format_args!("damage ({damage:?}) in a .{extension} is detected"),
             after.is_err(),
-            "DumpLogSegments' output was taken for good",
+            "the output of DumpLogSegments was accepted",
         );
     }
     Ok(())
@@ -392,8 +405,8 @@ fn check_damage(context: &Context, checks: &mut Checks, volume: &Volume) -> Resu
 enum Damage {
     /// One bit flipped at this part of the file.
     Flip { at: f64 },
-    /// The last bytes cut off.
-    Cut { bytes: u64 },
+    /// The last bytes are truncated.
+    Truncate { bytes: u64 },
     /// One bit flipped in the third entry, `field` bytes into it.
     FlipEntry { size: usize, field: usize },
 }
@@ -404,8 +417,8 @@ impl Damage {
         let at = match self {
             Damage::Flip { at } => (bytes.len() as f64 * at) as usize,
             Damage::FlipEntry { size, field } => 2 * size + field,
-            Damage::Cut { bytes: cut } => {
-                bytes.truncate(bytes.len().saturating_sub(cut as usize));
+            Damage::Truncate { bytes: truncated } => {
+                bytes.truncate(bytes.len().saturating_sub(truncated as usize));
                 std::fs::write(file, bytes)?;
                 return Ok(());
             }
@@ -416,12 +429,12 @@ impl Damage {
     }
 }
 
-/// What `DumpLogSegments` told of undamaged files.
+/// The result of `DumpLogSegments` for intact files.
 struct Dump {
     records: u64,
 }
 
-/// Runs `DumpLogSegments`; an error when it says, or fails to say, anything that an undamaged file would not give.
+/// Runs `DumpLogSegments`. Fails if its output differs from that for intact files.
 fn dump(kafka: &Kafka, files: &[PathBuf], decoder: Option<&str>) -> Result<Dump> {
     let list = files.iter().map(|file| file.display().to_string()).collect::<Vec<_>>().join(",");
     let mut arguments = vec!["--deep-iteration", "--files", &list];
@@ -448,7 +461,8 @@ fn parse_dump(text: &str, files: usize) -> Result<Dump> {
         } else if line.starts_with("| offset: ") {
             records += 1;
         } else {
-            // The tool takes the first offset of a later segment for a gap after offset -1; a real gap names another.
+            // The tool reports the first offset of a later segment as a gap after offset -1. A real gap names another
+            // offset.
             let harmless = [
                 "Log starting offset: ",
                 "Snapshot end offset: ",

@@ -1,7 +1,8 @@
-//! What Apache Kafka's command line tools print of three nodes, against what they print of three of Apache Kafka's own.
+//! The stage `tools-oracle`: compares the output of Kafka's command line tools for three Ottla nodes and for three Apache
+//! Kafka nodes.
 //!
-//! `e2e/oracle/tools/steps.yaml` says what both clusters are asked, in order. Both have the same ids, addresses and
-//! topics, so the same is printed, but for what a step says may differ.
+//! `e2e/oracle/tools/steps.yaml` lists the calls in order. Both clusters have the same ids, addresses and topics, so the
+//! output must be equal, except where a step allows a difference.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,7 +20,7 @@ use crate::harness::context::Context;
 use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
 
-/// How long until a cluster has settled.
+/// The deadline for a cluster to settle.
 const LIMIT: Duration = Duration::from_secs(180);
 
 /// One call of a tool.
@@ -27,20 +28,20 @@ const LIMIT: Duration = Duration::from_secs(180);
 #[serde(deny_unknown_fields)]
 struct Step {
     name: String,
-    /// The tool. Also `stop` and `start`, which do that to the node with the number in `args`; `swap`, which kills the
-    /// first node in `args` and only then starts the second; and `settle`, which waits until no partition moves.
+    /// The tool, or an action. `stop` and `start` act on the node whose number is in `args`. `swap` kills the first node
+    /// in `args` and then starts the second. `settle` waits until no reassignment is in progress.
     tool: String,
-    /// Arguments, separated by blanks; `{input}` is a file with the input.
+    /// Arguments, separated by spaces. `{input}` is a file with the input.
     args: String,
     #[serde(default)]
     input: String,
-    /// Whether only the exit code and the kinds of errors count: messages are each project's own.
+    /// Whether only the exit code and the exception types are compared, because each project has its own messages.
     #[serde(default)]
     is_error: bool,
     /// Whether numbers may differ, `because` of a reason.
     #[serde(default)]
     ignores_numbers: bool,
-    /// Whether the same lines in another order will do, `because` of a reason.
+    /// Whether the order of lines may differ, `because` of a reason.
     #[serde(default)]
     ignores_order: bool,
     because: Option<String>,
@@ -52,7 +53,7 @@ struct Side {
     jvm: Jvm,
 }
 
-/// The stage: every step is a check.
+/// Every step is a check.
 pub fn run(context: &Context) -> Result<Tally> {
     let path = context.root().join("e2e/oracle/tools/steps.yaml");
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
@@ -63,13 +64,13 @@ pub fn run(context: &Context) -> Result<Tally> {
     for step in &steps {
         ensure!(
             step.because.is_some() == (step.ignores_numbers || step.ignores_order),
-            "«{}» ignores something without a reason, or has a reason and ignores nothing",
+            "'{}' ignores something without a reason, or has a reason and ignores nothing",
             step.name
         );
-        let (expected, found) = (kafka.take(context, step)?, other.take(context, step)?);
+        let (expected, found) = (kafka.run_step(context, step)?, other.run_step(context, step)?);
         checks.that(
             &step.name,
-            step.reduced(&expected) == step.reduced(&found),
+            step.normalized(&expected) == step.normalized(&found),
             format_args!("Apache Kafka:\n{expected}\n{}:\n{found}", context.broker_kind()),
         );
     }
@@ -83,8 +84,8 @@ impl Side {
             &Plan {
                 kind,
                 settings: SETTINGS,
-                voters: Voters::Recorded,
-                is_guarded: false,
+                voters: Voters::Dynamic,
+                has_node_tls: false,
                 disk_bytes: DISK_BYTES,
             },
         )?;
@@ -92,8 +93,8 @@ impl Side {
         Ok(Side { cluster, jvm })
     }
 
-    /// What a step prints, with the exit code at its end.
-    fn take(&mut self, context: &Context, step: &Step) -> Result<String> {
+    /// Runs a step, and returns its output followed by the exit code.
+    fn run_step(&mut self, context: &Context, step: &Step) -> Result<String> {
         if ["stop", "start", "swap", "settle"].contains(&step.tool.as_str()) {
             return self.act(context, step).map(|()| String::new());
         }
@@ -114,7 +115,8 @@ impl Side {
         Ok(format!("{}\nexit code {code}", printed.replace(&file, "{input}")))
     }
 
-    /// Stops or starts nodes, and waits until all know; or waits until no partition moves.
+    /// Performs an action, and waits until the metadata lists exactly the running nodes and no reassignment is in
+    /// progress.
     fn act(&mut self, context: &Context, step: &Step) -> Result<()> {
         let numbers = step.args.split_whitespace().map(str::parse).collect::<Result<Vec<u8>, _>>()?;
         match (step.tool.as_str(), numbers.as_slice()) {
@@ -125,21 +127,21 @@ impl Side {
                 self.cluster.member(back).start(context)?;
             }
             ("settle", []) => {}
-            (tool, numbers) => bail!("«{}» cannot {tool} {numbers:?}", step.name),
+            (tool, numbers) => bail!("'{}' cannot {tool} {numbers:?}", step.name),
         }
         let is_running = |member: &&Member| member.id().is_ok();
         let running = self.cluster.members.iter().filter(is_running);
         let running: BTreeSet<NodeId> = running.map(|member| NodeId(member.host.number.into())).collect();
-        let all_run = running.len() == self.cluster.members.len();
-        process::wait_for_slowly("all to know", LIMIT, || {
+        let check_running = running.len() == self.cluster.members.len();
+        process::wait_for_slowly("the cluster to settle", LIMIT, || {
             let running = running.clone();
-            let is_settled = self.cluster.ask(move |client| async move {
-                let moving = client.list_partition_reassignments().await?;
-                Ok(moving.is_empty() && client.refresh().await?.brokers.keys().eq(&running))
+            let is_settled = self.cluster.with_client(move |client| async move {
+                let reassignments = client.list_partition_reassignments().await?;
+                Ok(reassignments.is_empty() && client.refresh().await?.brokers.keys().eq(&running))
             })?;
             Ok(is_settled.then_some(()))
         })?;
-        match all_run {
+        match check_running {
             true => self.cluster.wait_until_in_sync(),
             false => Ok(()),
         }
@@ -147,12 +149,12 @@ impl Side {
 }
 
 impl Step {
-    /// What has to be the same.
-    fn reduced(&self, printed: &str) -> Vec<String> {
+    /// The parts of the output that must be equal.
+    fn normalized(&self, printed: &str) -> Vec<String> {
         let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
-        // What the tool's client says of its connections is by chance.
-        let is_telling = |line: &String| !line.is_empty() && !line.contains("WARN org.apache.kafka.clients");
-        let mut lines: Vec<String> = printed.lines().map(words).filter(is_telling).collect();
+        // The client's connection warnings depend on timing.
+        let is_relevant = |line: &String| !line.is_empty() && !line.contains("WARN org.apache.kafka.clients");
+        let mut lines: Vec<String> = printed.lines().map(words).filter(is_relevant).collect();
         if self.is_error {
             let exception = |line: &String| {
                 let name = line.split([' ', ':']).find(|word| word.ends_with("Exception"))?;
@@ -179,15 +181,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_may_differ_is_left_out() {
+    fn allowed_differences_are_normalized() {
         let step = |ignored: &str| -> Step {
             serde_yaml::from_str(&format!("{{name: n, tool: t, args: '', {ignored}: true}}")).expect("a step")
         };
-        assert_eq!(step("ignores_order").reduced("b 1\n\na\t2"), ["a 2", "b 1"]);
-        assert_eq!(step("ignores_numbers").reduced("b 12, c"), step("ignores_numbers").reduced("b 3, c"));
-        assert_ne!(step("ignores_numbers").reduced("b 12"), step("ignores_numbers").reduced("c 12"));
+        assert_eq!(step("ignores_order").normalized("b 1\n\na\t2"), ["a 2", "b 1"]);
         assert_eq!(
-            step("is_error").reduced("a.XException: no\nexit code 1"),
+            step("ignores_numbers").normalized("b 12, c"),
+            step("ignores_numbers").normalized("b 3, c")
+        );
+        assert_ne!(step("ignores_numbers").normalized("b 12"), step("ignores_numbers").normalized("c 12"));
+        assert_eq!(
+            step("is_error").normalized("a.XException: no\nexit code 1"),
             ["a.XException", "exit code 1"]
         );
     }

@@ -1,5 +1,5 @@
-//! `KafkaTopic` resources against a real API server and a real broker: how fast many are ready, what is refused, what is
-//! mended, and that the operator may be killed at any moment.
+//! The stage `topics`: `KafkaTopic` resources against a real API server and a real broker. It covers scale, rejected
+//! specs, drift, deletion, and an operator that is killed at any moment.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -22,7 +22,7 @@ use crate::harness::tally::{Checks, Tally};
 use crate::harness::{http, timing, usage};
 
 const LIMIT: Duration = Duration::from_secs(120);
-/// The operator looks at every topic once a minute, and up to ten seconds earlier.
+/// The operator reconciles every topic once a minute, with up to ten seconds of jitter.
 const DRIFT_TARGET: Duration = Duration::from_secs(80);
 
 const MANY: usize = 1000;
@@ -37,21 +37,20 @@ const KILLS: usize = 20;
 type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
 
 const SCENARIOS: &[Scenario] = &[
-    ("a topic waits for its cluster and goes on by itself", early),
+    ("a topic waits for its cluster and then becomes ready", early),
     ("a thousand topics at once, in 30 MiB", many),
-    ("partitions grow, configs are set and reset", altered),
-    ("what a topic cannot become, and what Kafka refuses, is said with the field", refused),
-    ("a topic of somebody else is taken over only when told so", adopted),
-    ("of two resources for one topic the first has it, the other takes over", duplicates),
-    ("drift is told and mended, what is in line is not written", drift),
-    ("an operator that is killed 20 times ends right", killed),
-    ("deleted resources take their topics along, and none that is not theirs", deleted),
-    ("definitions that are deleted take no topic along", definition_deleted),
-    ("without their cluster resources say so, and go without a broker", orphaned),
-    ("a namespace that is deleted takes no topic along", namespace_deleted),
+    ("partitions are added, configs are set and reset", altered),
+    ("an impossible change, and one that Kafka rejects, is reported with its field", rejected),
+    ("an existing topic is adopted only with spec.adopt", adopted),
+    ("of two resources for one topic the first owns it, and the second takes over", duplicates),
+    ("drift is reported and corrected; what matches is not written", drift),
+    ("an operator that is killed 20 times converges", killed),
+    ("a deleted resource deletes its own topic and no other", deleted),
+    ("deleting the CRD deletes no topic", definition_deleted),
+    ("resources report a missing cluster, and can be deleted without a broker", orphaned),
+    ("deleting a namespace deletes no topic", namespace_deleted),
 ];
 
-/// The stage.
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let mut lab = Lab { context, fixture: Fixture::new(context)? };
@@ -72,7 +71,7 @@ struct Lab<'a> {
     fixture: Fixture,
 }
 
-/// A `KafkaTopic`; `spec` is the rest of its spec in YAML's short form.
+/// A `KafkaTopic`. `spec` is the rest of its spec in YAML's flow style.
 fn topic(name: &str, spec: &str) -> String {
     format!(
         "{{apiVersion: ottla.dev/v1alpha1, kind: KafkaTopic, metadata: {{name: {name}, namespace: {NAMESPACE}}}, \
@@ -94,8 +93,8 @@ impl Lab<'_> {
         self.fixture.kubernetes().get(&["-n", NAMESPACE, "kafkatopic", name])
     }
 
-    /// Waits until a resource's newest spec has the state `kind` (`Ready`, `Stalled`, `Reconciling`); returns its reason
-    /// and message.
+    /// Waits until the condition `kind` (`Ready`, `Stalled` or `Reconciling`) is true for the resource's current
+    /// generation. Returns its reason and message.
     fn wait(&self, name: &str, kind: &str) -> Result<(String, String)> {
         self.wait_within(LIMIT, name, kind)
     }
@@ -108,12 +107,12 @@ impl Lab<'_> {
         found.with_context(|| format!("{:#}", self.find(name).ok().flatten().unwrap_or_default()["status"]))
     }
 
-    /// Waits until a resource is refused, with `texts` in what it says.
-    fn wait_refused(&self, name: &str, reason: &str, texts: &[&str]) -> Result<()> {
-        let (why, message) = self.wait(name, "Stalled")?;
-        ensure!(why == reason, "{name}: {why} instead of {reason}: {message}");
+    /// Waits until a resource is stalled for `reason`, with `texts` in its message.
+    fn wait_stalled(&self, name: &str, reason: &str, texts: &[&str]) -> Result<()> {
+        let (found, message) = self.wait(name, "Stalled")?;
+        ensure!(found == reason, "{name}: {found} instead of {reason}: {message}");
         let missing = texts.iter().find(|text| !message.contains(**text));
-        ensure!(missing.is_none(), "{name}: «{}» is not in «{message}»", missing.unwrap_or(&""));
+        ensure!(missing.is_none(), "{name}: '{}' is not in '{message}'", missing.unwrap_or(&""));
         Ok(())
     }
 
@@ -125,7 +124,7 @@ impl Lab<'_> {
         })
     }
 
-    /// Something done with a client of the broker.
+    /// Runs `work` with a client of the broker.
     fn kafka<T, F>(&self, work: impl FnOnce(Client<Machine>) -> F + Send + 'static) -> Result<T>
     where
         T: Send + 'static,
@@ -167,7 +166,7 @@ impl Lab<'_> {
         })
     }
 
-    /// The topic in Kafka with its own configs, when it is there.
+    /// The topic in Kafka and its own configs, if it exists.
     fn live(&self, name: &str) -> Result<Option<(DescribedTopic, BTreeMap<String, String>)>> {
         let name = name.to_owned();
         self.kafka(move |client| async move {
@@ -203,14 +202,14 @@ impl Lab<'_> {
 }
 
 fn process_id(id: u32) -> Result<Pid> {
-    i32::try_from(id).ok().and_then(Pid::from_raw).context("no operator runs")
+    i32::try_from(id).ok().and_then(Pid::from_raw).context("the operator is not running")
 }
 
 fn early(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&topic("early", "partitions: 1"))?;
     let (reason, _) = lab.wait("early", "Reconciling")?;
     ensure!(reason == "ClusterNotFound", "{reason}");
-    // The broker has been formatted already: the cluster takes its id.
+    // The broker is already formatted, so the cluster must adopt its id.
     lab.apply(&format!(
         "{{apiVersion: v1, kind: Secret, stringData: {{clusterId: {CLUSTER_ID}}}, metadata: {{name: {CLUSTER}-identity, \
          namespace: {NAMESPACE}, labels: {{app.kubernetes.io/managed-by: ottla-operator, ottla.dev/cluster: {CLUSTER}}}}}}}"
@@ -222,8 +221,8 @@ fn early(lab: &mut Lab<'_>) -> Result<()> {
     lab.check_live("early", 1, &[])
 }
 
-/// They are there before the operator is: `kubectl apply` takes longer for them than it does. Their rate is told, not
-/// judged: it is that of the API server and of whatever else the machine does. 100 a second are wanted.
+/// The topics are applied before the operator starts, because `kubectl apply` is slower than the operator. The rate is
+/// recorded and not asserted, because it depends on the API server and the machine's load.
 fn many(lab: &mut Lab<'_>) -> Result<()> {
     lab.fixture.stop_operator()?;
     let started = Instant::now();
@@ -234,7 +233,7 @@ fn many(lab: &mut Lab<'_>) -> Result<()> {
     let started = Instant::now();
     lab.fixture.start_operator()?;
     let address = lab.fixture.operator_http()?;
-    // Lists of them all would keep the API server from them; the operator counts what it has written.
+    // Listing the topics would slow down the API server, so read the operator's metric.
     let line = format!("ottla_operator_topics{{state=\"ready\"}} {}\n", MANY + 1);
     process::wait_for("a thousand topics", 2 * LIMIT, || {
         Ok(http::get(address, "/metrics").is_ok_and(|page| page.contains(&line)).then_some(()))
@@ -243,7 +242,7 @@ fn many(lab: &mut Lab<'_>) -> Result<()> {
     let (memory, cpu) = (usage::memory(lab.fixture.operator())?, usage::cpu(lab.fixture.operator())?);
     timing::record(&format!("operator: start to {MANY} Ready topics"), took, MANY_TARGET);
     println!(
-        "  the operator used {:.1} s of processor time and has {:.1} MiB",
+        "  the operator used {:.1} s of CPU time, and its RSS is {:.1} MiB",
         cpu.total().as_secs_f64(),
         memory.resident as f64 / f64::from(1 << 20)
     );
@@ -273,23 +272,23 @@ fn altered(lab: &mut Lab<'_>) -> Result<()> {
     Ok(())
 }
 
-fn refused(lab: &mut Lab<'_>) -> Result<()> {
+fn rejected(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&topic("orders", "partitions: 2"))?;
-    lab.wait_refused("orders", "NotPossible", &["spec.partitions", "3 partitions"])?;
+    lab.wait_stalled("orders", "NotPossible", &["spec.partitions", "3 partitions"])?;
     lab.wait_event("orders", "NotPossible")?;
     lab.apply(&topic("orders", "partitions: 3, replicas: 2"))?;
-    lab.wait_refused("orders", "KafkaRefuses", &["spec.replicas", "the cluster has 1"])?;
+    lab.wait_stalled("orders", "KafkaRefuses", &["spec.replicas", "the cluster has 1"])?;
     lab.apply(&topic("orders", "partitions: 3, config: {retention.ms: soon}"))?;
-    lab.wait_refused("orders", "KafkaRefuses", &["spec.config.retention.ms", "soon"])?;
+    lab.wait_stalled("orders", "KafkaRefuses", &["spec.config.retention.ms", "soon"])?;
     lab.apply(&topic("orders", "partitions: 3, config: {retention.ms: 6000}"))?;
     lab.wait("orders", "Ready")?;
     lab.check_live("orders", 3, &[("retention.ms", "6000")])?;
 
     lab.create("stock_eu", 1)?;
     lab.apply(&topic("stock.eu", "partitions: 1"))?;
-    lab.wait_refused("stock.eu", "KafkaRefuses", &["spec.topicName", "stock_eu"])?;
+    lab.wait_stalled("stock.eu", "KafkaRefuses", &["spec.topicName", "stock_eu"])?;
     lab.apply(&topic("wide", "partitions: 1, replicas: 9"))?;
-    lab.wait_refused("wide", "KafkaRefuses", &["spec.replicas"])?;
+    lab.wait_stalled("wide", "KafkaRefuses", &["spec.replicas"])?;
     for name in ["stock.eu", "wide"] {
         let finalizers = &lab.find(name)?.context("no resource")?["metadata"]["finalizers"];
         ensure!(finalizers.is_null(), "{name} has no topic and the finalizers {finalizers}");
@@ -302,7 +301,7 @@ fn adopted(lab: &mut Lab<'_>) -> Result<()> {
     lab.create("theirs", 2)?;
     lab.set("theirs", "retention.ms", "7000")?;
     lab.apply(&topic("theirs", "partitions: 3"))?;
-    lab.wait_refused("theirs", "TopicExists", &["spec.adopt"])?;
+    lab.wait_stalled("theirs", "TopicExists", &["spec.adopt"])?;
     lab.check_live("theirs", 2, &[("retention.ms", "7000")])?;
     lab.apply(&topic("theirs", "partitions: 3, adopt: true"))?;
     lab.wait("theirs", "Ready")?;
@@ -314,16 +313,16 @@ fn duplicates(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&topic("first", "topicName: Shared, partitions: 2"))?;
     lab.wait("first", "Ready")?;
     lab.apply(&topic("second", "topicName: Shared, partitions: 2, adopt: true"))?;
-    lab.wait_refused("second", "TopicTaken", &["'first'", "spec.topicName"])?;
+    lab.wait_stalled("second", "TopicTaken", &["'first'", "spec.topicName"])?;
     let before = lab.live("Shared")?.context("no topic")?.0.id;
     lab.kubectl(&["delete", "kafkatopic", "first"])?;
     lab.wait("second", "Ready")?;
-    let after = lab.live("Shared")?.context("the topic went with its first resource")?.0.id;
+    let after = lab.live("Shared")?.context("the topic was deleted with its first resource")?.0.id;
     ensure!(before == after, "the topic was deleted and created again");
     Ok(())
 }
 
-/// All that others do to topics is found by one and the same look, so that the check waits once.
+/// One periodic reconciliation finds all changes, so the scenario waits only once.
 fn drift(lab: &mut Lab<'_>) -> Result<()> {
     let names = ["changed", "grown", "lost", "replaced"];
     lab.apply(&names.map(|name| topic(name, "partitions: 2, config: {retention.ms: 5000}")).concat())?;
@@ -340,12 +339,12 @@ fn drift(lab: &mut Lab<'_>) -> Result<()> {
     lab.create("replaced", 2)?;
 
     let started = Instant::now();
-    process::wait_for_slowly("the next look", DRIFT_TARGET + LIMIT, || {
+    process::wait_for_slowly("the next periodic reconciliation", DRIFT_TARGET + LIMIT, || {
         let grown = lab.find("grown")?.context("no resource")?;
         Ok(condition(&grown, "Stalled"))
     })?;
     timing::record("operator: topic drift to its detection", started.elapsed(), DRIFT_TARGET);
-    lab.wait_refused("grown", "NotPossible", &["5 partitions", "shrink to 2"])?;
+    lab.wait_stalled("grown", "NotPossible", &["5 partitions", "shrink to 2"])?;
     for (name, reason) in [("changed", "Drift"), ("lost", "TopicLost"), ("replaced", "TopicReplaced")] {
         lab.wait_event(name, reason)?;
         lab.wait(name, "Ready")?;
@@ -359,8 +358,8 @@ fn drift(lab: &mut Lab<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Each round creates topics, alters half of those of the round before and deletes the others; the operator dies in the
-/// middle of it, ever later.
+/// Each round creates topics, alters half of the previous round's and deletes the rest. The operator is killed meanwhile,
+/// later in each round.
 fn killed(lab: &mut Lab<'_>) -> Result<()> {
     const TOPICS: usize = 10;
     let name = |round: usize, number: usize| format!("killed-{round}-{number}");
@@ -389,7 +388,7 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
             let changes = scope.spawn(changes);
             process::wait_for("a moment", LIMIT, || Ok((started.elapsed() >= moment).then_some(())))?;
             rustix::process::kill_process(operator, Signal::KILL)?;
-            changes.join().map_err(|_| anyhow::anyhow!("a thread has panicked"))?
+            changes.join().map_err(|_| anyhow::anyhow!("a thread panicked"))?
         })?;
         lab.fixture.kill_operator()?;
         lab.fixture.start_operator()?;
@@ -401,7 +400,7 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
         .map(|(round, number)| (name(round, number), if round == KILLS - 1 { 1 } else { 2 }))
         .collect();
     let mut found = BTreeMap::new();
-    let waited = process::wait_for_slowly("all to be as it was asked for", LIMIT, || {
+    let waited = process::wait_for_slowly("all topics to match their specs", LIMIT, || {
         let list = lab.fixture.kubernetes().get(&["-n", NAMESPACE, "kafkatopics"])?.unwrap_or_default();
         let ours = list["items"].as_array().map(Vec::as_slice).unwrap_or_default().iter();
         let named = ours.filter_map(|one| Some((one["metadata"]["name"].as_str()?.to_owned(), one)));
@@ -418,7 +417,7 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
         let ours = topics.into_iter().filter(|(name, _)| name.starts_with("killed-"));
         Ok(ours.map(|(name, topic)| (name, topic.partitions.len())).collect::<BTreeMap<_, _>>())
     })?;
-    ensure!(live == wanted, "in Kafka are {live:?}");
+    ensure!(live == wanted, "Kafka has the topics {live:?}");
     Ok(())
 }
 
@@ -429,7 +428,7 @@ fn deleted(lab: &mut Lab<'_>) -> Result<()> {
     lab.wait("foreign", "Stalled")?;
     lab.kubectl(&["delete", "kafkatopic", "ours", "foreign"])?;
     ensure!(lab.live("ours")?.is_none(), "the topic has outlived its resource");
-    ensure!(lab.live("foreign")?.is_some(), "a topic went that was not ours");
+    ensure!(lab.live("foreign")?.is_some(), "a topic that the resource did not own was deleted");
     Ok(())
 }
 
@@ -437,8 +436,8 @@ fn orphaned(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&(topic("left", "partitions: 1") + &topic("together", "partitions: 1")))?;
     lab.wait("left", "Ready")?;
     lab.wait("together", "Ready")?;
-    // As `kubectl delete -f` of a file with both. The operator hears of both at once, so that it has to ask for what its
-    // own view of the clusters does not say yet.
+    // Like `kubectl delete -f` of a file with both. The operator gets both events at once, so its cache of clusters is
+    // stale and it has to query the API server.
     let operator = Pid::from_raw(lab.fixture.operator().cast_signed()).context("no operator")?;
     rustix::process::kill_process(operator, Signal::STOP)?;
     let cluster = format!("kafkacluster/{CLUSTER}");
@@ -446,18 +445,18 @@ fn orphaned(lab: &mut Lab<'_>) -> Result<()> {
     rustix::process::kill_process(operator, Signal::CONT)?;
     deleted?;
     lab.kubectl(&["wait", "kafkatopic/together", "--for=delete", "--timeout=120s"])?;
-    ensure!(lab.live("together")?.is_some(), "a topic was deleted that went with its cluster");
+    ensure!(lab.live("together")?.is_some(), "a topic was deleted together with its cluster");
     let (reason, _) = lab.wait("left", "Reconciling")?;
     ensure!(reason == "ClusterNotFound" || reason == "ClusterDeleted", "{reason}");
     let started = Instant::now();
-    // `kubectl delete --all` asks for one after the other, at its own pace.
+    // `kubectl delete --all` would send one rate-limited request per resource.
     let all = format!("/apis/ottla.dev/v1alpha1/namespaces/{NAMESPACE}/kafkatopics");
     lab.kubectl(&["delete", "--raw", &all])?;
-    process::wait_for_slowly("the end of all topics", LIMIT, || {
+    process::wait_for_slowly("the deletion of all KafkaTopics", LIMIT, || {
         Ok(lab.kubectl(&["get", "kafkatopics", "-o", "name"])?.trim().is_empty().then_some(()))
     })?;
     println!("  all released in {:.1} s", started.elapsed().as_secs_f64());
-    ensure!(lab.live("left")?.is_some(), "a topic was deleted though its cluster was");
+    ensure!(lab.live("left")?.is_some(), "a topic was deleted although its cluster was already gone");
     Ok(())
 }
 
@@ -469,12 +468,12 @@ fn definition_deleted(lab: &mut Lab<'_>) -> Result<()> {
     let crds = lab.context.root().join("crds").display().to_string();
     lab.kubectl(&["apply", "-f", &crds])?;
     lab.kubectl(&["wait", "--for=condition=Established", "crd", "--all", "--timeout=120s"])?;
-    ensure!(lab.live("precious")?.is_some(), "the topic has gone with its definition");
+    ensure!(lab.live("precious")?.is_some(), "the topic was deleted with its CRD");
     Ok(())
 }
 
-/// Its topics and its cluster are deleted in any order then. The operator has its rights from outside: those that are
-/// part of the namespace go with it.
+/// The namespace's topics and its cluster are deleted in any order. The operator runs with cluster-wide credentials,
+/// because Roles in the namespace are deleted with it.
 fn namespace_deleted(lab: &mut Lab<'_>) -> Result<()> {
     lab.fixture.stop_operator()?;
     let dir = lab.context.scratch("cluster-wide")?;

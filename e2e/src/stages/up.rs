@@ -1,4 +1,4 @@
-//! `ottla up` as a process: a cluster whose data outlives its runs, and what is refused before anything is touched.
+//! The stage `up`: `ottla up` keeps its data across runs, and rejects bad input before it writes anything.
 
 mod mirror;
 
@@ -20,27 +20,29 @@ use crate::harness::up::{Up, up};
 
 const LIMIT: Duration = Duration::from_secs(120);
 
-/// The stage.
 pub fn run(context: &Context) -> Result<Tally> {
     context.broker()?; // beside `ottla`, where `up` finds it
     let mut checks = Checks::new();
-    checks.check("its data outlives Ctrl-C, SIGTERM and SIGKILL", lives(context));
-    checks.check("no record is lost by a killed node, or by a second start at other ports", heals(context));
-    checks.check("clients that take every connection keep no node from the others", crowded(context));
-    checks.check("the users of the secure example have the rights that they declare", secured(context));
+    checks.check("its data outlives Ctrl-C, SIGTERM and SIGKILL", survives_restarts(context));
+    checks.check("no record is lost by a killed node, or by a restart on other ports", recovers(context));
+    checks.check(
+        "clients that use up all connections do not block the nodes' own connections",
+        connections_exhausted(context),
+    );
+    checks.check("the users of the secure example have the permissions that they declare", secured(context));
     checks.check("the mirror example copies and is promoted", mirror::promotes(context));
     checks.check("a link between secured clusters copies and fails over", mirror::fails_over(context));
-    checks.check("what has no effect is told at its field", warns(context));
+    checks.check("a config without effect causes a warning at its field", warns(context));
     for refusal in REFUSALS {
         checks.check(format_args!("refused: {}", refusal.what), refuse(context, refusal));
     }
     checks.check("refused: a port in use", refuse_port(context));
-    checks.check("refused: somebody else's directory", refuse_directory(context));
+    checks.check("refused: a directory with foreign files", refuse_directory(context));
     Ok(checks.tally())
 }
 
 /// Four runs on one directory: the cluster and its records are the same in each.
-fn lives(context: &Context) -> Result<()> {
+fn survives_restarts(context: &Context) -> Result<()> {
     let dir = context.scratch("lives")?;
     let file = dir.join("cluster.yaml");
     std::fs::write(&file, quickstart(context)?)?;
@@ -52,18 +54,18 @@ fn lives(context: &Context) -> Result<()> {
     first.ottla(context, &["produce", "greetings"], "one\ntwo\nthree\n")?;
     let second = process::run("up", &mut up(context, &file, &data)?, LIMIT)?;
     expect(&second, "another 'ottla up' uses ")?;
-    first.end(Signal::INT)?;
-    ensure!(marker.exists(), "Ctrl-C left no mark of a clean stop");
+    first.stop(Signal::INT)?;
+    ensure!(marker.exists(), "Ctrl-C left no clean shutdown marker");
 
     for signal in [Signal::KILL, Signal::TERM, Signal::INT] {
         let again = Up::start(context, &file, &data)?;
-        ensure!(again.text("/clusterId")? == cluster, "it is another cluster");
+        ensure!(again.text("/clusterId")? == cluster, "the cluster id changed");
         let consume = ["consume", "greetings", "--from-beginning", "--exit-at-end"];
         let mut read: Vec<String> =
             again.ottla(context, &consume, "")?.stdout.lines().map(str::to_owned).collect();
         read.sort();
         ensure!(read == ["one", "three", "two"], "read back: {read:?}");
-        again.end(signal)?;
+        again.stop(signal)?;
     }
     let other = dir.join("other.yaml");
     std::fs::write(&other, quickstart(context)?.replace("quickstart", "other"))?;
@@ -71,35 +73,35 @@ fn lives(context: &Context) -> Result<()> {
     expect(&refused, "has the data of cluster 'quickstart', not of 'other'")
 }
 
-/// Three brokers go on when one is killed, which comes back; with controllers among them, and beside them. Each cluster
-/// then starts again with new ports for all nodes.
-fn heals(context: &Context) -> Result<()> {
-    heals_from(context, "three-brokers.yaml", 1)?;
-    heals_from(context, "separate-controllers.yaml", 4)
+/// A cluster of three brokers keeps working while a killed one restarts, with combined and with separate controllers.
+/// Each cluster then restarts with new ports for all nodes.
+fn recovers(context: &Context) -> Result<()> {
+    recovers_with(context, "three-brokers.yaml", 1)?;
+    recovers_with(context, "separate-controllers.yaml", 4)
 }
 
-fn heals_from(context: &Context, example: &str, broker: usize) -> Result<()> {
+fn recovers_with(context: &Context, example: &str, broker: usize) -> Result<()> {
     let data = context.scratch("heals")?.join("data");
     let file = context.root().join("examples").join(example);
     let three = Up::start(context, &file, &data)?;
     three.ottla(context, &["produce", "orders"], "one\ntwo\n")?;
     three.kill(broker)?;
     three.ottla(context, &["produce", "orders"], "three\nfour\n")?;
-    three.in_sync(context)?;
+    three.wait_until_in_sync(context)?;
     let consume = ["consume", "orders", "--from-beginning", "--exit-at-end"];
     let read = three.ottla(context, &consume, "")?.stdout.lines().count();
     ensure!(read == 4, "{read} records were read back");
-    three.end(Signal::INT)?;
+    three.stop(Signal::INT)?;
 
     let moved = Up::start(context, &file, &data)?;
     moved.ottla(context, &["produce", "orders"], "five\n")?;
     let read = moved.ottla(context, &consume, "")?.stdout.lines().count();
     ensure!(read == 5, "{read} records were read back after the second start");
-    moved.end(Signal::INT)
+    moved.stop(Signal::INT)
 }
 
-/// Where clients have a listener of their own, a node comes back also when they have taken all connections.
-fn crowded(context: &Context) -> Result<()> {
+/// If clients have their own listener, a killed node can rejoin even when they have used up all connections.
+fn connections_exhausted(context: &Context) -> Result<()> {
     const CONNECTIONS_MAX: usize = 20;
     let dir = context.scratch("crowded")?;
     let file = dir.join("cluster.yaml");
@@ -116,13 +118,13 @@ fn crowded(context: &Context) -> Result<()> {
         ensure!(Probe::connect(address, LIMIT)?.api_versions().is_err(), "{address} is not full");
     }
     up.kill(1)?;
-    up.in_sync(context)?;
+    up.wait_until_in_sync(context)?;
     drop(held);
-    up.end(Signal::INT)
+    up.stop(Signal::INT)
 }
 
-/// Each user connects with nothing but its `client.properties`. A second start keeps the credentials of one user, and
-/// deletes the other, which has left the file.
+/// Each user connects with only its `client.properties`. A restart keeps the credentials of one user, and deletes the
+/// other, which was removed from the file.
 fn secured(context: &Context) -> Result<()> {
     let dir = context.scratch("secured")?;
     let (example, data) = (context.root().join("examples/secure.yaml"), dir.join("data"));
@@ -144,7 +146,7 @@ fn secured(context: &Context) -> Result<()> {
         ensure!(mode == 0o600, "{file} has the mode {mode:o}");
     }
     let password = std::fs::read(data.join("users/shop/password"))?;
-    up.end(Signal::INT)?;
+    up.stop(Signal::INT)?;
 
     let (text, file) = (std::fs::read_to_string(&example)?, dir.join("cluster.yaml"));
     std::fs::write(&file, text.rsplit_once("---\n").context("no last user")?.0)?;
@@ -152,29 +154,29 @@ fn secured(context: &Context) -> Result<()> {
     ensure!(std::fs::read(data.join("users/shop/password"))? == password, "the password has changed");
     ensure!(!Path::new(&audit).exists(), "the deleted user's files are left");
     run(&shop, &consume)?.success("consume")?;
-    up.end(Signal::INT)
+    up.stop(Signal::INT)
 }
 
-/// Accepted, but not without a word.
+/// A config without effect is accepted with a warning.
 fn warns(context: &Context) -> Result<()> {
     let dir = context.scratch("warns")?;
     let file = dir.join("cluster.yaml");
     let text = quickstart(context)?.replace("  pools: ", "  config: {num.io.threads: 16}\n  pools: ");
     std::fs::write(&file, text)?;
     let up = Up::start(context, &file, &dir.join("data"))?;
-    let said = std::fs::read_to_string(up.log())?;
-    let told = ": spec.config.num.io.threads: keys without an effect in this version: num.io.threads";
-    let is_told = said.lines().any(|line| line.contains("cluster.yaml:") && line.contains(told));
-    ensure!(is_told, "it does not say «{told}»: {said}");
-    up.end(Signal::INT)
+    let output = std::fs::read_to_string(up.log())?;
+    let warning = ": spec.config.num.io.threads: keys without an effect in this version: num.io.threads";
+    let is_printed = output.lines().any(|line| line.contains("cluster.yaml:") && line.contains(warning));
+    ensure!(is_printed, "the output lacks '{warning}': {output}");
+    up.stop(Signal::INT)
 }
 
-/// A mistake in a file.
+/// An error in a manifest.
 struct Refusal {
     what: &'static str,
-    /// What stands in the quickstart, and instead of it.
+    /// A text in the quickstart, and its replacement.
     replace: (&'static str, &'static str),
-    /// Where it is told, behind the file's name and line, and what.
+    /// The expected field and message, after the file name and line.
     says: &'static str,
 }
 
@@ -184,9 +186,9 @@ const REFUSALS: &[Refusal] = &[
         replace: ("port: 9092,", "port: 9092, prot: 1,"),
         says: ": spec.listeners[0].prot: unknown field: is 'port' meant?",
     },
-    Refusal { what: "no YAML", replace: ("  partitions: 3", "  partitions: ]"), says: "cluster.yaml:" },
+    Refusal { what: "invalid YAML", replace: ("  partitions: 3", "  partitions: ]"), says: "cluster.yaml:" },
     Refusal {
-        what: "a word for a number",
+        what: "a string for a number",
         replace: ("  partitions: 3", "  partitions: three"),
         says: ": spec.partitions: ",
     },
@@ -212,13 +214,13 @@ const REFUSALS: &[Refusal] = &[
     },
 ];
 
-/// One line, exit code 1, and no trace.
+/// The error is one line with exit code 1, and no data directory is created.
 fn refuse(context: &Context, refusal: &Refusal) -> Result<()> {
     let dir = context.scratch("refuse")?;
     let file = dir.join("cluster.yaml");
     let text = quickstart(context)?;
     let (from, to) = refusal.replace;
-    ensure!(text.contains(from), "the quickstart has no «{from}»");
+    ensure!(text.contains(from), "the quickstart has no '{from}'");
     std::fs::write(&file, text.replacen(from, to, 1))?;
     let data = dir.join("data");
     let refused = process::run("up", &mut up(context, &file, &data)?, LIMIT)?;
@@ -257,12 +259,12 @@ fn refuse_directory(context: &Context) -> Result<()> {
     Ok(())
 }
 
-/// A refusal: exit code 1, and one line that holds `says` and a command to try.
+/// Expects exit code 1, and one line with `says` and a command to try.
 fn expect(refused: &Output, says: &str) -> Result<()> {
     let (code, text) = (refused.status.code(), refused.stderr.trim_end());
-    ensure!(code == Some(1), "it ended with {}: {text}", refused.status);
-    ensure!(text.lines().count() == 1, "not one line: {text}");
-    ensure!(text.contains(says) && text.contains("; try: "), "it does not say «{says}»: {text}");
+    ensure!(code == Some(1), "the process exited with {}: {text}", refused.status);
+    ensure!(text.lines().count() == 1, "expected one line, got: {text}");
+    ensure!(text.contains(says) && text.contains("; try: "), "the output lacks '{says}': {text}");
     Ok(())
 }
 

@@ -10,7 +10,7 @@ use crate::harness::tally::Tally;
 pub fn run(context: &Context) -> Result<Tally> {
     let downgrade = scenario(
         "all nodes are downgraded and upgraded again; a feature level is a separate step",
-        upgrades::back_and_forth,
+        upgrades::downgraded,
     );
     runner::run(context, &[INSTALL, LARGE_CLUSTER, downgrade])
 }

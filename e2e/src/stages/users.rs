@@ -1,5 +1,5 @@
-//! `KafkaUser` resources against a real API server and a real broker: what the Secrets log in to, who owns what, grants,
-//! drift, a killed operator, and the operator's memory with many users.
+//! The stage `users`: `KafkaUser` resources against a real API server and a real broker. It covers logins with the
+//! Secrets, ownership, grants, drift, a killed operator, and the operator's memory with many users.
 
 mod credentials;
 mod lab;
@@ -18,14 +18,14 @@ use crate::harness::tally::{Checks, Tally};
 type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
 
 const SCENARIOS: &[Scenario] = &[
-    ("a SCRAM user's Secret alone gives exactly the declared rights", credentials::scram),
+    ("a SCRAM user's Secret alone gives exactly the declared permissions", credentials::scram),
     ("generated and given passwords are rotated", credentials::rotated),
     ("a certificate is refused after a forced renewal and after deletion", credentials::revoked),
     ("no Secret of another owner is overwritten or read as a password", ownership::secrets),
-    ("a user that was made by hand is kept until it is adopted", ownership::adopted),
+    ("a manually created user is kept until it is adopted", ownership::adopted),
     ("one resource owns a principal", ownership::duplicates),
-    ("a grant limits users and topics, and its revocation takes the rights away", ownership::granted),
-    ("a deleted namespace takes its users along", ownership::namespace_deleted),
+    ("a grant limits users and topics, and its revocation removes the permissions", ownership::granted),
+    ("deleting a namespace deletes its users", ownership::namespace_deleted),
     ("drift is reported and corrected; what matches is not written", ownership::drift),
     ("an operator that is killed 10 times leaves every user usable", scale::killed),
     ("a cluster that is created again issues its users' certificates again", credentials::recreated),
@@ -33,7 +33,6 @@ const SCENARIOS: &[Scenario] = &[
     ("many users at once", scale::many),
 ];
 
-/// The stage.
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let mut lab = Lab::new(context)?;

@@ -1,5 +1,5 @@
-//! Hosts for the nodes of a cluster: a network namespace and a filesystem of its own each, on a network that nothing
-//! else is on. All of it goes when the processes that hold the namespaces end.
+//! Simulated hosts for the nodes of a cluster, each with its own network namespace and filesystem, on an isolated
+//! network. The kernel removes everything when the processes that hold the namespaces exit.
 
 use std::fs::File;
 use std::net::Ipv4Addr;
@@ -16,7 +16,7 @@ use crate::harness::require;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
-/// The network: clients run in it, and a cable leads from it to each host.
+/// The namespace in which clients run. It has a bridge with a veth pair to each host.
 pub struct Network {
     holder: Process,
 }
@@ -31,18 +31,18 @@ impl Network {
         Ok(network)
     }
 
-    /// A program that runs in the network.
+    /// A command that runs in this network.
     pub fn command(&self, program: impl AsRef<std::ffi::OsStr>) -> Command {
         enter(&self.holder, &["--net"], program)
     }
 
-    /// Runs `act` with its connections in the network.
+    /// Runs `act` inside the network namespace.
     pub fn inside<T: Send>(&self, act: impl FnOnce() -> Result<T> + Send) -> Result<T> {
         let namespace = File::open(format!("/proc/{}/ns/net", self.holder.id()))?;
         let enter = || {
             move_into_link_name_space(std::os::fd::AsFd::as_fd(&namespace), Some(LinkNameSpaceType::Network))
         };
-        // A thread of its own: the namespace is the thread's, and those that it starts have it too.
+        // Use a new thread: a namespace belongs to a thread, and the threads that it spawns inherit it.
         std::thread::scope(|scope| {
             let inside = scope.spawn(|| enter().map_err(Into::into).and_then(|()| act()));
             inside.join().expect("no panic")
@@ -50,9 +50,9 @@ impl Network {
     }
 }
 
-/// A host.
+/// A simulated host.
 pub struct Host {
-    /// Also the last number of its address.
+    /// Also the last octet of its address.
     pub number: u8,
     holder: Process,
     image: PathBuf,
@@ -60,7 +60,7 @@ pub struct Host {
 }
 
 impl Host {
-    /// A host on `network`, whose disk takes no more room than what is on it.
+    /// Creates a host on `network`, with a sparse disk image.
     pub fn new(context: &Context, network: &Network, number: u8, disk_bytes: u64) -> Result<Host> {
         let dir = context.scratch("host")?;
         let host = Host {
@@ -74,9 +74,9 @@ impl Host {
         let mut mkfs = Command::new("mkfs.ext4");
         run(mkfs.args(["-q", "-F"]).arg(&host.image))?;
         host.mount()?;
-        let (cable, holder) = (format!("host{number}"), host.holder.id());
+        let (veth, holder) = (format!("host{number}"), host.holder.id());
         let lines = format!(
-            "link add {cable} type veth peer name eth0 netns {holder}\nlink set {cable} master bridge up\n"
+            "link add {veth} type veth peer name eth0 netns {holder}\nlink set {veth} master bridge up\n"
         );
         ip(network.command("ip"), &lines)?;
         let lines = format!("address add {}/24 dev eth0\nlink set lo up\nlink set eth0 up\n", host.address());
@@ -90,53 +90,53 @@ impl Host {
         Ipv4Addr::new(10, 0, 0, self.number)
     }
 
-    /// A program that runs on the host.
+    /// A command that runs on the host.
     pub fn command(&self, program: impl AsRef<std::ffi::OsStr>) -> Command {
         enter(&self.holder, &["--net", "--mount"], program)
     }
 
-    /// Where the host's disk is, for the host.
+    /// The disk's mount point, as seen on the host.
     pub fn disk(&self) -> &Path {
         &self.disk
     }
 
-    /// Where the host's disk is, for everybody else.
+    /// The disk's mount point, as seen from outside the host.
     pub fn disk_from_outside(&self) -> PathBuf {
         let root = PathBuf::from(format!("/proc/{}/root", self.holder.id()));
         root.join(self.disk.strip_prefix("/").unwrap_or(&self.disk))
     }
 
-    /// From now on the host hears nothing from `others`.
-    pub fn stop_hearing(&self, others: &[&Host]) -> Result<()> {
+    /// Drops all incoming packets from `others`.
+    pub fn block_traffic_from(&self, others: &[&Host]) -> Result<()> {
         let rule = |other: &&Host| format!("add rule ip faults input ip saddr {} drop\n", other.address());
         self.nft(&others.iter().map(rule).collect::<String>())
     }
 
-    /// Hears everybody again.
-    pub fn hear(&self) -> Result<()> {
+    /// Accepts all packets again.
+    pub fn unblock_traffic(&self) -> Result<()> {
         self.nft("flush chain ip faults input\n")
     }
 
-    /// What was not flushed is lost, as when the power goes; the disk fails until [`Host::mount_again`].
+    /// Simulates a power failure: unflushed data is lost, and the disk fails until [`Host::mount_again`].
     pub fn cut_power(&self) -> Result<()> {
         run(self.command("xfs_io").args(["-x", "-c", "shutdown"]).arg(&self.disk))
     }
 
-    /// Brings the disk back, once nobody uses it.
+    /// Remounts the disk, which no process may be using.
     pub fn mount_again(&self) -> Result<()> {
         run(self.command("umount").arg(&self.disk))?;
         self.mount()
     }
 
-    /// Leaves no room on the disk.
+    /// Fills the disk.
     pub fn fill_disk(&self) -> Result<()> {
-        // It writes until there is no room, which is no success.
+        // `dd` writes until ENOSPC, so ignore its exit status.
         let mut dd = self.command("dd");
         dd.args(["if=/dev/zero", "bs=1M"]).arg(format!("of={}", self.filling().display()));
         process::run("dd", &mut dd, LIMIT).map(drop)
     }
 
-    /// Gives the room back.
+    /// Frees the space that [`Host::fill_disk`] took.
     pub fn clear_disk(&self) -> Result<()> {
         run(self.command("rm").arg(self.filling()))
     }
@@ -145,7 +145,7 @@ impl Host {
         self.disk.join("filling")
     }
 
-    /// Whoever writes waits until [`Host::thaw_disk`].
+    /// Blocks all writes until [`Host::thaw_disk`].
     pub fn freeze_disk(&self) -> Result<()> {
         run(self.command("fsfreeze").arg("--freeze").arg(&self.disk))
     }
@@ -166,13 +166,13 @@ impl Host {
     }
 }
 
-/// A process that has namespaces of its own and does nothing.
+/// Starts an idle process that holds new namespaces.
 fn hold(context: &Context, what: &str) -> Result<Process> {
     let mut command = Command::new("unshare");
     command.args(["--net", "--mount", "sleep", "infinity"]);
     let holder = Process::spawn(what, &mut command, &context.scratch(what)?.join("log"))?;
     let program = format!("/proc/{}/comm", holder.id());
-    process::wait_for("its namespaces", LIMIT, || {
+    process::wait_for("the namespaces to be created", LIMIT, || {
         Ok((std::fs::read_to_string(&program)?.trim() == "sleep").then_some(()))
     })?;
     Ok(holder)

@@ -18,12 +18,12 @@ const LIMIT: Duration = Duration::from_secs(180);
 /// Apache Kafka's nodes take minutes to stop with ten thousand partitions.
 const STOP_LIMIT: Duration = Duration::from_secs(300);
 
-/// The id of the directory that a node begins with. Any ids do, as long as all nodes are given the same.
+/// A node's initial directory id. Any ids work, as long as all nodes are formatted with the same list.
 pub fn directory_id(node: u8) -> String {
     format!("b3R{node}bGEtZTJlLWRpci0wMQ")
 }
 
-/// See the module.
+/// One node of a cluster, running or not.
 pub struct Member {
     pub host: Host,
     pub kind: Kind,
@@ -32,8 +32,8 @@ pub struct Member {
 }
 
 impl Member {
-    /// A node on `host` in a quorum of all hosts numbered 1 to `count`, formatted and not started. The directory of certificates
-    /// counts where the plan says so.
+    /// Formats a node on `host` for a quorum of hosts 1 to `count`, without starting it. `certificates` is used only if
+    /// the plan enables TLS between the nodes.
     pub fn new(
         context: &Context,
         host: Host,
@@ -41,45 +41,46 @@ impl Member {
         plan: &Plan<'_>,
         certificates: &Path,
     ) -> Result<Member> {
-        let Plan { kind, settings, voters, is_guarded, .. } = *plan;
+        let Plan { kind, settings, voters, has_node_tls, .. } = *plan;
         let member = Member { dir: context.scratch("member")?, host, kind, process: None };
         let (id, address) = (member.host.number, member.host.address());
         let all = |voter: fn(u8) -> String| (1..=count).map(voter).collect::<Vec<_>>().join(",");
         let quorum = match voters {
-            Voters::Recorded => {
+            Voters::Dynamic => {
                 format!("controller.quorum.bootstrap.servers={}", all(|id| format!("10.0.0.{id}:9093")))
             }
-            Voters::Configured => {
+            Voters::Static => {
                 format!("controller.quorum.voters={}", all(|id| format!("{id}@10.0.0.{id}:9093")))
             }
         };
-        let (mut own_listener, mut guard) = (String::new(), String::new());
-        if is_guarded {
-            own_listener = format!(",REPLICATION://{address}:9094");
-            guard = "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,REPLICATION:SSL,CONTROLLER:SSL\n\
+        let (mut replication_listener, mut tls_settings) = (String::new(), String::new());
+        if has_node_tls {
+            replication_listener = format!(",REPLICATION://{address}:9094");
+            tls_settings =
+                "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,REPLICATION:SSL,CONTROLLER:SSL\n\
                      inter.broker.listener.name=REPLICATION\n"
-                .to_owned();
+                    .to_owned();
             for (key, value) in ["replication", "controller"]
                 .iter()
                 .flat_map(|name| certificates::settings(name, certificates))
             {
-                guard += &format!("{key}={value}\n");
+                tls_settings += &format!("{key}={value}\n");
             }
         }
         let text = format!(
-            "process.roles=broker,controller\nnode.id={id}\n{guard}\
-             listeners=PLAINTEXT://{address}:9092,CONTROLLER://{address}:9093{own_listener}\n\
-             advertised.listeners=PLAINTEXT://{address}:9092,CONTROLLER://{address}:9093{own_listener}\n\
+            "process.roles=broker,controller\nnode.id={id}\n{tls_settings}\
+             listeners=PLAINTEXT://{address}:9092,CONTROLLER://{address}:9093{replication_listener}\n\
+             advertised.listeners=PLAINTEXT://{address}:9092,CONTROLLER://{address}:9093{replication_listener}\n\
              controller.listener.names=CONTROLLER\n{quorum}\nlog.dirs={}\n{settings}",
             member.host.disk().join("data").display(),
         );
         std::fs::write(member.properties(), text)?;
         match voters {
-            Voters::Recorded => {
+            Voters::Dynamic => {
                 let first = all(|id| format!("{id}@10.0.0.{id}:9093:{}", directory_id(id)));
                 member.format(context, &["--initial-controllers", &first])?;
             }
-            Voters::Configured => member.format(context, &[])?,
+            Voters::Static => member.format(context, &[])?,
         }
         Ok(member)
     }
@@ -100,7 +101,7 @@ impl Member {
         process::run("storage format", &mut format, LIMIT)?.success("storage format").map(drop)
     }
 
-    /// Gives the node, which does not run, an empty disk in place of its own, with which it joins the quorum by itself.
+    /// Gives the stopped node an empty disk, and configures it to join the quorum automatically.
     pub fn replace_disk(&self, context: &Context) -> Result<()> {
         std::fs::remove_dir_all(self.host.disk_from_outside().join("data"))?;
         let mut text = std::fs::read_to_string(self.properties())?;
@@ -128,7 +129,7 @@ impl Member {
         self.dir.join("server.properties")
     }
 
-    /// Starts the broker and waits for nothing.
+    /// Starts the broker without waiting for it.
     pub fn start(&mut self, context: &Context) -> Result<()> {
         let mut command = match self.kind {
             Kind::Ottla => self.host.command(context.broker()?),
@@ -144,29 +145,29 @@ impl Member {
     }
 
     fn process(&mut self) -> Result<&mut Process> {
-        self.process.as_mut().with_context(|| format!("node {} does not run", self.host.number))
+        self.process.as_mut().with_context(|| format!("node {} is not running", self.host.number))
     }
 
     /// The id of its process.
     pub fn id(&self) -> Result<u32> {
         let process = self.process.as_ref();
-        Ok(process.with_context(|| format!("node {} does not run", self.host.number))?.id())
+        Ok(process.with_context(|| format!("node {} is not running", self.host.number))?.id())
     }
 
-    /// SIGKILL.
+    /// Kills the broker with SIGKILL.
     pub fn kill(&mut self) -> Result<()> {
         self.process()?.kill()?;
         self.process = None;
         Ok(())
     }
 
-    /// SIGTERM; says how long it took to end in order.
+    /// Stops the broker with SIGTERM and returns how long the graceful shutdown took.
     pub fn stop(&mut self) -> Result<Duration> {
         let (status, took) = self.process()?.stop(STOP_LIMIT)?;
         self.process = None;
         ensure!(
             status.success() || status.code() == Some(143),
-            "node {} ended with {status}",
+            "node {} exited with {status}",
             self.host.number
         );
         Ok(took)
@@ -176,24 +177,24 @@ impl Member {
         self.process()?.signal(signal)
     }
 
-    /// Fails when the broker has ended by itself.
+    /// Fails if the broker has exited unexpectedly.
     pub fn alive(&mut self) -> Result<()> {
         let number = self.host.number;
         let log = self.log()?;
         if let Some(process) = &mut self.process
             && let Some(status) = process.status()?
         {
-            anyhow::bail!("node {number} has ended ({status}):\n{}", process::tail(&log, 20));
+            anyhow::bail!("node {number} exited ({status}):\n{}", process::tail(&log, 20));
         }
         Ok(())
     }
 
-    /// What all its brokers have logged.
+    /// The log of all broker processes that ran on this node.
     pub fn log(&self) -> Result<String> {
         Ok(String::from_utf8_lossy(&std::fs::read(self.dir.join("log")).unwrap_or_default()).into_owned())
     }
 
-    /// How many snapshots of the metadata are on its disk.
+    /// The number of metadata snapshots on its disk.
     pub fn snapshot_count(&self) -> Result<usize> {
         let dir = self.host.disk_from_outside().join("data/__cluster_metadata-0");
         let names =
@@ -201,7 +202,7 @@ impl Member {
         Ok(names.iter().filter(|name| name.to_string_lossy().ends_with(".checkpoint")).count())
     }
 
-    /// A partition's log on its disk, segment after segment. Ottla has no files of a partition without records.
+    /// The concatenated segments of a partition. Ottla has no files for an empty partition.
     pub fn partition_log(&self, topic: &str, partition: i32) -> Result<Vec<u8>> {
         let dir = self.host.disk_from_outside().join(format!("data/{topic}-{partition}"));
         if !dir.try_exists()? {

@@ -1,4 +1,4 @@
-//! A cluster of three nodes, each broker and controller, on hosts of their own.
+//! A cluster of three combined nodes on separate hosts.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -15,45 +15,45 @@ use crate::harness::certificates::Certificates;
 use crate::harness::context::Context;
 use crate::harness::process;
 
-/// How many nodes there are.
+/// The number of nodes.
 pub const COUNT: u8 = 3;
-/// How long until everything is in sync after a fault.
-const HEAL_LIMIT: Duration = Duration::from_secs(180);
+/// The deadline for all replicas to be in sync after a fault.
+const RECOVERY_LIMIT: Duration = Duration::from_secs(180);
 
-/// See the module.
+/// The nodes and the network that connects them.
 pub struct Cluster {
     pub members: Vec<Member>,
     pub network: Network,
 }
 
-/// What a cluster is made of.
+/// The configuration of a cluster.
 pub struct Plan<'a> {
     pub kind: Kind,
-    /// Lines of `server.properties` beside those that say where the nodes are.
+    /// Lines of `server.properties`, in addition to the nodes' addresses.
     pub settings: &'a str,
     pub voters: Voters,
-    /// Whether nodes have listeners of their own, by which they know each other by certificates.
-    pub is_guarded: bool,
-    /// Of each host.
+    /// Whether the nodes use mutual TLS on the controller listener and on a separate replication listener.
+    pub has_node_tls: bool,
+    /// The size of each host's disk.
     pub disk_bytes: u64,
 }
 
-/// What says who votes in the metadata quorum, which all nodes do.
+/// The kind of metadata quorum. All nodes are voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Voters {
-    /// The metadata log, where it can be changed.
-    Recorded,
-    /// `controller.quorum.voters`.
-    Configured,
+    /// The voters are recorded in the metadata log and can change.
+    Dynamic,
+    /// The voters are fixed by `controller.quorum.voters`.
+    Static,
 }
 
 impl Cluster {
-    /// Starts the nodes and waits until they know each other.
+    /// Starts the nodes and waits until all brokers are registered.
     pub fn start(context: &Context, plan: &Plan<'_>) -> Result<Cluster> {
         let network = Network::new(context)?;
         let mut members = Vec::new();
         let certificates = context.scratch("certificates")?;
-        if plan.is_guarded {
+        if plan.has_node_tls {
             Certificates::issue()?.write(&certificates)?;
         }
         for number in 1..=COUNT {
@@ -62,9 +62,10 @@ impl Cluster {
         }
         let mut cluster = Cluster { members, network };
         cluster.members.iter_mut().try_for_each(|member| member.start(context))?;
-        process::wait_for_slowly("all nodes to join", HEAL_LIMIT, || {
+        process::wait_for_slowly("all nodes to join", RECOVERY_LIMIT, || {
             cluster.members.iter_mut().try_for_each(Member::alive)?;
-            let joined = cluster.ask(|client| async move { Ok(client.refresh().await?.brokers.len()) })?;
+            let joined =
+                cluster.with_client(|client| async move { Ok(client.refresh().await?.brokers.len()) })?;
             Ok((joined == usize::from(COUNT)).then_some(()))
         })?;
         Ok(cluster)
@@ -78,7 +79,7 @@ impl Cluster {
             replication_factor: Some(i16::from(COUNT)),
             ..CreateTopic::default()
         };
-        let created = self.ask(|client| async move {
+        let created = self.with_client(|client| async move {
             for (_, created) in client.create_topics(&[topic], false).await {
                 created?;
             }
@@ -92,18 +93,18 @@ impl Cluster {
         self.members.iter().map(address).collect::<Vec<_>>().join(",")
     }
 
-    /// Asks the cluster something by a client in its network.
-    pub fn ask<T: Send + 'static, F: Future<Output = Result<T>> + Send + 'static>(
+    /// Runs `action` with a client inside the cluster's network.
+    pub fn with_client<T: Send + 'static, F: Future<Output = Result<T>> + Send + 'static>(
         &self,
-        question: impl FnOnce(Client<Machine>) -> F + Send,
+        action: impl FnOnce(Client<Machine>) -> F + Send,
     ) -> Result<T> {
         let bootstrap = self.bootstrap().split(',').map(str::to_owned).collect();
         self.network.inside(|| {
             env::machine::run(1, |env| {
-                let config = ClientConfig { bootstrap, deadline: HEAL_LIMIT, ..ClientConfig::default() };
+                let config = ClientConfig { bootstrap, deadline: RECOVERY_LIMIT, ..ClientConfig::default() };
                 let client = Client::new(env, config);
-                let answer = client.map(question);
-                async move { answer?.await }
+                let pending = client.map(action);
+                async move { pending?.await }
             })?
         })
     }
@@ -113,25 +114,25 @@ impl Cluster {
     }
 
     pub fn active_controller(&self) -> Result<u8> {
-        let leader = self.ask(|client| async move { Ok(client.describe_quorum().await?.leader) })?;
+        let leader = self.with_client(|client| async move { Ok(client.describe_quorum().await?.leader) })?;
         Ok(u8::try_from(leader.0)?)
     }
 
     /// The leader of each partition.
     pub fn leaders(&self, topic: &str) -> Result<Vec<u8>> {
         let topic = topic.to_owned();
-        let leaders = self.ask(|client| async move {
+        let leaders = self.with_client(|client| async move {
             let topic = client.topic(&topic).await?;
             Ok(topic.partitions.iter().map(|partition| partition.leader).collect::<Vec<NodeId>>())
         })?;
         leaders.into_iter().map(|leader| Ok(u8::try_from(leader.0)?)).collect()
     }
 
-    /// Gives each partition to its first replica: every node leads some.
+    /// Elects the preferred leader of each partition, so that every node leads some.
     pub fn elect_preferred_leaders(&self, topic: &str) -> Result<()> {
-        // The node that says that all replicas are in sync may not have heard that one was missed.
-        process::wait_for_slowly("the first replicas to be in sync", HEAL_LIMIT, || {
-            self.ask(|client| async move {
+        // The node that reported a full ISR may not have learned yet that a replica was removed from it.
+        process::wait_for_slowly("the preferred replicas to be in sync", RECOVERY_LIMIT, || {
+            self.with_client(|client| async move {
                 for (_, elected) in client.elect_leaders(ElectionType::Preferred, None).await? {
                     match elected {
                         Err(error) if error.code() == Some(ErrorCode::PreferredLeaderNotAvailable) => {
@@ -143,8 +144,8 @@ impl Cluster {
                 Ok(Some(()))
             })
         })?;
-        // The node that is asked may hear of it a moment later.
-        process::wait_for_slowly("all nodes to lead", HEAL_LIMIT, || {
+        // The node that handles the request may learn of the election slightly later.
+        process::wait_for_slowly("all nodes to lead", RECOVERY_LIMIT, || {
             let leaders: BTreeSet<u8> = self.leaders(topic)?.into_iter().collect();
             Ok((leaders.len() == usize::from(COUNT)).then_some(()))
         })
@@ -152,10 +153,10 @@ impl Cluster {
 
     /// Waits until every replica of every partition is in sync.
     pub fn wait_until_in_sync(&mut self) -> Result<()> {
-        let deadline = Instant::now() + HEAL_LIMIT;
+        let deadline = Instant::now() + RECOVERY_LIMIT;
         loop {
             self.members.iter_mut().try_for_each(Member::alive)?;
-            let behind = self.ask(|client| async move {
+            let behind = self.with_client(|client| async move {
                 let metadata = client.all_topics().await?;
                 let partitions = metadata.topics.iter().flat_map(|(name, topic)| {
                     topic.partitions.iter().map(move |partition| (name.clone(), partition.clone()))
@@ -169,7 +170,7 @@ impl Cluster {
             }
             if Instant::now() > deadline {
                 bail!(
-                    "{} partitions are not in sync after {HEAL_LIMIT:?}, such as {}",
+                    "{} partitions are not in sync after {RECOVERY_LIMIT:?}, such as {}",
                     behind.len(),
                     behind[0]
                 );

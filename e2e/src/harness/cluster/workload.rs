@@ -1,4 +1,4 @@
-//! Apache Kafka's own verifiable producer and consumer, and what must be true of what they say.
+//! Runs Apache Kafka's verifiable producer and consumer, and checks their output.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -18,13 +18,14 @@ pub const PARTITION_COUNT: i32 = 6;
 const RECORDS_PER_SECOND: u32 = 500;
 const LIMIT: Duration = Duration::from_secs(180);
 
-/// A producer and a consumer group that work all the time.
+/// A producer and a consumer group that run continuously.
 pub struct Workload {
     producer: Producer,
     consumer: Process,
 }
 
-/// A producer (`acks=all`, idempotent) that numbers its records and sends them at a steady rate, whatever becomes of them.
+/// An idempotent producer with `acks=all` that sends numbered records at a steady rate, whether or not they are
+/// acknowledged.
 pub struct Producer {
     process: Process,
     records_per_second: u32,
@@ -63,11 +64,11 @@ struct Committed {
     offset: i64,
 }
 
-/// What the producer was told: by partition, the offset and value of each acknowledged record.
+/// The offset and value of each acknowledged record, by partition.
 #[derive(Default)]
 pub struct Acknowledged {
     records: BTreeMap<i32, BTreeMap<i64, String>>,
-    /// When each was, in milliseconds, and how long after its turn to be sent.
+    /// For each acknowledgement, its time and its delay after the scheduled send time, in milliseconds.
     times: Vec<(i64, i64)>,
 }
 
@@ -86,7 +87,7 @@ impl Acknowledged {
         Duration::from_millis(longest.unsigned_abs())
     }
 
-    /// The longest that a record had to wait which was acknowledged at these times (milliseconds since 1970).
+    /// The longest latency of a record that was acknowledged in this interval (milliseconds since 1970).
     pub fn longest_wait(&self, when: Range<i64>) -> Duration {
         let waits = self.times.iter().filter(|(time, _)| when.contains(time)).map(|(_, wait)| wait);
         Duration::from_millis(waits.max().map_or(0, |wait| wait.unsigned_abs()))
@@ -94,7 +95,7 @@ impl Acknowledged {
 }
 
 impl Producer {
-    /// Starts it; `options` are further ones of the program.
+    /// Starts the producer with additional command line `options`.
     pub fn start(
         context: &Context,
         network: &Network,
@@ -104,7 +105,7 @@ impl Producer {
         options: &[&str],
     ) -> Result<Producer> {
         let config = context.scratch("producer")?.join("producer.properties");
-        // It tries again for longer than any fault lasts.
+        // Retry for longer than any fault lasts.
         std::fs::write(&config, "retries=2147483647\ndelivery.timeout.ms=300000\n")?;
         let (rate, config) = (records_per_second.to_string(), config.display().to_string());
         let mut arguments = vec!["--topic", topic, "--throughput", &rate, "--command-config", &config];
@@ -114,14 +115,14 @@ impl Producer {
         Ok(Producer { process, records_per_second })
     }
 
-    /// What was acknowledged until now.
+    /// The records acknowledged so far.
     pub fn acknowledged(&self) -> Result<Acknowledged> {
         let mut acknowledged = Acknowledged::default();
-        let mut turns = Vec::new();
+        let mut schedule = Vec::new();
         for line in lines(&self.process)? {
             match line {
                 Line::ProducerSendSuccess { timestamp, value, partition, offset } => {
-                    turns
+                    schedule
                         .push((timestamp, value.parse::<i64>()? * 1000 / i64::from(self.records_per_second)));
                     let records = acknowledged.records.entry(partition).or_default();
                     if let Some(other) = records.insert(offset, value) {
@@ -130,19 +131,20 @@ impl Producer {
                         );
                     }
                 }
-                // It was ended while more waited than it may keep.
+                // The producer was stopped while its buffer was full.
                 Line::ProducerSendError { message } if message.starts_with("Producer closed") => {}
-                Line::ProducerSendError { message } => bail!("the producer was refused: {message}"),
+                Line::ProducerSendError { message } => bail!("a send failed: {message}"),
                 _ => {}
             }
         }
-        // Who waited least was sent when it was its turn.
-        let begin = turns.iter().map(|(time, turn)| time - turn).min().unwrap_or(0);
-        acknowledged.times = turns.into_iter().map(|(time, turn)| (time, time - turn - begin)).collect();
+        // Assume that the record with the lowest latency was sent on schedule.
+        let begin = schedule.iter().map(|(time, scheduled)| time - scheduled).min().unwrap_or(0);
+        acknowledged.times =
+            schedule.into_iter().map(|(time, scheduled)| (time, time - scheduled - begin)).collect();
         Ok(acknowledged)
     }
 
-    /// Waits until more is acknowledged than now.
+    /// Waits for one more acknowledgement.
     pub fn wait_for_progress(&self) -> Result<()> {
         let before = self.acknowledged()?.count();
         process::wait_for_slowly("an acknowledgement", LIMIT, || {
@@ -150,7 +152,7 @@ impl Producer {
         })
     }
 
-    /// Ends it once everything is acknowledged, and hands back what was.
+    /// Flushes and stops the producer, and returns the acknowledged records.
     pub fn finish(mut self) -> Result<Acknowledged> {
         self.process.stop(LIMIT)?;
         self.acknowledged()
@@ -160,7 +162,7 @@ impl Producer {
 impl Workload {
     pub fn start(context: &Context, network: &Network, bootstrap: &str) -> Result<Workload> {
         let reader = ["--topic", TOPIC, "--group-id", "readers", "--verbose"];
-        // Without keys it writes to one partition for long, and to some of them never.
+        // Without keys the sticky partitioner stays on one partition for long, and never reaches some.
         let keys = ["--repeating-keys", "60"];
         Ok(Workload {
             producer: Producer::start(context, network, bootstrap, TOPIC, RECORDS_PER_SECOND, &keys)?,
@@ -174,20 +176,20 @@ impl Workload {
         })
     }
 
-    /// What was acknowledged until now.
+    /// The records acknowledged so far.
     pub fn acknowledged(&self) -> Result<Acknowledged> {
         self.producer.acknowledged()
     }
 
-    /// Waits until more is acknowledged than now.
+    /// Waits for one more acknowledgement.
     pub fn wait_for_progress(&self) -> Result<()> {
         self.producer.wait_for_progress()
     }
 
-    /// Ends the producer, lets the consumer read to the end, and hands back what was acknowledged.
+    /// Stops the producer, waits until the consumer has read everything, and returns the acknowledged records.
     ///
     /// # Errors
-    /// When the consumer misses a record or was sent back behind an offset that it had committed.
+    /// If the consumer misses a record, or is rewound to before an offset that it had committed.
     pub fn finish(self) -> Result<Acknowledged> {
         let Workload { producer, mut consumer } = self;
         let acknowledged = producer.finish()?;
@@ -230,7 +232,7 @@ fn consumed(consumer: &Process) -> Result<BTreeSet<(i32, i64, String)>> {
                 let from = committed.get(&partition).copied().unwrap_or(0);
                 ensure!(
                     offset >= from,
-                    "the group has committed {from} of partition {partition}, and was sent back to {offset}"
+                    "the group committed offset {from} of partition {partition}, but then consumed offset {offset}"
                 );
                 consumed.insert((partition, offset, value));
             }
@@ -250,7 +252,7 @@ fn lines(process: &Process) -> Result<Vec<Line>> {
     whole.map(|line| serde_json::from_str(line).with_context(|| line.to_owned())).collect()
 }
 
-/// Checks one partition's log: each acknowledged record is there, nothing is there twice, and the producer's order is kept.
+/// Checks one partition's log: it contains every acknowledged record, without duplicates and in the producer's order.
 pub fn check_log(acknowledged: &Acknowledged, partition: i32, log: &[u8]) -> Result<()> {
     let mut found: BTreeMap<i64, i64> = BTreeMap::new();
     for batch in Batches::new(log) {
@@ -267,10 +269,10 @@ pub fn check_log(acknowledged: &Acknowledged, partition: i32, log: &[u8]) -> Res
     }
     let empty = BTreeMap::new();
     for (offset, value) in acknowledged.records.get(&partition).unwrap_or(&empty) {
-        let there = found.get(offset).map(i64::to_string);
+        let stored = found.get(offset).map(i64::to_string);
         ensure!(
-            there.as_ref() == Some(value),
-            "{value} was acknowledged at offset {offset}, where {there:?} is"
+            stored.as_ref() == Some(value),
+            "{value} was acknowledged at offset {offset}, but the log has {stored:?} there"
         );
     }
     Ok(())

@@ -12,7 +12,7 @@ use crate::harness::{go, process};
 
 const MODULE: &str = "e2e/compat/franz-go";
 const LIMIT: Duration = Duration::from_secs(600);
-/// Records that its larger tests write and read; its own default is 500,000.
+/// The number of records in its larger tests. Its default is 500,000.
 const RECORDS: &str = "10000";
 
 pub(super) const SUITE: Suite = Suite { name: "franz-go", is_replicated: true, settings: &[], run };
@@ -24,7 +24,7 @@ fn prepare(context: &Context) -> Result<PathBuf> {
     go::build("franz-go", &module, &[module.join("suite.go")], &arguments)
 }
 
-/// A program of ours that uses the client.
+/// Builds one of our programs that use franz-go.
 pub fn program(context: &Context, source: &Path) -> Result<PathBuf> {
     go::build("franz-go-program", &context.root().join(MODULE), &[source.to_owned()], go::BUILD)
 }
@@ -34,22 +34,22 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
     let program = prepare(context)?;
     let wanted: Vec<&str> =
         list.tests.iter().map(String::as_str).filter(|test| !list.excludes(test)).collect();
-    // KIP-848 is not in the suite: its subtests run by themselves where a broker serves it.
-    let mut left_out = vec![".*/848".to_owned(), ".*/.*/848".to_owned()];
-    left_out
+    // Skip the KIP-848 subtests, which run automatically if the broker supports that protocol.
+    let mut skipped = vec![".*/848".to_owned(), ".*/.*/848".to_owned()];
+    skipped
         .extend(list.exclusions.iter().map(|exclusion| format!("^{}$", exclusion.test.replace('/', "$/^"))));
     let mut command = target.command(program);
     command
         .current_dir(context.scratch("franz-go")?)
         .args(["-test.v", "-test.timeout", "580s"])
         .args(["-test.run", &format!("^({})$", wanted.join("|"))])
-        .args(["-test.skip", &left_out.join("|")])
+        .args(["-test.skip", &skipped.join("|")])
         .env("KGO_SEEDS", &target.bootstrap)
         .env("KGO_TEST_RF", "3")
         .env("KGO_TEST_RECORDS", RECORDS);
     let output = process::run("kgo.test", &mut command, LIMIT)?;
     let mut cases = parse(&output.stdout);
-    // A panic or the program's own time limit ends it without a verdict on the test that ran.
+    // After a panic or its own timeout, the program exits without a result for the running test.
     if !output.status.success() && !cases.iter().any(|case| matches!(case.outcome, super::Outcome::Failed(_)))
     {
         cases.push(Case::failed("kgo.test", process::tail(&output.text(), 30)));
@@ -57,7 +57,7 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
     Ok(cases)
 }
 
-/// The verdicts of `go test -v`, subtests (indented) included.
+/// Parses the results of `go test -v`, including the indented subtests.
 fn parse(output: &str) -> Vec<Case> {
     let mut cases = Vec::new();
     let lines: Vec<&str> = output.lines().collect();
@@ -65,15 +65,15 @@ fn parse(output: &str) -> Vec<Case> {
         let Some(verdict) = line.trim_start().strip_prefix("--- ") else { continue };
         let Some((word, rest)) = verdict.split_once(": ") else { continue };
         let name = rest.split(" (").next().unwrap_or(rest);
-        // What a test said comes after its verdict, indented.
-        let said = || {
+        // A test's output follows its result, indented.
+        let details = || {
             let after = lines[index + 1..].iter().take_while(|line| line.starts_with("    ")).take(10);
             after.copied().collect::<Vec<_>>().join("\n")
         };
         match word {
             "PASS" => cases.push(Case::passed(name)),
-            "SKIP" => cases.push(Case::skipped(name, said())),
-            "FAIL" => cases.push(Case::failed(name, said())),
+            "SKIP" => cases.push(Case::skipped(name, details())),
+            "FAIL" => cases.push(Case::failed(name, details())),
             _ => {}
         }
     }

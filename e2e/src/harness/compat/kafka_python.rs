@@ -14,7 +14,7 @@ use crate::harness::context::Context;
 use crate::harness::{cache, process, require};
 
 const VERSION: &str = "3.0.12";
-/// What the tests need beside it, pinned; and librdkafka for Python, for `e2e/clients`.
+/// The pinned dependencies of the tests, and librdkafka's Python binding for `e2e/clients`.
 const PACKAGES: [&str; 7] = [
     "pytest==9.2.0",
     "pytest-mock==3.17.0",
@@ -95,7 +95,7 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
         .env("PYTHONDONTWRITEBYTECODE", "1")
         .env("KAFKA_URI", format!("kafka://{}", target.bootstrap))
         .env("KAFKA_VERSION", crate::harness::kafka::VERSION)
-        // Its fixtures want a directory of an installed Kafka, and then do not use it.
+        // Its fixtures require a Kafka installation directory, but do not use it.
         .env("KAFKA_ROOT", context.scratch("kafka-root")?);
     for exclusion in &list.exclusions {
         pytest.args(["--deselect", &exclusion.test]);
@@ -122,7 +122,7 @@ fn parse(output: &str) -> Vec<Case> {
             "SKIPPED" => Case::skipped(rest, rest),
             _ => continue,
         };
-        // A test that fails and then fails to be torn down is told twice.
+        // A test whose teardown fails too is reported twice.
         if !cases.iter().any(|known| known.name == case.name) {
             cases.push(case);
         }

@@ -1,5 +1,5 @@
-//! Apache Kafka's own command line tools as a user runs them: `e2e/compat/kafka-tools/steps.yaml` says what is run, in
-//! order, and what each must show. The tools run in one JVM (`Tools.java`), which is started anew when one hangs.
+//! Runs Apache Kafka's command line tools. `e2e/compat/kafka-tools/steps.yaml` lists the calls and their expected output.
+//! The tools share one JVM (`Tools.java`), which is restarted if one hangs.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::PathBuf;
@@ -14,7 +14,7 @@ use crate::harness::context::Context;
 use crate::harness::process::Process;
 use crate::harness::steps::Step;
 
-/// What one tool may take.
+/// The time limit for one tool.
 const LIMIT: Duration = Duration::from_secs(180);
 
 pub(super) const SUITE: Suite =
@@ -47,7 +47,7 @@ fn run(context: &Context, target: &Target<'_>, _list: &List) -> Result<Vec<Case>
     let mut jvm = None;
     let mut cases = Vec::new();
     for step in steps {
-        let result = take(context, target, &mut jvm, &step);
+        let result = run_step(context, target, &mut jvm, &step);
         cases.push(match result {
             Ok(()) => Case::passed(step.name),
             Err(error) => Case::failed(step.name, format!("{error:#}")),
@@ -57,8 +57,8 @@ fn run(context: &Context, target: &Target<'_>, _list: &List) -> Result<Vec<Case>
 }
 
 /// Runs one step; an error says what was expected and what was printed.
-fn take(context: &Context, target: &Target<'_>, jvm: &mut Option<Jvm>, step: &Step) -> Result<()> {
-    // Some tools want a file instead of their standard input.
+fn run_step(context: &Context, target: &Target<'_>, jvm: &mut Option<Jvm>, step: &Step) -> Result<()> {
+    // Some tools read a file instead of standard input.
     let file = context.scratch("tools-input")?.join("input");
     std::fs::write(&file, &step.input)?;
     let file = file.display().to_string();
@@ -71,10 +71,10 @@ fn take(context: &Context, target: &Target<'_>, jvm: &mut Option<Jvm>, step: &St
         None => Jvm::start(context, target.network)?,
     };
     let arguments: Vec<&str> = arguments.collect();
-    // One that hangs has no successor.
+    // After an error the JVM is dropped, and the next step starts a new one.
     let (code, printed) = running.run(&step.tool, &target.bootstrap, &arguments, &step.input)?;
     *jvm = Some(running);
-    step.judge(code, &printed)
+    step.check(code, &printed)
 }
 
 const TIMED_OUT: i32 = 124;
@@ -82,12 +82,12 @@ const TIMED_OUT: i32 = 124;
 /// The JVM that runs the tools.
 pub struct Jvm {
     requests: ChildStdin,
-    answers: BufReader<ChildStdout>,
+    responses: BufReader<ChildStdout>,
     _process: Process,
 }
 
 impl Jvm {
-    /// Starts it in this network, or else on this host.
+    /// Starts the JVM in `network`, or else on this host.
     pub fn start(context: &Context, network: Option<&Network>) -> Result<Jvm> {
         let source: PathBuf = context.root().join("e2e/compat/kafka-tools/Tools.java");
         let mut java = context.kafka()?.java(512);
@@ -98,12 +98,12 @@ impl Jvm {
         }
         java.arg("-XX:TieredStopAtLevel=1").arg(source);
         let log = context.scratch("tools")?.join("stderr");
-        let (process, requests, answers) = Process::spawn_piped("Kafka's tools", &mut java, &log)?;
-        Ok(Jvm { requests, answers: BufReader::new(answers), _process: process })
+        let (process, requests, responses) = Process::spawn_piped("Kafka's tools", &mut java, &log)?;
+        Ok(Jvm { requests, responses: BufReader::new(responses), _process: process })
     }
 
-    /// Runs a tool by its name here. Hands back its exit code and what it printed; an error when it hangs, and with it
-    /// the JVM.
+    /// Runs a tool by its name in [`TOOLS`], and returns its exit code and output. Fails if it hangs, after which the JVM
+    /// is unusable.
     pub fn run(
         &mut self,
         tool: &str,
@@ -121,21 +121,21 @@ impl Jvm {
         let fields = [&[input, main_class], &*arguments].concat();
         let (code, printed) = self.call(&fields)?;
         if code == TIMED_OUT {
-            bail!("{tool} did not end within {LIMIT:?}:\n{}", crate::harness::process::tail(&printed, 30));
+            bail!("{tool} did not exit within {LIMIT:?}:\n{}", crate::harness::process::tail(&printed, 30));
         }
         Ok((code, printed))
     }
 
-    /// Runs a tool: standard input, main class, arguments. Hands back its exit code and what it printed.
+    /// Runs a tool, given its standard input, main class and arguments. Returns its exit code and output.
     fn call(&mut self, fields: &[&str]) -> Result<(i32, String)> {
         let escape = |field: &&str| field.replace('\\', "\\\\").replace('\n', "\\n").replace('\t', "\\t");
         let fields: Vec<String> = fields.iter().map(escape).collect();
         writeln!(self.requests, "{}\t{}", LIMIT.as_millis(), fields.join("\t"))?;
         let mut line = String::new();
-        self.answers.read_line(&mut line)?;
-        let (code, length) = line.trim().split_once(' ').context("the JVM of the tools has ended")?;
+        self.responses.read_line(&mut line)?;
+        let (code, length) = line.trim().split_once(' ').context("the JVM that runs Kafka's tools exited")?;
         let mut printed = vec![0; length.parse()?];
-        self.answers.read_exact(&mut printed)?;
+        self.responses.read_exact(&mut printed)?;
         Ok((code.parse()?, String::from_utf8_lossy(&printed).into_owned()))
     }
 }

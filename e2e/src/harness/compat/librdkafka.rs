@@ -13,7 +13,7 @@ use crate::harness::{cache, process, require};
 
 /// The crate that carries librdkafka 2.12.1.
 const CRATE: &str = "4.10.0+2.12.1";
-/// What one test program may take; each runs alone so that a hang costs no other.
+/// The time limit for one test. Each runs in its own process, so that a hang affects no other.
 const LIMIT: Duration = Duration::from_secs(180);
 
 pub(super) const SUITE: Suite =
@@ -75,7 +75,7 @@ fn build(dir: &Path) -> Result<()> {
     vendor.current_dir(dir).args(["vendor", "--quiet", "--versioned-dirs", "vendor"]);
     process::run("cargo vendor", &mut vendor, Duration::from_secs(600))?.success("cargo vendor")?;
 
-    // Without curl its configuration still asks for the header and uses nothing of it.
+    // Without curl, the build still includes the header but uses nothing from it.
     let include = dir.join("include");
     std::fs::create_dir_all(include.join("curl"))?;
     std::fs::write(include.join("curl/curl.h"), "")?;
@@ -123,7 +123,7 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
     Ok(cases)
 }
 
-/// The tests of the summary table, and the subtests that said `PASS` or `SKIP` on their way.
+/// Parses the tests in the summary table, and the subtests that logged `PASS` or `SKIP`.
 fn parse(output: &str, success: bool) -> Vec<Case> {
     let plain = without_colours(output);
     let mut cases = Vec::new();
@@ -160,14 +160,14 @@ fn summary(line: &str) -> Option<(&str, &str, &str)> {
 
 /// `[0030_offset_commit  /  0.872s] [ do_empty_commit:414: PASS (0.76s) ]`: test, subtest, and why it was skipped.
 fn subtest(line: &str) -> Option<(&str, String, Option<&str>)> {
-    let (test, said) = line.strip_prefix('[')?.split_once("] [ ")?;
+    let (test, message) = line.strip_prefix('[')?.split_once("] [ ")?;
     let test = test.split('/').next()?.trim();
-    let said = said.strip_suffix(" ]")?;
-    let (name, skipped) = match said.split_once(": PASS (") {
+    let message = message.strip_suffix(" ]")?;
+    let (name, skipped) = match message.split_once(": PASS (") {
         Some((name, _)) => (name, None),
-        None => said.split_once(": SKIP: ").map(|(name, why)| (name, Some(why)))?,
+        None => message.split_once(": SKIP: ").map(|(name, why)| (name, Some(why)))?,
     };
-    // function:line[: description]; the line says nothing.
+    // function:line[: description]; the line number is dropped.
     let mut parts = name.splitn(3, ':').map(str::trim);
     let function = parts.next()?;
     let name = match parts.nth(1) {

@@ -16,10 +16,10 @@ use super::node::Node;
 
 const PROBE_LIMIT: Duration = Duration::from_millis(500);
 const LIMIT: Duration = Duration::from_secs(30);
-/// Last numbers of the addresses.
+/// The last octets of the addresses.
 const NUMBERS: std::ops::RangeInclusive<u8> = 1..=250;
 
-/// Where each address is routed to now.
+/// The node to which each address is routed.
 #[derive(Debug, Default)]
 pub struct Balancers {
     routes: BTreeMap<Ipv4Addr, u8>,
@@ -32,8 +32,8 @@ impl Balancers {
         self.service_count > 0
     }
 
-    /// Gives addresses to the Services that have none and routes all of them; `objects` holds all Services as they are
-    /// now. What fails is told and tried again next time.
+    /// Assigns addresses to the Services that have none, and routes all of them. `objects` holds all current Services.
+    /// Failures are logged, and retried at the next call.
     pub fn reconcile(&mut self, instance: &Instance, nodes: &[Node], objects: &[Value]) {
         let slot = instance.record.slot;
         let services: Vec<&Value> = objects
@@ -79,12 +79,12 @@ impl Balancers {
     }
 }
 
-/// The address that a Service has.
+/// The load-balancer address of a Service.
 fn address(service: &Value) -> Option<Ipv4Addr> {
     service.pointer("/status/loadBalancer/ingress/0/ip")?.as_str()?.parse().ok()
 }
 
-/// Gives a Service an address that is not used.
+/// Assigns an unused address to a Service.
 fn assign(instance: &Instance, slot: Slot, service: &Value, used: &[Ipv4Addr]) -> Result<Ipv4Addr> {
     let mut free = NUMBERS.map(|last| slot.balancer(last)).filter(|address| !used.contains(address));
     let address = free.next().context("no address is free")?;
@@ -97,8 +97,8 @@ fn assign(instance: &Instance, slot: Slot, service: &Value, used: &[Ipv4Addr]) -
     Ok(address)
 }
 
-/// Whether a node can be sent the connections of a Service. With the policy `Local` only nodes with a ready pod serve
-/// it, and say so on the Service's health port.
+/// Whether a node can take the connections of a Service. With `externalTrafficPolicy: Local` only nodes with a ready pod
+/// can, which they report on the Service's health check port.
 fn serves(slot: Slot, node: &Node, service: &Value) -> bool {
     if !node.is_reachable() {
         return false;

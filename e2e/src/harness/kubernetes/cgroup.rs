@@ -1,8 +1,8 @@
-//! The cgroups of an instance: one directory of its name in every hierarchy, below it one per node.
+//! The cgroups of an instance: one directory in every hierarchy, with a child for each node.
 //!
-//! In the cgroup2 hierarchy every process of an instance is somewhere in its tree, from before its program starts, so
-//! that all of them can be killed at once and none is forgotten. That holds with hybrid cgroups too, where the
-//! hierarchy has no controllers: the runtime moves containers in it as in the others.
+//! Every process of an instance joins its cgroup2 tree before its program starts, so that all can be killed at once. This
+//! also works with hybrid cgroups, where that hierarchy has no controllers: the runtime moves containers there as in the
+//! other hierarchies.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -32,12 +32,12 @@ impl Cgroup {
         Cgroup { path: self.path.join(name) }
     }
 
-    /// As kubelet's `cgroupRoot` wants it.
+    /// The path for kubelet's `cgroupRoot`.
     pub fn path_from_root(&self) -> String {
         format!("/{}", self.path.display())
     }
 
-    /// Makes it in every hierarchy, ready for processes and for cgroups below.
+    /// Creates it in every hierarchy, ready for processes and child cgroups.
     pub fn create(&self) -> Result<()> {
         for hierarchy in hierarchies()? {
             let mut dir = hierarchy.root.clone();
@@ -49,9 +49,9 @@ impl Cgroup {
                 dir.push(part);
                 match fs::create_dir(&dir) {
                     Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-                    made => made.with_context(|| dir.display().to_string())?,
+                    created => created.with_context(|| dir.display().to_string())?,
                 }
-                // A v1 cpuset takes no process before it has both.
+                // A v1 cpuset accepts no process until both are set.
                 for file in ["cpuset.cpus", "cpuset.mems"] {
                     let inherited = fs::read_to_string(parent.join(file)).unwrap_or_default();
                     if !hierarchy.is_v2 && !inherited.trim().is_empty() {
@@ -63,7 +63,7 @@ impl Cgroup {
         Ok(())
     }
 
-    /// A command whose process is in this cgroup before it becomes `program`, under the same id.
+    /// A command that joins this cgroup and then executes `program` with the same pid.
     pub fn command(&self, program: impl AsRef<std::ffi::OsStr>) -> Result<Command> {
         let mut command = Command::new("sh");
         command.arg("-c").arg(r#"echo 0 > "$0" && exec "$@""#).arg(self.tracked()?.join("cgroup.procs"));
@@ -82,23 +82,23 @@ impl Cgroup {
     /// Waits until no process is left in it.
     pub fn wait_empty(&self) -> Result<()> {
         let events = self.tracked()?.join("cgroup.events");
-        process::wait_for(&format!("the end of all in {}", self.path.display()), END_LIMIT, || {
+        process::wait_for(&format!("all processes in {} to exit", self.path.display()), END_LIMIT, || {
             let text = fs::read_to_string(&events).unwrap_or_default();
             Ok((!text.contains("populated 1")).then_some(()))
         })
     }
 
-    /// Where it is, hierarchy by hierarchy.
+    /// Its directory in each hierarchy.
     pub fn dirs(&self) -> Result<Vec<PathBuf>> {
         let dirs = hierarchies()?.into_iter().map(|hierarchy| hierarchy.root.join(&self.path));
         Ok(dirs.filter(|dir| dir.exists()).collect())
     }
 
-    /// Removes it and what is below; the processes must be gone.
+    /// Removes it and its children. Their processes must have exited.
     pub fn remove(&self) -> Result<()> {
         process::wait_for(&format!("the removal of cgroups {}", self.path.display()), END_LIMIT, || {
             let left = self.dirs()?;
-            // The kernel says busy for a moment after the last process's end.
+            // The kernel returns EBUSY for a moment after the last process exits.
             left.iter().for_each(|dir| remove_tree(dir));
             Ok(left.is_empty().then_some(()))
         })

@@ -1,4 +1,4 @@
-//! The control plane: processes of the host that listen on the instance's own address alone, each on its usual port.
+//! The control plane: host processes that listen on their usual ports, on the instance's address only.
 
 use std::net::{SocketAddr, TcpStream};
 use std::process::Stdio;
@@ -13,7 +13,7 @@ use crate::harness::process::{self, Process};
 const API_LIMIT: Duration = Duration::from_secs(180);
 const PROBE_LIMIT: Duration = Duration::from_secs(10);
 
-/// A node that does not report for this long is not Ready; kubelets report four times in it.
+/// A node that does not report for this long becomes NotReady. Kubelets report four times in this period.
 pub const NODE_GRACE_SECONDS: u32 = 16;
 /// How long a pod stays bound to a node that is not Ready or not reachable.
 const TOLERATION_SECONDS: u32 = 20;
@@ -22,12 +22,12 @@ const TOLERATION_SECONDS: u32 = 20;
 #[derive(Debug)]
 pub struct ControlPlane<'a> {
     pub instance: &'a Instance,
-    /// Where its processes go.
+    /// The cgroup of its processes.
     pub cgroup: &'a Cgroup,
 }
 
 impl ControlPlane<'_> {
-    /// etcd and the API server, which is not ready when this returns.
+    /// Starts etcd and the API server, without waiting until they are ready.
     pub fn api(&self) -> Result<Vec<Process>> {
         let slot = self.instance.record.slot;
         let host = slot.host();
@@ -45,7 +45,7 @@ impl ControlPlane<'_> {
                 ("listen-peer-urls", &peer),
                 ("initial-advertise-peer-urls", &peer),
                 ("initial-cluster", &format!("e2e={peer}")),
-                // It lives as long as this machine does.
+                // The data need not survive a reboot.
                 ("unsafe-no-fsync", "true"),
             ],
         )?;
@@ -79,22 +79,22 @@ impl ControlPlane<'_> {
         Ok(vec![etcd_process, api_server])
     }
 
-    /// Waits until the API server answers that it is ready.
+    /// Waits until the API server is ready.
     pub fn wait_api(&self, check: &mut dyn FnMut() -> Result<()>) -> Result<()> {
         let address = SocketAddr::from((self.instance.record.slot.host(), 6443));
         process::wait_for_slowly("the API server", API_LIMIT, || {
             check()?;
-            // A connection is cheaper than a client that finds nobody.
+            // A failed connection is cheaper than a failed `kubectl`.
             if TcpStream::connect_timeout(&address, PROBE_LIMIT).is_err() {
                 return Ok(None);
             }
-            // On a busy machine it may not even end in time.
-            let answer = self.instance.kubectl(&["get", "--raw", "/readyz"], Stdio::null(), PROBE_LIMIT);
-            Ok(answer.is_ok_and(|answer| answer.status.success()).then_some(()))
+            // On a busy machine `kubectl` may time out.
+            let response = self.instance.kubectl(&["get", "--raw", "/readyz"], Stdio::null(), PROBE_LIMIT);
+            Ok(response.is_ok_and(|response| response.status.success()).then_some(()))
         })
     }
 
-    /// What needs an API server that is ready: the controllers.
+    /// Starts the controller manager, which needs a ready API server.
     pub fn controllers(&self) -> Result<Process> {
         let grace = format!("{NODE_GRACE_SECONDS}s");
         self.start_kube(
@@ -108,7 +108,7 @@ impl ControlPlane<'_> {
                 ("root-ca-file", &self.pki("ca.crt")),
                 ("cluster-signing-cert-file", &self.pki("ca.crt")),
                 ("cluster-signing-key-file", &self.pki("ca.key")),
-                // The usual pace makes it start its controllers one by one for four seconds.
+                // With the default rate limit, starting the controllers takes four seconds.
                 ("kube-api-qps", "200"),
                 ("kube-api-burst", "400"),
                 ("node-monitor-period", "2s"),
@@ -117,7 +117,7 @@ impl ControlPlane<'_> {
         )
     }
 
-    /// What only nodes need: the scheduler and DNS.
+    /// Starts the scheduler and DNS, which only a cluster with nodes needs.
     pub fn for_nodes(&self) -> Result<Vec<Process>> {
         let scheduler = self.start_kube(
             "kube-scheduler",
@@ -148,7 +148,8 @@ impl ControlPlane<'_> {
     fn start(&self, name: &str, program: std::path::PathBuf, flags: &[(&str, &str)]) -> Result<Process> {
         let mut command = self.cgroup.command(program)?;
         command.args(flags.iter().map(|(flag, value)| format!("--{flag}={value}")));
-        // By default a fifth of the API server's time goes into collecting garbage, on cores that it shares with what is tested.
+        // By default the API server spends a fifth of its CPU time on garbage collection, on cores that it shares with
+        // the code under test.
         command.current_dir(self.instance.dir()).env("GOGC", "400");
         Process::spawn(name, &mut command, &self.instance.log_of(name))
     }
@@ -162,12 +163,12 @@ impl ControlPlane<'_> {
     }
 }
 
-/// An error where one of these has ended, with the end of its log.
-pub fn all_run(processes: &mut [Process]) -> Result<()> {
+/// Fails with the tail of its log if one of the processes has exited.
+pub fn check_running(processes: &mut [Process]) -> Result<()> {
     for process in processes {
         if let Some(status) = process.status()? {
             let log = std::fs::read_to_string(process.log()).unwrap_or_default();
-            bail!("{} has ended ({status}):\n{}", process.log().display(), process::tail(&log, 15));
+            bail!("{} exited ({status}):\n{}", process.log().display(), process::tail(&log, 15));
         }
     }
     Ok(())

@@ -1,5 +1,4 @@
-//! The images of this Kubernetes itself, of one static program: what holds the namespaces of every pod, and what the
-//! checks run in pods.
+//! The cluster's own images, built from one static program: the pause container, and the test workload for pods.
 
 use std::fs;
 use std::path::PathBuf;
@@ -31,7 +30,7 @@ pub fn pause(context: &Context) -> Result<PathBuf> {
     Ok(dir.join("pause.tar"))
 }
 
-/// The static program of pods that the checks use, `e2e/kubernetes/pod.rs`.
+/// Builds the static program that test pods run, `e2e/kubernetes/pod.rs`.
 pub fn pod_program(context: &Context) -> Result<PathBuf> {
     let source = source(context)?;
     let dir = cache::product("kubernetes-pod", &[&source], |dir| {

@@ -1,5 +1,5 @@
-//! An instance as its record on disk says it: name, slot, nodes, who owns it. The registry is the directory of all
-//! records, with a lock; it is what remains when everybody who knew an instance was killed.
+//! The on-disk record of an instance: its name, slot, nodes and owner. The registry is the locked directory of all
+//! records. It allows cleanup after all processes of an instance were killed.
 
 use std::fs::{self, File};
 use std::net::Ipv4Addr;
@@ -20,7 +20,7 @@ use crate::harness::process::{self, Output};
 const RECORD: &str = "instance.json";
 const NAME_BYTES_MAX: usize = 40;
 
-/// Number of an instance on this machine: its addresses and the names that the kernel sees follow from it.
+/// The number of an instance on this machine, which determines its addresses and its link and cgroup names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Slot(u8);
 
@@ -31,12 +31,12 @@ impl Slot {
         Ipv4Addr::new(10, 128 + self.0, third, fourth)
     }
 
-    /// Everything of this slot, prefix length 16.
+    /// The slot's whole /16 network.
     pub fn network(self) -> Ipv4Addr {
         self.address(0, 0)
     }
 
-    /// The host on the nodes' network (prefix length 24): API server and DNS are there.
+    /// The host's address in the nodes' /24 network, where the API server and DNS listen.
     pub fn host(self) -> Ipv4Addr {
         self.address(0, 1)
     }
@@ -46,7 +46,7 @@ impl Slot {
         self.address(0, 10 + number)
     }
 
-    /// The range of load-balancer addresses, by their last number.
+    /// A load-balancer address, by its last octet.
     pub fn balancer(self, last: u8) -> Ipv4Addr {
         self.address(1, last)
     }
@@ -76,8 +76,8 @@ impl Slot {
         format!("ottla{}", self.0)
     }
 
-    /// The host's end of a node's cable.
-    pub fn cable(self, number: u8) -> String {
+    /// The host's end of a node's veth pair.
+    pub fn veth(self, number: u8) -> String {
         format!("ottla{}n{number}", self.0)
     }
 
@@ -91,17 +91,17 @@ impl Slot {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProcessId {
     pid: u32,
-    /// Since the machine's start, in clock ticks.
+    /// The start time in clock ticks since boot.
     started: u64,
 }
 
 impl ProcessId {
     pub fn of(pid: u32) -> Result<ProcessId> {
-        let (_, started) = stat(pid).with_context(|| format!("process {pid} is not there"))?;
+        let (_, started) = stat(pid).with_context(|| format!("process {pid} does not exist"))?;
         Ok(ProcessId { pid, started })
     }
 
-    /// Whether it still runs; one that only waits to be reaped does not.
+    /// Whether it is running and not a zombie.
     pub fn is_alive(self) -> bool {
         stat(self.pid).is_some_and(|(state, started)| started == self.started && state != "Z")
     }
@@ -110,7 +110,7 @@ impl ProcessId {
         if self.is_alive()
             && let Some(pid) = i32::try_from(self.pid).ok().and_then(Pid::from_raw)
         {
-            // An error means that it has ended meanwhile.
+            // An error means that it has just exited.
             let _ = rustix::process::kill_process(pid, signal);
         }
     }
@@ -123,18 +123,18 @@ fn stat(pid: u32) -> Option<(String, u64)> {
     Some(((*fields.first()?).to_owned(), fields.get(19)?.parse().ok()?))
 }
 
-/// What is kept of an instance.
+/// The stored state of an instance.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Record {
     pub slot: Slot,
-    /// How many nodes; none is a control plane alone.
+    /// The number of nodes; 0 means only a control plane.
     pub nodes: u8,
     /// It outlives its owner once it is up.
     pub keep: bool,
     /// It has no controllers.
     #[serde(default)]
     pub is_bare: bool,
-    /// Who asked for it.
+    /// The process that created it.
     pub owner: ProcessId,
     pub supervisor: Option<ProcessId>,
     pub tools: Tools,
@@ -156,7 +156,7 @@ pub fn node_name(number: u8) -> String {
     format!("node-{number}")
 }
 
-/// An instance: its record, and where everything of it lies.
+/// An instance: its record and its directory.
 #[derive(Clone, Debug)]
 pub struct Instance {
     dir: PathBuf,
@@ -172,7 +172,7 @@ impl Instance {
         Ok(Instance { dir, record: serde_json::from_slice(&text)? })
     }
 
-    /// [`Instance::open`] of one that is alive.
+    /// Like [`Instance::open`], but fails unless its supervisor is running.
     pub fn running(name: &str) -> Result<Instance> {
         let instance = Instance::open(name)?;
         ensure!(instance.is_supervised(), "{name} is not up any more: its supervisor was killed; run `down`");
@@ -187,12 +187,12 @@ impl Instance {
         &self.dir
     }
 
-    /// What the supervisor says; beside the directory, so that it can be read when everything is gone.
+    /// The supervisor's log. It is beside the directory, so that it survives the instance's removal.
     pub fn log(&self) -> PathBuf {
         self.dir.with_extension("log")
     }
 
-    /// Removes what the supervisor said.
+    /// Removes the supervisor's log.
     pub fn remove_log(&self) -> Result<()> {
         match fs::remove_file(self.log()) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error.into()),
@@ -200,7 +200,7 @@ impl Instance {
         }
     }
 
-    /// Exists once it is up.
+    /// The marker file that exists once the instance is up.
     pub fn ready(&self) -> PathBuf {
         self.dir.join("ready")
     }
@@ -209,16 +209,16 @@ impl Instance {
         self.dir.join("pki/admin.kubeconfig")
     }
 
-    /// Where the log of a process goes.
+    /// The log file of a process.
     pub fn log_of(&self, process: &str) -> PathBuf {
         self.dir.join("log").join(process).with_extension("log")
     }
 
     pub fn save(&self) -> Result<()> {
         let path = self.dir.join(RECORD);
-        let half = path.with_extension("half");
-        fs::write(&half, serde_json::to_vec_pretty(&self.record)?)?;
-        fs::rename(&half, &path).with_context(|| path.display().to_string())
+        let temporary = path.with_extension("half");
+        fs::write(&temporary, serde_json::to_vec_pretty(&self.record)?)?;
+        fs::rename(&temporary, &path).with_context(|| path.display().to_string())
     }
 
     pub fn is_supervised(&self) -> bool {
@@ -238,7 +238,7 @@ impl Instance {
         }
     }
 
-    /// `kubectl` as the administrator, to its end.
+    /// Runs `kubectl` as the administrator, to completion.
     pub fn kubectl(&self, arguments: &[&str], input: Stdio, limit: Duration) -> Result<Output> {
         process::run_with_input("kubectl", self.kubectl_command().args(arguments), input, limit)
     }
@@ -258,7 +258,7 @@ impl Instance {
     }
 }
 
-/// All instances, held for this process until dropped.
+/// All instances, locked by this process until dropped.
 #[derive(Debug)]
 pub struct Registry {
     root: PathBuf,
@@ -270,7 +270,7 @@ impl Registry {
         let root = root()?;
         fs::create_dir_all(&root).with_context(|| root.display().to_string())?;
         let lock = File::create(root.join(".lock"))?;
-        lock.lock().context("lock of the instances")?;
+        lock.lock().context("cannot lock the registry of instances")?;
         Ok(Registry { root, _lock: lock })
     }
 
@@ -278,7 +278,7 @@ impl Registry {
     pub fn sweep(&self) -> Result<()> {
         for name in self.names()? {
             let Ok(instance) = Instance::open(&name) else {
-                // Killed before it had a record, so before it had anything.
+                // It was killed before it wrote its record, so it created nothing else.
                 fs::remove_dir_all(self.root.join(&name))?;
                 continue;
             };
@@ -301,7 +301,7 @@ impl Registry {
     /// A new instance in a free slot.
     pub fn add(&self, options: Options, tools: Tools, pause: PathBuf) -> Result<Instance> {
         let Options { name, nodes, keep, is_bare } = options;
-        let name = name.unwrap_or_else(own_name);
+        let name = name.unwrap_or_else(unique_name);
         let dir = self.root.join(checked(&name)?);
         if dir.exists() {
             bail!("{name} is up already; `kubernetes down --name {name}` removes it");
@@ -338,7 +338,7 @@ fn root() -> Result<PathBuf> {
 }
 
 /// A name that no other run has.
-fn own_name() -> String {
+fn unique_name() -> String {
     static COUNT: AtomicU32 = AtomicU32::new(1);
     format!("run-{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed))
 }
@@ -347,7 +347,7 @@ fn checked(name: &str) -> Result<&str> {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     ensure!(
         !name.is_empty() && name.len() <= NAME_BYTES_MAX && name.chars().all(is_plain),
-        "«{name}» is not a name: up to {NAME_BYTES_MAX} of a-z, 0-9 and -"
+        "invalid name '{name}': use 1 to {NAME_BYTES_MAX} characters of a-z, 0-9 and -"
     );
     Ok(name)
 }
@@ -369,11 +369,11 @@ mod tests {
 
     #[test]
     fn names_of_links_fit() {
-        assert!(Slot(Slot::COUNT - 1).cable(super::super::NODES_MAX).len() <= 15);
+        assert!(Slot(Slot::COUNT - 1).veth(super::super::NODES_MAX).len() <= 15);
     }
 
     #[test]
-    fn this_process_is_alive_and_a_later_one_of_its_id_is_another() {
+    fn a_reused_pid_is_not_mistaken_for_this_process() {
         let mut id = ProcessId::of(std::process::id()).unwrap();
         assert!(id.is_alive());
         id.started += 1;
@@ -381,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_are_known_by_their_own_names_only() {
+    fn only_exact_node_names_are_accepted() {
         let owner = ProcessId::of(std::process::id()).unwrap();
         let (tools, pause) = (Tools::default(), PathBuf::new());
         let record = Record {
@@ -405,6 +405,6 @@ mod tests {
         for bad in ["", "..", "a/b", "A", ".lock"] {
             assert!(checked(bad).is_err(), "{bad}");
         }
-        assert!(checked(&own_name()).is_ok());
+        assert!(checked(&unique_name()).is_ok());
     }
 }

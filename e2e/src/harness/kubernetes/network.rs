@@ -1,4 +1,4 @@
-//! The network of an instance: a bridge on the host, a cable to every node, and routes to the nodes' pods.
+//! The network of an instance: a bridge on the host, a veth pair to every node, and routes to the nodes' pods.
 
 use std::net::Ipv4Addr;
 use std::path::Path;
@@ -18,23 +18,23 @@ pub fn is_free(slot: Slot) -> Result<bool> {
     Ok(!has_link(&slot.bridge()) && routes(slot)?.is_empty())
 }
 
-/// The bridge with the host's address, and routes to the pods of all nodes. An error where the bridge is there already.
+/// Creates the bridge with the host's address, and routes to the pods of all nodes. Fails if the bridge exists.
 pub fn create(slot: Slot, nodes: u8) -> Result<()> {
     let bridge = slot.bridge();
     let mut lines = format!("link add {bridge} type bridge\n");
     lines += &format!("address add {}/24 dev {bridge}\nlink set {bridge} up\n", slot.host());
     for number in 1..=nodes {
-        // Not reachable before its cable is there; the bridge makes the route valid.
+        // The node is unreachable until its veth pair exists, but the bridge makes the route valid.
         lines += &format!("route add {}/24 via {} dev {bridge}\n", slot.pods(number), slot.node(number));
     }
     ip(Command::new("ip"), &lines)
 }
 
-/// Connects a node, whose namespaces `holder` has, to the bridge: `eth0` there, and routes to the other nodes' pods.
+/// Connects the node whose namespaces `holder` holds to the bridge, with `eth0` and routes to the other nodes' pods.
 pub fn connect(slot: Slot, number: u8, nodes: u8, holder: u32) -> Result<()> {
-    let cable = slot.cable(number);
+    let veth = slot.veth(number);
     let lines = format!(
-        "link add {cable} type veth peer name eth0 netns {holder}\nlink set {cable} master {} up\n",
+        "link add {veth} type veth peer name eth0 netns {holder}\nlink set {veth} master {} up\n",
         slot.bridge()
     );
     ip(Command::new("ip"), &lines)?;
@@ -51,13 +51,13 @@ pub fn connect(slot: Slot, number: u8, nodes: u8, holder: u32) -> Result<()> {
     ip(inside, &lines)
 }
 
-/// Pulls a node's cable out, or puts it back.
+/// Sets a node's link up or down.
 pub fn set_connected(slot: Slot, number: u8, connected: bool) -> Result<()> {
     let state = if connected { "up" } else { "down" };
-    ip(Command::new("ip"), &format!("link set {} {state}\n", slot.cable(number)))
+    ip(Command::new("ip"), &format!("link set {} {state}\n", slot.veth(number)))
 }
 
-/// Sends what goes to `address` to a node, or nowhere any more.
+/// Routes `address` to a node, or deletes its route.
 pub fn route(slot: Slot, address: Ipv4Addr, to: Option<u8>) -> Result<()> {
     let line = match to {
         Some(number) => format!("route replace {address} via {} dev {}\n", slot.node(number), slot.bridge()),
@@ -66,12 +66,12 @@ pub fn route(slot: Slot, address: Ipv4Addr, to: Option<u8>) -> Result<()> {
     ip(Command::new("ip"), &line)
 }
 
-/// Removes a node's cable, if it is there.
-pub fn remove_cable(slot: Slot, number: u8) -> Result<()> {
-    remove_link(&slot.cable(number))
+/// Removes a node's veth pair, if it exists.
+pub fn remove_veth(slot: Slot, number: u8) -> Result<()> {
+    remove_link(&slot.veth(number))
 }
 
-/// Removes the bridge, the cables and with them all routes.
+/// Removes the bridge and the veth pairs, and with them all routes.
 pub fn remove(slot: Slot) -> Result<()> {
     links(slot)?.iter().try_for_each(|link| remove_link(link))
 }
@@ -79,23 +79,23 @@ pub fn remove(slot: Slot) -> Result<()> {
 /// The links of a slot on the host.
 pub fn links(slot: Slot) -> Result<Vec<String>> {
     let bridge = slot.bridge();
-    let cables = format!("{bridge}n");
+    let veths = format!("{bridge}n");
     let mut found = Vec::new();
     for entry in std::fs::read_dir(LINKS)? {
         let name = entry?.file_name().to_string_lossy().into_owned();
-        if name == bridge || name.starts_with(&cables) {
+        if name == bridge || name.starts_with(&veths) {
             found.push(name);
         }
     }
     Ok(found)
 }
 
-/// The host's routes into the addresses of a slot, and those that the addresses lie in.
+/// The host's routes that overlap with a slot's addresses.
 pub fn routes(slot: Slot) -> Result<Vec<String>> {
     Ok(overlapping(&std::fs::read_to_string("/proc/net/route")?, slot.network()))
 }
 
-/// The lines of a routing table of the kernel that overlap with a network of prefix length 16, default routes aside.
+/// The lines of a kernel routing table that overlap with a /16 network, except default routes.
 fn overlapping(table: &str, network: Ipv4Addr) -> Vec<String> {
     let wanted = u32::from(network);
     let number = |field: &str| u32::from_str_radix(field, 16).ok().map(u32::swap_bytes);
@@ -113,7 +113,7 @@ fn overlapping(table: &str, network: Ipv4Addr) -> Vec<String> {
 }
 
 fn remove_link(name: &str) -> Result<()> {
-    // It may go with its other end at the same moment.
+    // The link may vanish at the same moment, together with its peer.
     let removed = ip(Command::new("ip"), &format!("link delete {name}\n"));
     if has_link(name) { removed } else { Ok(()) }
 }

@@ -1,8 +1,8 @@
 //! A node: a network and a mount namespace with containerd, kubelet and kube-proxy in them.
 //!
-//! Nothing of a node is visible in the host's mount namespace, and nothing but its cable in the host's network
-//! namespace: both namespaces are held by its processes alone. So once the processes are dead, mounts, loop devices and
-//! the namespaces of its pods go with them. Disks and images are plain files that stay for the next start.
+//! The host's mount namespace sees nothing of a node, and the host's network namespace only its veth pair. Only the
+//! node's processes hold its namespaces, so its mounts, loop devices and pod namespaces vanish when they die. Disks and
+//! images are plain files that are kept for the next start.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -25,12 +25,12 @@ const IMPORT_LIMIT: Duration = Duration::from_secs(300);
 const CNI_PLUGINS: &str = "/usr/lib/cni";
 /// Where containerd listens, as seen in the node.
 const CONTAINERD: &str = "/run/containerd/containerd.sock";
-/// What the machine allows may be as low as 128, which two nodes need alone.
+/// The machine's limit may be as low as 128, which two nodes use up.
 const INOTIFY_INSTANCES_MIN: u64 = 4096;
 
-/// Run by the process that holds the namespaces, once it has them: what kubelet, containerd and the network plugins
-/// write outside of their own directories becomes the node's own, and mounts of the host's are seen but not the other
-/// way round. The last line tells that all is done.
+/// The script of the process that holds the namespaces. It makes the paths that kubelet, containerd and the network
+/// plugins write outside their own directories private to the node. Mounts propagate from the host to the node, but not
+/// back. The file `held` signals that the setup is complete.
 const HOLD: &str = r#"
 set -e
 mount --make-rshared /
@@ -56,7 +56,7 @@ pub struct Node {
     connected: bool,
 }
 
-/// What runs while a node does.
+/// The processes of a running node.
 #[derive(Debug)]
 struct Running {
     holder: u32,
@@ -87,7 +87,7 @@ impl Node {
         self.is_running() && self.connected
     }
 
-    /// Where images of its volumes lie.
+    /// The directory of its volumes' disk images.
     pub fn disks(&self) -> PathBuf {
         self.dir.join("disks")
     }
@@ -97,11 +97,11 @@ impl Node {
         self.dir.join("volumes")
     }
 
-    /// Everything up to what needs the API server: namespaces, network, containerd with the pause image, volumes.
+    /// Sets up everything that needs no API server: namespaces, network, containerd with the pause image, volumes.
     pub fn prepare(&mut self) -> Result<()> {
-        ensure!(!self.is_running(), "{} runs already", self.name);
+        ensure!(!self.is_running(), "{} is already running", self.name);
         self.make_files()?;
-        // kubelet makes `kubepods` beside it.
+        // kubelet creates `kubepods` beside it.
         let own = self.cgroup.child("system");
         own.create()?;
 
@@ -112,8 +112,8 @@ impl Node {
         let mut holder = Process::spawn("node", &mut command, &self.log("node"))?;
         process::wait_for("the node's namespaces", START_LIMIT, || {
             if let Some(status) = holder.status()? {
-                let said = fs::read_to_string(holder.log()).unwrap_or_default();
-                anyhow::bail!("the node's first process has ended ({status}): {said}");
+                let log = fs::read_to_string(holder.log()).unwrap_or_default();
+                anyhow::bail!("the node's first process exited ({status}): {log}");
             }
             Ok(held.exists().then_some(()))
         })?;
@@ -137,7 +137,7 @@ impl Node {
         Ok(())
     }
 
-    /// Starts what makes it a node of the cluster; the API server must be ready.
+    /// Starts kubelet and kube-proxy. The API server must be ready.
     pub fn join(&mut self) -> Result<()> {
         let tools = self.instance.record.tools.clone();
         let slot = self.instance.record.slot;
@@ -161,20 +161,21 @@ impl Node {
         self.spawn("kube-proxy", &tools.kube("kube-proxy"), &[&format!("--config={proxy}")])
     }
 
-    /// Kills everything on it at once.
+    /// Kills all its processes at once.
     pub fn stop(&mut self) -> Result<()> {
         ensure!(self.is_running(), "{} is stopped already", self.name);
         self.cgroup.kill()?;
         self.running = None;
         self.cgroup.wait_empty()?;
-        // As after a power cut. kubelet would look for the containers of each that is left, three seconds long.
+        // As after a power failure. Otherwise kubelet would search each leftover cgroup for containers, for three
+        // seconds.
         self.cgroup.remove()?;
-        network::remove_cable(self.instance.record.slot, self.number)?;
-        // A disk that is still in use must not be mounted once more.
+        network::remove_veth(self.instance.record.slot, self.number)?;
+        // A disk that is still in use must not be mounted again.
         removal::wait_no_loops(&self.disks())
     }
 
-    /// Pulls its cable out, or puts it back.
+    /// Sets its link up or down.
     pub fn set_connected(&mut self, connected: bool) -> Result<()> {
         ensure!(self.is_running(), "{} is stopped", self.name);
         network::set_connected(self.instance.record.slot, self.number, connected)?;
@@ -189,7 +190,7 @@ impl Node {
         process::run("ctr", &mut command, IMPORT_LIMIT)?.success("ctr images import").map(drop)
     }
 
-    /// A tool in the node's namespaces, to its end.
+    /// Runs a tool in the node's namespaces, to completion.
     pub fn run(&self, program: &str, arguments: &[&str]) -> Result<process::Output> {
         let mut command = self.inside(program)?;
         command.args(arguments);
@@ -204,21 +205,21 @@ impl Node {
         self.run("mount", &["-t", "xfs", "-o", "loop", &text(&image), &text(&target)]).map(drop)
     }
 
-    /// Those of its processes that have ended by themselves since the last call.
-    pub fn ended(&mut self) -> Vec<String> {
+    /// Describes the processes that have exited unexpectedly since the last call.
+    pub fn take_exits(&mut self) -> Vec<String> {
         let Some(running) = &mut self.running else { return Vec::new() };
-        let mut told = Vec::new();
+        let mut exits = Vec::new();
         running.processes.retain_mut(|process| match process.status() {
             Ok(Some(status)) => {
-                told.push(format!("{} has ended ({status})", process.log().display()));
+                exits.push(format!("{} exited ({status})", process.log().display()));
                 false
             }
             _ => true,
         });
-        told
+        exits
     }
 
-    /// A program that ends by itself, in the node's namespaces.
+    /// A command that runs in the node's namespaces.
     fn inside(&self, program: &str) -> Result<Command> {
         let running = self.running.as_ref().with_context(|| format!("{} is stopped", self.name))?;
         let mut command = self.cgroup.child("system").command("nsenter")?;
@@ -226,7 +227,7 @@ impl Node {
         Ok(command)
     }
 
-    /// A program that runs as long as the node does.
+    /// Starts a daemon that runs as long as the node does.
     fn spawn(&mut self, name: &str, program: &Path, arguments: &[&str]) -> Result<()> {
         let mut command = self.inside(&program.display().to_string())?;
         command.args(arguments);
@@ -247,7 +248,7 @@ impl Node {
         Ok(())
     }
 
-    /// Its directories and its programs' configuration; `HOLD` mounts something over those of `/var/lib`.
+    /// Creates its directories and configuration files. `HOLD` mounts over the directories in `/var/lib`.
     fn make_files(&self) -> Result<()> {
         for dir in ["cni", "containerd", "disks", "ipam", "kubelet", "log", "volumes"] {
             fs::create_dir_all(self.dir.join(dir))?;
@@ -261,7 +262,7 @@ impl Node {
         let network = json!({
             "cniVersion": "1.0.0",
             "name": "pods",
-            // A cable to every pod: what pods of one node send each other is routed too, so that Services work.
+            // A veth pair for every pod: traffic between pods of one node is routed too, so that Services work.
             "plugins": [{
                 "type": "ptp",
                 "ipam": {
@@ -285,7 +286,7 @@ impl Node {
         // Paths as TOML strings; Debug quotes as TOML does.
         format!(
             "version = 2\nroot = {:?}\nstate = \"/run/containerd\"\n\
-             # It would make a directory of the host's.\n\
+             # It would create a directory on the host.\n\
              disabled_plugins = [\"io.containerd.internal.v1.opt\"]\n\n[grpc]\naddress = {CONTAINERD:?}\n\n\
              [plugins.\"io.containerd.grpc.v1.cri\"]\nsandbox_image = {:?}\n\
              # Without CAP_SYS_RESOURCE no process may be protected more than its parent.\n\
@@ -314,7 +315,7 @@ impl Node {
             "tlsCertFile": pki.join(format!("{}.crt", self.name)),
             "tlsPrivateKeyFile": pki.join(format!("{}.key", self.name)),
             "containerRuntimeEndpoint": format!("unix://{CONTAINERD}"),
-            // Pods get what changes in their Secrets so soon, and not after a minute.
+            // Changed Secrets reach pods within seconds, instead of a minute.
             "syncFrequency": "5s",
             "cgroupDriver": "cgroupfs",
             "cgroupRoot": self.cgroup.path_from_root(),
@@ -354,7 +355,7 @@ impl Node {
             "mode": "nftables",
             "clusterCIDR": format!("{}/18", self.instance.record.slot.all_pods()),
             "hostnameOverride": self.name,
-            // The host's limits are not a node's to change.
+            // A node must not change the host's limits.
             "conntrack": {"maxPerCore": 0, "min": 0},
             "oomScoreAdj": 0,
             "clientConnection": {"kubeconfig": self.instance.dir().join("pki/kube-proxy.kubeconfig")},
@@ -364,8 +365,8 @@ impl Node {
 
 /// Raises a limit of the machine that is lower than `min`.
 fn raise(file: &str, min: u64) -> Result<()> {
-    let is: u64 = fs::read_to_string(file)?.trim().parse()?;
-    if is < min {
+    let current: u64 = fs::read_to_string(file)?.trim().parse()?;
+    if current < min {
         fs::write(file, min.to_string()).with_context(|| file.to_owned())?;
     }
     Ok(())

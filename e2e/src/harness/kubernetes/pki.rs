@@ -1,4 +1,4 @@
-//! The certificates of an instance: one authority, a key pair for everybody, and kubeconfig files that name them.
+//! The certificates of an instance: one CA, a key pair for each component, and kubeconfig files that refer to them.
 
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr};
@@ -13,11 +13,11 @@ use serde_json::json;
 
 use super::instance::{Instance, node_name};
 
-/// Members may do everything.
+/// The group with all permissions.
 const ADMINISTRATORS: &str = "system:masters";
 const NODES: &str = "system:nodes";
 
-/// Who gets a certificate, and a kubeconfig of that name.
+/// The subject of a certificate and of the kubeconfig with the same file name.
 struct Subject<'a> {
     file: &'a str,
     common_name: &'a str,
@@ -38,14 +38,14 @@ pub fn create(instance: &Instance) -> Result<()> {
     fs::create_dir_all(&dir)?;
     let slot = instance.record.slot;
 
-    let mut authority = CertificateParams::default();
-    authority.distinguished_name.push(DnType::CommonName, "kubernetes");
-    authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    authority.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    let mut ca = CertificateParams::default();
+    ca.distinguished_name.push(DnType::CommonName, "kubernetes");
+    ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    ca.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     let key = KeyPair::generate()?;
-    fs::write(dir.join("ca.crt"), authority.self_signed(&key)?.pem())?;
+    fs::write(dir.join("ca.crt"), ca.self_signed(&key)?.pem())?;
     fs::write(dir.join("ca.key"), key.serialize_pem())?;
-    let issuer = Issuer::new(authority, key);
+    let issuer = Issuer::new(ca, key);
 
     // Signs the tokens of service accounts.
     let tokens = KeyPair::generate()?;

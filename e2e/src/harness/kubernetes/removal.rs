@@ -1,7 +1,7 @@
-//! Removes everything of an instance, whoever made it and however far that one came, and proves that nothing is left.
+//! Removes an instance, however far its boot got, and verifies that nothing is left.
 //!
-//! The processes are killed first, all at once; the kernel then takes the nodes' namespaces, mounts and loop devices by
-//! itself. What is left is the host's: bridge, cables, routes, cgroups, files.
+//! All processes are killed first, after which the kernel releases the nodes' namespaces, mounts and loop devices. That
+//! leaves the host's bridge, veth pairs, routes, cgroups and files.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -29,7 +29,7 @@ pub fn remove(instance: &Instance) -> Result<()> {
     cgroup.remove()?;
     unmount(instance.dir())?;
     let mut left = Vec::new();
-    process::wait_for("the end of Kubernetes", LIMIT, || {
+    process::wait_for("the instance's resources to be released", LIMIT, || {
         left = traces.find()?;
         Ok(left.is_empty().then_some(()))
     })
@@ -39,10 +39,10 @@ pub fn remove(instance: &Instance) -> Result<()> {
 
 /// Waits until no loop device has a file below `dir`.
 pub fn wait_no_loops(dir: &Path) -> Result<()> {
-    process::wait_for("the end of loop devices", LIMIT, || Ok(loops(dir)?.is_empty().then_some(())))
+    process::wait_for("the loop devices to be detached", LIMIT, || Ok(loops(dir)?.is_empty().then_some(())))
 }
 
-/// What the kernel knows of an instance.
+/// Finds the kernel resources of an instance.
 #[derive(Debug)]
 pub struct Traces {
     instance: Instance,
@@ -55,7 +55,7 @@ impl Traces {
         Traces { instance: instance.clone(), namespaces: BTreeSet::new() }
     }
 
-    /// Learns the network namespaces that its processes have now.
+    /// Records the current network namespaces of its processes.
     pub fn note_namespaces(&mut self) -> Result<()> {
         let own = fs::read_link("/proc/self/ns/net")?;
         let of = |id: &u32| fs::read_link(format!("/proc/{id}/ns/net")).ok();
@@ -63,7 +63,7 @@ impl Traces {
         Ok(())
     }
 
-    /// Everything that is there now, a word and a name each.
+    /// The resources that exist now, each as its kind and name.
     pub fn find(&self) -> Result<Vec<String>> {
         let slot = self.instance.record.slot;
         let mut found = Vec::new();
@@ -83,7 +83,7 @@ impl Traces {
         Ok(found)
     }
 
-    /// Processes in its cgroups, of whatever hierarchy.
+    /// The processes in its cgroups, in any hierarchy.
     fn processes(&self) -> Vec<u32> {
         let below = format!("/{}/", self.instance.record.slot.cgroup());
         let is_ours = |id: &u32| {
@@ -123,7 +123,7 @@ fn loops(dir: &Path) -> Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// Unmounts what the host sees below `dir`, whatever uses it still, the innermost first.
+/// Lazily unmounts the host's mounts below `dir`, innermost first.
 fn unmount(dir: &Path) -> Result<()> {
     let mounts = fs::read_to_string("/proc/self/mounts")?;
     let targets = mounts.lines().filter_map(|line| line.split(' ').nth(1));

@@ -1,8 +1,8 @@
-//! The process that owns an instance: it boots it, then answers requests, provisions volumes and load-balancer
-//! addresses, and removes everything when it gets SIGTERM or when who asked for the instance has died.
+//! The process that owns an instance. It boots the instance, handles requests, and provisions volumes and load-balancer
+//! addresses. It removes everything on SIGTERM, or when the process that created the instance dies.
 //!
-//! One thread decides; others only bring it events. What Kubernetes holds is listed anew after every change of a claim
-//! or Service and every few seconds, so that no missed event matters.
+//! One thread acts; the others only send it events. It relists the objects after every change of a PVC or Service and
+//! every few seconds, so a missed event does no harm.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
@@ -21,81 +21,82 @@ use serde_json::Value;
 
 use super::balancers::Balancers;
 use super::cgroup::Cgroup;
-use super::control_plane::{ControlPlane, all_run};
+use super::control_plane::{ControlPlane, check_running};
 use super::instance::{Instance, ProcessId};
 use super::node::Node;
-use super::{NodeAct, network, pki, removal, volumes};
+use super::{NodeAction, network, pki, removal, volumes};
 use crate::harness::process::{self, Process};
 
 const READY_LIMIT: Duration = Duration::from_secs(240);
 const REQUEST_LIMIT: Duration = Duration::from_secs(300);
 const LIST_LIMIT: Duration = Duration::from_secs(30);
-/// How often the owner is looked at.
+/// How often to check that the owner is alive.
 const TICK: Duration = Duration::from_millis(250);
-/// How long a stop of this process's predecessor may take to be recorded.
+/// How long to wait for `up` to write this process's id to the record.
 const RECORD_LIMIT: Duration = Duration::from_secs(60);
-/// How often Kubernetes is listed though nothing seems to have changed; more often while nodes have to be watched for
-/// load balancers.
+/// How often to relist without a watch event; more often while load balancers depend on the nodes' health.
 const LIST_INTERVAL: Duration = Duration::from_secs(5);
 const LIST_INTERVAL_BALANCERS: Duration = Duration::from_secs(1);
-/// How long a watch waits before it begins anew after it has ended.
+/// The delay before a watch restarts.
 const WATCH_PAUSE: Duration = Duration::from_secs(1);
-/// Events that wait for the deciding thread; who brings more waits.
+/// The capacity of the event queue. Senders block when it is full.
 const EVENTS_MAX: usize = 64;
 
-/// What can be asked of a supervisor.
+/// A request to a supervisor.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Request {
-    Node { node: String, act: NodeAct },
+    Node { node: String, act: NodeAction },
     Load { image: PathBuf },
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct Answer {
+struct Response {
     error: Option<String>,
 }
 
-/// What the deciding thread is told.
+/// An event for the main thread.
 #[derive(Debug)]
 enum Event {
-    /// A request, and where its answer goes.
-    Asked(Request, UnixStream),
-    /// A claim or a Service is no longer what it was.
+    /// A request, and the stream for its response.
+    Request(Request, UnixStream),
+    /// A PVC or a Service changed.
     Changed,
 }
 
-/// Asks the supervisor of an instance, and waits until it has done it.
-pub fn ask(instance: &Instance, request: &Request) -> Result<()> {
+/// Sends a request to the supervisor of an instance, and waits for the result.
+pub fn send(instance: &Instance, request: &Request) -> Result<()> {
     let mut stream =
-        UnixStream::connect_addr(&address(instance)?).context("the supervisor does not answer")?;
+        UnixStream::connect_addr(&address(instance)?).context("cannot connect to the supervisor")?;
     stream.set_read_timeout(Some(REQUEST_LIMIT))?;
     writeln!(stream, "{}", serde_json::to_string(request)?)?;
     let mut line = String::new();
     BufReader::new(stream).read_line(&mut line)?;
-    let answer: Answer = serde_json::from_str(&line).context("the supervisor has gone")?;
-    match answer.error {
+    let response: Response =
+        serde_json::from_str(&line).context("the supervisor exited without a response")?;
+    match response.error {
         Some(error) => bail!("{error}"),
         None => Ok(()),
     }
 }
 
-/// Whether Kubernetes calls a node Ready and sends pods there: one that was away is avoided for a moment longer.
+/// Whether a node is Ready and has no taints. A node that returns keeps its taints for a moment.
 pub fn is_ready(node: &Value) -> bool {
     let conditions = node["status"]["conditions"].as_array().into_iter().flatten();
-    let is_avoided = node["spec"]["taints"].as_array().is_some_and(|taints| !taints.is_empty());
-    let says_ready = |condition: &Value| condition["type"] == "Ready" && condition["status"] == "True";
-    !is_avoided && conditions.into_iter().any(says_ready)
+    let is_tainted = node["spec"]["taints"].as_array().is_some_and(|taints| !taints.is_empty());
+    let is_ready_condition =
+        |condition: &Value| condition["type"] == "Ready" && condition["status"] == "True";
+    !is_tainted && conditions.into_iter().any(is_ready_condition)
 }
 
-/// The supervisor of instance `name`, to its end.
+/// Runs the supervisor of the instance `name` until the instance is removed.
 pub fn run(name: &str) -> Result<()> {
-    // A session of its own, so that what ends `up` by its terminal does not end us.
-    rustix::process::setsid().context("a session")?;
+    // Start a new session, so that signals from the terminal of `up` do not reach this process.
+    rustix::process::setsid().context("cannot create a session")?;
     let terminated = Arc::new(AtomicBool::new(false));
     for signal in [signal_hook::consts::SIGTERM, signal_hook::consts::SIGINT] {
         signal_hook::flag::register(signal, Arc::clone(&terminated))?;
     }
-    // `up` writes down who we are once it has started us; whoever removes us needs that.
+    // `up` records our pid after it has started us. Removing the instance requires that pid.
     let instance = process::wait_for("the record of this process", RECORD_LIMIT, || {
         let instance = Instance::open(name)?;
         let is_ours = instance.record.supervisor == Some(ProcessId::of(std::process::id())?);
@@ -103,8 +104,8 @@ pub fn run(name: &str) -> Result<()> {
     })?;
     let mut supervisor = Supervisor::new(instance.clone(), terminated);
     let supervised = supervisor.boot().and_then(|()| supervisor.serve());
-    supervisor.told_logs(&supervised);
-    let removed = supervisor.end();
+    supervisor.print_logs_on_failure(&supervised);
+    let removed = supervisor.shut_down();
     supervised.and(removed)
 }
 
@@ -145,17 +146,17 @@ impl Supervisor {
         let instance = self.instance.clone();
         let plane = ControlPlane { instance: &instance, cgroup: &cgroup };
         self.processes.extend(plane.api()?);
-        self.tell("control plane started");
+        self.log("control plane started");
 
         in_parallel(&mut self.nodes, Node::prepare)?;
-        self.tell("nodes prepared");
-        let wanted = self.wanted();
+        self.log("nodes prepared");
+        let should_run = self.should_run();
         let processes = &mut self.processes;
         plane.wait_api(&mut || {
-            ensure!(wanted(), "not wanted any more");
-            all_run(processes)
+            ensure!(should_run(), "the boot was cancelled");
+            check_running(processes)
         })?;
-        self.tell("API server ready");
+        self.log("API server ready");
         if self.instance.record.is_bare {
             return Ok(std::fs::write(self.instance.ready(), "")?);
         }
@@ -169,18 +170,18 @@ impl Supervisor {
         }
         self.wait_ready()?;
         std::fs::write(self.instance.ready(), "")?;
-        self.tell("ready");
+        self.log("ready");
         Ok(())
     }
 
     /// Waits for Ready nodes, and for what every pod needs: a service account and DNS.
     fn wait_ready(&mut self) -> Result<()> {
-        let wanted = self.wanted();
+        let should_run = self.should_run();
         let dns = std::net::SocketAddr::from((self.instance.record.slot.host(), 53));
         process::wait_for_slowly("Ready nodes, a service account and DNS", READY_LIMIT, || {
-            ensure!(wanted(), "not wanted any more");
-            all_run(&mut self.processes)?;
-            let ended: Vec<String> = self.nodes.iter_mut().flat_map(Node::ended).collect();
+            ensure!(should_run(), "the boot was cancelled");
+            check_running(&mut self.processes)?;
+            let ended: Vec<String> = self.nodes.iter_mut().flat_map(Node::take_exits).collect();
             ensure!(ended.is_empty(), "{}", ended.join(", "));
             if !self.nodes.is_empty() && TcpStream::connect(dns).is_err() {
                 return Ok(None);
@@ -194,7 +195,7 @@ impl Supervisor {
         })
     }
 
-    /// Answers requests and keeps volumes and addresses right, until this instance is not wanted any more.
+    /// Handles requests and reconciles volumes and addresses until the instance must stop.
     fn serve(&mut self) -> Result<()> {
         let (events, inbox) = sync_channel(EVENTS_MAX);
         listen(&self.instance, events.clone())?;
@@ -204,9 +205,9 @@ impl Supervisor {
                 watch(command, events.clone(), Arc::clone(&self.terminated));
             }
         }
-        let wanted = self.wanted();
+        let should_run = self.should_run();
         let mut listed: Option<Instant> = None;
-        while wanted() {
+        while should_run() {
             let mut changed = self.next(&inbox);
             let interval = if self.balancers.are_in_use() { LIST_INTERVAL_BALANCERS } else { LIST_INTERVAL };
             changed |= listed.is_none_or(|listed| listed.elapsed() > interval);
@@ -214,26 +215,26 @@ impl Supervisor {
                 self.reconcile();
                 listed = Some(Instant::now());
             }
-            self.tell_ended();
+            self.log_exits();
         }
         Ok(())
     }
 
-    /// Takes what events there are, at most waiting for a moment. Whether Kubernetes has changed.
+    /// Handles all pending events, waiting up to [`TICK`] for the first. Returns whether an object changed.
     fn next(&mut self, inbox: &Receiver<Event>) -> bool {
         let mut changed = false;
         let mut limit = TICK;
         loop {
             match inbox.recv_timeout(limit) {
                 Ok(Event::Changed) => changed = true,
-                Ok(Event::Asked(request, mut stream)) => {
-                    let error = self.answer(&request).err().map(|error| format!("{error:#}"));
+                Ok(Event::Request(request, mut stream)) => {
+                    let error = self.handle(&request).err().map(|error| format!("{error:#}"));
                     if let Some(error) = &error {
-                        self.tell(format_args!("{request:?}: {error}"));
+                        self.log(format_args!("{request:?}: {error}"));
                     }
-                    // Who asked may have gone.
-                    let answer = serde_json::to_string(&Answer { error }).unwrap_or_default();
-                    let _ = writeln!(stream, "{answer}");
+                    // The client may have disconnected.
+                    let response = serde_json::to_string(&Response { error }).unwrap_or_default();
+                    let _ = writeln!(stream, "{response}");
                 }
                 Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => return changed,
             }
@@ -241,16 +242,16 @@ impl Supervisor {
         }
     }
 
-    fn answer(&mut self, request: &Request) -> Result<()> {
+    fn handle(&mut self, request: &Request) -> Result<()> {
         match request {
             Request::Node { node, act } => {
                 let number = self.instance.record.node_number(node)?;
                 let node = &mut self.nodes[usize::from(number) - 1];
                 match act {
-                    NodeAct::Stop => node.stop(),
-                    NodeAct::Start => node.prepare().and_then(|()| node.join()),
-                    NodeAct::Cut => node.set_connected(false),
-                    NodeAct::Heal => node.set_connected(true),
+                    NodeAction::Stop => node.stop(),
+                    NodeAction::Start => node.prepare().and_then(|()| node.join()),
+                    NodeAction::Cut => node.set_connected(false),
+                    NodeAction::Heal => node.set_connected(true),
                 }
             }
             Request::Load { image } => in_parallel(&mut self.nodes, |node| node.load_image(image)),
@@ -264,37 +265,37 @@ impl Supervisor {
                 volumes::reconcile(&self.instance, &self.nodes, &objects);
                 self.balancers.reconcile(&self.instance, &self.nodes, &objects);
             }
-            Err(error) => self.tell(format_args!("{error:#}")),
+            Err(error) => self.log(format_args!("{error:#}")),
         }
     }
 
-    /// Whether this instance is still to run: not told to end, and its owner lives or has let it go.
-    fn wanted(&self) -> impl Fn() -> bool + use<> {
+    /// Whether the instance should keep running: there was no SIGTERM, and its owner is alive or has detached it.
+    fn should_run(&self) -> impl Fn() -> bool + use<> {
         let terminated = Arc::clone(&self.terminated);
         let (owner, keep, ready) =
             (self.instance.record.owner, self.instance.record.keep, self.instance.ready());
         move || !terminated.load(Ordering::Relaxed) && (owner.is_alive() || keep && ready.exists())
     }
 
-    /// Tells which processes have ended by themselves.
-    fn tell_ended(&mut self) {
-        let mut ended: Vec<String> = self.nodes.iter_mut().flat_map(Node::ended).collect();
+    /// Logs the processes that have exited unexpectedly.
+    fn log_exits(&mut self) {
+        let mut ended: Vec<String> = self.nodes.iter_mut().flat_map(Node::take_exits).collect();
         self.processes.retain_mut(|process| match process.status() {
             Ok(Some(status)) => {
-                ended.push(format!("{} has ended ({status})", process.log().display()));
+                ended.push(format!("{} exited ({status})", process.log().display()));
                 false
             }
             _ => true,
         });
         for line in ended {
-            self.tell(line);
+            self.log(line);
         }
     }
 
-    /// After a failure, the end of every log: the files go with everything else.
-    fn told_logs(&self, supervised: &Result<()>) {
+    /// After a failure, prints the tail of every log, because the files are about to be removed.
+    fn print_logs_on_failure(&self, supervised: &Result<()>) {
         let Err(error) = supervised else { return };
-        self.tell(format_args!("failed: {error:#}"));
+        self.log(format_args!("failed: {error:#}"));
         for entry in std::fs::read_dir(self.instance.dir().join("log")).into_iter().flatten().flatten() {
             let text = std::fs::read_to_string(entry.path()).unwrap_or_default();
             println!("-- {}\n{}", entry.file_name().display(), process::tail(&text, 5));
@@ -302,7 +303,7 @@ impl Supervisor {
     }
 
     /// Kills everything, and removes what remains.
-    fn end(mut self) -> Result<()> {
+    fn shut_down(mut self) -> Result<()> {
         self.terminated.store(true, Ordering::Relaxed);
         self.cgroup.kill()?;
         self.nodes.clear();
@@ -318,12 +319,12 @@ impl Supervisor {
         Ok(command)
     }
 
-    fn tell(&self, what: impl std::fmt::Display) {
+    fn log(&self, what: impl std::fmt::Display) {
         println!("{:7.2} {what}", self.started.elapsed().as_secs_f64());
     }
 }
 
-/// Does the same to all nodes at once.
+/// Runs `act` on all nodes in parallel.
 fn in_parallel(nodes: &mut [Node], act: impl Fn(&mut Node) -> Result<()> + Sync) -> Result<()> {
     let act = &act;
     std::thread::scope(|scope| {
@@ -345,7 +346,7 @@ fn list(instance: &Instance, kinds: &str) -> Result<Vec<Value>> {
     }
 }
 
-/// Brings an event for every change, by a thread that ends when nobody takes them any more.
+/// Spawns a thread that sends an event for every change, until the receiver is dropped.
 fn watch(mut command: Command, events: SyncSender<Event>, terminated: Arc<AtomicBool>) {
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
     std::thread::spawn(move || {
@@ -359,21 +360,21 @@ fn watch(mut command: Command, events: SyncSender<Event>, terminated: Arc<Atomic
                 }
                 let _ = child.wait();
             }
-            // The API server ends a watch now and then.
+            // The API server closes watches from time to time.
             std::thread::sleep(WATCH_PAUSE);
         }
     });
 }
 
-/// Brings the requests, one connection each, by a thread that ends when nobody takes them any more.
+/// Spawns a thread that accepts one request per connection, until the receiver is dropped.
 fn listen(instance: &Instance, events: SyncSender<Event>) -> Result<()> {
     let listener = UnixListener::bind_addr(&address(instance)?)?;
     std::thread::spawn(move || {
         for stream in listener.incoming().flatten() {
-            // Who says nothing in time, or something else, gets no answer.
-            let asked = read_request(&stream).map(|request| Event::Asked(request, stream));
-            if let Ok(asked) = asked
-                && events.send(asked).is_err()
+            // A late or malformed request gets no response.
+            let event = read_request(&stream).map(|request| Event::Request(request, stream));
+            if let Ok(event) = event
+                && events.send(event).is_err()
             {
                 return;
             }
@@ -389,7 +390,7 @@ fn read_request(stream: &UnixStream) -> Result<Request> {
     Ok(serde_json::from_str(&line)?)
 }
 
-/// Requests come in at a name that the kernel forgets with this process.
+/// The abstract socket address for requests, which the kernel releases when this process exits.
 fn address(instance: &Instance) -> Result<SocketAddr> {
     Ok(SocketAddr::from_abstract_name(format!("ottla-e2e-kubernetes-{}", instance.dir().display()))?)
 }

@@ -1,5 +1,5 @@
-//! The programs of a Kubernetes: built once from Go modules that `go.mod` and `go.sum` in `e2e/kubernetes/<group>` pin,
-//! and what Debian brings. Where there is `micromamba`, the two groups that take long to build are conda-forge's packages.
+//! The Kubernetes binaries, built once from the Go modules that `e2e/kubernetes/<group>` pins. The container runtime
+//! comes from Debian. If `micromamba` is available, the two groups that are slow to build come from conda-forge.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -40,7 +40,7 @@ impl Tools {
     }
 
     pub fn etcd(&self) -> PathBuf {
-        self.etcd.join("server") // as its module calls it
+        self.etcd.join("server") // named after its Go module
     }
 
     pub fn coredns(&self) -> PathBuf {
@@ -48,7 +48,7 @@ impl Tools {
     }
 }
 
-/// Everything to boot with; about 10 minutes of two cores when all has to be built.
+/// Prepares all binaries that a boot needs. Building all of them takes about 10 minutes on two cores.
 pub fn prepare(context: &Context) -> Result<Tools> {
     require::container_runtime()?;
     Ok(Tools {
@@ -113,7 +113,7 @@ fn files(dir: &Path) -> Result<BTreeMap<String, String>> {
     Ok(files)
 }
 
-/// The tools of the module in `dir`, as static programs in `bin`.
+/// Builds the tools of the module in `dir` as static programs in `bin`.
 fn build(dir: &Path, flags: &str) -> Result<()> {
     std::fs::create_dir(dir.join("bin"))?;
     let mut go = Command::new("go");
@@ -122,7 +122,7 @@ fn build(dir: &Path, flags: &str) -> Result<()> {
     process::run("go build", &mut go, BUILD_LIMIT)?.success("go build").map(drop)
 }
 
-/// No symbols; and the version, which Kubernetes' own build writes into its programs and clients ask for.
+/// Strips symbols and sets the version, as Kubernetes' own build does, because clients query it.
 fn linker_flags(module: &str) -> String {
     let mut flags = "-s -w".to_owned();
     let mut required = module.lines().map(|line| line.trim().trim_start_matches("require "));
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kubernetes_is_told_its_version() {
+    fn the_linker_flags_set_the_kubernetes_version() {
         let module =
             "module x\n\nrequire (\n\tk8s.io/kubelet v0.34.10\n\tk8s.io/kubernetes v1.34.10 // indirect\n)\n";
         let flags = linker_flags(module);

@@ -1,10 +1,10 @@
-//! The volume provisioner: local PersistentVolumes on loop-mounted files with a filesystem, so that a volume has a real
-//! size, belongs to one node, and obeys `fsGroup`. The filesystem is XFS: ext4 grows in use only for processes with
-//! CAP_SYS_RESOURCE, which virtual machines and containers for tests often withhold from root.
+//! The volume provisioner: local PersistentVolumes on loop-mounted files, so that a volume has a real size, belongs to
+//! one node, and obeys `fsGroup`. It uses XFS because growing a mounted ext4 needs CAP_SYS_RESOURCE, which test VMs and
+//! containers often withhold from root.
 //!
-//! A claim gets its volume once the scheduler has chosen a node for it (`WaitForFirstConsumer`). A claim that asks for
-//! more gets it while it is in use: the file, then the filesystem, then the volume's capacity, then the claim's. A
-//! volume whose claim is gone is removed when its class says so.
+//! A PVC gets its volume once the scheduler has chosen a node (`WaitForFirstConsumer`). Expansion is online: first the
+//! file, then the filesystem, then the capacity of the PV and of the PVC. A released volume is deleted if its reclaim
+//! policy says so.
 
 use std::fs::{self, File};
 use std::process::Stdio;
@@ -39,38 +39,38 @@ pub fn storage_class() -> String {
     .to_string()
 }
 
-/// Brings disks and volumes to what the claims want; `objects` are all claims, volumes and classes as they are now. What
-/// fails is told and tried again next time.
+/// Provisions, expands and deletes volumes. `objects` holds all current PVCs, PVs and StorageClasses. Failures are
+/// logged, and retried at the next call.
 pub fn reconcile(instance: &Instance, nodes: &[Node], objects: &[Value]) {
     let volumes: Vec<&Value> = of_kind(objects, "PersistentVolume")
         .filter(|volume| volume["metadata"]["annotations"][PROVISIONED_BY] == PROVISIONER)
         .collect();
     for claim in of_kind(objects, "PersistentVolumeClaim") {
-        // A claim may have been given the volume of another one.
+        // A PVC may be bound to a volume that was provisioned for another PVC.
         let name = claim["spec"]["volumeName"].as_str().map_or_else(|| volume_name(claim), str::to_owned);
-        let told = match volumes.iter().find(|volume| text(volume, "/metadata/name") == name) {
+        let result = match volumes.iter().find(|volume| text(volume, "/metadata/name") == name) {
             Some(volume) => grow(instance, nodes, claim, volume),
             None => provision(instance, nodes, claim, objects),
         };
-        tell("claim", claim, told);
+        log_failure("PVC", claim, result);
     }
     for volume in volumes {
-        let is_over = text(volume, "/status/phase") == "Released"
+        let should_delete = text(volume, "/status/phase") == "Released"
             && text(volume, "/spec/persistentVolumeReclaimPolicy") == "Delete"
             && volume["metadata"]["deletionTimestamp"].is_null();
-        if is_over {
-            tell("volume", volume, delete(instance, nodes, volume));
+        if should_delete {
+            log_failure("volume", volume, delete(instance, nodes, volume));
         }
     }
 }
 
-fn tell(what: &str, object: &Value, done: Result<()>) {
+fn log_failure(what: &str, object: &Value, done: Result<()>) {
     if let Err(error) = done {
         eprintln!("{what} {}: {error:#}", text(object, "/metadata/name"));
     }
 }
 
-/// Makes the volume of a claim that waits for one.
+/// Provisions the volume of a pending PVC.
 fn provision(instance: &Instance, nodes: &[Node], claim: &Value, objects: &[Value]) -> Result<()> {
     let annotations = &claim["metadata"]["annotations"];
     let is_ours = annotations["volume.kubernetes.io/storage-provisioner"] == PROVISIONER;
@@ -89,13 +89,13 @@ fn provision(instance: &Instance, nodes: &[Node], claim: &Value, objects: &[Valu
 
     let image = node.disks().join(&name);
     if !image.exists() {
-        // Under another name until it holds a filesystem, for whoever mounts all disks.
-        let half = instance.dir().join(&name);
-        File::create(&half)?.set_len(bytes)?;
-        let half_text = half.display().to_string();
-        // Smaller than 300 MiB is for tests alone, says mkfs.
-        node.run("mkfs.xfs", &["-q", "-f", "-K", "--unsupported", &half_text])?;
-        fs::rename(&half, &image)?;
+        // Use a temporary name until it holds a filesystem, because a node mounts all disks when it starts.
+        let temporary = instance.dir().join(&name);
+        File::create(&temporary)?.set_len(bytes)?;
+        let temporary_text = temporary.display().to_string();
+        // mkfs.xfs needs `--unsupported` below 300 MiB.
+        node.run("mkfs.xfs", &["-q", "-f", "-K", "--unsupported", &temporary_text])?;
+        fs::rename(&temporary, &image)?;
         if let Err(error) = node.mount(&name) {
             fs::remove_file(&image)?;
             return Err(error);
@@ -129,7 +129,7 @@ fn provision(instance: &Instance, nodes: &[Node], claim: &Value, objects: &[Valu
     )
 }
 
-/// Gives a claim the size that it asks for, when that is more than it has.
+/// Expands the volume of a PVC that requests more than it has.
 fn grow(instance: &Instance, nodes: &[Node], claim: &Value, volume: &Value) -> Result<()> {
     let wanted = size(text(claim, "/spec/resources/requests/storage"))?;
     let name = text(volume, "/metadata/name");
@@ -197,7 +197,7 @@ fn kubectl(instance: &Instance, arguments: &[&str]) -> Result<()> {
     instance.kubectl(arguments, Stdio::null(), LIMIT)?.success("kubectl").map(drop)
 }
 
-/// Its name says the claim's identity, so that a claim of the same name later gets another volume.
+/// The name contains the PVC's uid, so that a recreated PVC gets a new volume.
 fn volume_name(claim: &Value) -> String {
     format!("pvc-{}", text(claim, "/metadata/uid"))
 }
@@ -214,11 +214,11 @@ fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {
     object.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }
 
-/// The bytes of a quantity of Kubernetes, in whole MiB, rounded up.
+/// Parses a Kubernetes quantity into bytes, rounded up to whole MiB.
 fn size(quantity: &str) -> Result<u64> {
     let digits = quantity.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(quantity.len());
     let (number, suffix) = quantity.split_at(digits);
-    let number: f64 = number.parse().with_context(|| format!("«{quantity}» is not a size"))?;
+    let number: f64 = number.parse().with_context(|| format!("'{quantity}' is not a size"))?;
     let power = |base: u64, exponent: u32| base.pow(exponent) as f64;
     let unit = match suffix {
         "" => 1.0,
@@ -231,12 +231,12 @@ fn size(quantity: &str) -> Result<u64> {
         "Gi" => power(1024, 3),
         "Ti" => power(1024, 4),
         "m" => 0.001,
-        _ => bail!("«{quantity}» is not a size"),
+        _ => bail!("'{quantity}' is not a size"),
     };
     Ok(((number * unit) as u64).div_ceil(MIB) * MIB)
 }
 
-/// Whole MiB as Kubernetes writes them.
+/// Formats whole MiB as a Kubernetes quantity.
 fn quantity(bytes: u64) -> String {
     format!("{}Mi", bytes / MIB)
 }

@@ -1,4 +1,4 @@
-//! What happens to the nodes of a cluster while clients work.
+//! The faults that are injected into a cluster under load.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -20,7 +20,7 @@ use crate::harness::process::{self, Process};
 
 const LIMIT: Duration = Duration::from_secs(180);
 
-/// What happens to a cluster; it ends once the cluster can recover.
+/// Injects a fault, and returns once the cluster can recover.
 pub type Fault = fn(&mut Cluster, &Context) -> Result<()>;
 
 /// A partition's leader that is not the active controller is killed and started again.
@@ -30,12 +30,12 @@ pub const KILLED_LEADER: (&str, Fault) = ("kill -9 of a leader", |cluster, conte
     cluster.crash(&[leader.context("the active controller leads everything")?], context)
 });
 
-/// Whatever happens to machines.
+/// Process, network and disk faults.
 pub const FAULTS: &[(&str, Fault)] = &[
     KILLED_LEADER,
     ("kill -9 of the active controller", crash_active_controller),
-    ("kill -9 of all", |cluster, context| cluster.crash(&[1, 2, 3], context)),
-    ("SIGTERM of one after the other", |cluster, context| {
+    ("kill -9 of all nodes", |cluster, context| cluster.crash(&[1, 2, 3], context)),
+    ("SIGTERM of one node after the other", |cluster, context| {
         for number in 1..=COUNT {
             let took = cluster.member(number).stop()?;
             println!("  node {number} stopped in {} ms", took.as_millis());
@@ -50,25 +50,25 @@ pub const FAULTS: &[(&str, Fault)] = &[
         std::thread::sleep(Duration::from_secs(30));
         cluster.member(leader).signal(Signal::CONT)
     }),
-    ("the active controller is cut off from the others", |cluster, _| {
+    ("the active controller is isolated", |cluster, _| {
         let active = cluster.active_controller()?;
-        cluster.cut_off(active)
+        cluster.isolate(active)
     }),
-    ("a leader that hears nobody but is heard", |cluster, _| {
+    ("a leader can send but not receive", |cluster, _| {
         let leader = cluster.leaders(TOPIC)?[0];
-        cluster.part(&[(leader, others(leader))])
+        cluster.partition_network(&[(leader, others(leader))])
     }),
-    ("a leader that is heard by nobody but hears", |cluster, _| {
+    ("a leader can receive but not send", |cluster, _| {
         let leader = cluster.leaders(TOPIC)?[0];
-        cluster.part(&[(others(leader)[0], vec![leader]), (others(leader)[1], vec![leader])])
+        cluster.partition_network(&[(others(leader)[0], vec![leader]), (others(leader)[1], vec![leader])])
     }),
-    ("two that do not reach each other, but the third", |cluster, _| {
-        cluster.part(&[(1, vec![2]), (2, vec![1])])
+    ("two nodes are partitioned from each other, but reach the third", |cluster, _| {
+        cluster.partition_network(&[(1, vec![2]), (2, vec![1])])
     }),
-    ("nobody reaches anybody, so that there is no majority", |cluster, _| {
-        cluster.part(&[1, 2, 3].map(|number| (number, others(number))))
+    ("all nodes are isolated, so there is no majority", |cluster, _| {
+        cluster.partition_network(&[1, 2, 3].map(|number| (number, others(number))))
     }),
-    ("a power cut", |cluster, context| {
+    ("a power failure", |cluster, context| {
         let leader = cluster.leaders(TOPIC)?[0];
         let member = cluster.member(leader);
         member.host.cut_power()?;
@@ -98,53 +98,53 @@ pub const FAULTS: &[(&str, Fault)] = &[
     }),
 ];
 
-/// Controllers of both kinds lose their votes and get them back, by the tools of both.
+/// Ottla's and Apache Kafka's controllers are removed from the quorum and added again, with the tools of both.
 pub const QUORUM_CHANGES: &[(&str, Fault)] = &[
-    ("Apache Kafka instead of one node", |cluster, context| cluster.replace(&[3], Kind::Kafka, context)),
-    ("ottla takes its vote, and Kafka's tool gives it back", |cluster, context| {
+    ("Apache Kafka replaces one node", |cluster, context| cluster.replace(&[3], Kind::Kafka, context)),
+    ("ottla removes that voter, and Kafka's tool adds it again", |cluster, context| {
         cluster.ottla(context, &["quorum", "remove-controller", "3"])?;
         cluster.wait_for_voters(&[1, 2])?;
         cluster.members[2].change_quorum(context, &cluster.bootstrap(), &["add-controller"])?;
         cluster.wait_for_voters(&[1, 2, 3])
     }),
-    ("Kafka's tool takes the active controller's vote, and ottla gives it back", |cluster, context| {
+    ("Kafka's tool removes the active controller, and ottla adds it again", |cluster, context| {
         let active = cluster.active_controller()?;
         let (id, directory) = (active.to_string(), directory_id(active));
         let arguments =
             ["remove-controller", "--controller-id", &id, "--controller-directory-id", &directory];
         cluster.members[0].change_quorum(context, &cluster.bootstrap(), &arguments)?;
         cluster.wait_for_voters(&others(active))?;
-        process::wait_for_slowly("it to follow without a vote", LIMIT, || {
+        process::wait_for_slowly("the removed voter to become an observer", LIMIT, || {
             let observers =
-                cluster.ask(|client| async move { Ok(client.describe_quorum().await?.observers) })?;
+                cluster.with_client(|client| async move { Ok(client.describe_quorum().await?.observers) })?;
             Ok(observers.iter().find(|observer| observer.id.0 == i32::from(active)).map(drop))
         })?;
-        // Apache Kafka does not say where who has no vote listens.
+        // Apache Kafka does not report the listeners of observers.
         let listener = format!("CONTROLLER://{}:9093", cluster.member(active).host.address());
         cluster.ottla(context, &["quorum", "add-controller", &id, "--listener", &listener])?;
         cluster.wait_for_voters(&[1, 2, 3])
     }),
-    ("Ottla joins by itself with an empty disk", |cluster, context| {
+    ("Ottla joins automatically with an empty disk", |cluster, context| {
         cluster.create_trimmed_topic()?;
         cluster.join_with_empty_disk(1, context)
     }),
-    ("Apache Kafka joins by itself with an empty disk", |cluster, context| {
+    ("Apache Kafka joins automatically with an empty disk", |cluster, context| {
         cluster.join_with_empty_disk(3, context)
     }),
     ("kill -9 of the active controller", crash_active_controller),
 ];
 
-/// Ottla takes the place of Apache Kafka on its own disks, one node after the other, and gives it back.
+/// Ottla replaces Apache Kafka on the same disks, one node after the other, and then Apache Kafka replaces Ottla.
 ///
-/// Both kinds stand [`TOGETHER`] what they have to once two nodes are Ottla's, and in a `full` run also while it is one.
+/// The mixed cluster gets [`MIXED_FAULTS`] when two nodes are Ottla, and with `full` also when one is.
 pub fn replacements(full: bool) -> Vec<(&'static str, Fault)> {
     let one: &[(&str, Fault)] =
-        &[("Ottla instead of one node", |cluster, context| cluster.replace(&[1], Kind::Ottla, context))];
+        &[("Ottla replaces one node", |cluster, context| cluster.replace(&[1], Kind::Ottla, context))];
     let two: &[(&str, Fault)] =
-        &[("Ottla instead of two nodes", |cluster, context| cluster.replace(&[2], Kind::Ottla, context))];
+        &[("Ottla replaces two nodes", |cluster, context| cluster.replace(&[2], Kind::Ottla, context))];
     let all: &[(&str, Fault)] = &[
-        ("Ottla instead of all nodes", |cluster, context| cluster.replace(&[3], Kind::Ottla, context)),
-        ("Apache Kafka again, which knows from snapshots what Ottla knew", |cluster, context| {
+        ("Ottla replaces all nodes", |cluster, context| cluster.replace(&[3], Kind::Ottla, context)),
+        ("Apache Kafka returns, and reads the same metadata from Ottla's snapshots", |cluster, context| {
             cluster.change_metadata()?;
             let known = cluster.metadata()?;
             for member in &cluster.members {
@@ -152,17 +152,17 @@ pub fn replacements(full: bool) -> Vec<(&'static str, Fault)> {
             }
             cluster.replace(&[1, 2, 3], Kind::Kafka, context)?;
             let (known, found) = (known, cluster.metadata()?);
-            ensure!(known == found, "Ottla said\n{known:#?}\nand Apache Kafka\n{found:#?}");
+            ensure!(known == found, "Ottla reported\n{known:#?}\nand Apache Kafka\n{found:#?}");
             Ok(())
         }),
     ];
-    [one, if full { TOGETHER } else { &[] }, two, TOGETHER, all].concat()
+    [one, if full { MIXED_FAULTS } else { &[] }, two, MIXED_FAULTS, all].concat()
 }
 
-/// What both kinds stand together, whichever has more nodes.
-const TOGETHER: &[(&str, Fault)] = &[
-    ("Apache Kafka leads the quorum", |cluster, _| cluster.let_lead(Kind::Kafka)),
-    ("kill -9 of each leader after all lead", |cluster, context| {
+/// The faults for a mixed cluster, whichever implementation has the majority.
+const MIXED_FAULTS: &[(&str, Fault)] = &[
+    ("Apache Kafka leads the quorum", |cluster, _| cluster.elect_controller_of(Kind::Kafka)),
+    ("kill -9 of each node after a preferred leader election", |cluster, context| {
         for number in 1..=COUNT {
             cluster.elect_preferred_leaders(TOPIC)?;
             cluster.crash(&[number], context)?;
@@ -170,9 +170,9 @@ const TOGETHER: &[(&str, Fault)] = &[
         }
         cluster.elect_preferred_leaders(TOPIC)
     }),
-    ("Ottla leads the quorum", |cluster, _| cluster.let_lead(Kind::Ottla)),
+    ("Ottla leads the quorum", |cluster, _| cluster.elect_controller_of(Kind::Ottla)),
     ("kill -9 of the active controller", crash_active_controller),
-    ("ReplicaVerificationTool finds both kinds' replicas the same", |cluster, context| {
+    ("ReplicaVerificationTool finds Ottla's and Apache Kafka's replicas identical", |cluster, context| {
         cluster.compare_replicas(context)
     }),
 ];
@@ -181,7 +181,7 @@ const ELECTION_COUNT_MAX: usize = 30;
 /// How many reports ReplicaVerificationTool must print. Before each it compares at least one fetch of every partition.
 const REPORT_COUNT: usize = 10;
 
-/// How long a fault lasts that ends by itself: longer than any session.
+/// The duration of a temporary fault: longer than any session timeout.
 const FAULT_TIME: Duration = Duration::from_secs(6);
 
 /// How long a write takes at most on a slow disk.
@@ -204,13 +204,13 @@ impl Cluster {
         process::run("ottla", &mut ottla, LIMIT)?.success("ottla").map(drop)
     }
 
-    /// Gives a node an empty disk, with which it takes part in the quorum by itself.
+    /// Gives a node an empty disk, and waits until it has rejoined the quorum automatically.
     fn join_with_empty_disk(&mut self, number: u8, context: &Context) -> Result<()> {
         let member = self.member(number);
         member.kill()?;
         member.replace_disk(context)?;
         member.start(context)?;
-        process::wait_for_slowly("its vote to be of the new disk", LIMIT, || {
+        process::wait_for_slowly("the voter to have the new directory id", LIMIT, || {
             let voters = self.voters()?;
             let voter = voters.iter().find(|voter| voter.id == NodeId(i32::from(number)));
             let is_new = voter.is_some_and(|voter| voter.directory_id.to_string() != directory_id(number));
@@ -218,10 +218,10 @@ impl Cluster {
         })
     }
 
-    /// A topic whose first records are deleted: who copies it from the begin finds that there is none.
+    /// Creates a topic and deletes its records, so that a new replica that fetches from offset 0 is out of range.
     fn create_trimmed_topic(&self) -> Result<()> {
         self.create_topic("trimmed", 3)?;
-        self.ask(|client| async move {
+        self.with_client(|client| async move {
             let producer = Producer::new(client.clone(), ProducerConfig::default());
             for number in 0..30 {
                 let value = Some(number.to_string().into());
@@ -244,11 +244,11 @@ impl Cluster {
         })
     }
 
-    /// Creates, changes and deletes some of what metadata are about.
+    /// Creates, alters and deletes topics and configs.
     fn change_metadata(&self) -> Result<()> {
         self.create_topic("gone", 2)?;
         self.create_topic("changed", 2)?;
-        self.ask(|client| async move {
+        self.with_client(|client| async move {
             let set = |name: &str, value: &str| AlterConfig {
                 name: name.to_owned(),
                 op: AlterConfigOp::Set,
@@ -275,15 +275,15 @@ impl Cluster {
         })
     }
 
-    /// What the cluster says of topics, where their replicas are, and what was configured.
+    /// The cluster's topics, replica assignments and dynamic configs.
     fn metadata(&self) -> Result<BTreeMap<String, String>> {
-        self.ask(|client| async move {
-            let mut said = BTreeMap::new();
+        self.with_client(|client| async move {
+            let mut metadata = BTreeMap::new();
             let topics = client.all_topics().await?.topics.clone();
             let mut resources = vec![ConfigResource::broker(None)];
             for (name, topic) in &topics {
                 let replicas: Vec<_> = topic.partitions.iter().map(|partition| &partition.replicas).collect();
-                said.insert(name.clone(), format!("{} {replicas:?}", topic.id));
+                metadata.insert(name.clone(), format!("{} {replicas:?}", topic.id));
                 resources.push(ConfigResource::topic(name));
             }
             for (resource, entries) in client.describe_configs(&resources, None, false).await {
@@ -291,17 +291,17 @@ impl Cluster {
                     entry.source.is_own() || entry.source == ConfigSource::DynamicDefaultBroker
                 });
                 let changed: BTreeMap<_, _> = changed.map(|entry| (entry.name, entry.value)).collect();
-                said.insert(resource.to_string(), format!("{changed:?}"));
+                metadata.insert(resource.to_string(), format!("{changed:?}"));
             }
-            Ok(said)
+            Ok(metadata)
         })
     }
 
     fn voters(&self) -> Result<Vec<QuorumReplica>> {
-        self.ask(|client| async move { Ok(client.describe_quorum().await?.voters) })
+        self.with_client(|client| async move { Ok(client.describe_quorum().await?.voters) })
     }
 
-    /// Waits until these nodes vote, and no others.
+    /// Waits until exactly these nodes are voters.
     fn wait_for_voters(&self, expected: &[u8]) -> Result<()> {
         process::wait_for_slowly("the voters to change", LIMIT, || {
             let mut voters: Vec<i32> = self.voters()?.iter().map(|voter| voter.id.0).collect();
@@ -310,7 +310,7 @@ impl Cluster {
         })
     }
 
-    /// Kills nodes, lets the others find out, and starts them again.
+    /// Kills nodes, waits until the others have noticed, and restarts them.
     fn crash(&mut self, numbers: &[u8], context: &Context) -> Result<()> {
         for number in numbers {
             self.member(*number).kill()?;
@@ -319,7 +319,7 @@ impl Cluster {
         numbers.iter().try_for_each(|number| self.member(*number).start(context))
     }
 
-    /// Stops nodes one after the other, and starts another kind's broker with what is on their disks.
+    /// Restarts nodes one after the other as brokers of `kind`, on the same disks.
     fn replace(&mut self, numbers: &[u8], kind: Kind, context: &Context) -> Result<()> {
         for number in numbers {
             self.member(*number).stop()?;
@@ -330,21 +330,21 @@ impl Cluster {
         Ok(())
     }
 
-    /// Cuts active controllers off until one of this kind has the others as followers. After a kill it would mostly be Apache
-    /// Kafka: Ottla asks for votes at once, and Apache Kafka gives none while it may still hear from the last leader.
-    fn let_lead(&mut self, kind: Kind) -> Result<()> {
+    /// Isolates the active controller until a node of `kind` is elected. After a kill Apache Kafka would usually win:
+    /// Ottla requests votes at once, and Apache Kafka grants none while it may still hear from the last leader.
+    fn elect_controller_of(&mut self, kind: Kind) -> Result<()> {
         for _ in 0..ELECTION_COUNT_MAX {
             let active = self.active_controller()?;
             if self.member(active).kind == kind {
                 return Ok(());
             }
-            self.cut_off(active)?;
+            self.isolate(active)?;
             self.wait_until_in_sync()?;
         }
         bail!("{kind} did not lead the quorum in {ELECTION_COUNT_MAX} elections")
     }
 
-    /// Lets Apache Kafka's own tool compare the replicas of all partitions from their begin, while there is work.
+    /// Compares the replicas of all partitions from their start with Apache Kafka's own tool, under load.
     fn compare_replicas(&self, context: &Context) -> Result<()> {
         let java = context.kafka()?.java(256);
         let mut command = self.network.command(java.get_program());
@@ -371,19 +371,19 @@ impl Cluster {
         Ok(())
     }
 
-    /// For a while, a node and the others do not reach each other.
-    fn cut_off(&self, number: u8) -> Result<()> {
+    /// Partitions a node from the others for [`FAULT_TIME`].
+    fn isolate(&self, number: u8) -> Result<()> {
         let (one, other) = (others(number)[0], others(number)[1]);
-        self.part(&[(number, others(number)), (one, vec![number]), (other, vec![number])])
+        self.partition_network(&[(number, others(number)), (one, vec![number]), (other, vec![number])])
     }
 
-    /// For a while, each node of the list does not hear others.
-    fn part(&self, deaf: &[(u8, Vec<u8>)]) -> Result<()> {
+    /// For [`FAULT_TIME`], each listed node drops the packets from the nodes that are listed with it.
+    fn partition_network(&self, blocked: &[(u8, Vec<u8>)]) -> Result<()> {
         let host = |number: u8| &self.members[usize::from(number) - 1].host;
-        for (number, others) in deaf {
-            host(*number).stop_hearing(&others.iter().map(|other| host(*other)).collect::<Vec<_>>())?;
+        for (number, others) in blocked {
+            host(*number).block_traffic_from(&others.iter().map(|other| host(*other)).collect::<Vec<_>>())?;
         }
         std::thread::sleep(FAULT_TIME);
-        self.members.iter().try_for_each(|member| member.host.hear())
+        self.members.iter().try_for_each(|member| member.host.unblock_traffic())
     }
 }

@@ -67,7 +67,7 @@ impl Lab {
             .context("no message")
     }
 
-    /// Creates a cluster with one node, and annotates its PVC as if a broker had served from it.
+    /// Creates a cluster with one node, and annotates its PVC as if a broker had run on it.
     fn create_with_data(&self, cluster: &str, pool: &str) -> Result<Value> {
         self.apply_cluster(cluster, "Retain", &[combined(pool, 1)])?;
         self.run_pod(&format!("{cluster}-{pool}-0"))?;
@@ -244,7 +244,7 @@ fn evict_two_voters(lab: &Lab, pods: &[&str]) -> Result<()> {
         lab.run_pod(pod)?;
         lab.patch("pod", pod, &ready, &["--subresource=status"])?;
     }
-    lab.wait(PDB, "mixed", |budget| budget["status"]["currentHealthy"] == pods.len())?;
+    lab.wait(PDB, "mixed", |pdb| pdb["status"]["currentHealthy"] == pods.len())?;
     let evict = |pod: &str| {
         let file = tempfile::NamedTempFile::new()?;
         let eviction = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}});

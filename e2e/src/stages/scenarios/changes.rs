@@ -1,4 +1,4 @@
-//! What is foretold of a change, and changes of the larger cluster that the operator makes by several steps.
+//! Previews of a change, and changes of the large cluster that take the operator several steps.
 
 use std::cell::Cell;
 use std::process::Command;
@@ -17,7 +17,7 @@ use super::replicated::{CLUSTER, ROLL_LIMIT, change, pods, restarted, wait_reaso
 use super::writer::{while_writing, with_writer};
 use crate::harness::process::{self, Output};
 
-/// `ottla` with the rights of the kubeconfig.
+/// Runs `ottla` with the lab's kubeconfig.
 fn ottla(lab: &Lab, arguments: &[&str]) -> Result<Output> {
     let kubectl = lab.kubernetes.kubectl_path();
     let dir = kubectl.parent().context("kubectl has no directory")?;
@@ -27,8 +27,8 @@ fn ottla(lab: &Lab, arguments: &[&str]) -> Result<Output> {
     process::run("ottla", &mut command, LIMIT)
 }
 
-/// `ottla plan` says what a change of the file would do, and nothing happens; `ottla restart` does what it says.
-pub fn foretold(lab: &Lab) -> Result<()> {
+/// `ottla plan` previews a change without applying it, and `ottla restart` restarts the pod.
+pub fn previewed(lab: &Lab) -> Result<()> {
     let before = lab.versions()?;
     let file = lab.context.scratch("plan")?.join("cluster.yaml");
     let manifest = super::manifest(lab)?;
@@ -43,14 +43,14 @@ pub fn foretold(lab: &Lab) -> Result<()> {
     let config = format!("{listener}  config: {{num.partitions: 3, log.retention.ms: 86400000}}\n");
     let changed = plan(&manifest.replace(listener, &config))?;
     let grown = plan(&manifest.replace("replicas: 1", "replicas: 3"))?;
-    for (told, expected) in [
+    for (output, expected) in [
         (&changed, "restart     quickstart-nodes-0: "),
         (&changed, "live        config log.retention.ms becomes 86400000"),
         (&changed, "unavailable greetings-0,1,2,"),
         (&changed, "clients     see leaders move"),
         (&grown, "; greetings-"),
     ] {
-        ensure!(told.contains(expected), "«{expected}» is not in:\n{told}");
+        ensure!(output.contains(expected), "'{expected}' is not in:\n{output}");
     }
     let new = plan(&manifest.replace("name: quickstart", "name: another"))?;
     ensure!(new.contains("new         1 node start"), "{new}");
@@ -59,22 +59,21 @@ pub fn foretold(lab: &Lab) -> Result<()> {
     let after = lab.versions()?;
     let differ = before.iter().filter(|(name, version)| after.get(*name) != Some(*version));
     let differ: Vec<_> = differ.map(|(name, _)| name.as_str()).collect();
-    // Where it was asked, and answered.
+    // The request and the operator's response are both stored in this resource.
     ensure!(differ == ["KafkaCluster/quickstart"], "changed: {differ:?}");
 
     let pod = || -> Result<String> {
         Ok(lab.find(super::POD)?.map(|pod| text(&pod, "/metadata/uid").to_owned()).unwrap_or_default())
     };
-    let was = pod()?;
+    let old_uid = pod()?;
     ottla(lab, &["restart", super::CLUSTER])?.success("ottla restart")?;
     process::wait_for_slowly("another pod", LIMIT, || {
-        Ok((![was.as_str(), ""].contains(&&*pod()?)).then_some(()))
+        Ok((![old_uid.as_str(), ""].contains(&&*pod()?)).then_some(()))
     })?;
     lab.wait_ready(&format!("kafkacluster/{}", super::CLUSTER))
 }
 
-/// All nodes get certificates of another authority while a client writes; no pod restarts, and the old authority is not
-/// believed any more.
+/// All nodes get certificates from a new CA while a client writes. No pod restarts, and the old CA is no longer trusted.
 pub fn renewed(lab: &Lab) -> Result<()> {
     let (cluster, secret) = (format!("kafkacluster/{CLUSTER}"), format!("secret/{CLUSTER}-certificates"));
     let file = |name: &str| -> Result<Vec<u8>> {
@@ -84,30 +83,30 @@ pub fn renewed(lab: &Lab) -> Result<()> {
     let (old, old_certificate) = (file("authorities.pem")?, file("node.pem")?);
     while_writing(lab, || {
         lab.kubectl(&["annotate", "--overwrite", &cluster, "ottla.dev/renew-certificates=now"])?;
-        process::wait_for_slowly("the old authority to go", LIMIT * 3, || {
+        process::wait_for_slowly("the old CA to be removed", LIMIT * 3, || {
             let now = file("authorities.pem")?;
             Ok((now != old && now.len() <= old.len() + 100).then_some(()))
         })?;
         lab.wait_ready(&cluster)
     })?;
     println!("         new certificates after {:.1} s", started.elapsed().as_secs_f64());
-    let (authority, certificate) = (file("authorities.pem")?, file("node.pem")?);
+    let (ca, certificate) = (file("authorities.pem")?, file("node.pem")?);
     for name in before.keys() {
         let pod = lab.get(&format!("pod/{name}"))?;
         let address = (text(&pod, "/status/podIP"), if name.contains("brokers") { 9091 } else { 9090 });
-        // A kubelet takes its time with a Secret's files.
+        // A kubelet is slow to update the files of a Secret.
         process::wait_for_slowly(&format!("{name} to refuse the old certificate"), LIMIT, || {
-            Ok((!is_let_in(address, &old_certificate, &authority)?).then_some(()))
+            Ok((!is_accepted(address, &old_certificate, &ca)?).then_some(()))
         })?;
-        ensure!(is_let_in(address, &certificate, &authority)?, "{name} refuses the new certificate");
+        ensure!(is_accepted(address, &certificate, &ca)?, "{name} refuses the new certificate");
     }
     let now = pods(lab)?;
     ensure!(now.iter().all(|(name, pod)| before[name].uid == pod.uid), "pods were restarted");
     Ok(())
 }
 
-/// Whether a node answers who shows the certificate in `keystore`.
-pub fn is_let_in((host, port): (&str, u16), keystore: &[u8], truststore: &[u8]) -> Result<bool> {
+/// Whether a node accepts a client with the certificate in `keystore`.
+pub fn is_accepted((host, port): (&str, u16), keystore: &[u8], truststore: &[u8]) -> Result<bool> {
     let policy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };
     let tls = Arc::new(Tls::new(policy, TlsIdentity { keystore, truststore })?);
     let host = host.to_owned();
@@ -116,7 +115,8 @@ pub fn is_let_in((host, port): (&str, u16), keystore: &[u8], truststore: &[u8]) 
     })?)
 }
 
-/// A pool of brokers with two volumes comes, gets its share, loses a volume, gives its share back and goes with all that it had.
+/// A pool of brokers with two volumes is added, gets replicas, loses a volume, and is then drained and removed with its
+/// PVCs.
 pub fn repooled(lab: &Lab) -> Result<()> {
     let cluster = format!("kafkacluster/{CLUSTER}");
     let patch = |patch: &str| lab.kubectl(&["patch", &cluster, "--type=json", "--patch", patch]).map(drop);
@@ -127,7 +127,7 @@ pub fn repooled(lab: &Lab) -> Result<()> {
             r#"[{"op":"add","path":"/spec/pools/-","value":{"name":"guests","roles":["broker"],"replicas":1,
                "firstNodeId":200,"storage":{"size":"1Gi","volumes":2}}}]"#,
         )?;
-        process::wait_for_slowly("the new broker to get its share", LIMIT, || {
+        process::wait_for_slowly("the new broker to get replicas", LIMIT, || {
             let listed = lab.ottla(CLUSTER, &["nodes", "list", "-o", "json"], "")?.stdout;
             let listed: serde_json::Value = serde_json::from_str(&listed)?;
             let nodes = listed["items"].as_array().context("no list of nodes")?;
@@ -135,15 +135,17 @@ pub fn repooled(lab: &Lab) -> Result<()> {
             Ok(guest.and_then(|node| node["replicas"].as_u64()).filter(|count| *count >= 3))
         })?;
         lab.wait_ready(&cluster)?;
-        let came = started.elapsed();
+        let added_after = started.elapsed();
         super::replicated::replace(lab, "data1", &format!("{CLUSTER}-guests-200"))?;
         let started = Instant::now();
         patch(r#"[{"op":"remove","path":"/spec/pools/2"}]"#)?;
-        process::wait_for_slowly("the pool to go", LIMIT, || Ok(lab.find(&set)?.is_none().then_some(())))?;
+        process::wait_for_slowly("the pool to be removed", LIMIT, || {
+            Ok(lab.find(&set)?.is_none().then_some(()))
+        })?;
         lab.wait_ready(&cluster)?;
         println!(
-            "         a pool came in {:.1} s, and went in {:.1} s",
-            came.as_secs_f64(),
+            "         the pool was added in {:.1} s, and removed in {:.1} s",
+            added_after.as_secs_f64(),
             started.elapsed().as_secs_f64()
         );
         Ok(())
@@ -154,27 +156,30 @@ pub fn repooled(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-/// A broker's process ends and stays away while its files can be looked at; then it catches up. No other pod restarts.
+/// A fenced broker stays stopped so that its files can be inspected, and then catches up. No other pod restarts.
 pub fn fenced(lab: &Lab) -> Result<()> {
     let (before, name) = (pods(lab)?, format!("{CLUSTER}-brokers-101"));
     with_writer(lab, |writer| {
         change(lab, json!({"fencedBroker": 101}))?;
         wait_reason(lab, "Fenced")?;
-        let look = format!("exec {name} -c agent -- ottla storage info --log-dir /var/lib/ottla/data");
-        lab.kubectl(&look.split(' ').collect::<Vec<_>>())?;
-        ensure!(lab.process(&lab.get(&format!("pod/{name}"))?, "broker").is_err(), "the broker runs");
+        let inspect = format!("exec {name} -c agent -- ottla storage info --log-dir /var/lib/ottla/data");
+        lab.kubectl(&inspect.split(' ').collect::<Vec<_>>())?;
+        ensure!(
+            lab.process(&lab.get(&format!("pod/{name}"))?, "broker").is_err(),
+            "the broker is still running"
+        );
         writer.wait_for_progress().context("while the broker is fenced")?;
         change(lab, json!({"fencedBroker": null}))?;
         wait_reason(lab, "Ready")
     })?;
     let restarted = restarted(lab, &before)?;
-    ensure!(restarted == [name], "restarted were {restarted:?}");
+    ensure!(restarted == [name], "restarted pods: {restarted:?}");
     Ok(())
 }
 
-/// A partition gets a third replica while clients write twice as much to it as may be copied, and loses it again; all of that
-/// is there then.
-pub fn outrun(lab: &Lab) -> Result<()> {
+/// A partition gains a third replica while clients produce at twice the replication throttle, and loses it again. No
+/// record may be lost.
+pub fn throttled_catch_up(lab: &Lab) -> Result<()> {
     let topic = |replicas: u8| {
         let topic = super::topic("busy", 1).replace(super::CLUSTER, CLUSTER);
         lab.apply(&topic.replace("partitions: 1", &format!("partitions: 1, replicas: {replicas}")))
@@ -200,7 +205,7 @@ pub fn outrun(lab: &Lab) -> Result<()> {
     write(10)?;
     while_writing(lab, || {
         topic(3)?;
-        let (started, mut written, mut foretold) = (Instant::now(), 0, None);
+        let (started, mut written, mut estimate) = (Instant::now(), 0, None);
         let mut was_throttled = false;
         process::wait_for_slowly("the third replica", ROLL_LIMIT, || {
             was_throttled = was_throttled
@@ -209,19 +214,19 @@ pub fn outrun(lab: &Lab) -> Result<()> {
             let due = started.elapsed().as_secs() * 2;
             write(due - std::mem::replace(&mut written, due))?;
             let status = lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].take();
-            foretold = foretold.max(status["plan"]["moves"]["seconds"].as_u64());
-            Ok((foretold.is_some() && status["plan"].is_null()).then_some(()))
+            estimate = estimate.max(status["plan"]["moves"]["seconds"].as_u64());
+            Ok((estimate.is_some() && status["plan"].is_null()).then_some(()))
         })?;
         lab.wait_ready("kafkatopic/busy")?;
         let took = started.elapsed().as_secs();
         println!(
-            "         it took {took} s; the most that the status foretold were {} s",
-            foretold.unwrap_or_default()
+            "         the reassignment took {took} s; the highest estimate in the status was {} s",
+            estimate.unwrap_or_default()
         );
         ensure!(was_throttled, "the operator set no replication throttle for the reassignment");
         ensure!(in_sync_count()? == 3, "there is no third replica");
         topic(2)?;
-        process::wait_for_slowly("the third replica to go", LIMIT, || {
+        process::wait_for_slowly("the third replica to be removed", LIMIT, || {
             write(1)?;
             Ok(in_sync_count().ok().filter(|count| *count == 2))
         })?;
@@ -230,7 +235,7 @@ pub fn outrun(lab: &Lab) -> Result<()> {
     let read = lab.consume(CLUSTER, "busy")?;
     ensure!(
         read.iter().cloned().eq((0..count.get()).map(line)),
-        "{} of {count:?} records are there",
+        "read back {} of {count:?} records",
         read.len()
     );
     change(lab, json!({"rebalance": {"bytesPerSecond": null}}))?;

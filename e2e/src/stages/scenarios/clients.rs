@@ -1,4 +1,4 @@
-//! Kafka's clients, each of which sends records and reads its own back.
+//! Kafka clients that each produce records and consume them again.
 //!
 //! Record *n* of a client has the key `key-n`, the value `value-n` and the header `number: n`; each quarter of them is
 //! compressed with another codec.
@@ -50,7 +50,7 @@ fn kafka_tools(context: &Context, bootstrap: &str, topic: &str) -> Result<()> {
     let mut run = |tool: &str, arguments: &str, input: &str| {
         let arguments: Vec<&str> = arguments.split_whitespace().collect();
         let (code, printed) = jvm.run(tool, bootstrap, &arguments, input)?;
-        ensure!(code == 0, "{tool} ended with {code}:\n{}", process::tail(&printed, 20));
+        ensure!(code == 0, "{tool} exited with {code}:\n{}", process::tail(&printed, 20));
         Ok(printed)
     };
     for (part, codec) in CODECS.into_iter().enumerate() {
@@ -80,7 +80,7 @@ fn kafka_tools(context: &Context, bootstrap: &str, topic: &str) -> Result<()> {
             line["number:".len()..].split('\t').next().unwrap_or_default().parse().context("number")?;
         let is_new = seen.get_mut(n).is_some_and(|seen| !std::mem::replace(seen, true));
         if line != format!("number:{n}\tkey-{n}\tvalue-{n}") || !is_new {
-            bail!("a record came back as «{line}»");
+            bail!("a record came back as '{line}'");
         }
     }
     let count = seen.iter().filter(|seen| **seen).count();
@@ -88,13 +88,16 @@ fn kafka_tools(context: &Context, bootstrap: &str, topic: &str) -> Result<()> {
 
     let load = format!("--topic {topic} --num-records {RECORDS} --record-size 100 --throughput -1");
     let printed = run("producer-perf", &load, "")?;
-    ensure!(printed.contains(&format!("{RECORDS} records sent")), "it says {printed}");
+    ensure!(
+        printed.contains(&format!("{RECORDS} records sent")),
+        "unexpected output of producer-perf: {printed}"
+    );
     let all = 2 * RECORDS;
     let printed =
         run("console-consumer", &format!("{read} {all} --formatter-property print.value=false"), "")?;
     ensure!(
         printed.contains(&format!("Processed a total of {all} messages")),
-        "the consumer ends with {}",
+        "the consumer's output ends with {}",
         process::tail(&printed, 3)
     );
     Ok(())

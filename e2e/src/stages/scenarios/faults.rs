@@ -1,4 +1,4 @@
-//! What goes wrong while a cluster runs: pods, processes, nodes and the operator itself end.
+//! Faults in a running cluster: pods, processes, nodes and the operator itself are killed.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -13,11 +13,11 @@ use super::writer::while_writing;
 use super::{CLUSTER, POD, difference, manifest, topic};
 use crate::harness::{broker, process};
 
-/// How long the operator may live between two kills.
+/// The longest that the operator runs between two kills.
 const LIFE_MAX_MS: u64 = 2500;
-/// Where it waits for two seconds before it ends a pod or deletes a claim.
+/// The same for scenarios in which it waits two seconds before it deletes a pod or a PVC.
 const LONGER_LIFE_MAX_MS: u64 = 5000;
-/// The cluster that lives meanwhile, and how many topics it has.
+/// The cluster that each round creates, and its number of topics.
 const ROUND: &str = "round";
 const ROUND_TOPICS: u32 = 5;
 
@@ -42,39 +42,39 @@ pub fn pod_deleted(lab: &Lab) -> Result<()> {
     wait_pod(lab, "another pod", |now| now["metadata"]["uid"] != pod["metadata"]["uid"])?;
     lab.produce(CLUSTER, "letters", &lines(21, 24))?;
     let rest = read("16")?;
-    ensure!(rest == lines(9, 24), "the group went on with {rest:?}");
-    whole(lab)
+    ensure!(rest == lines(9, 24), "the group resumed with {rest:?}");
+    check_records(lab)
 }
 
 pub fn broker_killed(lab: &Lab) -> Result<()> {
     let pod = lab.get(POD)?;
     lab.kill(&pod, "broker")?;
-    wait_pod(lab, "the broker's next start", |now| restarts(now, "broker") == restarts(&pod, "broker") + 1)?;
-    ensure!(lab.get(POD)?["metadata"]["uid"] == pod["metadata"]["uid"], "it is another pod");
-    whole(lab)
+    wait_pod(lab, "the broker to restart", |now| restarts(now, "broker") == restarts(&pod, "broker") + 1)?;
+    ensure!(lab.get(POD)?["metadata"]["uid"] == pod["metadata"]["uid"], "the pod was replaced");
+    check_records(lab)
 }
 
 pub fn agent_killed(lab: &Lab) -> Result<()> {
     let pod = lab.get(POD)?;
     lab.kill(&pod, "agent")?;
-    whole(lab)?; // while there is no agent
-    wait_pod(lab, "the agent's next start", |now| restarts(now, "agent") == restarts(&pod, "agent") + 1)?;
+    check_records(lab)?; // while there is no agent
+    wait_pod(lab, "the agent to restart", |now| restarts(now, "agent") == restarts(&pod, "agent") + 1)?;
     let now = lab.get(POD)?;
     let id = |pod: &Value| status(pod, "broker").map(|status| status["containerID"].clone());
-    ensure!(id(&now)? == id(&pod)?, "the broker was started anew");
-    whole(lab)
+    ensure!(id(&now)? == id(&pod)?, "the broker was restarted");
+    check_records(lab)
 }
 
 pub fn node_stopped(lab: &Lab) -> Result<()> {
     let pod = lab.get(POD)?;
     let node = lab.kubernetes.node(text(&pod, "/spec/nodeName"));
     node.stop()?;
-    ensure!(!broker::ready(lab.bootstrap(CLUSTER)?.parse()?), "its broker serves still");
+    ensure!(!broker::ready(lab.bootstrap(CLUSTER)?.parse()?), "the stopped node's broker still responds");
     node.start()?;
     let id = |pod: &Value| status(pod, "broker").map(|status| status["containerID"].clone()).ok();
     wait_pod(lab, "the node's broker", |now| id(now) != id(&pod))?;
     node.wait_ready(true, LIMIT)?;
-    whole(lab)
+    check_records(lab)
 }
 
 pub fn operator_gone(lab: &Lab) -> Result<()> {
@@ -83,49 +83,49 @@ pub fn operator_gone(lab: &Lab) -> Result<()> {
     lab.produce(CLUSTER, "greetings", &["nobody is watching".to_owned()])?;
     lab.ottla(CLUSTER, &["topics", "create", "by-hand"], "")?;
     lab.ottla(CLUSTER, &["topics", "delete", "by-hand"], "")?;
-    whole(lab)?;
+    check_records(lab)?;
 
     lab.scale_operator(1)?;
-    // It has looked at everything once it has made this topic.
+    // Once it has created this topic, it has reconciled everything.
     lab.apply(&topic("marker", 1))?;
     lab.wait_ready("kafkatopic/marker")?;
     lab.kubectl(&["delete", "kafkatopic/marker"])?;
     let after = lab.versions()?;
-    ensure!(before == after, "something was written: {}", difference(&before, &after));
+    ensure!(before == after, "the operator changed objects: {}", difference(&before, &after));
     Ok(())
 }
 
-/// A cluster and its topics are made, changed and deleted, again and again, while the operator is killed at random
-/// moments; every round ends as if it had not been.
+/// A cluster and its topics are repeatedly created, changed and deleted while the operator is killed at random moments.
+/// Every round must end as it would without the kills.
 pub fn operator_killed(lab: &Lab) -> Result<()> {
     while_killed(lab, LIFE_MAX_MS, |_| Ok(true), round)?;
-    whole(lab)
+    check_records(lab)
 }
 
-/// The same while all pods of the larger cluster restart: each does once, and never two at a time.
+/// Kills the operator during rolling restarts of the large cluster. Each pod restarts once, and never two at a time.
 pub fn roll_interrupted(lab: &Lab) -> Result<()> {
     let roll = |lab: &Lab, number: u32| {
         let before = pods(lab)?;
         let mut seen: BTreeSet<String> = before.values().map(|pod| pod.uid.clone()).collect();
         replicated::change(lab, json!({"config": {"num.partitions": 10 + number}}))?;
         process::wait_for_slowly("all pods to restart", ROLL_LIMIT, || {
-            let (is_over, now) = (replicated::says(lab, "Ready")?, pods(lab)?);
-            let away = before.len() - now.values().filter(|pod| pod.is_ready).count();
-            ensure!(away <= 1, "{away} pods are away at once");
+            let (is_over, now) = (replicated::has_reason(lab, "Ready")?, pods(lab)?);
+            let unavailable = before.len() - now.values().filter(|pod| pod.is_ready).count();
+            ensure!(unavailable <= 1, "{unavailable} pods are unavailable at once");
             seen.extend(now.into_values().map(|pod| pod.uid));
             Ok(is_over.then_some(()))
         })?;
         let (restarts, restarted) = (seen.len() - before.len(), replicated::restarted(lab, &before)?);
         ensure!(
             restarts == before.len() && restarted.len() == restarts,
-            "{restarts} restarts, of {restarted:?}"
+            "{restarts} restarts, of the pods {restarted:?}"
         );
         Ok(())
     };
     while_writing(lab, || while_killed(lab, LONGER_LIFE_MAX_MS, |_| Ok(true), roll))
 }
 
-/// And while its brokers come and go, until it was killed often enough while they went.
+/// Kills the operator while brokers are added and removed, until enough kills have hit a scale-down.
 pub fn scale_interrupted(lab: &Lab) -> Result<()> {
     while_killed(lab, LONGER_LIFE_MAX_MS, replicated::is_shrinking, |lab, _| replicated::scaled(lab))
 }
@@ -133,7 +133,7 @@ pub fn scale_interrupted(lab: &Lab) -> Result<()> {
 /// Whether a kill counts now.
 type Counts = fn(&Lab) -> Result<bool>;
 
-/// Does rounds of something until the operator has been killed often enough.
+/// Repeats `round` until the operator has been killed often enough.
 fn while_killed(
     lab: &Lab,
     life_max_ms: u64,
@@ -150,29 +150,30 @@ fn while_killed(
         while !killer.is_finished() {
             rounds += 1;
             round(lab, rounds).with_context(|| {
-                // The killer ends too.
+                // Stop the killer too.
                 let kills = wanted - left.swap(0, Ordering::Relaxed);
                 format!("round {rounds}, after {kills} kills{}", lab.describe())
             })?;
         }
         println!("         {rounds} rounds");
-        killer.join().map_err(|_| anyhow::anyhow!("the killer has panicked"))?
+        killer.join().map_err(|_| anyhow::anyhow!("the killer panicked"))?
     })
 }
 
 fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, counts: Counts, left: &AtomicU32) -> Result<()> {
     let mut random = seed | 1;
     while left.load(Ordering::Relaxed) > 0 {
-        let runs =
+        let is_running =
             |pod: &Value| status(pod, "operator").is_ok_and(|status| !status["state"]["running"].is_null());
-        let pod =
-            process::wait_for_slowly("a running operator", LIMIT, || Ok(lab.operator().ok().filter(runs)))?;
+        let pod = process::wait_for_slowly("a running operator", LIMIT, || {
+            Ok(lab.operator().ok().filter(is_running))
+        })?;
         random ^= random << 13;
         random ^= random >> 17;
         random ^= random << 5;
-        // The moment is what is random here: nothing is waited for.
+        // This sleep randomises the moment of the kill; it waits for nothing.
         std::thread::sleep(Duration::from_millis(u64::from(random) % life_max_ms));
-        // One that has ended already is not killed, and does not count.
+        // A process that has already exited does not count as a kill.
         if lab.kill(&pod, "operator").is_ok() && counts(lab)? {
             left.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));
         }
@@ -180,7 +181,7 @@ fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, counts: Counts, left: &
     Ok(())
 }
 
-/// The life of a cluster whose volumes go with it.
+/// Creates, changes and deletes a cluster with `deletionPolicy: Delete`.
 fn round(lab: &Lab, number: u32) -> Result<()> {
     let manifest = manifest(lab)?;
     let cluster = manifest.split("\n---\n").next().context("no document")?.replace(CLUSTER, ROUND);
@@ -201,11 +202,11 @@ fn round(lab: &Lab, number: u32) -> Result<()> {
     let listed = lab.ottla(ROUND, &["topics", "list", "-o", "json"], "")?.stdout;
     let listed: Value = serde_json::from_str(&listed)?;
     let items = listed["items"].as_array().context("no list of topics")?;
-    let is_right =
+    let matches =
         items.len() == ROUND_TOPICS as usize && items.iter().all(|topic| topic["partitions"] == partitions);
-    ensure!(is_right, "its topics are {listed}");
+    ensure!(matches, "its topics are {listed}");
 
-    // Topics go first, or are left without their cluster.
+    // The topics are deleted either before or after their cluster.
     let names: Vec<String> = (0..ROUND_TOPICS).map(|index| format!("kafkatopic/round-{index}")).collect();
     let delete: Vec<&str> =
         ["delete", "--timeout=120s"].into_iter().chain(names.iter().map(String::as_str)).collect();
@@ -217,13 +218,13 @@ fn round(lab: &Lab, number: u32) -> Result<()> {
     if !are_topics_first {
         lab.kubectl(&delete)?;
     }
-    process::wait_for_slowly("the end of its claims", LIMIT, || {
+    process::wait_for_slowly("the PVC to be deleted", LIMIT, || {
         Ok(lab.find(&format!("pvc/data-{ROUND}-nodes-0"))?.is_none().then_some(()))
     })
 }
 
-/// Every letter is there once.
-fn whole(lab: &Lab) -> Result<()> {
+/// Checks that the topic `letters` has every record exactly once.
+fn check_records(lab: &Lab) -> Result<()> {
     let read = lab.consume(CLUSTER, "letters")?;
     ensure!(read == lines(1, 24), "read back: {read:?}");
     Ok(())
@@ -233,14 +234,14 @@ fn restarts(pod: &Value, container: &str) -> u64 {
     status(pod, container).ok().and_then(|status| status["restartCount"].as_u64()).unwrap_or_default()
 }
 
-/// Waits until the broker's pod is what `is_right` says, and ready.
-fn wait_pod(lab: &Lab, what: &str, is_right: impl Fn(&Value) -> bool) -> Result<()> {
+/// Waits until the broker's pod is ready and satisfies `matches`.
+fn wait_pod(lab: &Lab, what: &str, matches: impl Fn(&Value) -> bool) -> Result<()> {
     process::wait_for_slowly(what, LIMIT, || {
         let Some(pod) = lab.find(POD)? else { return Ok(None) };
         let conditions = pod["status"]["conditions"].as_array();
         let is_ready = conditions
             .is_some_and(|all| all.iter().any(|one| one["type"] == "Ready" && one["status"] == "True"));
-        Ok((is_ready && is_right(&pod)).then_some(()))
+        Ok((is_ready && matches(&pod)).then_some(()))
     })
     .with_context(|| lab.describe())
 }

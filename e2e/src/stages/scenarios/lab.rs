@@ -1,4 +1,4 @@
-//! A Kubernetes with Ottla installed into a namespace, and how checks look at it and act on it.
+//! A Kubernetes cluster with Ottla installed in a namespace, and helpers to inspect and change it.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -14,11 +14,11 @@ use crate::harness::context::Context;
 use crate::harness::kubernetes::{self, Kubernetes};
 use crate::harness::process::{self, Output};
 
-/// Where everything is: a namespace of the *restricted* profile.
+/// The namespace of all test objects, with the *restricted* Pod Security profile.
 pub const NAMESPACE: &str = "kafka";
-/// How long anything may take before a check fails.
+/// The deadline of every wait.
 pub const LIMIT: Duration = Duration::from_secs(120);
-/// The Helm release, and the operator's Deployment with it.
+/// The name of the Helm release and of the operator's Deployment.
 const RELEASE: &str = "ottla";
 
 pub struct Lab<'a> {
@@ -34,12 +34,12 @@ impl<'a> Lab<'a> {
         Ok(Lab { context, kubernetes, helm: kubernetes::helm(context)?, home: context.scratch("helm")? })
     }
 
-    /// Where the chart is.
+    /// The path of the chart.
     pub fn chart(&self) -> String {
         self.context.root().join("charts/ottla").display().to_string()
     }
 
-    /// Installs or upgrades the chart, and waits until the operator is ready. `more` are options of Helm.
+    /// Installs or upgrades the chart, and waits until the operator is ready. `more` holds additional Helm options.
     pub fn install(&self, more: &[&str]) -> Result<()> {
         self.install_chart(&self.chart(), more)
     }
@@ -54,7 +54,7 @@ impl<'a> Lab<'a> {
         self.helm(&["uninstall", RELEASE, "--wait"]).map(drop)
     }
 
-    /// `helm` for the namespace, to its good end.
+    /// Runs `helm` in the namespace. It must succeed.
     pub fn helm(&self, arguments: &[&str]) -> Result<String> {
         let mut helm = Command::new(&self.helm);
         helm.args(arguments).args(["--namespace", NAMESPACE]);
@@ -62,7 +62,7 @@ impl<'a> Lab<'a> {
         Ok(process::run("helm", &mut helm, LIMIT * 2)?.success("helm")?.text())
     }
 
-    /// `kubectl` in the namespace, to its good end.
+    /// Runs `kubectl` in the namespace. It must succeed.
     pub fn kubectl(&self, arguments: &[&str]) -> Result<String> {
         let all = [&["-n", NAMESPACE], arguments].concat();
         Ok(self.kubernetes.kubectl(&all)?.success(&format!("kubectl {}", arguments.join(" ")))?.stdout)
@@ -75,7 +75,7 @@ impl<'a> Lab<'a> {
         self.kubectl(&["apply", "-f", &file.display().to_string()]).map(drop)
     }
 
-    /// Waits until a resource (`kind/name`) is as its spec says.
+    /// Waits until a resource (`kind/name`) is Ready.
     pub fn wait_ready(&self, resource: &str) -> Result<()> {
         self.wait(resource, "condition=Ready")
     }
@@ -90,18 +90,18 @@ impl<'a> Lab<'a> {
         self.find(object)?.with_context(|| format!("there is no {object}"))
     }
 
-    /// The same when it may be gone.
+    /// An object, or `None` if it does not exist.
     pub fn find(&self, object: &str) -> Result<Option<Value>> {
         self.kubernetes.get(&["-n", NAMESPACE, object])
     }
 
-    /// Where a cluster's clients connect from outside.
+    /// The bootstrap address of a cluster's external listener.
     pub fn bootstrap(&self, cluster: &str) -> Result<String> {
         let cluster = self.get(&format!("kafkacluster/{cluster}"))?;
         let listeners = cluster["status"]["listeners"].as_array().context("the status names no listeners")?;
         let external = listeners.iter().find(|listener| listener["name"] == "external");
         let bootstrap = external.and_then(|listener| listener["bootstrap"].as_str());
-        Ok(bootstrap.context("the status does not say where the external listener is")?.to_owned())
+        Ok(bootstrap.context("the status has no address for the external listener")?.to_owned())
     }
 
     /// `ottla` on this machine against a cluster.
@@ -117,7 +117,7 @@ impl<'a> Lab<'a> {
         self.ottla(cluster, &["produce", topic], &(lines.join("\n") + "\n")).map(drop)
     }
 
-    /// All that a topic has, sorted.
+    /// All records of a topic, sorted.
     pub fn consume(&self, cluster: &str, topic: &str) -> Result<Vec<String>> {
         let read = self.ottla(cluster, &["consume", topic, "--from-beginning", "--exit-at-end"], "")?;
         let mut lines: Vec<String> = read.stdout.lines().map(str::to_owned).collect();
@@ -125,7 +125,7 @@ impl<'a> Lab<'a> {
         Ok(lines)
     }
 
-    /// The operator's pod that runs now.
+    /// The operator's current pod.
     pub fn operator(&self) -> Result<Value> {
         let pods =
             self.kubernetes.get(&["pods", "-n", NAMESPACE, "-l", "app.kubernetes.io/name=ottla-operator"])?;
@@ -135,18 +135,18 @@ impl<'a> Lab<'a> {
         living.cloned().context("the operator has no pod")
     }
 
-    /// How many operators there are to be; waits until it is so.
+    /// Scales the operator's Deployment, and waits for the result.
     pub fn scale_operator(&self, replicas: u32) -> Result<()> {
         self.kubectl(&["scale", &format!("deployment/{RELEASE}"), &format!("--replicas={replicas}")])?;
         match replicas {
-            0 => process::wait_for_slowly("the operator's end", LIMIT, || {
+            0 => process::wait_for_slowly("the operator to terminate", LIMIT, || {
                 Ok(self.operator().is_err().then_some(()))
             }),
             _ => self.wait(&format!("deployment/{RELEASE}"), "condition=Available"),
         }
     }
 
-    /// What must not change when nothing is to be done: generation and resource version by kind and name.
+    /// The generation and resource version of each object, by kind and name. An idle operator must not change them.
     pub fn versions(&self) -> Result<BTreeMap<String, String>> {
         const KINDS: &str = "kafkacluster,kafkatopic,statefulset,service,secret,serviceaccount,\
                              poddisruptionbudget,networkpolicy,persistentvolumeclaim,pod,configmap";
@@ -172,10 +172,10 @@ impl<'a> Lab<'a> {
         rustix::process::kill_process(process, Signal::KILL).context("kill")
     }
 
-    /// The first process of a pod's container, by the id that it has here.
+    /// The host pid of the first process of a pod's container.
     pub fn process(&self, pod: &Value, container: &str) -> Result<u32> {
         let id = status(pod, container)?["containerID"].as_str().unwrap_or_default();
-        let id = id.strip_prefix("containerd://").with_context(|| format!("{container} does not run"))?;
+        let id = id.strip_prefix("containerd://").with_context(|| format!("{container} is not running"))?;
         let processes = fs::read_dir("/proc")?.flatten();
         let mut processes =
             processes.filter_map(|entry| entry.file_name().to_string_lossy().parse::<u32>().ok());
@@ -185,9 +185,9 @@ impl<'a> Lab<'a> {
         processes.find(is_inside).with_context(|| format!("no process of {container} is found"))
     }
 
-    /// What there is, for the message of a check that failed.
+    /// The resources, events and logs, for the message of a failed check.
     pub fn describe(&self) -> String {
-        let mut told = String::new();
+        let mut text = String::new();
         for arguments in [
             &["get", "kafkacluster,kafkatopic,pods,pvc", "-o", "wide"][..],
             &[
@@ -202,11 +202,11 @@ impl<'a> Lab<'a> {
         ] {
             let all = [&["-n", NAMESPACE], arguments].concat();
             if let Ok(output) = self.kubernetes.kubectl(&all) {
-                told +=
+                text +=
                     &format!("\n$ kubectl {}\n{}", arguments.join(" "), process::tail(&output.text(), 25));
             }
         }
-        told
+        text
     }
 }
 

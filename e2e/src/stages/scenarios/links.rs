@@ -115,7 +115,7 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
         })
     };
     let first = std::thread::scope(|scope| {
-        // It ends when the source is fenced, or else with the scenario's time.
+        // The writer stops when the source is fenced, or else at the timeout.
         let writer = scope.spawn(|| {
             process::wait_for("the source to refuse records", LIMIT * 2, || {
                 let next = acknowledged.load(Ordering::Relaxed);
@@ -135,7 +135,7 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
         )?;
         set_state(lab, "load", "Promoted")?;
         wait_reason(lab, "load", "Promoted")?;
-        let refusal = writer.join().map_err(|_| anyhow::anyhow!("the writer has panicked"))??;
+        let refusal = writer.join().map_err(|_| anyhow::anyhow!("the writer panicked"))??;
         ensure!(
             format!("{refusal:#}").contains("kafka.load"),
             "the refusal does not name the link: {refusal:#}"

@@ -1,11 +1,11 @@
-//! What clusters and namespaces cannot do to each other, and what the operator cannot do to anybody.
+//! Isolation between clusters and between namespaces, and the limits of the operator's permissions.
 
 use anyhow::{Result, ensure};
 
 use super::lab::{Lab, NAMESPACE};
 use super::{CLUSTER, difference, has_topic, manifest, topic};
 
-/// Lets something happen to another cluster; no object of the quickstart's is written meanwhile.
+/// Runs `act` on another cluster, and checks that none of the quickstart's objects changes.
 pub fn beside_quickstart(lab: &Lab, act: fn(&Lab) -> Result<()>) -> Result<()> {
     let versions = || {
         let mut versions = lab.versions()?;
@@ -15,13 +15,13 @@ pub fn beside_quickstart(lab: &Lab, act: fn(&Lab) -> Result<()>) -> Result<()> {
     let before = versions()?;
     act(lab)?;
     let after = versions()?;
-    ensure!(before == after, "the quickstart was written: {}", difference(&before, &after));
+    ensure!(before == after, "objects of the quickstart changed: {}", difference(&before, &after));
     Ok(())
 }
 
-/// Another namespace has a cluster and a topic of the quickstart's names, and a topic that would adopt the quickstart's own.
-/// They come, and go with all their data.
-pub fn namesakes(lab: &Lab) -> Result<()> {
+/// Another namespace has a cluster and a topic with the quickstart's names, and a `KafkaTopic` that tries to adopt the
+/// quickstart's topic. They are created, and then deleted with all their data.
+pub fn same_names(lab: &Lab) -> Result<()> {
     let stranger = |arguments: &[&str]| {
         lab.kubernetes.kubectl(&[&["-n", "stranger"], arguments].concat())?.success(&arguments.join(" "))
     };
@@ -43,13 +43,13 @@ pub fn namesakes(lab: &Lab) -> Result<()> {
     stranger(&["delete", "namespace", "stranger", "--wait=false"])?;
     ensure!(
         has_topic(lab, "greetings")? && lab.consume(CLUSTER, "greetings")? == before,
-        "its records have changed"
+        "the quickstart's records changed"
     );
     Ok(())
 }
 
-/// What the API server says that the chart's accounts may do.
-pub fn rights(lab: &Lab) -> Result<()> {
+/// Checks the permissions of the chart's ServiceAccounts with `kubectl auth can-i`.
+pub fn permissions(lab: &Lab) -> Result<()> {
     for (account, act, expected) in [
         ("ottla", "create pods --subresource=eviction", "yes"),
         ("ottla", "list secrets", "no"),
@@ -63,10 +63,10 @@ pub fn rights(lab: &Lab) -> Result<()> {
         (CLUSTER, "get pods", "no"),
         (CLUSTER, "get secrets", "no"),
     ] {
-        let question =
+        let command =
             format!("auth can-i {act} -n {NAMESPACE} --as=system:serviceaccount:{NAMESPACE}:{account}");
-        let answer = lab.kubernetes.kubectl(&question.split(' ').collect::<Vec<_>>())?;
-        ensure!(answer.stdout.trim() == expected, "{question}: {}", answer.text());
+        let output = lab.kubernetes.kubectl(&command.split(' ').collect::<Vec<_>>())?;
+        ensure!(output.stdout.trim() == expected, "{command}: {}", output.text());
     }
     Ok(())
 }

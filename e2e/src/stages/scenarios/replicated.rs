@@ -1,5 +1,5 @@
-//! A cluster of several brokers: their racks, and what happens to them while clients write. All restart, two more come and
-//! go, so do controllers and volumes, and a node of Kubernetes is lost.
+//! Scenarios for a cluster of several brokers while clients write: racks, rolling restarts, scaling of brokers and
+//! controllers, lost volumes, and a lost Kubernetes node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -12,41 +12,42 @@ use super::pages::{self, Page, Shell};
 use super::writer::{while_writing, with_writer, without_writing};
 use crate::harness::{process, timing};
 
-/// The cluster of `examples/separate-controllers.yaml`, its topic, and how many brokers it has, from which id on.
+/// The cluster of `examples/separate-controllers.yaml`, its topic, its number of brokers, and the first broker's id.
 pub const CLUSTER: &str = "large";
 pub const TOPIC: &str = "orders";
 const BROKERS: usize = 3;
 const FIRST_BROKER: usize = 100;
 /// The label that names a node's rack.
-const ROOM: &str = "example.com/room";
+const RACK_LABEL: &str = "example.com/room";
 /// How long the node is off: longer than any session.
 const ABSENCE: Duration = Duration::from_secs(8);
 /// How long the preferred leaders should take to lead again after a rolling restart.
 const LEADERS_TARGET: Duration = Duration::from_secs(10);
-/// How long a broker is seen to wait for another: longer than a stop takes, shorter than it waits at most.
+/// How long a broker must be seen waiting for another: longer than a shutdown, shorter than its maximum wait.
 const WAITED: Duration = Duration::from_secs(4);
-/// How many pods there are, and how long they may take to restart one after the other.
+/// The number of pods, and the deadline for their rolling restart.
 const PODS: usize = 6;
 pub const ROLL_LIMIT: Duration = Duration::from_secs(360);
 
-/// Three brokers on three nodes, and three controllers beside them. The last node gets its label only when the cluster's
-/// status asks for it; its broker waits until then.
+/// Three brokers on three nodes, and three separate controllers. The last node gets its rack label only after the
+/// cluster's status reports it as missing; its broker waits until then.
 pub fn racks(lab: &Lab) -> Result<()> {
-    let label =
-        |node: &str, room: &str| lab.kubectl(&["label", "node", node, &format!("{ROOM}={room}")]).map(drop);
+    let label = |node: &str, room: &str| {
+        lab.kubectl(&["label", "node", node, &format!("{RACK_LABEL}={room}")]).map(drop)
+    };
     label("node-1", "north")?;
     label("node-2", "south")?;
     let internal = "  - {name: internal, port: 9092, type: internal}\n";
     let manifest = std::fs::read_to_string(lab.context.root().join("examples/separate-controllers.yaml"))?;
-    ensure!(manifest.contains(internal), "the example has no «{internal}»");
+    ensure!(manifest.contains(internal), "the example has no '{internal}'");
     let more = format!(
-        "{internal}  - {{name: external, port: 9094, type: nodeport}}\n  rack: {{topologyKey: {ROOM}}}\n"
+        "{internal}  - {{name: external, port: 9094, type: nodeport}}\n  rack: {{topologyKey: {RACK_LABEL}}}\n"
     );
     lab.apply(&manifest.replace(internal, &more))?;
     let cluster = format!("kafkacluster/{CLUSTER}");
     process::wait_for_slowly("the status to name the node without a rack", LIMIT, || {
         let status = lab.get(&cluster)?["status"].to_string();
-        Ok(status.contains(&format!("{ROOM} is missing on node-3: ")).then_some(()))
+        Ok(status.contains(&format!("{RACK_LABEL} is missing on node-3: ")).then_some(()))
     })
     .with_context(|| lab.describe())?;
     label("node-3", "south")?;
@@ -62,14 +63,14 @@ pub fn racks(lab: &Lab) -> Result<()> {
     for (id, rack) in racks {
         let pod = lab.get(&format!("pod/{CLUSTER}-brokers-{id}"))?;
         let node = lab.get(&format!("node/{}", text(&pod, "/spec/nodeName")))?;
-        let room = &node["metadata"]["labels"][ROOM];
-        ensure!(room == rack, "broker {id} is in {room}, and thinks in {rack}");
+        let room = &node["metadata"]["labels"][RACK_LABEL];
+        ensure!(room == rack, "broker {id} is on a node in {room}, but reports the rack {rack}");
     }
     Ok(())
 }
 
-/// One node is switched off and comes back while clients write. Nothing is lost, nobody is refused, and all is in sync
-/// again.
+/// One node is powered off and returns while clients write. No record is lost, no write fails, and all replicas rejoin
+/// the ISR.
 pub fn node_lost(lab: &Lab) -> Result<()> {
     let nodes = (0..BROKERS).map(|ordinal| {
         let pod = lab.get(&format!("pod/{CLUSTER}-brokers-{}", FIRST_BROKER + ordinal))?;
@@ -88,8 +89,8 @@ pub fn node_lost(lab: &Lab) -> Result<()> {
     lab.kubectl(&["delete", &format!("kafkatopic/{TOPIC}"), "--timeout=120s"]).map(drop)
 }
 
-/// A key that brokers read when they start. With a value that none starts with, a single pod restarts and fails; with the
-/// right one all restart, one after the other, and nobody is refused.
+/// Changes a static config. With an invalid value a single pod restarts and fails. With a valid one all pods restart, one
+/// at a time, and no write fails.
 pub fn rolled(lab: &Lab) -> Result<()> {
     let cluster = format!("kafkacluster/{CLUSTER}");
     let before = pods(lab)?;
@@ -104,9 +105,9 @@ pub fn rolled(lab: &Lab) -> Result<()> {
         change(lab, json!({"config": {"num.partitions": 7}}))?;
         process::wait_for_slowly("all pods to restart", ROLL_LIMIT, || {
             let now = pods(lab)?;
-            let away = now.values().filter(|pod| !pod.is_ready).count() + PODS - now.len();
-            ensure!(away <= 1, "{away} pods are away at once");
-            let is_over = away == 0 && now.iter().all(|(name, pod)| broken[name].uid != pod.uid);
+            let unavailable = now.values().filter(|pod| !pod.is_ready).count() + PODS - now.len();
+            ensure!(unavailable <= 1, "{unavailable} pods are unavailable at once");
+            let is_over = unavailable == 0 && now.iter().all(|(name, pod)| broken[name].uid != pod.uid);
             Ok(is_over.then_some(()))
         })?;
         println!("         {PODS} pods restarted in {:.1} s", started.elapsed().as_secs_f64());
@@ -114,10 +115,10 @@ pub fn rolled(lab: &Lab) -> Result<()> {
     })?;
     let events = lab.kubectl(&["get", "events", "-o", "jsonpath={.items[*].message}"])?;
     for pod in before.keys() {
-        let is_told = [format!("restart: {pod}: "), format!("pod {pod} restarts: ")]
+        let has_events = [format!("restart: {pod}: "), format!("pod {pod} restarts: ")]
             .iter()
             .all(|words| events.contains(words));
-        ensure!(is_told, "no events foretell and tell the restart of {pod}: {events}");
+        ensure!(has_events, "the events do not announce and report the restart of {pod}: {events}");
     }
     // The deadline is well below the 300 s after which the controller would elect them without the operator.
     let started = Instant::now();
@@ -145,8 +146,8 @@ pub fn three_brokers(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-/// Two more brokers get their share of the partitions. When they shall go again they give them back first, and their claims
-/// go with them; nobody else restarts, and nobody is refused.
+/// Two added brokers get partitions. On scale-down they are drained first, and their PVCs are deleted. No other pod
+/// restarts, and no write fails.
 pub fn scaled(lab: &Lab) -> Result<()> {
     let before = pods(lab)?;
     let replicas = || -> Result<Vec<u64>> {
@@ -160,49 +161,50 @@ pub fn scaled(lab: &Lab) -> Result<()> {
     while_writing(lab, || {
         let started = Instant::now();
         set_replicas(lab, "brokers", BROKERS + 2)?;
-        process::wait_for_slowly("the new brokers to get their share", LIMIT, || {
+        process::wait_for_slowly("the new brokers to get replicas", LIMIT, || {
             let replicas = replicas()?;
             let is_even = replicas.len() == BROKERS + 2 && replicas.iter().all(|count| *count >= 3);
             Ok(is_even.then_some(()))
         })?;
         lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
-        let came = started.elapsed();
+        let added_after = started.elapsed();
         cordoned(lab)?;
         let started = Instant::now();
         set_replicas(lab, "brokers", BROKERS)?;
-        process::wait_for_slowly("their claims to go", LIMIT, || {
+        process::wait_for_slowly("the PVCs of the removed brokers to be deleted", LIMIT, || {
             let claims = [lab.find(&claim(BROKERS))?, lab.find(&claim(BROKERS + 1))?];
             Ok(claims.iter().all(Option::is_none).then_some(()))
         })?;
         lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
         println!(
-            "         two brokers came in {:.1} s, and went in {:.1} s",
-            came.as_secs_f64(),
+            "         two brokers were added in {:.1} s, and removed in {:.1} s",
+            added_after.as_secs_f64(),
             started.elapsed().as_secs_f64()
         );
         Ok(())
     })?;
-    ensure!(replicas()?.len() == BROKERS, "brokers that have gone are still registered");
+    ensure!(replicas()?.len() == BROKERS, "removed brokers are still registered");
     let now = pods(lab)?;
     let is_same = now.len() == before.len() && now.iter().all(|(name, pod)| before[name].uid == pod.uid);
     ensure!(is_same, "other pods were restarted");
     Ok(())
 }
 
-/// Whether the two brokers of [`scaled`] shall go, and something is left of them.
+/// Whether the scale-down of [`scaled`] is in progress.
 pub fn is_shrinking(lab: &Lab) -> Result<bool> {
     let cluster = lab.get(&format!("kafkacluster/{CLUSTER}"))?;
     let mut pools = cluster["spec"]["pools"].as_array().context("no pools")?.iter();
-    let shall_go = pools.any(|pool| pool["name"] == "brokers" && pool["replicas"] == BROKERS);
-    Ok(shall_go && lab.find(&claim(BROKERS))?.is_some())
+    let is_scaled_down = pools.any(|pool| pool["name"] == "brokers" && pool["replicas"] == BROKERS);
+    Ok(is_scaled_down && lab.find(&claim(BROKERS))?.is_some())
 }
 
-/// The claim of the broker with this position in its pool.
+/// The PVC of the broker with this index in its pool.
 fn claim(broker: usize) -> String {
     format!("pvc/data-{CLUSTER}-brokers-{}", FIRST_BROKER + broker)
 }
 
-/// A broker that is to go is cordoned while it still has partitions, and no more when it shall stay after all.
+/// A broker that is to be removed is cordoned while it still has partitions, and uncordoned if the scale-down is
+/// reverted.
 fn cordoned(lab: &Lab) -> Result<()> {
     let last = (FIRST_BROKER + BROKERS + 1).to_string();
     change(lab, json!({"rebalance": {"mode": "Off"}}))?;
@@ -211,14 +213,14 @@ fn cordoned(lab: &Lab) -> Result<()> {
         wait_reason(lab, reason)?;
         process::wait_for_slowly("the cordon to follow", LIMIT, || {
             let described = lab.ottla(CLUSTER, &["nodes", "describe", &last], "")?.stdout;
-            let is_said = described.split_whitespace().any(|word| word == "cordoned");
-            Ok((is_said == is_cordoned).then_some(()))
+            let is_shown = described.split_whitespace().any(|word| word == "cordoned");
+            Ok((is_shown == is_cordoned).then_some(()))
         })?;
     }
     change(lab, json!({"rebalance": {"mode": "OnScale"}}))
 }
 
-/// Controllers come and go, and with them their votes on metadata; no broker restarts, and nobody is refused.
+/// Controllers are added to and removed from the quorum. No broker restarts, and no write fails.
 pub fn reformed(lab: &Lab) -> Result<()> {
     let before = pods(lab)?;
     let voters = || -> Result<usize> {
@@ -231,7 +233,7 @@ pub fn reformed(lab: &Lab) -> Result<()> {
         for count in [1, 3, 5, 3] {
             let started = Instant::now();
             set_replicas(lab, "controllers", count)?;
-            process::wait_for_slowly("the votes to change", LIMIT, || {
+            process::wait_for_slowly("the voters to change", LIMIT, || {
                 Ok((voters()? == count && pods(lab)?.len() == BROKERS + count).then_some(()))
             })?;
             lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
@@ -239,7 +241,7 @@ pub fn reformed(lab: &Lab) -> Result<()> {
         }
         Ok(())
     })?;
-    process::wait_for_slowly("the claims of those that left to go", LIMIT, || {
+    process::wait_for_slowly("the PVCs of the removed controllers to be deleted", LIMIT, || {
         let claims = [3, 4].map(|id| lab.find(&format!("pvc/data-{CLUSTER}-controllers-{id}")));
         let claims = claims.into_iter().collect::<Result<Vec<_>>>()?;
         Ok(claims.iter().all(Option::is_none).then_some(()))
@@ -251,13 +253,13 @@ pub fn reformed(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-/// A broker and a controller that have lost their volumes begin anew on empty ones and get all back.
+/// A broker and a controller that have lost their volumes restart on empty ones and replicate everything again.
 pub fn replaced(lab: &Lab) -> Result<()> {
     let nodes = [format!("{CLUSTER}-brokers-{}", FIRST_BROKER + 1), format!("{CLUSTER}-controllers-0")];
     while_writing(lab, || nodes.iter().try_for_each(|pod| replace(lab, "data", pod)))
 }
 
-/// Deletes the claim of a pod's volume, and the pod, and waits until the cluster is what it was.
+/// Deletes a pod and the PVC of one of its volumes, and waits until the cluster has recovered.
 pub fn replace(lab: &Lab, volume: &str, pod: &str) -> Result<()> {
     let (started, claim) = (Instant::now(), format!("pvc/{volume}-{pod}"));
     let uid = || -> Result<String> {
@@ -266,30 +268,30 @@ pub fn replace(lab: &Lab, volume: &str, pod: &str) -> Result<()> {
     let lost = uid()?;
     lab.kubectl(&["delete", &claim, "--wait=false"])?;
     lab.kubectl(&["delete", &format!("pod/{pod}")])?;
-    process::wait_for_slowly("another claim", LIMIT, || {
+    process::wait_for_slowly("a new PVC", LIMIT, || {
         Ok((![lost.as_str(), ""].contains(&uid()?.as_str())).then_some(()))
     })?;
-    process::wait_for_slowly("the node to begin anew", LIMIT, || {
+    process::wait_for_slowly("the pod to become ready on its new volume", LIMIT, || {
         Ok(pods(lab)?.get(pod).is_some_and(|pod| pod.is_ready).then_some(()))
     })?;
     lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
-    println!("         {pod} has begun anew after {:.1} s", started.elapsed().as_secs_f64());
+    println!("         {pod} recovered after {:.1} s", started.elapsed().as_secs_f64());
     Ok(())
 }
 
-/// The pages of `docs/operations`: their commands as they stand there, while a client writes as long as there is a cluster.
-pub fn followed(lab: &Lab) -> Result<()> {
+/// Runs the commands of `docs/operations` as written. A client writes meanwhile, unless the page stops the cluster.
+pub fn pages_work(lab: &Lab) -> Result<()> {
     let shell = Shell::new(lab, lab.context.root())?;
     let mut count = 0;
     for Page { name, script, .. } in
         pages::all(lab)?.into_iter().filter(|page| !page.is_secure && !page.is_about_links)
     {
         let started = Instant::now();
-        let followed = match script.contains("Stopped") {
+        let result = match script.contains("Stopped") {
             true => without_writing(lab, || shell.run(&script)),
             false => while_writing(lab, || shell.run(&script)),
         };
-        followed.with_context(|| name.clone())?;
+        result.with_context(|| name.clone())?;
         println!("         {name}: {:.1} s", started.elapsed().as_secs_f64());
         count += 1;
     }
@@ -297,8 +299,8 @@ pub fn followed(lab: &Lab) -> Result<()> {
     Ok(())
 }
 
-/// One node after the other is emptied by `kubectl drain` and let in again at once: readiness, the disruption budget and the
-/// agents see to it that no partition loses too many replicas.
+/// Drains and uncordons one node after the other, without a pause. Readiness, the PDB and the agents ensure that no
+/// partition loses too many replicas.
 pub fn drained(lab: &Lab) -> Result<()> {
     lab.scale_operator(0)?;
     let outcome = while_writing(lab, || {
@@ -315,7 +317,7 @@ pub fn drained(lab: &Lab) -> Result<()> {
             let drained = lab.kubectl(&drain);
             lab.kubectl(&["uncordon", &node])?;
             drained?;
-            println!("         {node} was empty after {:.1} s", started.elapsed().as_secs_f64());
+            println!("         {node} was drained after {:.1} s", started.elapsed().as_secs_f64());
         }
         Ok(())
     });
@@ -324,8 +326,8 @@ pub fn drained(lab: &Lab) -> Result<()> {
     lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))
 }
 
-/// Without an operator, and past the budget, a second broker is deleted while the first cannot come back. Its preStop hook
-/// keeps it running until that one is in sync again.
+/// Without an operator, and bypassing the PDB, a second broker is deleted while the first cannot be scheduled. Its
+/// preStop hook keeps it running until the first is in sync again.
 pub fn deleted_together(lab: &Lab) -> Result<()> {
     let [first, second] = [0, 1].map(|ordinal| format!("pod/{CLUSTER}-brokers-{}", FIRST_BROKER + ordinal));
     let all_nodes = |verb: &str| lab.kubectl(&[verb, "node-1", "node-2", "node-3"]).map(drop);
@@ -336,10 +338,10 @@ pub fn deleted_together(lab: &Lab) -> Result<()> {
         lab.kubectl(&["delete", &first])?;
         lab.kubectl(&["delete", &second, "--wait=false"])?;
         std::thread::sleep(WAITED);
-        let runs = lab.process(&pod, "broker");
+        let running = lab.process(&pod, "broker");
         all_nodes("uncordon")?;
-        runs.context("the second broker has not waited")?;
-        // Neither has an operator to tell it its rack.
+        running.context("the second broker did not wait for the first")?;
+        // Both need the operator to annotate their racks.
         lab.scale_operator(1)?;
         process::wait_for_slowly("the second broker to come back", LIMIT, || {
             Ok(lab.find(&second)?.filter(|now| now["metadata"]["uid"] != pod["metadata"]["uid"]).map(drop))
@@ -357,31 +359,31 @@ fn set_replicas(lab: &Lab, pool: &str, count: usize) -> Result<()> {
     lab.kubectl(&["patch", &format!("kafkacluster/{CLUSTER}"), "--type=json", "--patch", &patch]).map(drop)
 }
 
-/// Merges something into the cluster's spec.
+/// Merges `spec` into the cluster's spec.
 pub fn change(lab: &Lab, spec: Value) -> Result<()> {
     let patch = json!({"spec": spec}).to_string();
     lab.kubectl(&["patch", &format!("kafkacluster/{CLUSTER}"), "--type=merge", "--patch", &patch]).map(drop)
 }
 
-/// Waits until the cluster's newest spec is ready, or is not, for this reason.
+/// Waits until the cluster's first condition has this reason for the current generation.
 pub fn wait_reason(lab: &Lab, reason: &str) -> Result<()> {
-    process::wait_for_slowly(&format!("the cluster to say {reason}"), ROLL_LIMIT, || {
-        Ok(says(lab, reason)?.then_some(()))
+    process::wait_for_slowly(&format!("the cluster's reason to be {reason}"), ROLL_LIMIT, || {
+        Ok(has_reason(lab, reason)?.then_some(()))
     })
 }
 
-pub fn says(lab: &Lab, reason: &str) -> Result<bool> {
+pub fn has_reason(lab: &Lab, reason: &str) -> Result<bool> {
     let cluster = lab.get(&format!("kafkacluster/{CLUSTER}"))?;
     let status = &cluster["status"];
     Ok(status["observedGeneration"] == cluster["metadata"]["generation"]
         && status["conditions"][0]["reason"] == reason)
 }
 
-/// The pods that were there `before` and have ended since.
+/// The pods of `before` that have since been deleted or replaced.
 pub fn restarted(lab: &Lab, before: &BTreeMap<String, Pod>) -> Result<Vec<String>> {
     let now = pods(lab)?;
-    let ended = before.iter().filter(|(name, pod)| now.get(*name).is_none_or(|now| now.uid != pod.uid));
-    Ok(ended.map(|(name, _)| name.clone()).collect())
+    let replaced = before.iter().filter(|(name, pod)| now.get(*name).is_none_or(|now| now.uid != pod.uid));
+    Ok(replaced.map(|(name, _)| name.clone()).collect())
 }
 
 pub struct Pod {
@@ -397,8 +399,9 @@ pub fn pods(lab: &Lab) -> Result<BTreeMap<String, Pod>> {
         let conditions = pod["status"]["conditions"].as_array();
         let is_ready = |one: &Value| one["type"] == "Ready" && one["status"] == "True";
         let is_ready = conditions.is_some_and(|all| all.iter().any(is_ready));
-        let is_going = !pod["metadata"]["deletionTimestamp"].is_null();
-        let pod_now = Pod { uid: text(pod, "/metadata/uid").to_owned(), is_ready: is_ready && !is_going };
+        let is_terminating = !pod["metadata"]["deletionTimestamp"].is_null();
+        let pod_now =
+            Pod { uid: text(pod, "/metadata/uid").to_owned(), is_ready: is_ready && !is_terminating };
         (text(pod, "/metadata/name").to_owned(), pod_now)
     });
     Ok(pods.collect())

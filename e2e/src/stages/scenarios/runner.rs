@@ -1,5 +1,5 @@
-//! Runs scenarios on a three-node Kubernetes. Each scenario continues from the state that the previous
-//! one left, so a failure ends the stage.
+//! Runs scenarios on a three-node Kubernetes cluster. Each scenario continues from the state that the previous one left,
+//! so a failure ends the stage.
 
 use std::time::Instant;
 
@@ -32,7 +32,7 @@ pub const fn extra(name: &'static str, run: fn(&Lab) -> Result<()>) -> Scenario 
 pub const INSTALL: Scenario =
     scenario("Helm installs the packaged chart into a restricted namespace", super::installs);
 pub const QUICKSTART: Scenario =
-    scenario("the quickstart becomes ready and takes records", super::quickstart);
+    scenario("the quickstart becomes ready and accepts records", super::quickstart);
 /// Creates the cluster of `examples/separate-controllers.yaml`, which most scenarios change.
 pub const LARGE_CLUSTER: Scenario = scenario(
     "three brokers get their racks from a node label; a node without it is reported",
@@ -68,6 +68,6 @@ pub fn run(context: &Context, scenarios: &[Scenario]) -> Result<Tally> {
         checks.that(scenario.name, false, "did not run, because an earlier scenario failed");
     }
     let traces = ["process", "link", "route", "cgroup", "namespace"];
-    checks.check("nothing is left of the Kubernetes", down(kubernetes, &traces));
+    checks.check("nothing is left of the Kubernetes cluster", down(kubernetes, &traces));
     Ok(checks.tally())
 }

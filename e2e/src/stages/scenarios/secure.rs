@@ -9,7 +9,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
 
-use super::changes::is_let_in;
+use super::changes::is_accepted;
 use super::lab::{LIMIT, Lab, text};
 use super::replicated::{self, ROLL_LIMIT};
 use super::writer::{while_writing, with_writer};
@@ -72,7 +72,7 @@ spec:
     - {resource: {type: group, name: audit}, operations: [Read]}
 ";
 
-/// Kafka's Java client, configured by a user's Secret alone, has exactly the user's rights.
+/// Kafka's Java client, configured by a user's Secret alone, has exactly the user's permissions.
 pub fn users_connect(lab: &Lab) -> Result<()> {
     lab.apply(MANIFEST)?;
     for resource in
@@ -123,7 +123,7 @@ pub fn authorities_are_separate(lab: &Lab) -> Result<()> {
         [(9090, &nodes_ca, &node), (9091, &nodes_ca, &node), (9095, &listener_ca, &user)]
     {
         for (name, keystore) in [("the nodes'", &node), ("a user's", &user), ("a listener's", &listener)] {
-            let is_accepted = is_let_in((host, port), keystore.as_bytes(), cas.as_bytes())?;
+            let is_accepted = is_accepted((host, port), keystore.as_bytes(), cas.as_bytes())?;
             ensure!(
                 is_accepted == (keystore == accepted),
                 "port {port} accepts {name} certificate: {is_accepted}"

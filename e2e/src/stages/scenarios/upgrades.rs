@@ -1,4 +1,4 @@
-//! Other images for the operator and for the larger cluster: those that work, those that do not, and changes of mind.
+//! Image changes of the operator and of the large cluster: upgrades, broken images, reverts and downgrades.
 
 use std::path::PathBuf;
 use std::time::Instant;
@@ -12,13 +12,13 @@ use super::writer::while_writing;
 use crate::harness::process;
 use crate::packaging::{image, previous};
 
-/// The same programs under another name, which `docs/operations/upgrade.md` has too.
+/// The same programs under the tag that `docs/operations/upgrade.md` uses.
 const NEXT: &str = "docker.io/library/ottla:next";
 const PREVIOUS: &str = "docker.io/library/ottla:previous";
-/// Nobody listens there.
+/// Nothing listens at this registry address.
 const BROKEN: &str = "127.0.0.1:1/ottla:broken";
 
-/// An operator of another image writes nothing to the clusters that it finds.
+/// An upgraded operator writes nothing to the existing clusters.
 pub fn operator_upgraded(lab: &Lab) -> Result<()> {
     load(lab, &lab.context.programs()?, NEXT)?;
     let before = lab.versions()?;
@@ -28,24 +28,24 @@ pub fn operator_upgraded(lab: &Lab) -> Result<()> {
         let is_new = text(&pod, "/spec/containers/0/image") == NEXT;
         Ok(lease.filter(|lease| is_new && lease["spec"]["holderIdentity"] == pod["metadata"]["name"]))
     })?;
-    // It has looked at the cluster once it has made a topic there.
+    // Once it has created a topic in the cluster, it has reconciled the cluster.
     lab.apply(&super::topic("marker", 1).replace(super::CLUSTER, CLUSTER))?;
     lab.wait_ready("kafkatopic/marker")?;
     lab.kubectl(&["delete", "kafkatopic/marker"])?;
     let after = lab.versions()?;
-    ensure!(before == after, "something was written: {}", super::difference(&before, &after));
+    ensure!(before == after, "the operator changed objects: {}", super::difference(&before, &after));
     Ok(())
 }
 
-/// An image that is not there takes one pod. One that is goes on from there; when it is taken back halfway, the pods that have
-/// it get the old one, and the brokers, whose turn would have come last, never restart.
-pub fn taken_back(lab: &Lab) -> Result<()> {
+/// A missing image breaks only one pod, and a valid image resumes the rolling restart. When the upgrade is reverted
+/// halfway, the upgraded pods get the old image, and the brokers, which come last, never restart.
+pub fn reverted(lab: &Lab) -> Result<()> {
     let before = pods(lab)?;
     while_writing(lab, || {
         change(lab, json!({"image": BROKEN}))?;
         wait_reason(lab, "RollStopped")?;
         let broken = restarted(lab, &before)?;
-        ensure!(broken.len() == 1, "restarted were {broken:?}");
+        ensure!(broken.len() == 1, "restarted pods: {broken:?}");
         change(lab, json!({"image": NEXT}))?;
         process::wait_for_slowly("a second pod to restart", ROLL_LIMIT, || {
             Ok((restarted(lab, &before)?.len() > 1).then_some(()))
@@ -54,20 +54,20 @@ pub fn taken_back(lab: &Lab) -> Result<()> {
         wait_image(lab, &image::reference())
     })?;
     let restarted = restarted(lab, &before)?;
-    ensure!(restarted.iter().all(|pod| pod.contains("controllers")), "restarted were {restarted:?}");
+    ensure!(restarted.iter().all(|pod| pod.contains("controllers")), "restarted pods: {restarted:?}");
     Ok(())
 }
 
-/// All nodes go back to the build before this one, with a feature off, and on to this one again. The feature stays off until it
-/// is asked for.
-pub fn back_and_forth(lab: &Lab) -> Result<()> {
+/// All nodes are downgraded to the previous build, with a feature off, and upgraded again. The feature stays off until
+/// the spec enables it.
+pub fn downgraded(lab: &Lab) -> Result<()> {
     const FEATURE: &str = "eligible.leader.replicas.version";
     load(lab, &previous::programs(lab.context)?, PREVIOUS)?;
     let this = image::reference();
     while_writing(lab, || {
-        for (image, asked, expected) in [(PREVIOUS, Some(0), 0), (&this, None, 0), (&this, Some(1), 1)] {
+        for (image, requested, expected) in [(PREVIOUS, Some(0), 0), (&this, None, 0), (&this, Some(1), 1)] {
             let started = Instant::now();
-            change(lab, json!({"image": image, "features": {FEATURE: asked}}))?;
+            change(lab, json!({"image": image, "features": {FEATURE: requested}}))?;
             wait_image(lab, image)?;
             let level =
                 lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"]["features"][FEATURE]["level"].take();
@@ -78,14 +78,14 @@ pub fn back_and_forth(lab: &Lab) -> Result<()> {
     })
 }
 
-/// Gives all Kubernetes nodes an image.
+/// Loads an image into all Kubernetes nodes.
 fn load(lab: &Lab, programs: &[PathBuf], reference: &str) -> Result<()> {
     let tar = lab.context.scratch("image")?.join("ottla.tar");
-    image::write_of(lab.context, programs, reference, &tar)?;
+    image::write_with(lab.context, programs, reference, &tar)?;
     lab.kubernetes.load_image(&tar)
 }
 
-/// Waits until the cluster is ready; then all its containers have this image.
+/// Waits until the cluster is ready, and checks that all its containers have this image.
 fn wait_image(lab: &Lab, image: &str) -> Result<()> {
     wait_reason(lab, "Ready")?;
     let selector = format!("--selector=ottla.dev/cluster={CLUSTER}");

@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::changes::is_let_in;
+use super::changes::is_accepted;
 use super::lab::{LIMIT, Lab, text};
 use super::pages::{self, Page, Shell};
 use super::replicated::ROLL_LIMIT;
@@ -43,7 +43,7 @@ pub fn certificate_revoked(lab: &Lab) -> Result<()> {
     for node in 0..3 {
         let pod = lab.get(&format!("pod/{CLUSTER}-nodes-{node}"))?;
         let accepts = |keystore: &str| {
-            is_let_in((text(&pod, "/status/podIP"), 9095), keystore.as_bytes(), cas.as_bytes())
+            is_accepted((text(&pod, "/status/podIP"), 9095), keystore.as_bytes(), cas.as_bytes())
         };
         process::wait_for_slowly("the old certificate to be refused", ROLL_LIMIT, || {
             Ok((!accepts(&old)?).then_some(()))

@@ -1,4 +1,5 @@
-//! Volumes that grow or share a broker, and those that end up under the wrong cluster, as restored backups and renamed claims do.
+//! Volume expansion, several volumes per broker, and volumes under the wrong cluster, as after a restored backup or a
+//! renamed PVC.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,8 +16,8 @@ use crate::harness::process;
 const OTHER: &str = "other";
 const OTHER_CLAIM: &str = "data-other-nodes-0";
 
-/// A volume with another cluster's data gets under the pod although its claim looks right: the agent looks at the
-/// volume itself. With the right volume back, all is as before.
+/// A volume with another cluster's data is bound to a PVC that looks correct. The agent checks the volume itself and
+/// refuses it. With the right volume the cluster recovers.
 pub fn foreign(lab: &Lab) -> Result<()> {
     let written = lab.consume(CLUSTER, "greetings")?;
     let manifest = manifest(lab)?;
@@ -24,7 +25,7 @@ pub fn foreign(lab: &Lab) -> Result<()> {
     lab.apply(&cluster.replace(CLUSTER, OTHER))?;
     lab.wait_ready(&format!("kafkacluster/{OTHER}"))?;
     let other_id = text(&lab.get(&format!("kafkacluster/{OTHER}"))?, "/status/clusterId").to_owned();
-    ensure!(!other_id.is_empty(), "it has no id");
+    ensure!(!other_id.is_empty(), "the other cluster has no id");
     delete_cluster(lab, OTHER)?;
     delete_cluster(lab, CLUSTER)?;
 
@@ -36,14 +37,14 @@ pub fn foreign(lab: &Lab) -> Result<()> {
     process::wait_for_slowly("the refusal of the volume", LIMIT, || {
         let status = lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].clone();
         let conditions = status["conditions"].as_array().cloned().unwrap_or_default();
-        let told = |one: &Value| {
+        let names_other_cluster = |one: &Value| {
             one["type"] == "Ready" && one["status"] == "False" && text(one, "/message").contains(&other_id)
         };
-        Ok(conditions.iter().any(told).then_some(()))
+        Ok(conditions.iter().any(names_other_cluster).then_some(()))
     })
     .with_context(|| lab.describe())?;
     let after = files(&foreign)?;
-    ensure!(before == after, "its files were changed from {before:?} to {after:?}");
+    ensure!(before == after, "the foreign volume changed from {before:?} to {after:?}");
 
     delete_cluster(lab, CLUSTER)?;
     lab.kubectl(&["delete", &format!("pvc/{CLAIM}")])?;
@@ -51,12 +52,12 @@ pub fn foreign(lab: &Lab) -> Result<()> {
     lab.apply(&manifest)?;
     lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
     let read = lab.consume(CLUSTER, "greetings")?;
-    ensure!(read == written, "written were {written:?}, read back {read:?}");
+    ensure!(read == written, "wrote {written:?}, but read back {read:?}");
     Ok(())
 }
 
-/// A volume that is larger in the spec grows under its broker, which does not restart.
-pub fn grown(lab: &Lab) -> Result<()> {
+/// A larger size in the spec expands the volume without a restart.
+pub fn expanded(lab: &Lab) -> Result<()> {
     const SIZE: &str = "11Gi";
     let uid = || Ok::<_, anyhow::Error>(text(&lab.get(POD)?, "/metadata/uid").to_owned());
     let (pod, before) = (uid()?, size_bytes(lab)?);
@@ -64,14 +65,14 @@ pub fn grown(lab: &Lab) -> Result<()> {
     lab.kubectl(&["patch", &format!("kafkacluster/{CLUSTER}"), "--type=json", "-p", &change])?;
     lab.wait(&format!("pvc/{CLAIM}"), &format!("jsonpath={{.status.capacity.storage}}={SIZE}"))?;
     let after = size_bytes(lab)?;
-    ensure!(after > before, "its file system had {before} bytes and has {after}");
+    ensure!(after > before, "the file system had {before} bytes and now has {after}");
     lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
-    ensure!(uid()? == pod, "the pod was restarted for it");
+    ensure!(uid()? == pod, "the pod was restarted");
     Ok(())
 }
 
-/// One of a broker's two volumes has all that was written. With `rebalance.mode: Always` the other gets half, as the status says
-/// before, and a pod that restarts finds it there.
+/// One of a broker's two volumes holds all the data. With `rebalance.mode: Always` the status announces a move, the other
+/// volume gets half, and a restarted pod finds the data there.
 pub fn levelled(lab: &Lab) -> Result<()> {
     const NAME: &str = "twofold";
     let (resource, manifest) = (format!("kafkacluster/{NAME}"), manifest(lab)?.replace(CLUSTER, NAME));
@@ -137,7 +138,7 @@ pub fn stateful_set_deleted(lab: &Lab) -> Result<()> {
     lab.wait(&claim, "delete")
 }
 
-/// How large the broker's file system is, as its agent says.
+/// The size of the broker's file system, from its agent's metrics.
 fn size_bytes(lab: &Lab) -> Result<f64> {
     let pod = POD.trim_start_matches("pod/");
     let page = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}:9405/proxy/metrics");
@@ -147,7 +148,7 @@ fn size_bytes(lab: &Lab) -> Result<f64> {
     Ok(size.with_context(|| format!("no size in {page}"))?.parse()?)
 }
 
-/// Deletes a claim and keeps its volume, which then is anybody's.
+/// Deletes a PVC and makes its volume available to any other.
 fn release(lab: &Lab, claim: &str) -> Result<Value> {
     let name = text(&lab.get(&format!("pvc/{claim}"))?, "/spec/volumeName").to_owned();
     let volume = format!("pv/{name}");
@@ -158,7 +159,7 @@ fn release(lab: &Lab, claim: &str) -> Result<Value> {
     lab.get(&volume)
 }
 
-/// Makes a claim as `like` was, for this volume.
+/// Creates a copy of the PVC `like` that is bound to `volume`.
 fn bind(lab: &Lab, like: &Value, volume: &Value) -> Result<()> {
     let metadata = &like["metadata"];
     let annotations = metadata["annotations"].as_object().into_iter().flatten();

@@ -1,5 +1,5 @@
-//! An idempotent producer that writes to every partition while something happens to the larger cluster, and the verdict on
-//! what became of its records.
+//! An idempotent producer that writes to every partition of the large cluster during a scenario, and the check of its
+//! records.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -16,9 +16,9 @@ use crate::harness::{process, timing};
 
 /// The longest that a record should wait for its acknowledgement.
 const GAP_TARGET: Duration = Duration::from_secs(5);
-/// How long the producer waits for a broker before it asks who leads now. A machine that is switched off says nothing, so that
-/// with the usual 30 s it would be this number that is measured.
-const PATIENCE: Duration = Duration::from_millis(500);
+/// How long the producer waits for a broker before it refreshes its metadata. A powered-off machine sends no reset, so
+/// with the default of 30 s the scenario would only measure this timeout.
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(500);
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// The state that the producer shares with the scenario.
@@ -40,32 +40,33 @@ impl Writer {
     }
 }
 
-/// Lets something happen while a client writes, and waits until all is in sync again. What was written is all there, once.
+/// Runs `act` while a client writes, waits until all replicas are in sync, and checks that every record exists exactly
+/// once.
 pub fn while_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()> {
     with_writer(lab, |_| act())
 }
 
 /// [`while_writing`] for a scenario that waits for the producer's progress.
 pub fn with_writer(lab: &Lab, act: impl FnOnce(&Writer) -> Result<()>) -> Result<()> {
-    let there = lab.consume(CLUSTER, TOPIC)?.len();
+    let existing = lab.consume(CLUSTER, TOPIC)?.len();
     let (bootstrap, shared) = (lab.bootstrap(CLUSTER)?, Arc::new(Writer::default()));
     let (written, gap) = std::thread::scope(|scope| {
         let writer =
-            scope.spawn(|| env::machine::run(1, |env| write(env, bootstrap, there, Arc::clone(&shared)))?);
+            scope.spawn(|| env::machine::run(1, |env| write(env, bootstrap, existing, Arc::clone(&shared)))?);
         let acted = act(&shared).and_then(|()| wait_in_sync(lab));
         shared.is_over.store(true, Ordering::Relaxed);
-        let written = writer.join().map_err(|_| anyhow::anyhow!("the writer has panicked"))?;
+        let written = writer.join().map_err(|_| anyhow::anyhow!("the writer panicked"))?;
         acted.and(written).with_context(|| lab.describe())
     })?;
     let read = lab.consume(CLUSTER, TOPIC)?;
     let is_same = read.len() == written && read.iter().enumerate().all(|(n, line)| *line == line_of(n));
-    ensure!(is_same, "{written} records were written, {} are there", read.len());
-    println!("         {} records were written meanwhile", written - there);
+    ensure!(is_same, "wrote {written} records, but read back {}", read.len());
+    println!("         {} records were written meanwhile", written - existing);
     timing::record("slowest produce acknowledgement during a change or fault", gap, GAP_TARGET);
     Ok(())
 }
 
-/// Lets something happen during which nobody could write. What was written before is all there.
+/// Runs an `act` that makes the cluster unavailable, and checks that the earlier records survive.
 pub fn without_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()> {
     let before = lab.consume(CLUSTER, TOPIC)?;
     act()?;
@@ -73,7 +74,7 @@ pub fn without_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()
     let after = lab.consume(CLUSTER, TOPIC)?;
     ensure!(
         !after.is_empty() && after == before,
-        "there were {} records, and are {}",
+        "the topic had {} records, and now has {}",
         before.len(),
         after.len()
     );
@@ -82,7 +83,7 @@ pub fn without_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()
 
 fn wait_in_sync(lab: &Lab) -> Result<()> {
     process::wait_for_slowly("all replicas to be in sync", LIMIT, || {
-        // It ends with an error while there are such partitions.
+        // The command fails while any partition is under-replicated.
         Ok(lab.ottla(CLUSTER, &["topics", "describe", "--under-replicated"], "").ok().map(drop))
     })
 }
@@ -91,7 +92,7 @@ fn line_of(number: usize) -> String {
     format!("{number:08}")
 }
 
-/// Writes records from number `next` on until told to end. Says how many there are then, and how long the slowest took.
+/// Writes records from number `next` on until `is_over` is set. Returns the total count and the slowest round's duration.
 async fn write(
     env: Machine,
     bootstrap: String,
@@ -100,11 +101,11 @@ async fn write(
 ) -> Result<(usize, Duration)> {
     let mut config = ClientConfig {
         bootstrap: bootstrap.split(',').map(str::to_owned).collect(),
-        request_timeout: PATIENCE,
+        request_timeout: REQUEST_TIMEOUT,
         retry_backoff_max: Duration::from_millis(100),
         ..ClientConfig::default()
     };
-    config.connection.connect_timeout = PATIENCE;
+    config.connection.connect_timeout = REQUEST_TIMEOUT;
     let client = Client::new(env.clone(), config)?;
     let topic = client.topic(TOPIC).await?;
     let producer = Producer::new(client, ProducerConfig::default());

@@ -13,9 +13,9 @@ use crate::harness::pki::Authority;
 use crate::harness::probe::Acl;
 
 pub(super) const MECHANISMS: [&str; 4] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"];
-/// The principal of every login of the clients. It has all rights on topics and groups that start with `app.`.
+/// The principal of every login of the clients. It has all permissions on topics and groups that start with `app.`.
 pub(super) const USER: &str = "alice";
-/// A topic on which only super users have rights.
+/// A topic on which only super users have permissions.
 pub(super) const PRIVATE_TOPIC: &str = "private";
 
 const MODULES: &str = "org.apache.kafka.common.security";

@@ -28,10 +28,10 @@ pub(super) fn run(context: &Context, secured: &Secured, jvm: &mut Jvm, checks: &
         let mut attempt = || {
             if step.tool == "ottla" {
                 let output = ottla(context, &arguments, &step.input)?;
-                step.judge_streams(output.status.code().unwrap_or(-1), &output.stdout, &output.stderr)
+                step.check_streams(output.status.code().unwrap_or(-1), &output.stdout, &output.stderr)
             } else {
                 let (code, printed) = jvm.run(&step.tool, &bootstrap, &arguments, &step.input)?;
-                step.judge(code, &printed)
+                step.check(code, &printed)
             }
         };
         let only_reads =

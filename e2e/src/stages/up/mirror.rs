@@ -88,7 +88,7 @@ pub fn promotes(context: &Context) -> Result<()> {
     process::wait_for("the worker's exit", LIMIT, || Ok((!process.exists()).then_some(())))?;
     site.produce(&up, MAIN, "2")?;
     site.wait_for(&up, STANDBY, &["1", "2"])?;
-    up.end(Signal::INT)?;
+    up.stop(Signal::INT)?;
 
     let up = site.start(&site.example.replace("state: Mirroring", "state: Promoted"))?;
     eventually("the promotion", || site.produce(&up, STANDBY, "3"))?;
@@ -100,7 +100,7 @@ pub fn promotes(context: &Context) -> Result<()> {
     let url = up.text("/links/0/workers/0/status")?;
     let address = url.trim_start_matches("http://").trim_end_matches("/status").parse()?;
     http::get(address, "/status")?;
-    up.end(Signal::KILL)?;
+    up.stop(Signal::KILL)?;
     eventually("the worker to stop without `up`", || match http::get(address, "/healthz") {
         Ok(_) => bail!("it still responds"),
         Err(_) => Ok(()),
@@ -136,7 +136,7 @@ pub fn fails_over(context: &Context) -> Result<()> {
     up.text("/clusters/1/adminProperties").context("the standby is not secured")?;
     site.produce(&up, MAIN, "1")?;
     site.wait_for(&up, STANDBY, &["1"])?;
-    up.end(Signal::INT)?;
+    up.stop(Signal::INT)?;
 
     let documents: Vec<&str> = secured.split("---\n").collect();
     let [_, standby, _, link] = documents[..] else { bail!("the example has other documents than expected") };
@@ -144,5 +144,5 @@ pub fn fails_over(context: &Context) -> Result<()> {
         site.start(&format!("{standby}---\n{}", link.replace("state: Mirroring", "state: FailedOver")))?;
     site.produce(&up, "", "2")?;
     site.wait_for(&up, "", &["1", "2"])?;
-    up.end(Signal::INT)
+    up.stop(Signal::INT)
 }

@@ -1,4 +1,4 @@
-//! Passwords and certificates: what logs in, and what does not any more.
+//! Passwords and certificates: creation, rotation and revocation.
 
 use anyhow::{Result, ensure};
 use serde_json::json;
@@ -31,15 +31,15 @@ pub(super) fn scram(lab: &mut Lab<'_>) -> Result<()> {
 }
 
 pub(super) fn rotated(lab: &mut Lab<'_>) -> Result<()> {
-    let rights = writes(&["shop."]);
-    let first = lab.create("rotating", &format!("{SCRAM}, {rights}"))?;
+    let acls = writes(&["shop."]);
+    let first = lab.create("rotating", &format!("{SCRAM}, {acls}"))?;
     lab.kubectl(&["annotate", "kafkauser", "rotating", "ottla.dev/renew-credentials=1"])?;
     let second = lab.renewed("rotating", &first)?;
     lab.can_write(&second, "shop.orders")?;
     lab.cannot_write(&first, "shop.orders", "authenticat")?;
 
     let source = "password: {valueFrom: {secretKeyRef: {name: given, key: word}}}";
-    lab.apply(&user("rotating", &format!("authentication: {{type: scram-sha-512, {source}}}, {rights}")))?;
+    lab.apply(&user("rotating", &format!("authentication: {{type: scram-sha-512, {source}}}, {acls}")))?;
     lab.wait("rotating", "PasswordNotFound")?;
     lab.can_write(&second, "shop.orders")?;
     let mut before = second;
@@ -93,7 +93,7 @@ pub(super) fn recreated(lab: &mut Lab<'_>) -> Result<()> {
     lab.create_cluster()?;
     lab.wait("survivor", "Ready")?;
     let new = lab.secret("survivor")?;
-    ensure!(new["user.crt"] != old["user.crt"], "the certificate is of the CA that is gone");
+    ensure!(new["user.crt"] != old["user.crt"], "the certificate is from the deleted CA");
     lab.can_write(&new, "shop.orders")
 }
 

@@ -1,4 +1,4 @@
-//! The fixture with a secured broker, and what the scenarios do with it.
+//! The operator fixture with a secured broker, and the scenarios' helpers.
 //!
 //! Without a kubelet, [`Lab::mount`] copies the listeners' files and the refused certificates to the broker.
 
@@ -170,7 +170,7 @@ impl<'a> Lab<'a> {
         self.kubectl(&["-n", namespace, "delete", "kafkauser", name, "--timeout=120s"]).map(drop)
     }
 
-    /// Waits until the newest spec of a user has this reason, and returns its message.
+    /// Waits until a user has this reason for its current generation, and returns the message.
     pub(super) fn wait(&self, id: &str, reason: &str) -> Result<String> {
         self.wait_for("kafkauser", id, reason)
     }
@@ -270,7 +270,7 @@ impl<'a> Lab<'a> {
         waited.context(last)
     }
 
-    /// Something done by a super user.
+    /// Runs `work` with the client of a super user.
     pub(super) fn kafka<T, F>(&self, work: impl FnOnce(Client<Machine>) -> F + Send + 'static) -> Result<T>
     where
         T: Send + 'static,
@@ -284,7 +284,7 @@ impl<'a> Lab<'a> {
         env::machine::run(1, |machine| async move { work(Client::new(machine, config)?).await })?
     }
 
-    /// Waits until Kafka has so many credentials, ACLs and quotas for a principal.
+    /// Waits until Kafka has the expected numbers of credentials, ACLs and quotas for a principal.
     pub(super) fn has(&self, name: &str, expected: [usize; 3]) -> Result<()> {
         let mut found = [0; 3];
         let waited = process::wait_for_slowly(&format!("{name} to have {expected:?}"), LIMIT, || {
@@ -312,10 +312,10 @@ impl<'a> Lab<'a> {
         self.kubectl(&["patch", "kafkacluster", CLUSTER, "--type=merge", "-p", &patch]).map(drop)
     }
 
-    /// Fails unless the API server refuses a manifest with these words.
+    /// Fails unless the API server rejects a manifest with an error that contains `words`.
     pub(super) fn refuses(&self, manifest: &str, words: &str) -> Result<()> {
-        let error = format!("{:#}", self.apply(manifest).err().context("it was accepted")?);
-        ensure!(error.contains(words), "it does not say «{words}»: {error}");
+        let error = format!("{:#}", self.apply(manifest).err().context("the manifest was accepted")?);
+        ensure!(error.contains(words), "the output lacks '{words}': {error}");
         Ok(())
     }
 }

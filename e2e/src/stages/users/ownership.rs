@@ -9,7 +9,7 @@ use super::lab::{Lab, SCRAM, TLS, resource, user, writes};
 use crate::harness::operator_fixture::CLUSTER;
 
 /// Gives a principal a password, an ACL and a quota directly in Kafka.
-fn make_by_hand(lab: &Lab<'_>, name: &'static str) -> Result<()> {
+fn create_in_kafka(lab: &Lab<'_>, name: &'static str) -> Result<()> {
     lab.kafka(move |client| async move {
         let password = ScramChange::Set {
             mechanism: ScramMechanism::Sha512,
@@ -57,7 +57,7 @@ pub(super) fn secrets(lab: &mut Lab<'_>) -> Result<()> {
 }
 
 pub(super) fn adopted(lab: &mut Lab<'_>) -> Result<()> {
-    make_by_hand(lab, "Legacy_App")?;
+    create_in_kafka(lab, "Legacy_App")?;
     let spec = format!("userName: Legacy_App, {SCRAM}, {}", writes(&["shop.", "cart."]));
     lab.apply(&user("legacy", &spec))?;
     lab.wait("legacy", "UserExists")?;
@@ -100,7 +100,7 @@ pub(super) fn granted(lab: &mut Lab<'_>) -> Result<()> {
     let secret = lab.secret("shop/shop.app")?;
     lab.can_write(&secret, "billing")?;
 
-    make_by_hand(lab, "shop.manual")?;
+    create_in_kafka(lab, "shop.manual")?;
     let cluster_rights =
         "authorization: {type: simple, acls: [{resource: {type: cluster}, operations: [Alter]}]}";
     for (kind, id, spec, reason) in [
@@ -152,12 +152,12 @@ pub(super) fn namespace_deleted(lab: &mut Lab<'_>) -> Result<()> {
 
 /// One periodic reconciliation finds all changes, so the scenario waits only once.
 pub(super) fn drift(lab: &mut Lab<'_>) -> Result<()> {
-    let rights = writes(&["shop."]);
+    let acls = writes(&["shop."]);
     let secret =
-        lab.create("drifting", &format!("{SCRAM}, {rights}, quotas: {{producerByteRate: 1048576}}"))?;
-    let annotated = lab.create("annotated", &format!("{TLS}, {rights}"))?;
-    lab.create("steady-a", &format!("{SCRAM}, {rights}"))?;
-    lab.create("steady-b", &format!("{TLS}, {rights}"))?;
+        lab.create("drifting", &format!("{SCRAM}, {acls}, quotas: {{producerByteRate: 1048576}}"))?;
+    let annotated = lab.create("annotated", &format!("{TLS}, {acls}"))?;
+    lab.create("steady-a", &format!("{SCRAM}, {acls}"))?;
+    lab.create("steady-b", &format!("{TLS}, {acls}"))?;
     let steady = [
         "get",
         "kafkauser,secret",
@@ -167,7 +167,7 @@ pub(super) fn drift(lab: &mut Lab<'_>) -> Result<()> {
         "jsonpath={.items[*].metadata.resourceVersion}",
     ];
     let before = lab.kubectl(&steady)?;
-    make_by_hand(lab, "drifting")?;
+    create_in_kafka(lab, "drifting")?;
     lab.kubectl(&["annotate", "secret", "annotated", "strimzi.io/force-renew=true"])?;
 
     lab.wait_event("drifting", "Drift")?;

@@ -11,15 +11,15 @@ const KILLS: u64 = 10;
 const MANY: usize = 5000;
 const RESIDENT_MAX: u64 = 64 << 20;
 
-/// Each round creates a user of each type, renews those of the round before and deletes earlier ones. The operator is
-/// killed ever later after its start.
+/// Each round creates a user of each type, renews the previous round's users and deletes earlier ones. The operator is
+/// killed later after its start in each round.
 pub(super) fn killed(lab: &mut Lab<'_>) -> Result<()> {
     let names = |round: u64| [format!("killed-scram-{round}"), format!("killed-tls-{round}")];
-    let rights = writes(&["shop."]);
+    let acls = writes(&["shop."]);
     for round in 0..KILLS {
         lab.fixture.kill_operator()?;
         let [scram, tls] = names(round);
-        lab.apply(&(user(&scram, &format!("{SCRAM}, {rights}")) + &user(&tls, &format!("{TLS}, {rights}"))))?;
+        lab.apply(&(user(&scram, &format!("{SCRAM}, {acls}")) + &user(&tls, &format!("{TLS}, {acls}"))))?;
         if let Some([scram, tls]) = round.checked_sub(1).map(names) {
             lab.kubectl(&["annotate", "kafkauser", &scram, &tls, "ottla.dev/renew-credentials=1"])?;
         }
@@ -67,10 +67,10 @@ pub(super) fn many(lab: &mut Lab<'_>) -> Result<()> {
     lab.fixture.stop_operator()?;
     let manifest = |number: usize| {
         let authentication = if number.is_multiple_of(10) { TLS } else { SCRAM };
-        let rights = writes(&["shop.", &format!("team-{number}."), &format!("audit-{number}.")]);
+        let acls = writes(&["shop.", &format!("team-{number}."), &format!("audit-{number}.")]);
         user(
             &format!("many-{number}"),
-            &format!("{authentication}, {rights}, quotas: {{producerByteRate: 1048576}}"),
+            &format!("{authentication}, {acls}, quotas: {{producerByteRate: 1048576}}"),
         )
     };
     let manifests: Vec<String> = (0..MANY).map(manifest).collect();
@@ -104,7 +104,7 @@ fn measure(lab: &mut Lab<'_>, what: &str, is_done: impl Fn(&Lab<'_>) -> Result<b
         Ok(is_done(lab)?.then_some(()))
     })?;
     println!(
-        "  {MANY} users {what} in {:.0} s, with {:.1} s of the operator's processor time and at most {:.1} MiB \
+        "  {MANY} users {what} in {:.0} s, with {:.1} s of the operator's CPU time and at most {:.1} MiB \
          ({:.1} MiB of it anonymous)",
         started.elapsed().as_secs_f64(),
         usage::cpu(operator)?.total().as_secs_f64(),
