@@ -98,16 +98,70 @@ pub struct Facts {
     pub features: Option<BTreeMap<String, FeatureStatus>>,
     /// Whether every partition has a leader; `None` when no broker can be asked.
     pub have_leaders: Option<bool>,
-    /// Partitions that are unavailable whenever one of their brokers restarts, or some of them.
-    pub unkept: Vec<String>,
     /// How many replicas the partitions of some topics shall have, as far as they may have others.
     pub replication_factors: BTreeMap<String, usize>,
-    /// What is left to move between brokers.
-    pub moves: Option<MovesStatus>,
     /// Keys that the brokers refused to change, with their words.
     pub refused_configs: BTreeMap<String, String>,
     /// The time in RFC 3339.
     pub now: String,
+}
+
+/// The facts that need no request beyond the `KafkaCluster` itself. See [`Facts`] for the fields.
+#[derive(Clone, Debug)]
+#[allow(missing_docs)]
+pub struct Inputs {
+    /// The resource as it is stored, without nodes that are being removed.
+    pub cluster: KafkaCluster,
+    pub uid: String,
+    pub generation: i64,
+    pub status: KafkaClusterStatus,
+    pub operator_image: String,
+    pub upgrades_clusters: bool,
+    pub image_pull_secrets: Vec<String>,
+    pub drawn_cluster_id: String,
+    pub replication_factors: BTreeMap<String, usize>,
+    pub now: String,
+}
+
+impl Facts {
+    /// The facts that follow from a resource and its live objects, with nothing known from the brokers. Nodes that still
+    /// run although the spec no longer has them become [`leaving`](Self::leaving), and add names to [`object_ids`].
+    pub fn new(inputs: Inputs, objects: Objects) -> Self {
+        let mut facts = Self {
+            cluster: inputs.cluster,
+            uid: inputs.uid,
+            generation: inputs.generation,
+            status: inputs.status,
+            operator_image: inputs.operator_image,
+            upgrades_clusters: inputs.upgrades_clusters,
+            image_pull_secrets: inputs.image_pull_secrets,
+            drawn_cluster_id: inputs.drawn_cluster_id,
+            replication_factors: inputs.replication_factors,
+            now: inputs.now,
+            objects,
+            leaving: BTreeSet::new(),
+            beginning_anew: BTreeSet::new(),
+            node_labels: BTreeMap::new(),
+            certificates: None,
+            configs: None,
+            features: None,
+            have_leaders: None,
+            refused_configs: BTreeMap::new(),
+        };
+        facts.keep_running();
+        facts
+    }
+}
+
+/// What carrying out a [`Plan`] has shown, for the status.
+#[derive(Clone, Debug, Default)]
+pub struct Progress {
+    /// The problems that came up, beside those of the plan.
+    pub problems: Vec<Problem>,
+    /// Partitions that are unavailable while one of their brokers restarts, as [`some_names`] lists them.
+    pub unavailable: Vec<String>,
+    /// The partition reassignments that are not complete.
+    pub moves: Option<MovesStatus>,
 }
 
 /// A part of a cluster that is looked after by itself: one that is stuck stops no other.

@@ -1,20 +1,24 @@
 //! The worker of `KafkaCluster` resources.
 //!
-//! Whatever happens to a cluster's resource or to an object of it, the cluster is looked at: observe, plan, apply,
-//! status, restart (see [`pass`]). Clusters are looked at side by side, each by one pass at a time. What counts beyond
-//! this process is in their statuses: a pass reads what is there.
+//! Any change to a cluster's resource or to one of its objects triggers a reconciliation (see [`reconcile`](mod@reconcile)).
+//! Clusters are reconciled concurrently, but each only once at a time. State that must outlive this process is in their
+//! statuses.
 
+mod act;
 mod brokers;
 mod certificates;
 mod features;
 mod listeners;
 mod observe;
-mod pass;
+
 mod preview;
 mod queue;
+mod reconcile;
 mod roll;
 mod scale;
+mod status;
 mod volumes;
+mod write;
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -35,16 +39,16 @@ use crate::context::Context;
 use crate::resources::{kafka_clusters, of_kind};
 use brokers::Brokers;
 use certificates::Identities;
-use pass::Next;
 use queue::Queue;
+use reconcile::{Next, reconcile};
 use roll::Told;
 
 /// How long changes are gathered before a cluster is looked at: they come in swarms.
 const GATHER: Duration = Duration::from_millis(20);
 /// Clusters looked at side by side.
-const PASS_COUNT_MAX: usize = 8;
+const CONCURRENCY_MAX: usize = 8;
 
-/// What the passes share.
+/// What the reconciliations share.
 struct Worker<E: Env> {
     context: Arc<Context<E>>,
     applied: Applied,
@@ -106,16 +110,16 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     let mut queue = Queue::default();
     // Watches of KafkaClusters that have not listed all of them yet.
     let mut unlisted = context.options.namespaces.len().max(1);
-    let mut passes = FuturesUnordered::new();
+    let mut running = FuturesUnordered::new();
     loop {
-        while passes.len() < PASS_COUNT_MAX
+        while running.len() < CONCURRENCY_MAX
             && let Some(key) = queue.take(env.now())
         {
-            passes.push(look(&worker, key));
+            running.push(reconcile_and_record(&worker, key));
         }
         tokio::select! {
             biased;
-            Some((key, next)) = passes.next() => queue.finish(&key, next.pause().map(|pause| env.now() + pause)),
+            Some((key, next)) = running.next() => queue.finish(&key, next.pause().map(|pause| env.now() + pause)),
             Some(sign) = signs.next() => match sign {
                 Sign::Look(key) => queue.add(key, env.now() + GATHER),
                 Sign::Listed { are_clusters } => {
@@ -133,7 +137,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
                 changed.for_each(|(key, _)| queue.add(key.clone(), env.now()));
                 replication_factors = wanted;
             }
-            () = context.sleep_until(queue.next_due()), if passes.len() < PASS_COUNT_MAX => {}
+            () = context.sleep_until(queue.next_due()), if running.len() < CONCURRENCY_MAX => {}
         }
         if queue.ends_first_round() {
             context.clusters.update(|known| known.is_complete = true);
@@ -141,20 +145,21 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     }
 }
 
-async fn look<E: Env>(worker: &Worker<E>, key: Key) -> (Key, Next) {
+/// Reconciles a cluster, and records the result in the metrics and the log.
+async fn reconcile_and_record<E: Env>(worker: &Worker<E>, key: Key) -> (Key, Next) {
     let env = &worker.context.env;
     let started = env.now();
-    let outcome = pass::run(worker, &key).await;
+    let outcome = reconcile(worker, &key).await;
     let took = env.now().saturating_since(started);
     worker.context.metrics.reconciled("KafkaCluster", outcome.is_ok(), took);
     let next = match outcome {
         Ok(next) => next,
         Err(error) => {
-            tracing::warn!(cluster = key.name, namespace = key.namespace, %error, "look at a cluster");
+            tracing::warn!(cluster = key.name, namespace = key.namespace, %error, "failed to reconcile a cluster; retrying");
             Next::Soon
         }
     };
-    tracing::debug!(cluster = key.name, namespace = key.namespace, ?took, ?next, "looked at a cluster");
+    tracing::debug!(cluster = key.name, namespace = key.namespace, ?took, ?next, "reconciled a cluster");
     (key, next)
 }
 

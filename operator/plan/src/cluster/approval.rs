@@ -10,8 +10,8 @@ use serde_json::json;
 
 use super::names::{APPROVED, RESTART};
 use super::{
-    ConfigChange, Facts, Held, ObjectChange, Plan, Problem, Restart, RestartReason, claims, features,
-    restarts, windows,
+    ConfigChange, Facts, Held, ObjectChange, Plan, Problem, Progress, Restart, RestartReason, claims,
+    features, restarts, windows,
 };
 use crate::Reason;
 use crate::object::{Object, Patch, StatefulSetExt, TypedObject};
@@ -61,7 +61,7 @@ pub(super) fn withholds(facts: &Facts, planned: &[Object], plan: &mut Plan) -> b
 }
 
 /// The plan as the status has it; `None` when nothing is to be done.
-pub(super) fn told(facts: &Facts, plan: &Plan) -> Option<PlanStatus> {
+pub(super) fn told(facts: &Facts, plan: &Plan, progress: &Progress) -> Option<PlanStatus> {
     let restarts = plan.restarts.iter().map(|restart| RestartStatus {
         pod: restart.pod.clone(),
         reasons: restart.reasons.iter().map(ToString::to_string).collect(),
@@ -69,18 +69,18 @@ pub(super) fn told(facts: &Facts, plan: &Plan) -> Option<PlanStatus> {
     let restarts: Vec<RestartStatus> = restarts.collect();
     let features = features::changes(facts).into_iter().map(|change| change.to_string());
     let without_restart: Vec<String> = plan.held.iter().flat_map(without_restart).chain(features).collect();
-    let moves = facts.moves.clone();
+    let moves = progress.moves.clone();
     if restarts.is_empty() && without_restart.is_empty() && moves.is_none() {
         return None;
     }
-    let unavailable = if restarts.is_empty() { Vec::new() } else { facts.unkept.clone() };
+    let unavailable = if restarts.is_empty() { Vec::new() } else { progress.unavailable.clone() };
     Some(PlanStatus {
         hash: hash(facts),
         restarts,
         without_restart,
         moves,
         unavailable,
-        clients: noticed(facts, plan),
+        clients: noticed(facts, plan, progress),
     })
 }
 
@@ -101,7 +101,7 @@ pub fn some_names<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) 
 }
 
 /// What clients will notice, beside partitions that are unavailable.
-fn noticed(facts: &Facts, plan: &Plan) -> Vec<String> {
+fn noticed(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String> {
     let brokers = || plan.restarts.iter().filter(|restart| restart.is_broker);
     let all = [
         (brokers().next().is_some(), "see leaders move before each restart, and go on after a moment"),
@@ -119,7 +119,7 @@ fn noticed(facts: &Facts, plan: &Plan) -> Vec<String> {
             "are denied every request that no ACL allows, unless they are super users",
         ),
         (
-            facts.moves.as_ref().is_some_and(|moves| moves.partitions > 0),
+            progress.moves.as_ref().is_some_and(|moves| moves.partitions > 0),
             "share disks and network with the copies, and follow partitions to other brokers",
         ),
         (plan.held.as_ref().is_some_and(|held| held.stops), "can neither read nor write"),

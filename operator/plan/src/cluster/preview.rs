@@ -7,7 +7,7 @@ use model::{NodeId, TopicPartition};
 use serde_json::json;
 
 use super::names::PREVIEW;
-use super::{Facts, Plan, owned, services};
+use super::{Facts, Plan, Progress, owned, services};
 use crate::Reason;
 use crate::balance::{LogDirs, Placed};
 
@@ -48,10 +48,12 @@ pub fn asked_about(facts: &Facts) -> Option<(String, Result<Facts, String>)> {
 }
 
 /// What would be done: `plan` is that of `imagined`, which [`asked_about`] gave, and `partitions` are where these brokers are.
+/// See [`Progress::unavailable`] for `unavailable`.
 pub fn preview(
     of: String,
-    imagined: &mut Facts,
+    imagined: &Facts,
     mut plan: Plan,
+    unavailable: Vec<String>,
     brokers: &BTreeMap<NodeId, Option<String>>,
     (partitions, log_dirs): (&BTreeMap<TopicPartition, Placed>, &LogDirs),
 ) -> PreviewStatus {
@@ -61,14 +63,14 @@ pub fn preview(
         all.entry(id).or_default();
     });
     plan.problems.retain(|problem| !matches!(problem.reason, Reason::Paused | Reason::Fenced));
-    imagined.moves = None;
+    let mut progress = Progress { unavailable, ..Progress::default() };
     if super::scale::rebalances(imagined, partitions) {
         let moves = super::scale::moves(imagined, &all, (partitions, log_dirs));
         match moves.and_then(|moves| super::lost_rack(imagined, &all, partitions).map_or(Ok(moves), Err)) {
             Ok(moves) if moves.partitions().is_empty() => {}
             Ok(moves) => {
                 let partitions = moves.partitions().len() as u64;
-                imagined.moves = Some(MovesStatus {
+                progress.moves = Some(MovesStatus {
                     partitions,
                     names: super::some_names(moves.partitions()),
                     bytes: moves.bytes,
@@ -80,5 +82,5 @@ pub fn preview(
         }
     }
     let problems = plan.problems.iter().map(|problem| problem.message.clone()).collect();
-    PreviewStatus { of, plan: super::approval::told(imagined, &plan), problems }
+    PreviewStatus { of, plan: super::approval::told(imagined, &plan, &progress), problems }
 }

@@ -52,9 +52,9 @@ pub struct Retired {
 }
 
 impl Facts {
-    /// Takes note of nodes that run though the resource does not have them any more. To be called before all else:
-    /// [`super::object_ids`] has more names then.
-    pub fn keep_running(&mut self) {
+    /// Takes note of nodes that run though the resource does not have them any more. [`super::object_ids`] has more names
+    /// afterwards.
+    pub(super) fn keep_running(&mut self) {
         let is_wanted = |pool: &Pool| self.cluster.spec.pools.iter().any(|wanted| wanted.name == pool.name);
         let removed: Vec<Pool> =
             self.own_stateful_sets().filter_map(removed_pool).filter(|pool| !is_wanted(pool)).collect();

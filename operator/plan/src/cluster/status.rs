@@ -10,13 +10,13 @@ use super::names::{Names, node_ids};
 use super::ownership::other_cluster;
 use super::pods::{PodFailure, PodState, find, overdue, state};
 use super::stateful_set::node_port;
-use super::{Concern, Facts, Owner, Plan, Problem, owner};
+use super::{Concern, Facts, Owner, Plan, Problem, Progress, owner};
 use crate::object::PodExt;
 use crate::{Health, Kind, ObjectId, Reason, condition, conditions};
 
-/// The status after a plan was carried out as far as possible; `problems` are those that came up meanwhile.
-pub fn status(facts: &Facts, plan: &Plan, problems: &[Problem]) -> KafkaClusterStatus {
-    let spec = &facts.cluster.spec;
+/// The status after a plan was carried out as far as possible.
+pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterStatus {
+    let (spec, problems) = (&facts.cluster.spec, &progress.problems);
     let pools: Vec<PoolStatus> = spec
         .pools
         .iter()
@@ -84,7 +84,7 @@ pub fn status(facts: &Facts, plan: &Plan, problems: &[Problem]) -> KafkaClusterS
         pools,
         image: super::image::last_served(facts),
         features: facts.features.as_ref().unwrap_or(&facts.status.features).clone(),
-        plan: super::approval::told(facts, plan),
+        plan: super::approval::told(facts, plan, progress),
         // Whoever can ask the brokers answers it.
         preview: None,
         // Who restarts pods knows whose turn it is.

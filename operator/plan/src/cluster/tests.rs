@@ -80,9 +80,8 @@ impl World {
             )),
             configs: None,
             have_leaders: None,
-            unkept: Vec::new(),
+
             replication_factors: BTreeMap::new(),
-            moves: None,
             refused_configs: BTreeMap::new(),
             now: String::new(),
         };
@@ -92,7 +91,7 @@ impl World {
     /// Plans and applies until nothing changes, then writes the status.
     fn reconcile(&mut self) -> Plan {
         let plan = self.apply();
-        self.facts.status = status(&self.facts, &plan, &[]);
+        self.facts.status = status(&self.facts, &plan, &Progress::default());
         plan
     }
 

@@ -73,13 +73,13 @@ fn tls(keystore: &str, truststore: &str) -> Result<Tls, TlsError> {
     Tls::new(POLICY, identity(keystore, truststore))
 }
 
-/// Has a cluster's nodes get the certificates that they need: the first ones, or new ones step by step. Answers with the world
-/// in which this operator is known to them, and with what is under way.
-pub(super) async fn look<E: Env>(
+/// The certificates that a cluster's nodes should have now: the first ones, or the next step of a rotation. Also returns the
+/// environment whose connections authenticate with them, and the rotation in progress as a problem.
+pub(super) async fn wanted<E: Env>(
     worker: &Worker<E>,
     key: &Key,
-    facts: &mut Facts,
-) -> anyhow::Result<(E, Option<Problem>)> {
+    facts: &Facts,
+) -> anyhow::Result<(Certificates, E, Option<Problem>)> {
     let asked = facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES).cloned();
     let issue = || issue(key, &facts.now);
     let known = |certificates: &Certificates| worker.identities.env(&worker.context, key, certificates);
@@ -109,8 +109,7 @@ pub(super) async fn look<E: Env>(
         let message = format!("the nodes get new certificates{waits_for}");
         Problem::passing(Reason::RenewingCertificates, message).of(Concern::Certificates)
     });
-    facts.certificates = Some(certificates);
-    Ok((env, problem))
+    Ok((certificates, env, problem))
 }
 
 /// A node that does not take a connection by `tls` yet, in words.

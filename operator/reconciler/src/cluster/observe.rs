@@ -1,15 +1,21 @@
-//! What the API server knows of a cluster.
+//! The first step of a reconciliation: reads a cluster's state from Kubernetes and from its brokers. It writes to neither.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use api::{KafkaClusterSpec, KafkaClusterStatus};
+use api::{KafkaCluster, KafkaClusterSpec, KafkaClusterStatus};
+use client::Client;
 use env::Env;
 use futures::stream::{self, StreamExt, TryStreamExt};
+use gate::MayLeave;
 use k8s_openapi::api::core::v1::Node;
 use kube::Api;
 use kube::api::{DynamicObject, ListParams, ObjectMeta};
+use model::Uuid;
+use plan::cluster::{BrokerConfigs, Concern, Facts, Inputs, Problem, Retired};
 use plan::{Kind, Object, ObjectId, Objects};
 
+use super::write::problem;
+use super::{Worker, brokers, certificates, features, scale, volumes};
 use crate::apply::{objects, to_object};
 use crate::catalog::Key;
 use crate::context::Context;
@@ -48,12 +54,170 @@ pub(super) async fn resource<E: Env>(context: &Context<E>, key: &Key) -> kube::R
     Ok(Some(Resource { object, spec, status }))
 }
 
-/// Those objects that there are, and the Services, claims and StatefulSets with the cluster's label.
-pub(super) async fn live_objects<E: Env>(
+/// Everything that was observed of a cluster.
+pub(super) struct Observed<E: Env> {
+    pub(super) facts: Facts,
+    /// The environment whose connections authenticate with the nodes' certificate.
+    pub(super) env: E,
+    /// The client of the ready brokers.
+    pub(super) client: Option<Client<E>>,
+    /// Nodes that were scaled away, each with the proof that its registration and PVCs can be removed.
+    pub(super) removable: Vec<(Retired, MayLeave)>,
+    pub(super) problems: ObservedProblems,
+}
+
+/// The problems that were found while observing.
+pub(super) struct ObservedProblems {
+    node_labels: Option<Problem>,
+    lost_volume: Option<Problem>,
+    cert_manager: Option<Problem>,
+    node_certificates: Option<Problem>,
+}
+
+impl ObservedProblems {
+    /// These and the problems of the listeners' certificates, in the order in which the status lists them.
+    pub(super) fn with_listeners(self, listeners: Vec<Problem>) -> impl Iterator<Item = Problem> {
+        let first = self.node_labels.into_iter().chain(self.lost_volume);
+        first.chain(listeners).chain(self.cert_manager).chain(self.node_certificates)
+    }
+}
+
+/// Observes a cluster. Returns `None`, and logs why, if no certificate for its nodes can be issued.
+pub(super) async fn observe<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    resource: &Resource,
+    spec: &KafkaClusterSpec,
+) -> kube::Result<Option<Observed<E>>> {
+    let context = &worker.context;
+    let base = kubernetes_facts(context, key, resource, spec).await?;
+    let (node_labels, unread_node) = node_labels(context, &base).await;
+    let (certificates, env, renewal) = match certificates::wanted(worker, key, &base).await {
+        Ok(wanted) => wanted,
+        Err(error) => {
+            let error = format!("{error:#}");
+            tracing::error!(cluster = key.name, error, "failed to issue the nodes' certificate; retrying");
+            return Ok(None);
+        }
+    };
+    let (listener_objects, cert_manager) = listener_objects(context, key, &base).await?;
+    let client = worker.brokers.client(&env, key, plan::cluster::ready_brokers(&base));
+    let configs = broker_configs(key, &base, client.as_ref()).await;
+    let features = match client.as_ref().filter(|_| configs.is_some()) {
+        Some(client) => features::describe(client).await,
+        None => None,
+    };
+    let is_complete = plan::cluster::are_all_ready(&base) && base.leaving.is_empty();
+    let have_leaders = match client.as_ref().filter(|_| !is_complete) {
+        Some(client) => brokers::have_leaders(client).await,
+        None => None,
+    };
+    let objects = base.objects.into_iter().chain(listener_objects).collect();
+    let facts = Facts {
+        objects,
+        node_labels,
+        certificates: Some(certificates),
+        configs,
+        features,
+        have_leaders,
+        ..base
+    };
+
+    // A node that was scaled away rejoins the facts if it still has partitions, and its volumes are then checked too.
+    let (facts, removable) = scale::retired(client.as_ref(), facts).await;
+    let (beginning_anew, lost_volume) = volumes::renewed(client.as_ref(), &facts).await;
+    Ok(Some(Observed {
+        facts: Facts { beginning_anew, ..facts },
+        env,
+        client,
+        removable,
+        problems: ObservedProblems {
+            node_labels: unread_node,
+            lost_volume,
+            cert_manager,
+            node_certificates: renewal,
+        },
+    }))
+}
+
+/// The facts that follow from the resource and the objects of all its nodes.
+async fn kubernetes_facts<E: Env>(
     context: &Context<E>,
     key: &Key,
-    ids: Vec<ObjectId>,
-) -> kube::Result<Objects> {
+    resource: &Resource,
+    spec: &KafkaClusterSpec,
+) -> kube::Result<Facts> {
+    let cluster = KafkaCluster {
+        api_version: api::API_VERSION.to_owned(),
+        kind: "KafkaCluster".to_owned(),
+        metadata: api::ObjectMeta {
+            name: key.name.clone(),
+            namespace: Some(key.namespace.clone()),
+            labels: BTreeMap::new(),
+            annotations: resource.metadata().annotations.clone().unwrap_or_default(),
+        },
+        spec: spec.clone(),
+    };
+    let objects = live_objects(context, key, plan::cluster::object_ids(&cluster)).await?;
+    let inputs = Inputs {
+        cluster,
+        uid: resource.metadata().uid.clone().unwrap_or_default(),
+        generation: resource.generation(),
+        status: resource.status.clone(),
+        operator_image: context.options.image.clone(),
+        upgrades_clusters: context.options.upgrade_clusters,
+        image_pull_secrets: context.options.image_pull_secrets.clone(),
+        drawn_cluster_id: Uuid::from_random(|| context.env.random_u64()).to_string(),
+        replication_factors: context.clusters.replication_factors(key),
+        now: context.now(),
+    };
+    let facts = Facts::new(inputs, objects);
+    if facts.leaving.is_empty() {
+        return Ok(facts);
+    }
+    // The spec does not name the pods of nodes that are being removed.
+    let objects = live_objects(context, key, plan::cluster::object_ids(&facts.cluster)).await?;
+    Ok(Facts { objects, ..facts })
+}
+
+/// The Secrets and cert-manager Certificates of secured listeners, and any failure to read the latter.
+async fn listener_objects<E: Env>(
+    context: &Context<E>,
+    key: &Key,
+    facts: &Facts,
+) -> kube::Result<(Objects, Option<Problem>)> {
+    let (certificates, secrets) =
+        plan::cluster::certificate_ids(facts).into_iter().partition(|id| id.kind == Kind::Certificate);
+    let mut objects = named_objects(context, key, secrets).await?;
+    match named_objects(context, key, certificates).await {
+        Ok(found) => objects.extend(found),
+        // cert-manager's API may be absent or forbidden. Writes name the version that was read, so none overwrites anything.
+        Err(kube::Error::Api(status)) if [403, 404].contains(&status.code) => {}
+        Err(error) => {
+            return Ok((
+                objects,
+                Some(problem("cert-manager Certificates", &error).of(Concern::Certificates)),
+            ));
+        }
+    }
+    Ok((objects, None))
+}
+
+/// The configuration that the first ready broker reports.
+async fn broker_configs<E: Env>(
+    key: &Key,
+    facts: &Facts,
+    client: Option<&Client<E>>,
+) -> Option<BrokerConfigs> {
+    let node_id = plan::cluster::ready_brokers(facts).first()?.node_id;
+    let configs = brokers::configs(client?, node_id).await;
+    configs.inspect_err(|error| {
+tracing::info!(cluster = key.name, node_id, %error, "failed to describe a broker's configuration; retrying");
+}).ok()
+}
+
+/// Those objects that there are, and the Services, claims and StatefulSets with the cluster's label.
+async fn live_objects<E: Env>(context: &Context<E>, key: &Key, ids: Vec<ObjectId>) -> kube::Result<Objects> {
     let labelled = ListParams::default().labels(&format!("{}={}", plan::cluster::CLUSTER, key.name));
     let mut live = Objects::new();
     for kind in [Kind::Service, Kind::PersistentVolumeClaim, Kind::StatefulSet] {
@@ -68,11 +232,7 @@ pub(super) async fn live_objects<E: Env>(
 }
 
 /// Those of these objects that exist.
-pub(super) async fn named_objects<E: Env>(
-    context: &Context<E>,
-    key: &Key,
-    ids: Vec<ObjectId>,
-) -> kube::Result<Objects> {
+async fn named_objects<E: Env>(context: &Context<E>, key: &Key, ids: Vec<ObjectId>) -> kube::Result<Objects> {
     let found: Vec<Option<(ObjectId, Object)>> = stream::iter(ids)
         .map(|id| async {
             let found = objects(context, &key.namespace, &of_kind(id.kind)).get_opt(&id.name).await?;
@@ -84,15 +244,50 @@ pub(super) async fn named_objects<E: Env>(
     Ok(found.into_iter().flatten().collect())
 }
 
-/// The labels of Kubernetes nodes, in the order of their names; `None` of one that is gone.
-pub(super) async fn node_labels<E: Env>(
+/// The labels of the Kubernetes nodes whose pods still need a rack, and the first failure to read one.
+async fn node_labels<E: Env>(
     context: &Context<E>,
-    names: BTreeSet<String>,
-) -> Vec<(String, kube::Result<Option<BTreeMap<String, String>>>)> {
+    facts: &Facts,
+) -> (BTreeMap<String, BTreeMap<String, String>>, Option<Problem>) {
     let nodes: Api<Node> = Api::all(context.kube.clone());
-    let found = stream::iter(names).map(|name| async {
+    let responses = stream::iter(plan::cluster::nodes_of_rackless_pods(facts)).map(|name| async {
         let node = nodes.get_metadata_opt(&name).await;
-        (name, node.map(|node| node.map(|node| node.metadata.labels.unwrap_or_default())))
+        (name, node)
     });
-    found.buffered(REQUEST_COUNT_MAX).collect().await
+    let (mut labels, mut problem) = (BTreeMap::new(), None);
+    for (name, node) in responses.buffered(REQUEST_COUNT_MAX).collect::<Vec<_>>().await {
+        match node {
+            Ok(node) => labels.extend(node.map(|node| (name, node.metadata.labels.unwrap_or_default()))),
+            Err(error) => drop(problem.get_or_insert_with(|| unread_node(&name, &error))),
+        }
+    }
+    (labels, problem)
+}
+
+/// Why the rack of a Kubernetes node's pods is not known. An operator with rights in some namespaces may read no node.
+fn unread_node(name: &str, error: &kube::Error) -> Problem {
+    let mut problem = problem(&format!("spec.rack needs the labels of node {name}"), error);
+    if matches!(error, kube::Error::Api(status) if status.code == 403) {
+        problem.message += ": set readNodes=true in the values of the operator's chart";
+    }
+    problem.of(Concern::Objects)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_operator_that_may_read_no_nodes_says_how_it_may() {
+        let answer = |code| {
+            let message =
+                r#"nodes "node-1" is forbidden: User "operator" cannot get resource "nodes""#.to_owned();
+            let status = kube::core::Status { code, message, ..Default::default() };
+            unread_node("node-1", &kube::Error::Api(status.boxed()))
+        };
+        let forbidden = answer(403);
+        assert!(forbidden.is_stalled && forbidden.message.contains("set readNodes=true"), "{forbidden:?}");
+        let other = answer(500);
+        assert!(!other.is_stalled && !other.message.contains("readNodes"), "{other:?}");
+    }
 }

@@ -13,20 +13,22 @@ use super::{roll, scale};
 /// partitions are.
 pub(super) async fn preview<E: Env>(facts: &Facts, client: Option<&Client<E>>) -> Option<PreviewStatus> {
     let (of, imagined) = plan::cluster::asked_about(facts)?;
-    let mut imagined = match imagined {
+    let imagined = match imagined {
         Ok(imagined) => imagined,
         Err(problem) => return Some(PreviewStatus { of, plan: None, problems: vec![problem] }),
     };
     let plan = plan::cluster::plan(&imagined);
     let (mut brokers, mut placed, mut log_dirs) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+    let mut unavailable = Vec::new();
     if let Some(client) = client {
-        imagined.unkept = roll::unkept(client, &plan).await;
+        unavailable = roll::unkept(client, &plan).await;
         if let Ok(layout) = gate::layout(client).await {
             placed = scale::placed(&imagined, &layout);
             (brokers, log_dirs) = (layout.brokers, layout.log_dirs);
         }
     }
-    let mut preview = plan::cluster::preview(of, &mut imagined, plan, &brokers, (&placed, &log_dirs));
+    let mut preview =
+        plan::cluster::preview(of, &imagined, plan, unavailable, &brokers, (&placed, &log_dirs));
     if let Some(moves) = preview.plan.as_mut().and_then(|plan| plan.moves.as_mut()) {
         // What changes with each record would be written again and again.
         (moves.partitions, moves.bytes) = (scale::rounded(moves.partitions), scale::rounded(moves.bytes));

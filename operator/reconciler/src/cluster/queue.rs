@@ -1,4 +1,7 @@
 //! Which clusters are to be looked at, and when: each once, however many signs there were, and never twice at a time.
+//!
+//! `kube::runtime`'s scheduler and controller cannot replace this: they wait on tokio's timer, which the simulator's `Env`
+//! clock does not drive, and they do not report when every cluster has been reconciled once.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -15,7 +15,8 @@ use plan::Reason;
 use plan::cluster::{Facts, Plan, Problem, Restart, is_whole};
 
 use super::observe::Resource;
-use super::pass::{Next, problem};
+use super::reconcile::Next;
+use super::write::problem;
 use super::{Worker, brokers};
 use crate::catalog::Key;
 use crate::resources::kafka_clusters;
@@ -23,7 +24,7 @@ use crate::resources::kafka_clusters;
 /// How long a status says that a pod restarts before it does: whoever looks now and then sees it.
 const TOLD_MIN: Duration = Duration::from_secs(2);
 
-/// What became of the restarts in one pass.
+/// What became of the restarts in one reconciliation.
 pub(super) struct Rolled {
     pub(super) next: Next,
     pub(super) problem: Option<Problem>,

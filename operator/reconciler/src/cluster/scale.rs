@@ -17,7 +17,8 @@ use plan::{Object, ObjectExt, ObjectId};
 use render::{Address, CONTROLLER_LISTENER};
 
 use super::Worker;
-use super::pass::{Next, merge, problem};
+use super::reconcile::Next;
+use super::write::{merge, problem};
 use crate::apply::objects;
 use crate::catalog::Key;
 use crate::resources::of_kind;
@@ -27,7 +28,7 @@ const BATCH_SECONDS: u64 = 60;
 /// As many partitions, however small.
 const BATCH_COUNT_MAX: usize = 1000;
 
-/// What became of it in one pass.
+/// What became of it in one reconciliation.
 pub(super) struct Scaled {
     pub(super) next: Next,
     pub(super) problems: Vec<Problem>,
@@ -46,18 +47,23 @@ impl Scaled {
 }
 
 /// Asks which of the nodes that have ended for good are not needed any more. Those that are come back.
-pub(super) async fn retired<E: Env>(client: &Client<E>, facts: &mut Facts) -> Vec<(Retired, MayLeave)> {
-    let Some(cluster_id) = &facts.status.cluster_id else { return Vec::new() };
-    let mut retired = plan::cluster::retired(facts, cluster_id);
+pub(super) async fn retired<E: Env>(
+    client: Option<&Client<E>>,
+    mut facts: Facts,
+) -> (Facts, Vec<(Retired, MayLeave)>) {
+    let Some((client, cluster_id)) = client.zip(facts.status.cluster_id.as_ref()) else {
+        return (facts, Vec::new());
+    };
+    let mut retired = plan::cluster::retired(&facts, cluster_id);
     if retired.is_empty() || facts.cluster.spec.paused {
-        return Vec::new();
+        return (facts, Vec::new());
     }
     let ids = retired.iter().map(|retired| retired.node).collect();
     let (free, held) = match gate::may_leave(client, &ids).await {
         Ok(answer) => answer,
         Err(error) => {
             tracing::info!(cluster = facts.cluster.metadata.name, %error, "ask about brokers that have ended");
-            return Vec::new();
+            return (facts, Vec::new());
         }
     };
     for retired in retired.iter().filter(|retired| held.contains_key(&retired.node)) {
@@ -69,10 +75,9 @@ pub(super) async fn retired<E: Env>(client: &Client<E>, facts: &mut Facts) -> Ve
     retired.retain(|retired| !facts.leaving.contains(&retired.node.0));
     let mut proofs: BTreeMap<NodeId, MayLeave> =
         free.into_iter().map(|proof| (proof.node(), proof)).collect();
-    retired
-        .into_iter()
-        .filter_map(|retired| proofs.remove(&retired.node).map(|proof| (retired, proof)))
-        .collect()
+    let proven =
+        retired.into_iter().filter_map(|retired| proofs.remove(&retired.node).map(|proof| (retired, proof)));
+    (facts, proven.collect())
 }
 
 /// Does the next step. `gone` are nodes that have ended for good; `client` is `None` when no broker is ready.

@@ -1,5 +1,7 @@
 //! Nodes whose volumes were lost, and the check before PVCs get an owner reference.
 
+use std::collections::BTreeSet;
+
 use client::Client;
 use env::Env;
 use model::NodeId;
@@ -31,12 +33,14 @@ pub(super) async fn may_adopt<E: Env>(
     }))
 }
 
-/// Lets nodes begin anew that have served and whose claims are new, as far as others have all that they had. What is in the
-/// way of the first that cannot.
-pub(super) async fn renewed<E: Env>(client: Option<&Client<E>>, facts: &mut Facts) -> Option<Problem> {
-    let nodes = plan::cluster::renewed(facts);
-    let mut problem = None;
-    for node in nodes {
+/// The formatted nodes with a new PVC that may start empty, because other replicas have all their data; and the problem of
+/// the first that may not.
+pub(super) async fn renewed<E: Env>(
+    client: Option<&Client<E>>,
+    facts: &Facts,
+) -> (BTreeSet<i32>, Option<Problem>) {
+    let (mut beginning_anew, mut problem) = (BTreeSet::new(), None);
+    for node in plan::cluster::renewed(facts) {
         let answer = match client {
             Some(client) => gate::may_begin_anew(client, NodeId(node)).await,
             None => {
@@ -50,7 +54,7 @@ pub(super) async fn renewed<E: Env>(client: Option<&Client<E>>, facts: &mut Fact
                     node,
                     "a node begins anew on a new volume"
                 );
-                facts.beginning_anew.insert(node);
+                beginning_anew.insert(node);
             }
             Err(refusal) => {
                 let message = format!(
@@ -61,5 +65,5 @@ pub(super) async fn renewed<E: Env>(client: Option<&Client<E>>, facts: &mut Fact
             }
         }
     }
-    problem
+    (beginning_anew, problem)
 }

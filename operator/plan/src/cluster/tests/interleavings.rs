@@ -110,7 +110,7 @@ impl Life {
                 break all;
             }
         };
-        let now = status(&world.facts, &plan, &[]);
+        let now = status(&world.facts, &plan, &Progress::default());
         let before = std::mem::replace(&mut world.facts.status, now);
         let told = Facts { status: before, ..world.facts.clone() };
         if plan.held.is_none()

@@ -53,7 +53,7 @@ impl World {
             }
             let plan = self.plan();
             if !self.carry_out(&plan) {
-                self.facts.status = status(&self.facts, &plan, &problems);
+                self.facts.status = status(&self.facts, &plan, &Progress { problems, ..Progress::default() });
                 return plan;
             }
         }

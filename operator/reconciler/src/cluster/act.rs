@@ -1,0 +1,221 @@
+//! The third step of a reconciliation: all writes to Kubernetes and Kafka, except that of the status.
+//!
+//! The operator may stop between any two writes, and the next reconciliation continues from what it observes. A restart or
+//! a reassignment begins only if the stored status announces it, so the reconciliation that first plans one does not start it.
+
+use api::ClusterState;
+use client::{Client, ClientError};
+use env::Env;
+use plan::Reason;
+use plan::cluster::{CertificateStep, Concern, Facts, ObjectChange, Plan, Problem, Progress, is_whole};
+
+use super::observe::{Observed, Resource};
+use super::reconcile::Next;
+use super::scale::{self, Scaled};
+use super::write::{merge, problem, remove, write};
+use super::{Worker, brokers, features, listeners, roll, volumes};
+use crate::catalog::Key;
+use crate::resources::kafka_clusters;
+
+/// How often a reconciliation plans again after a write. A correct plan never needs more.
+const ROUND_COUNT_MAX: usize = 8;
+
+/// The state of a cluster after the writes.
+pub(super) struct Outcome<E: Env> {
+    /// The observed facts, updated with the responses to the writes.
+    pub(super) facts: Facts,
+    /// The plan that follows from them.
+    pub(super) plan: Plan,
+    pub(super) progress: Progress,
+    /// The client of the ready brokers.
+    pub(super) client: Option<Client<E>>,
+    /// Whether the cluster has its turn to get the operator's image.
+    pub(super) has_upgrade_turn: bool,
+    /// Whether a pod was evicted or deleted for a restart.
+    pub(super) has_restarted: bool,
+    /// Whether all partitions were seen on the brokers that should have them.
+    pub(super) is_balanced: bool,
+    /// When the rolling restart needs the next reconciliation.
+    pub(super) next_for_restarts: Next,
+    /// When scaling needs it.
+    pub(super) next_for_scaling: Next,
+}
+
+/// Carries out the plans as far as possible. A failed write becomes a problem in the status and does not prevent the others.
+pub(super) async fn act<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    resource: &Resource,
+    observed: Observed<E>,
+    listener_plan: CertificateStep,
+    plan: Plan,
+) -> Outcome<E> {
+    let Observed { mut facts, env, client, removable, problems: observed_problems } = observed;
+    let brokers = client.as_ref();
+
+    // First, because no pod is created or restarted without its certificates.
+    let (has_written, listener_problems) = listeners::store(worker, key, &mut facts, listener_plan).await;
+    let plan = if has_written { plan::cluster::plan(&facts) } else { plan };
+
+    let (plan, mut problems) = apply(worker, key, resource, &mut facts, plan, brokers).await;
+    problems.extend(observed_problems.with_listeners(listener_problems));
+
+    // Before restarts: an older image may need a lower level.
+    if let Some(client) = brokers.filter(|_| !plan.features.is_empty()) {
+        problems.extend(features::change(client, &mut facts, &plan.features).await.err());
+    }
+
+    let unavailable = match brokers.filter(|_| !plan.restarts.is_empty()) {
+        Some(client) => roll::unkept(client, &plan).await,
+        None => Vec::new(),
+    };
+    let rolled = roll::roll(worker, key, resource, &facts, &plan, &env, brokers).await;
+    problems.extend(rolled.problem.map(|problem| problem.of(Concern::Restarts)));
+
+    let scaled = match facts.cluster.spec.state {
+        // The facts about the restarted pod are out of date.
+        _ if rolled.has_ended => Scaled::untouched(&facts, Next::AtOnce),
+        ClusterState::Running => scale::scale(worker, key, &facts, &plan, brokers, removable).await,
+        ClusterState::Stopped => scale::stop(worker, key, &facts, &plan, brokers).await,
+    };
+    problems.extend(scaled.problems.into_iter().map(|problem| problem.of(Concern::Scale)));
+
+    let has_recovered = plan::cluster::are_all_ready(&facts) && !is_whole(&resource.status);
+    if let Some(client) = brokers.filter(|_| has_recovered)
+        && let Err(error) = gate::return_leaders(client).await
+    {
+        tracing::info!(cluster = key.name, %error, "failed to elect the preferred leaders");
+    }
+
+    Outcome {
+        facts,
+        plan,
+        progress: Progress { problems, unavailable, moves: scaled.moves },
+        client,
+        has_upgrade_turn: rolled.upgrades,
+        has_restarted: rolled.has_ended,
+        is_balanced: scaled.have_arrived,
+        next_for_restarts: rolled.next,
+        next_for_scaling: scaled.next,
+    }
+}
+
+/// Carries out what is planned, and plans again with what came of it. What fails keeps nothing else from being done.
+async fn apply<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    resource: &Resource,
+    facts: &mut Facts,
+    mut plan: Plan,
+    client: Option<&Client<E>>,
+) -> (Plan, Vec<Problem>) {
+    // No status tells of these: by the time of the next one they are made. What was refused is tried again without a word.
+    let was_refused = resource.status.observed_generation == resource.generation()
+        && resource
+            .status
+            .conditions
+            .iter()
+            .any(|one| Reason::parse(&one.reason) == Some(Reason::InvalidConfiguration));
+    let live = plan.configs.iter().filter(|_| client.is_some() && !was_refused);
+    let live: Vec<String> = live.map(ToString::to_string).collect();
+    if !live.is_empty() {
+        worker
+            .context
+            .events
+            .normal(&resource.object, &kafka_clusters(), Reason::ConfigChanges.as_str(), &live.join("; "))
+            .await;
+    }
+    for _ in 0..ROUND_COUNT_MAX {
+        let (has_written, problems) = carry_out(worker, key, facts, &plan, client).await;
+        if !has_written {
+            return (plan, problems);
+        }
+        plan = plan::cluster::plan(facts);
+    }
+    let message = "the plan changes with each of its own steps; this is an error of the operator".to_owned();
+    tracing::error!(cluster = key.name, namespace = key.namespace, "{message}");
+    (plan, vec![Problem::stalled(Reason::NoEnd, message)])
+}
+
+/// One round; says whether anything was written.
+async fn carry_out<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    facts: &mut Facts,
+    plan: &Plan,
+    client: Option<&Client<E>>,
+) -> (bool, Vec<Problem>) {
+    let context = &worker.context;
+    let (mut has_written, mut problems) = (false, Vec::new());
+    let may_adopt = volumes::may_adopt(context, key, facts, plan).await.unwrap_or_else(|error| {
+        problems.push(problem(&format!("KafkaCluster {}", key.name), &error).of(Concern::Storage));
+        false
+    });
+    for change @ ObjectChange { id, patch } in &plan.changes {
+        if change.adopts(facts) && !may_adopt {
+            continue;
+        }
+        match merge(worker, key, facts, change).await {
+            Ok(object) => {
+                tracing::info!(cluster = key.name, object = %id, patch = %patch.to_json(), "change");
+                facts.objects.insert(id.clone(), object);
+                has_written = true;
+            }
+            // A cluster that reports `Ready` under `deletionPolicy: Retain` must be safe to delete.
+            Err(kube::Error::Api(status)) if status.code == 409 && change.releases(facts) => {
+                let message = format!("{id} changed while its owner reference was being removed; retrying");
+                problems.push(Problem::passing(Reason::ApiServer, message).of(Concern::Storage));
+            }
+            // It has changed or gone meanwhile, and the cluster is looked at again for that.
+            Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
+            Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(facts, id))),
+        }
+    }
+    let mut is_refused = false;
+    for change in plan.configs.iter().filter(|_| client.is_some()) {
+        let Some(client) = client else { break };
+        match brokers::alter(client, change).await {
+            Ok(()) => {
+                tracing::info!(
+                    cluster = key.name,
+                    key = change.key,
+                    value = change.value,
+                    "change a live config"
+                );
+                if let Some(configs) = &mut facts.configs {
+                    match &change.value {
+                        Some(value) => drop(configs.defaults.insert(change.key.clone(), value.clone())),
+                        None => drop(configs.defaults.remove(&change.key)),
+                    }
+                }
+                has_written = true;
+            }
+            Err(ClientError::Broker(answer)) => {
+                let words = answer.message.unwrap_or_else(|| answer.code.to_string());
+                facts.refused_configs.insert(change.key.clone(), words);
+                is_refused = true;
+            }
+            Err(error) => {
+                let problem = Problem::passing(Reason::BrokerUnreachable, error.to_string());
+                problems.push(problem.of(Concern::Configuration));
+            }
+        }
+    }
+    if is_refused {
+        // The rest of this plan takes the values for good.
+        return (true, problems);
+    }
+    for (id, wanted) in &plan.objects {
+        match write(worker, key, facts, id, wanted).await {
+            Ok(has_changed) => has_written |= has_changed,
+            Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(facts, id))),
+        }
+    }
+    for id in &plan.deletions {
+        match remove(worker, key, facts, id).await {
+            Ok(()) => has_written = true,
+            Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::Objects)),
+        }
+    }
+    (has_written, problems)
+}

@@ -1,0 +1,103 @@
+//! One reconciliation of a cluster: observe, plan, act, write the status.
+
+use std::time::Duration;
+
+use api::KafkaClusterStatus;
+use env::Env;
+use plan::Reason;
+use plan::cluster::is_whole;
+
+use super::act::{Outcome, act};
+use super::{Worker, observe, status};
+use crate::catalog::Key;
+
+/// Reconciles a cluster as far as that is possible now.
+pub(super) async fn reconcile<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Result<Next> {
+    // 1. Observe.
+    let Some(resource) = observe::resource(&worker.context, key).await? else {
+        forget(worker, key);
+        return Ok(Next::Never);
+    };
+    if resource.metadata().deletion_timestamp.is_some() {
+        // The garbage collector deletes everything that the cluster owns.
+        worker.end_turn(key);
+        status::report_deletion(worker, key, &resource);
+        return Ok(Next::Late);
+    }
+    if resource.status.upgrading_to.is_some() && !is_whole(&resource.status) {
+        // The previous operator process may have begun this upgrade.
+        worker.upgraded.lock().get_or_insert_with(|| key.clone());
+    }
+    let spec = match &resource.spec {
+        Ok(spec) => spec,
+        Err(error) => {
+            status::report_unreadable(worker, key, &resource, error).await?;
+            return Ok(Next::Late);
+        }
+    };
+    let Some(observed) = observe::observe(worker, key, &resource, spec).await? else { return Ok(Next::Soon) };
+
+    // 2. Plan.
+    let listener_plan = plan::cluster::certificate_step(&observed.facts);
+    let plan = plan::cluster::plan(&observed.facts);
+
+    // 3. Act.
+    let outcome = act(worker, key, &resource, observed, listener_plan, plan).await;
+
+    // 4. Write the status.
+    let status = status::report(worker, key, &resource, &outcome).await?;
+    Ok(Next::after(&outcome, &status))
+}
+
+/// When a cluster is looked at again, unless there is a sign before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Next {
+    /// What was announced is done now.
+    AtOnce,
+    /// Something is under way, or has failed.
+    Soon,
+    /// Everything is as it shall be, but can change without a watch event.
+    Polled,
+    /// Everything is as it shall be.
+    Late,
+    /// It is gone.
+    Never,
+}
+
+impl Next {
+    fn after<E: Env>(outcome: &Outcome<E>, status: &KafkaClusterStatus) -> Self {
+        // Secrets are not watched, so no event reports that one of a former cluster has been deleted.
+        if outcome.plan.problems.iter().any(|problem| problem.reason == Reason::WaitingForDeletion) {
+            return Next::AtOnce;
+        }
+        let latest = if plan::cluster::needs_polling(&outcome.facts) { Next::Polled } else { Next::Late };
+        let is_settled = status::is(status, "Ready") && outcome.next_for_scaling != Next::AtOnce;
+        if is_settled { latest } else { outcome.next_for_restarts.min(outcome.next_for_scaling).min(latest) }
+    }
+
+    pub(super) fn pause(self) -> Option<Duration> {
+        match self {
+            Next::AtOnce => Some(Duration::from_secs(1)),
+            Next::Soon => Some(Duration::from_secs(10)),
+            Next::Polled => Some(Duration::from_secs(30)),
+            Next::Late => Some(Duration::from_secs(300)),
+            Next::Never => None,
+        }
+    }
+}
+
+/// Drops all state of a cluster that no longer exists.
+fn forget<E: Env>(worker: &Worker<E>, key: &Key) {
+    worker.note_state(key, None);
+    worker.context.metrics.forget(key);
+    worker.throttles.lock().remove(key);
+    worker.end_turn(key);
+    worker.applied.forget(key);
+    worker.told.lock().remove(key);
+    worker.brokers.forget(key);
+    worker.identities.forget(key);
+    let clusters = &worker.context.clusters;
+    if clusters.watch().borrow().clusters.contains_key(key) {
+        clusters.update(|known| drop(known.clusters.remove(key)));
+    }
+}

@@ -1,0 +1,173 @@
+//! The last step of a reconciliation: the status, its events and metrics, and the cluster's entry in the catalog.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use api::{ClusterState, KafkaClusterStatus, PlanStatus};
+use env::Env;
+use kube::api::Patch;
+use plan::Reason;
+use plan::cluster::{Certificates, Concern, Restart, is_whole};
+use plan::managed::Grants;
+use plan::users::ClusterFacts;
+use serde_json::json;
+
+use super::act::Outcome;
+use super::observe::Resource;
+use super::write::params;
+use super::{STATES, State, Worker, preview};
+use crate::apply::{objects, replacing, to_value};
+use crate::catalog::{ClusterEntry, Key};
+use crate::resources::kafka_clusters;
+
+/// Writes the status of an outcome, and then publishes the cluster to the controllers of its topics, users and links.
+pub(super) async fn report<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    resource: &Resource,
+    outcome: &Outcome<E>,
+) -> kube::Result<KafkaClusterStatus> {
+    let Outcome { facts, plan, progress, client, .. } = outcome;
+    let spec = &facts.cluster.spec;
+    let certificates = Certificates::kept(facts);
+    worker.context.metrics.certificates_expire(key, certificates.as_ref().map(|kept| &*kept.valid_until));
+
+    let status = plan::cluster::status(facts, plan, progress);
+    let has_old_image = plan.held.is_none() && plan.restarts.iter().any(Restart::has_new_image);
+    // A cluster that waits for approval or is stopped does not delay the upgrades of others.
+    let is_upgrading = outcome.has_upgrade_turn
+        && facts.follows_operator()
+        && spec.state == ClusterState::Running
+        && (outcome.has_restarted || has_old_image || !is_whole(&status));
+    let status = KafkaClusterStatus {
+        preview: preview::preview(facts, client.as_ref()).await,
+        balanced_brokers: plan::cluster::balanced_brokers(facts, outcome.is_balanced),
+        upgrading_to: is_upgrading.then(|| facts.image()),
+        ..status
+    };
+    write_status(worker, key, resource, &status).await?;
+
+    let entry = ClusterEntry {
+        cluster_id: status.cluster_id.clone(),
+        is_deleting: false,
+        grants: spec.into(),
+        users: ClusterFacts::new(&key.name, spec, &status.listeners, plan::cluster::clients_ca(facts)),
+        client: client.clone(),
+    };
+    publish(worker, key, entry);
+    if !is_upgrading {
+        worker.end_turn(key);
+    }
+    Ok(status)
+}
+
+/// Reports a spec that this version of the operator cannot parse.
+pub(super) async fn report_unreadable<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    resource: &Resource,
+    error: &str,
+) -> kube::Result<()> {
+    let status =
+        plan::cluster::unreadable(&resource.status, resource.generation(), error, &worker.context.now());
+    write_status(worker, key, resource, &status).await
+}
+
+/// Publishes that a cluster is being deleted.
+pub(super) fn report_deletion<E: Env>(worker: &Worker<E>, key: &Key, resource: &Resource) {
+    let entry = ClusterEntry {
+        cluster_id: resource.status.cluster_id.clone(),
+        is_deleting: true,
+        grants: Grants::default(),
+        users: ClusterFacts::default(),
+        client: None,
+    };
+    publish(worker, key, entry);
+}
+
+/// Whether a condition is `True`.
+pub(super) fn is(status: &KafkaClusterStatus, condition: &str) -> bool {
+    status.conditions.iter().any(|one| one.kind == condition && one.status == "True")
+}
+
+/// Writes the status if it says something new, and tells of it as an event.
+async fn write_status<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    resource: &Resource,
+    status: &KafkaClusterStatus,
+) -> kube::Result<()> {
+    let [ready, reconciling, stalled] = STATES;
+    let state = if is(status, "Stalled") {
+        stalled
+    } else if is(status, "Reconciling") {
+        reconciling
+    } else {
+        ready
+    };
+    let blocked = Concern::ALL.into_iter().filter(|concern| !is(status, concern.condition())).collect();
+    worker.note_state(key, Some(State { health: state, blocked }));
+    worker.context.metrics.blocked_since(key, &status.conditions);
+    let before = &resource.status;
+    if status == before {
+        return Ok(());
+    }
+    let context = &worker.context;
+    let patch = json!({
+        "metadata": {"resourceVersion": resource.metadata().resource_version},
+        "status": replacing(&to_value(before)?, to_value(status)?),
+    });
+    let api = objects(context, &key.namespace, &kafka_clusters());
+    match api.patch_status(&key.name, &params(), &Patch::Merge(&patch)).await {
+        Ok(_) => {}
+        // It has been changed or deleted meanwhile, and is looked at again for that.
+        Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => return Ok(()),
+        Err(error) => return Err(error),
+    }
+    if let Some(plan) = status.plan.as_ref().filter(|plan| has_news(plan, before.plan.as_ref())) {
+        let lines: Vec<String> =
+            plan.lines().iter().map(|(what, words)| format!("{what}: {words}")).collect();
+        let note = format!("plan {}; {}", plan.hash, lines.join("; "));
+        context.events.normal(&resource.object, &kafka_clusters(), Reason::Planned.as_str(), &note).await;
+    }
+    let ready = |status: &KafkaClusterStatus| {
+        let ready = status.conditions.iter().find(|one| one.kind == "Ready");
+        ready.map(|ready| (ready.reason.clone(), ready.message.clone()))
+    };
+    let Some((reason, message)) = ready(status) else { return Ok(()) };
+    let changes =
+        |status: &KafkaClusterStatus| status.plan.clone().map(|plan| PlanStatus { moves: None, ..plan });
+    // The words about one reason change often while pods start and partitions move.
+    if ready(before).is_some_and(|(was, _)| was == reason) && changes(before) == changes(status) {
+        return Ok(());
+    }
+    tracing::info!(cluster = key.name, namespace = key.namespace, reason, "{message}");
+    match is(status, "Stalled") {
+        true => context.events.warning(&resource.object, &kafka_clusters(), &reason, &message).await,
+        false => context.events.normal(&resource.object, &kafka_clusters(), &reason, &message).await,
+    }
+    Ok(())
+}
+
+/// Whether a plan is another one than `before`, and not only what is left of that.
+fn has_news(plan: &PlanStatus, before: Option<&PlanStatus>) -> bool {
+    let kinds = |plan: &PlanStatus| plan.lines().into_iter().map(|(what, _)| what).collect::<BTreeSet<_>>();
+    !kinds(plan).is_subset(&before.filter(|before| before.hash == plan.hash).map(kinds).unwrap_or_default())
+}
+
+/// Tells the workers of topics and users what they must know; only when it changes.
+fn publish<E: Env>(worker: &Worker<E>, key: &Key, cluster: ClusterEntry<E>) {
+    let clusters = &worker.context.clusters;
+    let bootstrap =
+        |cluster: &ClusterEntry<E>| cluster.client.as_ref().map(|client| client.config().bootstrap.clone());
+    let is_same = clusters.watch().borrow().clusters.get(key).is_some_and(|known| {
+        known.cluster_id == cluster.cluster_id
+            && known.is_deleting == cluster.is_deleting
+            && known.grants == cluster.grants
+            && known.users == cluster.users
+            && bootstrap(known) == bootstrap(&cluster)
+    });
+    if !is_same {
+        clusters.update(|known| drop(known.clusters.insert(key.clone(), Arc::new(cluster))));
+    }
+}

@@ -1,0 +1,98 @@
+//! Writes to a cluster's Kubernetes objects. Each names the resource version that was observed.
+
+use env::Env;
+use kube::api::{DeleteParams, Patch, PatchParams, Preconditions};
+use plan::cluster::{Facts, ObjectChange, Problem};
+use plan::{Kind, Object, ObjectExt, ObjectId, Reason};
+use serde_json::json;
+
+use super::Worker;
+use crate::apply::{FIELD_MANAGER, objects, to_object};
+use crate::catalog::Key;
+use crate::resources::of_kind;
+
+/// Applies an object, unless that would terminate pods, and puts the result into `facts`. Returns whether it changed.
+pub(super) async fn write<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    facts: &mut Facts,
+    id: &ObjectId,
+    wanted: &Object,
+) -> kube::Result<bool> {
+    let live = facts.objects.get(id);
+    if plan::cluster::ends_pods(live, wanted) {
+        tracing::error!(cluster = key.name, object = %id, "a plan would end pods; this is an error of the operator");
+        return Ok(false);
+    }
+    let Some(written) = worker.applied.apply(&worker.context, key, id, wanted, live).await? else {
+        return Ok(false);
+    };
+
+    let has_changed = live.map(Object::resource_version) != Some(written.resource_version());
+    if has_changed {
+        tracing::info!(cluster = key.name, object = %id, "apply");
+    }
+    facts.objects.insert(id.clone(), written);
+    Ok(has_changed)
+}
+
+/// Deletes an object without pods or data, if it is still as it was observed, and removes it from `facts`.
+pub(super) async fn remove<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    facts: &mut Facts,
+    id: &ObjectId,
+) -> kube::Result<()> {
+    let live = facts.objects.get(id);
+    let has_nodes = match live {
+        Some(Object::StatefulSet(set)) => set.spec.as_ref().and_then(|spec| spec.replicas) != Some(0),
+        _ => !matches!(id.kind, Kind::Service | Kind::PodDisruptionBudget | Kind::Certificate),
+    };
+    assert!(!has_nodes, "what has data needs a proof");
+    let resource_version = live.and_then(|live| live.meta().resource_version.clone());
+    let preconditions = Some(Preconditions { resource_version, uid: None });
+    let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
+    api.delete_opt(&id.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await?;
+    tracing::info!(cluster = key.name, object = %id, "delete");
+    facts.objects.remove(id);
+    Ok(())
+}
+
+/// Changes an object that is still as it was looked at; what it has become.
+pub(super) async fn merge<E: Env>(
+    worker: &Worker<E>,
+    key: &Key,
+    facts: &Facts,
+    change: &ObjectChange,
+) -> kube::Result<Object> {
+    let (id, mut patch) = (&change.id, change.patch.to_json());
+    if let Some(live) = facts.objects.get(id) {
+        patch["metadata"]["resourceVersion"] = json!(live.meta().resource_version);
+    }
+    let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
+    to_object(id.kind, &api.patch(&id.name, &params(), &Patch::Merge(patch)).await?)
+}
+
+/// What the API server has against a write, in its own words: of a conflict they name the field and whose it is.
+pub(super) fn problem(what: &str, error: &kube::Error) -> Problem {
+    match error {
+        kube::Error::Api(status) => {
+            let words = status.message.trim();
+            let (is_stalled, reason, next) = match status.code {
+                409 if status.reason == "Conflict" && words.starts_with("Apply failed") => {
+                    (true, Reason::FieldConflict, ": set it back there, or leave the field to the operator")
+                }
+                403 if words.contains("being terminated") => (false, Reason::NamespaceTerminating, ""),
+                403 | 422 | 400 => (true, Reason::Refused, ""),
+                _ => (false, Reason::ApiServer, ""),
+            };
+            let message = format!("{what}: {words}{next}");
+            if is_stalled { Problem::stalled(reason, message) } else { Problem::passing(reason, message) }
+        }
+        error => Problem::passing(Reason::ApiServer, format!("{what}: {error}")),
+    }
+}
+
+pub(super) fn params() -> PatchParams {
+    PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() }
+}
