@@ -6,6 +6,7 @@
 //! that were drawn for the Services) is simply not there before.
 
 mod approval;
+mod batches;
 mod budgets;
 mod certificates;
 mod claims;
@@ -42,6 +43,7 @@ use conflicts::Conflicts;
 use k8s_openapi::api::apps::v1::StatefulSet;
 
 pub use approval::some_names;
+pub use batches::{PartitionState, batch_bytes, no_room, reassignment_batch, relocation_batch};
 pub use certificates::{Certificates, Issued, Step};
 pub use configuration::{BrokerConfigs, ConfigChange};
 pub use features::FeatureChange;

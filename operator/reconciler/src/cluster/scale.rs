@@ -11,7 +11,7 @@ use kube::api::{DeleteParams, Preconditions};
 use model::{NodeId, TopicPartition};
 use plan::Reason;
 use plan::balance::{Moves, Placed};
-use plan::cluster::{Facts, Plan, Problem, Retired, Shrink};
+use plan::cluster::{Facts, PartitionState, Plan, Problem, Retired, Shrink};
 use plan::throttle::{Throttle, Transfer, Transfers};
 use plan::{Object, ObjectExt, ObjectId};
 use render::{Address, CONTROLLER_LISTENER};
@@ -22,11 +22,6 @@ use super::write::{merge, problem};
 use crate::apply::objects;
 use crate::catalog::Key;
 use crate::resources::of_kind;
-
-/// As much is begun at once as a broker copies in this time: a change of mind counts soon.
-const BATCH_SECONDS: u64 = 60;
-/// As many partitions, however small.
-const BATCH_COUNT_MAX: usize = 1000;
 
 /// What became of it in one reconciliation.
 pub(super) struct Scaled {
@@ -269,7 +264,8 @@ async fn move_partitions<E: Env>(
     let names = plan::cluster::some_names(moving);
     let told = MovesStatus { partitions, names, bytes, seconds: Some(seconds), rebalance, since };
     scaled.moves = Some(steady(told, scaled.moves.as_ref()));
-    if let Some(problem) = no_room(&layout, &moves).filter(|_| may_start && begun.is_empty()) {
+    let no_room = plan::cluster::no_room(&moves, |at, broker, path| layout.has_room(at, broker, path));
+    if let Some(problem) = no_room.filter(|_| may_start && begun.is_empty()) {
         // All else has arrived: neither throttles nor brokers that leave wait for that room.
         gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
         scaled.problems.push(problem);
@@ -283,7 +279,7 @@ async fn move_partitions<E: Env>(
     }
     if is_told && !facts.cluster.spec.paused && (may_start || !begun.is_empty()) {
         // What is under way has to arrive in any case, at the rate that counts now.
-        let bytes_max = may_start.then(|| limit.min(bytes_per_second).saturating_mul(BATCH_SECONDS));
+        let bytes_max = may_start.then(|| plan::cluster::batch_bytes(limit.min(bytes_per_second)));
         // Which replicas a broker keeps is certain first.
         let started = match under_way.is_empty() && moves.targets.is_empty() {
             true => relocate(facts, &layout, moves, bytes_max, limit.min(bytes_per_second), client).await,
@@ -294,17 +290,12 @@ async fn move_partitions<E: Env>(
     Ok(false)
 }
 
-/// Why nothing moves, if all that is left to move is too large for the log directories that it shall go to.
-fn no_room(layout: &Layout, moves: &Moves) -> Option<Problem> {
-    let all = moves.relocations.iter().flat_map(|(broker, paths)| paths.iter().map(move |to| (*broker, to)));
-    let (broker, (at, path)) = all.clone().next().filter(|_| moves.targets.is_empty())?;
-    let message = format!(
-        "broker {broker} has no room for partition {at} in {path}; if that lasts, raise storage.size of its pool, or \
-         set spec.rebalance.mode to \"Off\""
-    );
-    let fits = all.into_iter().any(|(broker, (at, path))| layout.has_room(at, broker, path));
-    // Replicas that have just moved away free their room a minute later.
-    (!fits).then(|| Problem::passing(Reason::VolumeFull, message))
+fn partition_states(layout: &Layout) -> BTreeMap<&TopicPartition, PartitionState<'_>> {
+    let states =
+        layout.partitions.iter().map(|(at, gate::Partition { replicas, origin, bytes, left_bytes, .. })| {
+            (at, PartitionState { replicas, origin, bytes: *bytes, left_bytes: *left_bytes })
+        });
+    states.collect()
 }
 
 /// Whether brokers have another rate by this key than they shall.
@@ -322,7 +313,9 @@ async fn reassign<E: Env>(
     bytes_per_second: u64,
     client: &Client<E>,
 ) -> Result<(), ClientError> {
-    let batch = bytes_max.map(|bytes_max| batch(facts, layout, targets, bytes_max)).unwrap_or_default();
+    let batch = bytes_max.map_or_else(BTreeMap::new, |bytes_max| {
+        plan::cluster::reassignment_batch(targets, &partition_states(layout), &facts.leaving, bytes_max)
+    });
     if batch.is_empty() && !is_outdated(facts, gate::RATES[0], bytes_per_second) {
         return Ok(());
     }
@@ -337,21 +330,15 @@ async fn reassign<E: Env>(
 async fn relocate<E: Env>(
     facts: &Facts,
     layout: &Layout,
-    Moves { relocations: mut batch, .. }: Moves,
+    Moves { relocations, .. }: Moves,
     bytes_max: Option<u64>,
     bytes_per_second: u64,
     client: &Client<E>,
 ) -> Result<(), ClientError> {
-    batch.retain(|broker, paths| {
-        let is_busy = layout.relocations.keys().any(|(_, busy)| busy == broker);
-        let Some(bytes_max) = bytes_max.filter(|_| !is_busy) else { return false };
-        paths.retain(|at, path| layout.has_room(at, *broker, path));
-        let (mut count, mut bytes) = (0, 0);
-        paths.retain(|at, _| {
-            (count, bytes) = (count + 1, bytes + layout.partitions[at].bytes);
-            count == 1 || (bytes <= bytes_max && count <= BATCH_COUNT_MAX)
-        });
-        !paths.is_empty()
+    let busy = layout.relocations.keys().map(|(_, broker)| *broker).collect();
+    let fits = |at: &TopicPartition, broker, path: &str| layout.has_room(at, broker, path);
+    let batch = bytes_max.map_or_else(BTreeMap::new, |bytes_max| {
+        plan::cluster::relocation_batch(relocations, &partition_states(layout), &busy, fits, bytes_max)
     });
     if batch.is_empty() && !is_outdated(facts, gate::RELOCATION_RATE, bytes_per_second) {
         return Ok(());
@@ -390,37 +377,6 @@ fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool
         }
     }
     (transfers, is_strained)
-}
-
-/// The partitions to begin with beside those that move already, so that no more than `bytes_max` are to be copied; at least
-/// one.
-fn batch(
-    facts: &Facts,
-    layout: &Layout,
-    targets: BTreeMap<TopicPartition, Vec<NodeId>>,
-    bytes_max: u64,
-) -> BTreeMap<TopicPartition, Vec<NodeId>> {
-    let under_way = layout.partitions.values().filter_map(|partition| partition.left_bytes);
-    let (mut count, mut bytes) = under_way.fold((0, 0), |(count, all), left| (count + 1, all + left));
-    let mut batch = BTreeMap::new();
-    for (at, target) in targets {
-        let Some(partition) = layout.partitions.get(&at) else { continue };
-        let goes_astray = partition.replicas.iter().any(|id| facts.leaving.contains(&id.0));
-        if partition.left_bytes.is_some() {
-            // To a broker that leaves, or of other replicas than it shall have: a new target spares the copy.
-            if goes_astray || target.len() != partition.replicas.len() {
-                batch.insert(at, target);
-            }
-            continue;
-        }
-        let added = target.iter().filter(|id| !partition.origin.contains(id)).count();
-        bytes += added as u64 * partition.bytes;
-        if count == 0 || (bytes <= bytes_max && count < BATCH_COUNT_MAX) {
-            count += 1;
-            batch.insert(at, target);
-        }
-    }
-    batch
 }
 
 /// With the names that were told `before`, while the figures are the same: which partitions fit best changes with each record.
