@@ -1,4 +1,4 @@
-//! What a `KafkaMirrorLink` becomes: its rights on each cluster, its workers' files and objects, and its status.
+//! The plan for a `KafkaMirrorLink`: its ACLs on each cluster, its workers' files and objects, and its status.
 //!
 //! The credentials for a `KafkaCluster` are those of a `KafkaUser` that the operator keeps in that cluster's namespace.
 //! So the record of what to revoke is out of the link's reach, and outlives the link while the brokers are down.
@@ -85,13 +85,13 @@ impl KafkaMirrorLink {
             names.source_alias = names.source_alias.take().or_else(|| self.spec.source.cluster.clone());
             names.target_alias = names.target_alias.take().or_else(|| self.spec.target.cluster.clone());
         }
-        // The worker's file has no room for a value that no report can have.
+        // A value of this length matches no approval, and would make the workers' file invalid.
         let approval = self.request.clone().filter(|value| (1..=200).contains(&value.len()));
         let max_bytes_per_second = self.spec.workers.max_bytes_per_second.clone();
         WorkerConfig { name: self.id(), settings, max_bytes_per_second, approval, ..WorkerConfig::default() }
     }
 
-    /// What messages call a side's `KafkaCluster`.
+    /// The name of a side's `KafkaCluster` in messages.
     fn cluster_name(&self, side: Side) -> String {
         match self.cluster_of(side).unwrap_or_default() {
             (namespace, name) if namespace == self.namespace => format!("KafkaCluster '{name}'"),
@@ -104,7 +104,7 @@ impl KafkaMirrorLink {
         let can_fail_over = side == Side::Source && self.spec.settings.mode == MirrorMode::OffsetPreserving;
         let advice = if can_fail_over { ", or set spec.state to FailedOver if it is lost" } else { "" };
         let message = format!(
-            "spec.{side}: the operator finds no {}, or it is being deleted: create it{advice}",
+            "spec.{side}: {} was not found or is being deleted: create it{advice}",
             self.cluster_name(side)
         );
         Verdict::waits(Reason::ClusterNotFound, message)
@@ -127,7 +127,7 @@ impl KafkaMirrorLink {
         }
     }
 
-    /// The verdict on a link that waits for something of a `KafkaCluster`.
+    /// The verdict on a link that waits for `what` from a side's `KafkaCluster`.
     pub fn waiting_for(&self, what: &str, side: Side) -> Verdict {
         Verdict::waits(
             Reason::ClusterNotReady,

@@ -1,12 +1,12 @@
-//! What the resources that belong to a cluster have in common: metadata, the state of their cluster, namespace grants
-//! and verdicts.
+//! What `KafkaTopic`, `KafkaUser` and `KafkaMirrorLink` have in common: metadata, the availability of their cluster,
+//! namespace grants and verdicts.
 
 use api::{Condition, KafkaClusterSpec, MirrorNamespace, UserNamespace, Violation};
 
 use crate::Health;
 use crate::Reason;
 
-/// A resource that belongs to a cluster, with the metadata that matters.
+/// A resource that belongs to a cluster, with the metadata that planning needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Managed<Spec, Status> {
     /// The resource's namespace.
@@ -15,13 +15,13 @@ pub struct Managed<Spec, Status> {
     pub name: String,
     /// When it was created, in seconds since 1970.
     pub created_at: i64,
-    /// Counts the changes of its spec.
+    /// `metadata.generation`.
     pub generation: i64,
-    /// Whether it is removed once it has no finalizers.
+    /// Whether it has a `deletionTimestamp`.
     pub is_deleting: bool,
     /// Whether it has the finalizer of its kind.
     pub has_finalizer: bool,
-    /// The value of the annotation with which its kind is asked for an action.
+    /// The value of its kind's annotation for requesting an action.
     pub request: Option<String>,
     /// The desired state.
     pub spec: Spec,
@@ -60,7 +60,7 @@ pub enum ClusterAvailability {
     Reachable,
 }
 
-/// What a cluster allows to its resources.
+/// Which resources a cluster accepts from which namespaces.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Grants {
     /// The namespaces that may have topics; `*` stands for all.
@@ -112,7 +112,7 @@ pub(crate) fn quoted(prefixes: &[String]) -> String {
 /// What to do about a resource before any request to Kafka.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Approach {
-    /// Nothing until something changes.
+    /// Do nothing until something changes.
     Leave,
     /// Write this to the status, and continue when something changes.
     Say(Verdict),
@@ -124,25 +124,25 @@ pub enum Approach {
     Release(String),
 }
 
-/// A Kubernetes event.
+/// A Kubernetes event to publish.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct News {
     /// Whether its type is `Warning`.
     pub is_warning: bool,
     /// The reason of the event.
     pub reason: Reason,
-    /// For people.
+    /// The event's message.
     pub note: String,
 }
 
-/// The health of a resource, and its cause.
+/// The health of a resource and its cause, from which its conditions are built.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     /// The health.
     pub health: Health,
     /// The reason of the conditions.
     pub reason: Reason,
-    /// Why, for people, and what to do next.
+    /// The condition's message: the cause, and what to do next.
     pub message: String,
 }
 
@@ -152,12 +152,12 @@ impl Verdict {
         Self { health: Health::Ready, reason: Reason::Ready, message: message.into() }
     }
 
-    /// It does not, and will without intervention.
+    /// Kafka does not match the spec yet, but will without intervention.
     pub fn waits(reason: Reason, message: impl Into<String>) -> Self {
         Self { health: Health::Reconciling, reason, message: message.into() }
     }
 
-    /// It does not, and will not until a person acts.
+    /// Kafka does not match the spec, and will not until a user acts.
     pub fn stalled(reason: Reason, message: impl Into<String>) -> Self {
         Self { health: Health::Stalled, reason, message: message.into() }
     }
@@ -194,7 +194,7 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
         self.status.observed_generation() == self.generation && self.has_condition("Ready")
     }
 
-    /// Where its cluster is, for messages.
+    /// The namespace of its cluster, worded for messages.
     pub(crate) fn place(&self) -> String {
         match self.spec.cluster_namespace() {
             Some(namespace) => format!("namespace '{namespace}'"),
@@ -202,7 +202,7 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
         }
     }
 
-    /// What the messages of this resource call another one.
+    /// The name of another resource in this one's messages: with its namespace, if that differs.
     pub(crate) fn name_of(&self, other: &Self) -> String {
         match other.namespace == self.namespace {
             true => other.name.clone(),
@@ -210,7 +210,7 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
         }
     }
 
-    /// The approach of a resource that depends only on the state of its cluster.
+    /// The approach for a resource that depends only on the availability of its cluster.
     pub(crate) fn approach_cluster(&self, cluster: ClusterAvailability) -> Approach {
         let name = self.spec.cluster();
         match cluster {
@@ -220,7 +220,7 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
             ClusterAvailability::Unreachable if self.is_ready() => Approach::Leave,
             ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
                 Reason::ClusterNotReady,
-                format!("waits until the brokers of KafkaCluster '{name}' answer"),
+                format!("waiting for the brokers of KafkaCluster '{name}' to respond"),
             )),
             ClusterAvailability::Missing => Approach::Say(Verdict::waits(
                 Reason::ClusterNotFound,

@@ -1,7 +1,7 @@
-//! What brings a topic in line with what is wanted of it. `ottla up` and the operator follow these rules alike.
+//! Plans the changes that make a topic match its spec, for both `ottla up` and the operator.
 //!
-//! Partitions grow, replicas come and go, configs become those that are wanted: one that somebody set on the topic by other
-//! means is reset. Fewer partitions are refused before anything is changed.
+//! Partitions are added, the replication factor is changed, and configs are set; a topic config that is not in the spec
+//! is reset. A lower partition count is rejected before anything is changed.
 
 mod resource;
 
@@ -12,13 +12,13 @@ use model::ErrorCode;
 
 pub use resource::{FINALIZER, KafkaTopic, Live, Next, drifted, ready};
 
-/// A topic, as it shall be or as it is.
+/// The desired or actual state of a topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Topic {
-    /// How many partitions it has.
+    /// The number of partitions.
     pub partition_count: i32,
-    /// How many replicas each has. `None` of a topic whose partitions differ; when it is wanted, any number is right, and a
-    /// new topic has the brokers' default.
+    /// The replication factor. In an actual state, `None` means that the partitions differ. In a desired state it accepts
+    /// any number, and a new topic gets the brokers' default.
     pub replication_factor: Option<i16>,
     /// The configs set on the topic itself.
     pub configs: BTreeMap<String, String>,
@@ -35,8 +35,9 @@ impl From<&KafkaTopicSpec> for Topic {
 }
 
 impl Topic {
-    /// The same topic, but as `live` is where `follows` says so of a config's key, of `partitions` or of `replicas`.
-    fn following(&self, live: &Topic, follows: impl Fn(&str) -> bool) -> Topic {
+    /// This topic, with the values of `live` for each key that `follows` selects: a config key, `partitions` or
+    /// `replicas`.
+    fn with_live_values(&self, live: &Topic, follows: impl Fn(&str) -> bool) -> Topic {
         let of = |topic: &Topic, follows_here: bool| -> BTreeMap<String, String> {
             let configs = topic.configs.iter().filter(|(key, _)| follows(key) == follows_here);
             configs.map(|(key, value)| (key.clone(), value.clone())).collect()
@@ -51,43 +52,43 @@ impl Topic {
     }
 }
 
-/// One thing that is to be changed of a topic that exists.
+/// One change to an existing topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// More partitions.
+    /// Add partitions.
     Grow {
-        /// How many there are.
+        /// The current partition count.
         from: i32,
-        /// How many there shall be.
+        /// The desired partition count.
         to: i32,
     },
-    /// More replicas of each partition, or fewer.
+    /// Change the replication factor.
     Resize {
-        /// How many there are, unless partitions differ.
+        /// The current replication factor; `None` if the partitions differ.
         from: Option<i16>,
-        /// How many there shall be.
+        /// The desired replication factor.
         to: i16,
     },
-    /// A config gets a value.
+    /// Set a config.
     Set {
         /// The key.
         key: String,
         /// The value.
         value: String,
-        /// What it was set to.
+        /// The previous value.
         was: Option<String>,
     },
-    /// A config goes back to its default.
+    /// Reset a config to its default.
     Reset {
         /// The key.
         key: String,
-        /// What it was set to.
+        /// The previous value.
         was: String,
     },
 }
 
 impl Change {
-    /// Why it cannot be made in a cluster of so many brokers.
+    /// Why the change is impossible in a cluster with this many brokers, if it is.
     pub fn refusal(&self, brokers: usize) -> Option<Violation> {
         let Change::Resize { to, .. } = self else { return None };
         let message = format!("{to} replicas need as many brokers, and the cluster has {brokers}");
@@ -95,7 +96,7 @@ impl Change {
         is_too_many.then(|| Violation { path: "spec.replicas".to_owned(), message })
     }
 
-    /// The change for people; `source` says what is wanted, as in "the file".
+    /// Describes the change for a message. `source` names where the spec comes from, such as "the file".
     pub fn describe(&self, source: &str) -> String {
         match self {
             Change::Grow { from, to } => format!("grown from {} to {to}", partitions(*from)),
@@ -110,15 +111,15 @@ impl Change {
     }
 }
 
-/// A number of partitions in words.
+/// A partition count, worded for messages.
 pub fn partitions(count: i32) -> String {
     if count == 1 { "1 partition".to_owned() } else { format!("{count} partitions") }
 }
 
-/// What makes `live` what is `wanted`.
+/// The changes that turn `live` into `wanted`.
 ///
 /// # Errors
-/// What a topic cannot become; then nothing of it shall be changed.
+/// If a change is impossible. The topic must then be left unchanged.
 pub fn changes(wanted: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> {
     let (has, wants) = (live.partition_count, wanted.partition_count);
     if wants < has {
@@ -141,15 +142,15 @@ pub fn changes(wanted: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> {
         }
     }
     let unwanted = live.configs.iter().filter(|(key, _)| !wanted.configs.contains_key(*key));
-    // Those of a reassignment that is under way stay.
+    // Keep the throttle configs of a running reassignment.
     for (key, was) in unwanted.filter(|(key, _)| !key.ends_with(".replication.throttled.replicas")) {
         changes.push(Change::Reset { key: key.clone(), was: was.clone() });
     }
     Ok(changes)
 }
 
-/// Whether a config has the value that was asked for: brokers tell values in their own form, `05` as `5` and
-/// `delete, compact` as `delete,compact`. Taking these for changes would change them for ever.
+/// Whether a config has the desired value. Brokers normalise values, `05` to `5` and `delete, compact` to
+/// `delete,compact`; treating those as differences would set them again forever.
 fn is_same_value(wanted: &str, live: &str) -> bool {
     let is_boolean = |text: &str| text.eq_ignore_ascii_case("true") || text.eq_ignore_ascii_case("false");
     let is_same = |(wanted, live): (&str, &str)| {
@@ -167,7 +168,7 @@ fn is_same_value(wanted: &str, live: &str) -> bool {
     parts(wanted) == parts(live) && wanted.split(',').zip(live.split(',')).all(is_same)
 }
 
-/// What a broker refused, in its own words, at the field that asked for it.
+/// Attributes a broker's error message to the spec field that caused it.
 pub fn refused_by_kafka(wanted: &Topic, code: ErrorCode, message: Option<&str>) -> Violation {
     let message = match message {
         Some(message) if !message.is_empty() => message.to_owned(),
@@ -176,7 +177,7 @@ pub fn refused_by_kafka(wanted: &Topic, code: ErrorCode, message: Option<&str>) 
     let path = match code {
         ErrorCode::InvalidConfig => {
             let named = wanted.configs.keys().filter(|key| message.contains(key.as_str()));
-            // Of `retention.ms` and `local.retention.ms` the longer one is meant.
+            // A message about `local.retention.ms` also contains `retention.ms`, so take the longest match.
             match named.max_by_key(|key| key.len()) {
                 Some(key) => format!("spec.config.{key}"),
                 None => "spec.config".to_owned(),

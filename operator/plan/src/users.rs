@@ -1,4 +1,4 @@
-//! What makes a principal match its `KafkaUser`. The operator and `ottla up` follow the same plan.
+//! Plans the changes that make a principal match its `KafkaUser`, for both the operator and `ottla up`.
 //!
 //! A resource owns a principal while `status.username` names it, and of that principal the parts in `status.managed`.
 //! Both are written before anything changes in Kafka (docs/decisions/0016).

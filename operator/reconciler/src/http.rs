@@ -10,18 +10,18 @@ use tokio::net::TcpListener;
 
 use crate::context::Context;
 
-/// Binds the endpoint; `[::]` is all addresses.
+/// Binds the endpoint. `[::]` means all addresses.
 pub async fn bind(address: SocketAddr) -> anyhow::Result<TcpListener> {
     let listener = match address.ip() == Ipv6Addr::UNSPECIFIED {
         true => bind_all(address.port()).await,
         false => TcpListener::bind(address).await,
     };
-    let listener = listener.with_context(|| format!("listen on {address}"))?;
-    tracing::info!(address = %listener.local_addr()?, "serves metrics and health");
+    let listener = listener.with_context(|| format!("failed to listen on {address}; check --http"))?;
+    tracing::info!(address = %listener.local_addr()?, "serving metrics and health checks");
     Ok(listener)
 }
 
-/// Serves until the process ends.
+/// Serves until the process exits.
 pub async fn serve<E: Env>(listener: TcpListener, context: Arc<Context<E>>) {
     let respond = move |request: process::http::Request, _| {
         std::future::ready(respond(request.method(), request.uri().path(), &context))
@@ -31,18 +31,18 @@ pub async fn serve<E: Env>(listener: TcpListener, context: Arc<Context<E>>) {
 
 fn respond<E: Env>(method: &Method, path: &str, context: &Context<E>) -> Response {
     if method != Method::GET {
-        return text(StatusCode::METHOD_NOT_ALLOWED, "only GET\n");
+        return text(StatusCode::METHOD_NOT_ALLOWED, "only GET is allowed\n");
     }
     match path {
         "/metrics" => {
             metrics("application/openmetrics-text; version=1.0.0; charset=utf-8", context.metrics.text())
         }
-        // One thread does everything: whoever answers gets on.
+        // The operator has a single thread, so any response proves that it is not stuck.
         "/healthz" => probe(None),
         "/readyz" => {
             let is_started = context.metrics.is_started();
-            probe((!is_started).then(|| "the API server has not answered yet".to_owned()))
+            probe((!is_started).then(|| "the API server has not responded yet".to_owned()))
         }
-        _ => text(StatusCode::NOT_FOUND, "there are /metrics, /healthz and /readyz\n"),
+        _ => text(StatusCode::NOT_FOUND, "not found; the paths are /metrics, /healthz and /readyz\n"),
     }
 }

@@ -1,8 +1,8 @@
-//! The lease by which one of several operators leads.
+//! Leader election among operator replicas, with a Kubernetes Lease.
 //!
-//! Whoever leads renews it; whoever waits takes it once its holder has gone or has not renewed it for its whole
-//! duration, by the clock of the one who waits: clocks need not agree. A leader that cannot renew ends well before
-//! anybody may take over, and its process with it, so there are never two that write.
+//! The leader renews the Lease. A standby acquires it once it has been released, or has not been renewed for its whole
+//! duration by the standby's own clock, so clocks need not agree. A leader that cannot renew exits well before a standby
+//! may take over, so two replicas never write at once.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,30 +20,30 @@ use crate::context::Context;
 
 /// The lease's name.
 const NAME: &str = "ottla-operator";
-/// How long a leader that says nothing is believed to live.
+/// How long the lease stays valid without a renewal.
 const DURATION: Duration = Duration::from_secs(15);
 /// How often a leader renews.
 const RENEW_INTERVAL: Duration = Duration::from_secs(5);
-/// How long a leader may fail to renew before it ends; leaves time for what it has sent already.
+/// How long a leader may fail to renew before it exits. The rest of [`DURATION`] lets its in-flight requests finish.
 const RENEW_LIMIT: Duration = Duration::from_secs(10);
-/// How often whoever waits looks, and a leader tries again.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a standby polls the lease, and a leader retries a failed renewal.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// How long one request may take.
 const REQUEST_LIMIT: Duration = Duration::from_secs(3);
-/// The same for the last one: whoever is told to stop does not wait for an API server that is away.
+/// The timeout for releasing the lease. A shutdown must not wait long for an unavailable API server.
 const RELEASE_LIMIT: Duration = Duration::from_secs(1);
 
-/// This process' part in the lease.
+/// This replica's handle on the lease.
 pub(crate) struct Lease<E: Env> {
     context: Arc<Context<E>>,
     api: Api<coordination::Lease>,
     holder: String,
-    /// The lease as written last; none while others hold it.
+    /// The lease as this replica last wrote it; `None` unless it is the leader.
     held: Mutex<Option<coordination::Lease>>,
 }
 
-/// A lease of somebody else.
-struct Seen {
+/// The version of a lease that another replica holds, and when that version was first seen.
+struct ObservedLease {
     version: Option<String>,
     since: Instant,
 }
@@ -52,44 +52,47 @@ impl<E: Env> Lease<E> {
     /// A lease that is not held yet.
     pub(crate) fn new(context: &Arc<Context<E>>) -> Self {
         let api = Api::namespaced(context.kube.clone(), &context.options.lease_namespace);
-        let drawn = || format!("{NAME}-{:016x}", context.env.random_u64());
-        let holder = context.options.name.clone().unwrap_or_else(drawn);
+        let random_name = || format!("{NAME}-{:016x}", context.env.random_u64());
+        let holder = context.options.name.clone().unwrap_or_else(random_name);
         Self { context: Arc::clone(context), api, holder, held: Mutex::default() }
     }
 
-    /// This process' name.
+    /// This replica's holder identity.
     pub(crate) fn holder(&self) -> &str {
         &self.holder
     }
 
-    /// Waits until this process leads.
+    /// Waits until this replica is the leader.
     pub(crate) async fn acquire(&self) {
         let mut seen = None;
-        let mut told = None;
+        let mut logged_leader = None;
         loop {
-            match self.within(REQUEST_LIMIT, self.try_acquire(&mut seen)).await {
+            match self.with_timeout(REQUEST_LIMIT, self.try_acquire(&mut seen)).await {
                 Ok(None) => return,
                 Ok(Some(other)) => {
                     self.context.metrics.has_started();
-                    if told.as_ref() != Some(&other) {
-                        tracing::info!(leader = other, "waits: another operator leads");
-                        told = Some(other);
+                    if logged_leader.as_ref() != Some(&other) {
+                        tracing::info!(
+                            leader = other,
+                            "another replica holds the leader election lease; standing by"
+                        );
+                        logged_leader = Some(other);
                     }
                 }
-                Err(error) => tracing::warn!(%error, "ask for the lease"),
+                Err(error) => tracing::warn!(%error, "failed to acquire the leader election lease; retrying"),
             }
-            self.context.env.sleep(LOOK_INTERVAL).await;
+            self.context.env.sleep(RETRY_INTERVAL).await;
         }
     }
 
-    /// Takes the lease when it is free; else says who has it.
-    async fn try_acquire(&self, seen: &mut Option<Seen>) -> kube::Result<Option<String>> {
+    /// Acquires the lease if it is free; otherwise returns its holder.
+    async fn try_acquire(&self, seen: &mut Option<ObservedLease>) -> kube::Result<Option<String>> {
         let Some(found) = self.api.get_opt(NAME).await? else {
             let new = coordination::Lease {
                 metadata: ObjectMeta { name: Some(NAME.to_owned()), ..ObjectMeta::default() },
                 spec: None,
             };
-            return self.take(self.api.create(&params(), &self.signed(new)).await);
+            return self.take(self.api.create(&params(), &self.claimed(new)).await);
         };
         let spec = found.spec.clone().unwrap_or_default();
         let other = spec.holder_identity.filter(|holder| !holder.is_empty() && *holder != self.holder);
@@ -98,16 +101,16 @@ impl<E: Env> Lease<E> {
             let version = found.metadata.resource_version.clone();
             let since = match seen {
                 Some(seen) if seen.version == version => seen.since,
-                _ => seen.insert(Seen { version, since: now }).since,
+                _ => seen.insert(ObservedLease { version, since: now }).since,
             };
             let duration =
                 Duration::from_secs(spec.lease_duration_seconds.unwrap_or(0).max(0).unsigned_abs().into());
             if now.saturating_since(since) < duration {
                 return Ok(Some(other));
             }
-            tracing::info!(former = other, "the leader has not renewed its lease");
+            tracing::info!(former = other, "the leader election lease has expired; trying to acquire it");
         }
-        self.take(self.api.replace(NAME, &params(), &self.signed(found)).await)
+        self.take(self.api.replace(NAME, &params(), &self.claimed(found)).await)
     }
 
     fn take(&self, written: kube::Result<coordination::Lease>) -> kube::Result<Option<String>> {
@@ -116,12 +119,12 @@ impl<E: Env> Lease<E> {
                 *self.held.lock() = Some(lease);
                 Ok(None)
             }
-            Err(error) if is_other(&error) => Ok(Some("somebody faster".to_owned())),
+            Err(error) if is_conflict(&error) => Ok(Some("unknown".to_owned())),
             Err(error) => Err(error),
         }
     }
 
-    /// Renews the lease for as long as that works; returns why it does not any more.
+    /// Renews the lease until that fails, and returns the reason.
     pub(crate) async fn keep(&self) -> anyhow::Error {
         let env = &self.context.env;
         let mut renewed = env.now();
@@ -132,15 +135,15 @@ impl<E: Env> Lease<E> {
                 let held = self.held.lock().clone().unwrap_or_default();
                 let limit = RENEW_LIMIT.saturating_sub(tried.saturating_since(renewed));
                 let renewal = async {
-                    self.within(REQUEST_LIMIT, async {
-                        self.api.replace(NAME, &params(), &self.signed(held)).await
+                    self.with_timeout(REQUEST_LIMIT, async {
+                        self.api.replace(NAME, &params(), &self.claimed(held)).await
                     })
                     .await
                 };
                 let outcome = tokio::select! {
                     biased;
                     outcome = renewal => outcome,
-                    () = env.sleep(limit) => return anyhow::anyhow!("cannot renew the lease in time"),
+                    () = env.sleep(limit) => return anyhow::anyhow!("failed to renew the leader election lease within {RENEW_LIMIT:?}"),
                 };
                 match outcome {
                     Ok(lease) => {
@@ -148,54 +151,56 @@ impl<E: Env> Lease<E> {
                         renewed = tried;
                         break;
                     }
-                    Err(error) if is_other(&error) => {
-                        // Our own write may have come through although its answer did not.
-                        match self.within(REQUEST_LIMIT, self.api.get_opt(NAME)).await {
+                    Err(error) if is_conflict(&error) => {
+                        // Our own write may have succeeded although its response was lost.
+                        match self.with_timeout(REQUEST_LIMIT, self.api.get_opt(NAME)).await {
                             Ok(Some(found)) if holder(&found) == Some(&self.holder) => {
                                 *self.held.lock() = Some(found);
                             }
                             Ok(found) => {
                                 *self.held.lock() = None;
-                                let holder = found.as_ref().and_then(holder).map_or("nobody", String::as_str);
-                                return anyhow::anyhow!("the lease is {holder}'s now");
+                                let holder = found.as_ref().and_then(holder).map_or("none", String::as_str);
+                                return anyhow::anyhow!(
+                                    "lost the leader election lease (current holder: {holder})"
+                                );
                             }
                             Err(error) => {
-                                tracing::warn!(%error, "look at the lease");
-                                env.sleep(LOOK_INTERVAL).await;
+                                tracing::warn!(%error, "failed to read the leader election lease; retrying");
+                                env.sleep(RETRY_INTERVAL).await;
                             }
                         }
                     }
                     Err(error) => {
-                        tracing::warn!(%error, "renew the lease");
-                        env.sleep(LOOK_INTERVAL).await;
+                        tracing::warn!(%error, "failed to renew the leader election lease; retrying");
+                        env.sleep(RETRY_INTERVAL).await;
                     }
                 }
             }
         }
     }
 
-    /// Gives the lease up, so that a successor need not wait, and leaves nothing when there is none.
+    /// Deletes the lease, so that a successor need not wait and nothing is left behind without one.
     pub(crate) async fn release(&self) {
         let Some(lease) = self.held.lock().take() else { return };
-        // Only as long as it is ours.
+        // Only if this replica still holds it.
         let preconditions =
             Preconditions { uid: lease.metadata.uid, resource_version: lease.metadata.resource_version };
         let params = DeleteParams { preconditions: Some(preconditions), ..DeleteParams::default() };
-        if let Err(error) = self.within(RELEASE_LIMIT, self.api.delete(NAME, &params)).await {
-            tracing::warn!(%error, "give up the lease");
+        if let Err(error) = self.with_timeout(RELEASE_LIMIT, self.api.delete(NAME, &params)).await {
+            tracing::warn!(%error, "failed to release the leader election lease; a successor may have to wait until it expires");
         }
     }
 
-    async fn within<T>(
+    async fn with_timeout<T>(
         &self,
         limit: Duration,
         request: impl Future<Output = kube::Result<T>>,
     ) -> kube::Result<T> {
         let outcome = env::timeout(&self.context.env, limit, request).await;
-        outcome.unwrap_or_else(|| Err(kube::Error::Service(format!("no answer within {limit:?}").into())))
+        outcome.unwrap_or_else(|| Err(kube::Error::Service(format!("no response within {limit:?}").into())))
     }
 
-    fn signed(&self, mut lease: coordination::Lease) -> coordination::Lease {
+    fn claimed(&self, mut lease: coordination::Lease) -> coordination::Lease {
         let micros = self.context.env.wall_clock().0.saturating_mul(1000);
         let now = MicroTime(jiff::Timestamp::from_microsecond(micros).unwrap_or_default());
         let spec = lease.spec.get_or_insert_default();
@@ -210,8 +215,8 @@ impl<E: Env> Lease<E> {
         lease
     }
 
-    /// The pod as the lease's owner: Kubernetes deletes the lease with it, also when the operator could not, because it
-    /// was killed or `helm uninstall` had taken its rights first.
+    /// The pod as the lease's owner. Kubernetes then deletes the lease with the pod, even if the operator could not
+    /// because it was killed or `helm uninstall` had removed its permissions first.
     fn pod(&self) -> Option<OwnerReference> {
         Some(OwnerReference {
             api_version: "v1".to_owned(),
@@ -231,7 +236,7 @@ fn params() -> PostParams {
     PostParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PostParams::default() }
 }
 
-/// Whether a lease is not the one that was meant: somebody has written or deleted it.
-fn is_other(error: &kube::Error) -> bool {
+/// Whether a write failed because another replica has changed or deleted the lease.
+fn is_conflict(error: &kube::Error) -> bool {
     matches!(error, kube::Error::Api(status) if [404, 409].contains(&status.code))
 }

@@ -39,12 +39,12 @@ impl Kind for Links {
     const FINALIZER: &str = plan::links::FINALIZER;
     const REQUEST_ANNOTATION: Option<&str> = Some(plan::links::APPROVE_RECOPY);
 
-    /// Links are no rivals: the target decides which one may write to a topic.
+    /// Links have no rivals: the target decides which one may write to a topic.
     fn claim(link: &KafkaMirrorLink) -> String {
         link.id()
     }
 
-    /// The plan has made the whole status.
+    /// The plan provides the complete status.
     fn status(
         link: &KafkaMirrorLink,
         _verdict: &Verdict,

@@ -1,4 +1,4 @@
-//! `ottla-operator`: the reconciler on a machine.
+//! The `ottla-operator` binary.
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ fn main() -> ExitCode {
     match options.log.start().and_then(|()| env::machine::run(1, |machine| run(machine, options))?) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            #[expect(clippy::print_stderr, reason = "the one line that says why the process ends")]
+            #[expect(clippy::print_stderr, reason = "the error with which the process exits")]
             {
                 eprintln!("ottla-operator: {error:#}");
             }
@@ -27,16 +27,18 @@ fn main() -> ExitCode {
     }
 }
 
-/// Leads, or waits to lead, until a signal comes.
+/// Runs the operator, as leader or standby, until SIGTERM or SIGINT.
 async fn run(machine: Machine, options: Options) -> anyhow::Result<()> {
-    let mut terminate = signal(SignalKind::terminate()).context("catch SIGTERM")?;
-    let mut interrupt = signal(SignalKind::interrupt()).context("catch SIGINT")?;
-    let config = kube::Config::infer().await.context("find Kubernetes")?;
-    let mut once = config.clone();
-    once.default_retry = false;
-    let client = |config| kube::Client::try_from(config).context("make a client of Kubernetes");
+    let mut terminate = signal(SignalKind::terminate()).context("failed to install the SIGTERM handler")?;
+    let mut interrupt = signal(SignalKind::interrupt()).context("failed to install the SIGINT handler")?;
+    let config = kube::Config::infer().await.context(
+        "failed to load the Kubernetes configuration from KUBECONFIG or the pod's service account",
+    )?;
+    let mut no_retry = config.clone();
+    no_retry.default_retry = false;
+    let client = |config| kube::Client::try_from(config).context("failed to create the Kubernetes client");
     let listener = http::bind(options.http).await?;
-    let context = Context::new(machine, Machine::with_tls, client(config)?, client(once)?, options);
+    let context = Context::new(machine, Machine::with_tls, client(config)?, client(no_retry)?, options);
     tokio::spawn(http::serve(listener, Arc::clone(&context)));
     let signalled = async {
         tokio::select! {

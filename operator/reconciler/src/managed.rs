@@ -1,5 +1,5 @@
 //! The controller of the resources that belong to a cluster: queue, batching, finalizer, namespace grants and status.
-//! A [`Kind`] supplies only what is its own.
+//! A [`Kind`] supplies only what is specific to it.
 //!
 //! One loop for each kind owns the [`table`] of its resources. It follows watch events, changes of clusters and the
 //! clock, and reconciles the resources that are due in one [`batch`] for each cluster. Two batches of one kind and
@@ -29,11 +29,11 @@ pub(crate) use kind::{InKafka, Kind, Outcomes};
 pub(crate) use report::{Report, publish_event};
 pub(crate) use resource::Resource;
 pub(crate) use surroundings::visible;
-use table::Table;
-pub(crate) use table::{INTERVAL, Item, Pace};
+use table::WorkQueue;
+pub(crate) use table::{INTERVAL, Item, Requeue};
 pub(crate) use write::{add_finalizer, set_status};
 
-/// Reconciles all resources of a kind, for ever. May be dropped at any moment.
+/// Reconciles all resources of a kind, forever. May be dropped at any moment.
 pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
     let mut worker = Worker::<E, K>::new(&context);
     let mut events = watch::<E, K>(&context);
@@ -51,15 +51,15 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
         tokio::select! {
             biased;
             Some(done) = batches.next() => worker.table.finish(&done.cluster, done.outcomes, context.env.now()),
-            Ok(()) = clusters.changed() => worker.hear_of_clusters(clusters.borrow_and_update().clone()),
-            Some((source, event)) = events.next() => worker.hear(source, event),
+            Ok(()) = clusters.changed() => worker.handle_cluster_change(clusters.borrow_and_update().clone()),
+            Some((source, event)) = events.next() => worker.handle_event(source, event),
             () = context.sleep_until(worker.next_due()) => {}
         }
     }
 }
 
-/// What a batch has come to.
-struct Done<K: Kind> {
+/// The result of a batch.
+struct FinishedBatch<K: Kind> {
     cluster: Key,
     outcomes: Outcomes<K>,
 }
@@ -70,20 +70,20 @@ async fn reconcile<E: Env, K: Kind>(
     cluster: Option<Arc<ClusterEntry<E>>>,
     is_complete: bool,
     items: Vec<Item<K>>,
-) -> Done<K> {
+) -> FinishedBatch<K> {
     let started = context.env.now();
     let outcomes = K::act(context, cluster.as_deref(), is_complete, items).await;
-    let is_success = outcomes.iter().all(|(_, pace)| *pace != Pace::Failed);
+    let is_success = outcomes.iter().all(|(_, requeue)| *requeue != Requeue::Failed);
     let took = context.env.now().saturating_since(started);
     context.metrics.reconciled(K::NAME, is_success, took);
     tracing::debug!(kind = K::NAME, cluster = key.name, count = outcomes.len(), ?took, "reconciled a batch");
-    Done { cluster: key, outcomes }
+    FinishedBatch { cluster: key, outcomes }
 }
 
-type Change = Event<RawResource>;
+type WatchEvent = Event<RawResource>;
 
-/// All changes of all resources, each with the number of the watch that it comes from.
-fn watch<E: Env, K: Kind>(context: &Context<E>) -> SelectAll<BoxStream<'static, (usize, Change)>> {
+/// The watch events of all resources, each with the index of its watch.
+fn watch<E: Env, K: Kind>(context: &Context<E>) -> SelectAll<BoxStream<'static, (usize, WatchEvent)>> {
     let watches = context.watched(&K::api_resource()).into_iter().enumerate().map(|(source, api)| {
         context.watch(api, watcher::Config::default()).map(move |change| (source, change)).boxed()
     });
@@ -92,11 +92,11 @@ fn watch<E: Env, K: Kind>(context: &Context<E>) -> SelectAll<BoxStream<'static, 
 
 struct Worker<'a, E: Env, K: Kind> {
     context: &'a Context<E>,
-    table: Table<K>,
+    table: WorkQueue<K>,
     known: Known<E>,
-    /// How often each watch has begun to list its resources.
+    /// How often each watch has started a list.
     listings: Vec<u32>,
-    /// The watches that have not listed theirs once.
+    /// The watches that have not completed their first list.
     unlisted: BTreeSet<usize>,
 }
 
@@ -104,10 +104,10 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
     fn new(context: &'a Context<E>) -> Self {
         let listings = vec![0; context.options.namespaces.len().max(1)];
         let unlisted = (0..listings.len()).collect();
-        Self { context, table: Table::default(), known: Known::default(), listings, unlisted }
+        Self { context, table: WorkQueue::default(), known: Known::default(), listings, unlisted }
     }
 
-    /// Nothing is done before all resources are known: one that is not yet could own the name that another claims.
+    /// Nothing is reconciled before all resources are listed: an unlisted one could own the name that another claims.
     fn take_batch(&mut self) -> Option<(Key, Vec<Item<K>>)> {
         if self.unlisted.is_empty() { self.table.take_batch(self.context.env.now()) } else { None }
     }
@@ -116,7 +116,7 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
         if self.unlisted.is_empty() { self.table.next_due() } else { None }
     }
 
-    fn hear(&mut self, source: usize, change: Change) {
+    fn handle_event(&mut self, source: usize, change: WatchEvent) {
         let now = self.context.env.now();
         let listing = self.listings[source];
         match change {
@@ -134,13 +134,13 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
             Event::InitDone => {
                 self.unlisted.remove(&source);
                 let namespace = self.context.options.namespaces.get(source);
-                self.table.keep_listed(namespace.map(String::as_str), listing, now);
+                self.table.remove_unlisted(namespace.map(String::as_str), listing, now);
             }
         }
     }
 
-    /// Resources that wait for their cluster go on when something about it changes.
-    fn hear_of_clusters(&mut self, known: Known<E>) {
+    /// Triggers the resources of each cluster that has changed.
+    fn handle_cluster_change(&mut self, known: Known<E>) {
         let now = self.context.env.now();
         let before = std::mem::replace(&mut self.known, known);
         for cluster in self.table.clusters() {
@@ -157,7 +157,7 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
                 (old, new) => old.is_some() != new.is_some(),
             };
             if !is_same {
-                self.table.call_cluster(&cluster, affects_all, now);
+                self.table.trigger_cluster(&cluster, affects_all, now);
             }
         }
     }

@@ -27,7 +27,7 @@ impl Kind for Topics {
     const PLURAL: &str = "kafkatopics";
     const FINALIZER: &str = plan::topics::FINALIZER;
 
-    /// Kafka refuses two names that differ only in `.` and `_`.
+    /// Kafka rejects two names that differ only in `.` and `_`.
     fn claim(topic: &KafkaTopic) -> String {
         topic.topic_name().replace('.', "_")
     }
@@ -82,7 +82,7 @@ impl InKafka for Topics {
         resources: Vec<Arc<Resource<Self>>>,
     ) -> Vec<Report<Self>> {
         let mut reports = Vec::new();
-        batch::bring_in_line(batch.context, batch.client, resources, &mut reports).await;
+        batch::reconcile(batch.context, batch.client, resources, &mut reports).await;
         reports
     }
 }

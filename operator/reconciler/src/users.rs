@@ -19,7 +19,7 @@ use plan::users::KafkaUser;
 
 use crate::catalog::{self, Key};
 use crate::context::Context;
-use crate::managed::{self, Batch, INTERVAL, InKafka, Item, Kind, Outcomes, Pace};
+use crate::managed::{self, Batch, INTERVAL, InKafka, Item, Kind, Outcomes, Requeue};
 use crate::metrics::Metrics;
 
 /// The operator may not watch Secrets, so each reconciliation reads one. This bounds the periodic reads of a cluster.
@@ -121,18 +121,20 @@ impl InKafka for Users {
 fn kafka_failed<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, error: &ClientError) -> Report {
     if accounts::lacks_authorizer(error) {
         let verdict = resource.object.without_authorizer(&batch.cluster.users);
-        return Report::saying(resource, verdict, Pace::Failed);
+        return Report::with_verdict(resource, verdict, Requeue::Failed);
     }
     match error {
-        ClientError::Broker(_) if error.retry_class() == RetryClass::Never => {
-            Report::saying(resource, Verdict::stalled(Reason::KafkaRefuses, error.to_string()), Pace::Refused)
-        }
+        ClientError::Broker(_) if error.retry_class() == RetryClass::Never => Report::with_verdict(
+            resource,
+            Verdict::stalled(Reason::KafkaRefuses, error.to_string()),
+            Requeue::Refused,
+        ),
         _ => {
             let verdict = Verdict::waits(
                 Reason::KafkaFails,
                 format!("a request to Kafka failed and is retried: {error}"),
             );
-            Report::saying(resource, verdict, Pace::Failed)
+            Report::with_verdict(resource, verdict, Requeue::Failed)
         }
     }
 }

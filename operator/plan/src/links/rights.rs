@@ -135,7 +135,9 @@ impl KafkaMirrorLink {
         let Some(names) = self.unconnected_config().mirror_maker2_names() else { return selected.collect() };
         let alias = format!("{}{}", names.source_alias, names.settings.separator);
         let mut topics: Vec<Names> = match (side, names.settings.naming) {
-            (Side::Target, Naming::Prefixed) => selected.map(|selected| selected.behind(&alias)).collect(),
+            (Side::Target, Naming::Prefixed) => {
+                selected.map(|selected| selected.with_prefix(&alias)).collect()
+            }
             _ => selected.collect(),
         };
         // Heartbeats are copied whatever the filters say, also those that the source has from other clusters.

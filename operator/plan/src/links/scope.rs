@@ -7,7 +7,7 @@ use crate::managed::has_prefix;
 /// An ACL's resource name has at most 255 characters, and an alias may be put in front of it.
 const NAME_BYTES_MAX: usize = 180;
 
-/// Some names.
+/// A set of names.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Names {
     /// Those that start with this; all if it is empty.
@@ -42,7 +42,7 @@ impl Names {
     }
 
     /// The same names with `prefix` in front.
-    pub(super) fn behind(&self, prefix: &str) -> Self {
+    pub(super) fn with_prefix(&self, prefix: &str) -> Self {
         match self {
             Names::Prefix(text) => Names::Prefix(format!("{prefix}{text}")),
             Names::Literal(text) => Names::Literal(format!("{prefix}{text}")),

@@ -25,7 +25,7 @@ const SOURCE_WARNING: &str =
 /// The link's topics on the target, with the states that are stored there.
 pub type Stored = BTreeMap<String, TopicState>;
 
-/// Whether a topic has become writable for good.
+/// Whether a topic has become writable permanently.
 pub(super) fn is_switched(state: &TopicState) -> bool {
     matches!(state, TopicState::Promoted | TopicState::FailedOver)
 }
@@ -46,7 +46,7 @@ pub struct Observed<'a> {
 /// What to publish about a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
-    /// What the condition `Ready` says. A link that rests as its spec wants has `Health::Ready` and another reason.
+    /// The verdict for the `Ready` condition. A link that is inactive on request has `Health::Ready` and another reason.
     pub verdict: Verdict,
     /// The whole status.
     pub status: KafkaMirrorLinkStatus,
@@ -81,7 +81,7 @@ impl KafkaMirrorLink {
 
     /// The status and events that report what is observed.
     pub fn outcome(&self, observed: &Observed<'_>, now: Timestamp) -> Outcome {
-        let mut status = self.figures(observed, now);
+        let mut status = self.measurements(observed, now);
         let state = self.state(observed, &status);
         status.state = Some(state);
         let is_switched = matches!(state, State::Promoted | State::FailedOver);
@@ -116,15 +116,15 @@ impl KafkaMirrorLink {
             }
             _ => verdict.conditions(previous, self.generation, &now_text),
         };
-        // Whoever fails a promoted link over and waits for that has nothing to wait for.
+        // A user who fails over a promoted link and waits for this condition must not wait forever.
         if state == State::Promoted && self.spec.settings.state == LinkState::FailedOver {
             status.conditions.push(condition("FailedOver", true));
         }
         Outcome { is_due: is_due(&self.status, &status, now), news: self.news(&status), verdict, status }
     }
 
-    /// Everything but the state and the conditions. What is not observed stays as it was last known.
-    fn figures(&self, observed: &Observed<'_>, now: Timestamp) -> KafkaMirrorLinkStatus {
+    /// The status without the state and the conditions. Fields that were not observed keep their last value.
+    fn measurements(&self, observed: &Observed<'_>, now: Timestamp) -> KafkaMirrorLinkStatus {
         let mut status = KafkaMirrorLinkStatus {
             problems: Vec::new(),
             problem_count: None,
@@ -144,9 +144,9 @@ impl KafkaMirrorLink {
             status.warnings.extend(self.status.warnings.iter().filter(|one| is_gap(one)).cloned());
             return status;
         };
-        status.problems = report.problems.iter().take(PROBLEMS_MAX).map(listed).collect();
+        status.problems = report.problems.iter().take(PROBLEMS_MAX).map(to_link_problem).collect();
         status.problem_count = (report.problem_count > 0).then(|| signed(report.problem_count));
-        status.warnings = report.warnings.iter().take(PROBLEMS_MAX).map(listed).collect();
+        status.warnings = report.warnings.iter().take(PROBLEMS_MAX).map(to_link_problem).collect();
         status.source_cluster_id =
             report.source_cluster_id.as_deref().map(shortened).or(status.source_cluster_id);
         let synced_at = report.groups_synced_at_ms.and_then(|ms| Timestamp::from_second(ms / 1000).ok());
@@ -206,21 +206,21 @@ impl KafkaMirrorLink {
     }
 
     fn verdict(&self, observed: &Observed<'_>, state: State, status: &KafkaMirrorLinkStatus) -> Verdict {
-        let resting = |reason, message: String| Verdict { health: Health::Ready, reason, message };
+        let inactive = |reason, message: String| Verdict { health: Health::Ready, reason, message };
         let revert = match self.spec.settings.state {
             LinkState::Mirroring | LinkState::Paused => "; this is final, whatever spec.state says",
             LinkState::Promoted | LinkState::FailedOver => "",
         };
         match state {
             State::Promoted => {
-                return resting(
+                return inactive(
                     Reason::Promoted,
                     format!("the topics are promoted and writable on the target{revert}"),
                 );
             }
             State::FailedOver => {
                 let lag = last_lag(status);
-                return resting(
+                return inactive(
                     Reason::FailedOver,
                     format!("the topics are writable on the target{revert}; {lag}; {SOURCE_WARNING}"),
                 );
@@ -236,11 +236,11 @@ impl KafkaMirrorLink {
         if let Some(problem) = observed.report.and_then(|report| report.problems.first()) {
             let (reason, health) = condition_of(problem.reason);
             let others = status.problem_count.filter(|count| *count > 1);
-            let others = others.map(|count| format!("; status.problems lists more of {count} problems"));
+            let others = others.map(|count| format!("; there are {count} problems, see status.problems"));
             return Verdict {
                 health,
                 reason,
-                message: located(&listed(problem)) + &others.unwrap_or_default(),
+                message: with_location(&to_link_problem(problem)) + &others.unwrap_or_default(),
             };
         }
         let Some(report) = observed.report.filter(|report| report.is_current) else {
@@ -267,15 +267,21 @@ impl KafkaMirrorLink {
         }
         let starting = count(status, TopicState::Pending);
         let copied = count(status, TopicState::Mirroring);
-        let warning =
-            |reason| report.warnings.iter().find(|one| one.reason == reason).map(|one| located(&listed(one)));
+        let warning = |reason| {
+            report
+                .warnings
+                .iter()
+                .find(|one| one.reason == reason)
+                .map(|one| with_location(&to_link_problem(one)))
+        };
         match state {
             State::Paused => {
-                resting(Reason::Paused, "the link is paused; its workers report the lag".to_owned())
+                inactive(Reason::Paused, "the link is paused; its workers report the lag".to_owned())
             }
-            _ if state == State::Promoting || count(status, TopicState::Promoting) > 0 => {
-                Verdict::waits(Reason::Promoting, "the workers copy the last records and group offsets")
-            }
+            _ if state == State::Promoting || count(status, TopicState::Promoting) > 0 => Verdict::waits(
+                Reason::Promoting,
+                "the workers are copying the last records and group offsets",
+            ),
             _ if starting > 0 => Verdict::waits(
                 Reason::TopicsPending,
                 format!("the copy of {starting} topic(s) has not started yet"),
@@ -309,8 +315,11 @@ impl KafkaMirrorLink {
             ),
         });
         let gaps = status.warnings.iter().filter(|one| is_gap(one) && !self.status.warnings.contains(one));
-        let gaps =
-            gaps.map(|gap| News { is_warning: true, reason: Reason::RecordsSkipped, note: located(gap) });
+        let gaps = gaps.map(|gap| News {
+            is_warning: true,
+            reason: Reason::RecordsSkipped,
+            note: with_location(gap),
+        });
         promoted.into_iter().chain(failed_over).chain(gaps).collect()
     }
 }
@@ -363,7 +372,7 @@ fn shortened(text: &str) -> String {
     text[..text.floor_char_boundary(MESSAGE_BYTES_MAX)].to_owned()
 }
 
-fn listed(problem: &Problem) -> LinkProblem {
+fn to_link_problem(problem: &Problem) -> LinkProblem {
     LinkProblem {
         reason: format!("{:?}", problem.reason),
         topic: problem.topic.as_deref().map(shortened),
@@ -372,7 +381,7 @@ fn listed(problem: &Problem) -> LinkProblem {
     }
 }
 
-fn located(LinkProblem { topic, partition, message, .. }: &LinkProblem) -> String {
+fn with_location(LinkProblem { topic, partition, message, .. }: &LinkProblem) -> String {
     match (topic, partition) {
         (Some(topic), Some(partition)) => format!("{topic}-{partition}: {message}"),
         (Some(topic), None) => format!("{topic}: {message}"),
@@ -400,9 +409,9 @@ fn condition_of(reason: WorkerReason) -> (Reason, Health) {
     }
 }
 
-/// Lag, times and the workers' messages change with every report, so they alone are written only now and then.
+/// Lag, times and the workers' messages change with every report, so changes of only those are rate-limited.
 fn is_due(before: &KafkaMirrorLinkStatus, after: &KafkaMirrorLinkStatus, now: Timestamp) -> bool {
-    let essence = |status: &KafkaMirrorLinkStatus| {
+    let stable_fields = |status: &KafkaMirrorLinkStatus| {
         let mut status = status.clone();
         (status.lag_records, status.lag_seconds, status.lag_measured_at) = (None, None, None);
         status.groups_synced_at = status.groups_synced_at.map(|_| String::new());
@@ -423,7 +432,7 @@ fn is_due(before: &KafkaMirrorLinkStatus, after: &KafkaMirrorLinkStatus, now: Ti
     let is_same_lag = (before.lag_records, before.lag_seconds) == (after.lag_records, after.lag_seconds);
     let is_old = measured_at
         .is_none_or(|time| now.duration_since(time).abs() >= if is_same_lag { REFRESH } else { LAG_REFRESH });
-    essence(before) != essence(after)
+    stable_fields(before) != stable_fields(after)
         || has_jumped(before.lag_records, after.lag_records, 1000)
         || has_jumped(before.lag_seconds, after.lag_seconds, 10)
         || is_old && before != after

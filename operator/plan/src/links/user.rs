@@ -66,13 +66,13 @@ fn metadata_of(user: &Value) -> ObjectMeta {
 /// What to do about the `KafkaUser` of one side.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum UserStep {
-    /// Make the user this object.
+    /// Apply this object.
     Apply(Value),
-    /// Delete it: none is wanted, or one that this cannot become.
+    /// Delete it: none is wanted, or the wanted one has another cluster or principal.
     Delete,
     /// Nothing: there is none and none is wanted, or it is being deleted.
     Leave,
-    /// It is not this link's.
+    /// It does not belong to this link.
     Conflict(Verdict),
 }
 
@@ -82,7 +82,7 @@ impl KafkaMirrorLink {
         format!("{PREFIX}{uid}-{side}.{}", self.namespace)
     }
 
-    /// What makes the `live` user of a side the `wanted` one.
+    /// The step that turns a side's `live` user into the `wanted` one.
     pub fn user_step(
         &self,
         uid: &str,

@@ -1,4 +1,4 @@
-//! The Kubernetes objects of a link's workers, and what their pods say.
+//! The Kubernetes objects of a link's workers, and the state of their pods.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -44,13 +44,13 @@ const REVISION_KEY: &str = "revision.key";
 pub struct Runtime<'a> {
     /// The operator's image.
     pub image: &'a str,
-    /// Whether running workers are restarted to get it.
+    /// Whether running workers are restarted to upgrade them to it.
     pub upgrades: bool,
-    /// The Secrets with which it is pulled.
+    /// Its image pull Secrets.
     pub image_pull_secrets: &'a [String],
 }
 
-/// The objects of a link's workers as they are. All but the pods have the name [`KafkaMirrorLink::workers_name`].
+/// The live objects of a link's workers. All but the pods have the name [`KafkaMirrorLink::workers_name`].
 #[derive(Clone, Default)]
 pub struct WorkerObjects {
     /// The Secret with their file and credentials.
@@ -74,7 +74,7 @@ impl WorkerObjects {
         }
     }
 
-    /// The same, if the link with this UID owns it.
+    /// Like [`Self::get`], but only if the link with this UID owns the object.
     pub fn own(&self, kind: Kind, uid: &str) -> Option<&Object> {
         self.get(kind).filter(|object| object.is_owned_by(uid))
     }
@@ -117,7 +117,7 @@ impl WorkerObjects {
                 } else {
                     &words
                 };
-                Some(format!("pod {} does not run ({}): {words}", pod.name(), reason.as_str()))
+                Some(format!("worker pod {} is not running ({}): {words}", pod.name(), reason.as_str()))
             }
             _ => None,
         });
@@ -133,7 +133,7 @@ impl WorkerObjects {
         failing.or_else(refused).map(|message| Verdict::stalled(Reason::WorkersFailing, message))
     }
 
-    /// An operator upgrade restarts no worker: they get its image when they restart anyway, or do not run.
+    /// An operator upgrade restarts no worker. Workers get the new image when they restart anyway, or are failing.
     fn image<'a>(&'a self, uid: &str, wanted_revision: &str, runtime: &Runtime<'a>) -> &'a str {
         let kept = self.own_deployment(uid).filter(|deployment| {
             !runtime.upgrades && revision(deployment) == wanted_revision && self.trouble(uid).is_none()
@@ -206,7 +206,7 @@ impl KafkaMirrorLink {
         let key = kept.map_or_else(pki::random_password, Ok).map_err(|error| {
             Verdict::waits(
                 Reason::CredentialsFailed,
-                format!("failed to make a key for the workers' Secret; retrying: {error}"),
+                format!("failed to generate a key for the workers' Secret; retrying: {error}"),
             )
         })?;
         config.revision = digest(&key, &config, &files);

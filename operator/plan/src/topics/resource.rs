@@ -1,8 +1,8 @@
-//! What the operator does about one `KafkaTopic`: whose the topic is, what is in the way, what the status says.
+//! The plan for one `KafkaTopic`: which resource owns the topic, what blocks it, and its status.
 //!
-//! A resource owns its topic while it carries the [`FINALIZER`]. That is put on before the topic is created, and only
-//! when Kafka has none of that name or the spec says to adopt it; it is taken off once the topic is deleted. So the
-//! operator may be killed between any two steps: who carries it goes on, who does not has changed nothing yet.
+//! A resource owns its topic while it has the [`FINALIZER`]. The finalizer is added before the topic is created, and only
+//! if Kafka has no topic of that name or the spec adopts it. It is removed once the topic is deleted. So the operator can
+//! be killed between any two steps: a resource with the finalizer continues, and one without it has changed nothing yet.
 
 use api::{Condition, DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus};
 
@@ -14,7 +14,7 @@ use crate::managed::{
     quoted,
 };
 
-/// What an owner carries.
+/// The finalizer of a resource that owns its topic.
 pub const FINALIZER: &str = "ottla.dev/topic";
 
 /// A `KafkaTopic` resource.
@@ -45,31 +45,33 @@ impl ManagedStatus for KafkaTopicStatus {
 pub struct Live {
     /// Its id.
     pub id: String,
-    /// What it is like.
+    /// Its partitions, replication factor and configs.
     pub topic: Topic,
 }
 
-/// What to do about a resource once its topic was looked at.
+/// What to do about a resource once its topic has been read from Kafka.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// The topic is as the spec says, but for these changes of others, which stay.
+    /// Change nothing. The text describes drift that is reported but not corrected.
     Keep(Option<String>),
-    /// Own it, then create it.
+    /// Add the finalizer, then create the topic.
     Create(Option<News>),
-    /// Own it, then make these changes.
+    /// Add the finalizer, then make these changes.
     Change(Vec<Change>, Option<News>),
-    /// Change nothing and say why.
+    /// Change nothing, and report why.
     Refuse(Verdict),
 }
 
-/// The topic is as its spec says.
+/// The verdict on a topic that matches its spec.
 pub fn ready() -> Verdict {
-    Verdict::ready("the topic is as its spec says")
+    Verdict::ready("the topic matches its spec")
 }
 
-/// The topic is as its spec says, but for what others have changed.
+/// The verdict on a topic whose drift is reported but not corrected.
 pub fn drifted(changes: &str) -> Verdict {
-    let message = format!("others have changed the topic, which stays so: to be {changes}");
+    let message = format!(
+        "the topic differs from its spec and is left unchanged because of spec.drift; not applied: {changes}"
+    );
     Verdict { health: Health::Ready, reason: Reason::Drift, message }
 }
 
@@ -101,15 +103,15 @@ impl KafkaTopic {
             return None;
         }
         let message = format!(
-            "KafkaCluster '{}' in {} takes no topics of this namespace: add it to spec.topicNamespaces there",
+            "KafkaCluster '{}' in {} accepts no topics from this namespace: add it to spec.topicNamespaces there",
             self.spec.cluster,
             self.place()
         );
         Some(Verdict::stalled(Reason::NotGranted, message))
     }
 
-    /// The first step. `rivals` are the other resources of the cluster whose topics cannot exist beside this one's:
-    /// of those the owner has the name, else the oldest.
+    /// The first step. `rivals` are the cluster's other resources whose topic names conflict with this one's. The name
+    /// belongs to the owner among them, or else to the oldest.
     pub fn approach<'a>(
         &self,
         cluster: ClusterAvailability,
@@ -118,8 +120,9 @@ impl KafkaTopic {
     ) -> Approach {
         let mut rivals = rivals.into_iter();
         if self.is_deleting {
-            let is_heir = |rival: &KafkaTopic| !rival.is_deleting && rival.topic_name() == self.topic_name();
-            return self.approach_deletion(cluster, denial.is_some(), rivals.any(is_heir));
+            let is_successor =
+                |rival: &KafkaTopic| !rival.is_deleting && rival.topic_name() == self.topic_name();
+            return self.approach_deletion(cluster, denial.is_some(), rivals.any(is_successor));
         }
         if let Some(denial) = denial {
             return Approach::Say(denial);
@@ -133,7 +136,12 @@ impl KafkaTopic {
         }
     }
 
-    fn approach_deletion(&self, cluster: ClusterAvailability, is_denied: bool, has_heir: bool) -> Approach {
+    fn approach_deletion(
+        &self,
+        cluster: ClusterAvailability,
+        is_denied: bool,
+        has_successor: bool,
+    ) -> Approach {
         let name = &self.spec.cluster;
         if !self.has_finalizer {
             return Approach::Leave;
@@ -143,21 +151,23 @@ impl KafkaTopic {
             _ if self.spec.deletion_policy == DeletionPolicy::Retain => {
                 Approach::Release("spec.deletionPolicy is Retain".to_owned())
             }
-            _ if is_denied => Approach::Release(format!("KafkaCluster '{name}' takes no topics from here")),
+            _ if is_denied => Approach::Release(format!(
+                "KafkaCluster '{name}' does not accept this topic from this namespace"
+            )),
             ClusterAvailability::Missing => Approach::Release(format!("there is no KafkaCluster '{name}'")),
             ClusterAvailability::Deleting => {
                 Approach::Release(format!("KafkaCluster '{name}' is being deleted"))
             }
-            _ if has_heir => Approach::Release("another KafkaTopic wants the topic".to_owned()),
+            _ if has_successor => Approach::Release("another KafkaTopic declares the same topic".to_owned()),
             ClusterAvailability::Reachable => Approach::Delete,
             ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
                 Reason::ClusterNotReady,
-                format!("the topic is deleted once the brokers of KafkaCluster '{name}' answer"),
+                format!("the topic will be deleted once the brokers of KafkaCluster '{name}' respond"),
             )),
         }
     }
 
-    /// The smallest has the name.
+    /// Of several resources for one topic name, the smallest comes first.
     fn precedence(&self) -> (bool, i64, &str, &str) {
         (!self.has_finalizer, self.created_at, &self.namespace, &self.name)
     }
@@ -167,56 +177,58 @@ impl KafkaTopic {
         let name = self.name_of(rival);
         if topic == theirs {
             let message = format!(
-                "KafkaTopic '{name}' has the topic '{topic}' already: delete one of the two, or give this one \
+                "KafkaTopic '{name}' already claims the topic '{topic}': delete one of the two, or give this one \
                  another spec.topicName"
             );
             return Verdict::stalled(Reason::TopicTaken, message);
         }
         let message = format!(
-            "'{topic}' and the topic '{theirs}' of KafkaTopic '{name}' differ in '.' and '_' only, which Kafka \
-             refuses: rename one"
+            "'{topic}' and the topic '{theirs}' of KafkaTopic '{name}' differ only in '.' and '_', which Kafka \
+             does not allow: rename one of them"
         );
         Verdict::stalled(Reason::NameCollides, message)
     }
 
-    /// The second step, once the topic was looked for.
+    /// The second step. `live` is the topic in Kafka, if it exists.
     pub fn next(&self, live: Option<&Live>) -> Next {
         let name = self.topic_name();
         let Some(live) = live else {
-            let was_there = self.has_finalizer && self.status.topic_id.is_some();
-            return Next::Create(was_there.then(|| News {
+            let existed = self.has_finalizer && self.status.topic_id.is_some();
+            return Next::Create(existed.then(|| News {
                 is_warning: true,
                 reason: Reason::TopicLost,
                 note: format!(
-                    "topic '{name}' was deleted in Kafka by other means and is created again: its records are gone"
+                    "topic '{name}' was deleted directly in Kafka and has been recreated; its records are lost"
                 ),
             }));
         };
         if !self.has_finalizer && !self.spec.adopt {
             let message = format!(
-                "Kafka has a topic '{name}' that this resource did not create: set spec.adopt to true to take it \
-                 over as it is described here, or use another spec.topicName"
+                "Kafka has a topic '{name}' that this resource did not create: set spec.adopt to true to adopt it \
+                 with this spec, or use another spec.topicName"
             );
             return Next::Refuse(Verdict::stalled(Reason::TopicExists, message));
         }
-        let known = self.status.topic_id.as_ref();
-        let stays = |key: &str| match self.spec.drift.mode_of(key) {
+        let known_id = self.status.topic_id.as_ref();
+        let keeps_live_value = |key: &str| match self.spec.drift.mode_of(key) {
             DriftMode::Enforce => false,
-            // What the spec says is carried out once, but of a topic that was there before.
-            DriftMode::Observe => self.status.applied_generation == Some(self.generation) || known.is_none(),
+            // Each generation of the spec is applied once, except to a topic that is being adopted.
+            DriftMode::Observe => {
+                self.status.applied_generation == Some(self.generation) || known_id.is_none()
+            }
             DriftMode::Ignore => true,
         };
         let wanted = Topic::from(&self.spec);
-        let changes = match changes(&wanted.following(&live.topic, stays), &live.topic) {
+        let changes = match changes(&wanted.with_live_values(&live.topic, keeps_live_value), &live.topic) {
             Ok(changes) => changes,
             Err(refused) => return Next::Refuse(Verdict::refused(Reason::NotPossible, &refused)),
         };
         if !self.has_finalizer {
-            let note = format!("topic '{name}' was there already and follows this resource from now on");
+            let note = format!("topic '{name}' already existed in Kafka and is now managed by this resource");
             Next::Change(changes, Some(News { is_warning: false, reason: Reason::Adopted, note }))
-        } else if known.is_some_and(|known| *known != live.id) {
+        } else if known_id.is_some_and(|known_id| *known_id != live.id) {
             let note = format!(
-                "topic '{name}' was deleted and created again in Kafka by other means: its earlier records are gone"
+                "topic '{name}' was deleted and recreated directly in Kafka; its earlier records are lost"
             );
             Next::Change(changes, Some(News { is_warning: true, reason: Reason::TopicReplaced, note }))
         } else if changes.is_empty() {
@@ -225,22 +237,25 @@ impl KafkaTopic {
             let news = self.is_ready().then(|| News {
                 is_warning: true,
                 reason: Reason::Drift,
-                note: format!("changed in Kafka by other means, and set back: {}", describe(&changes)),
+                note: format!(
+                    "topic '{name}' was changed directly in Kafka; restoring its spec: {}",
+                    describe(&changes)
+                ),
             });
             Next::Change(changes, news)
         }
     }
 
-    /// What others have changed that is to be told.
+    /// Describes the differences from the spec that are not ignored.
     fn drift(&self, wanted: &Topic, live: &Topic) -> Option<String> {
         let is_ignored = |key: &str| self.spec.drift.mode_of(key) == DriftMode::Ignore;
-        match changes(&wanted.following(live, is_ignored), live) {
+        match changes(&wanted.with_live_values(live, is_ignored), live) {
             Ok(changes) => (!changes.is_empty()).then(|| describe(&changes)),
             Err(impossible) => Some(impossible.to_string()),
         }
     }
 
-    /// The status that says `verdict`; `live` is the topic when it was seen. `now` is in RFC 3339.
+    /// The status that reports `verdict`. `live` is the topic, if it was read. `now` is in RFC 3339.
     pub fn status(&self, verdict: &Verdict, live: Option<&Live>, now: &str) -> KafkaTopicStatus {
         let before = &self.status;
         let seen = live.filter(|_| self.has_finalizer);

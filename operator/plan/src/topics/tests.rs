@@ -6,7 +6,7 @@ fn topic(partition_count: i32, replication_factor: i16, configs: &[(&str, &str)]
 }
 
 #[test]
-fn what_is_in_line_is_left_alone() {
+fn a_topic_that_matches_its_spec_is_not_changed() {
     let wanted = topic(3, 1, &[("retention.ms", "5")]);
     assert_eq!(changes(&wanted, &wanted), Ok(Vec::new()));
     let moving = topic(3, 1, &[("retention.ms", "5"), ("leader.replication.throttled.replicas", "0:1")]);
@@ -14,7 +14,7 @@ fn what_is_in_line_is_left_alone() {
 }
 
 #[test]
-fn partitions_grow_and_configs_follow() {
+fn partitions_are_added_and_configs_are_set_and_reset() {
     let wanted = topic(3, 1, &[("retention.ms", "5"), ("segment.ms", "7")]);
     let live = topic(1, 1, &[("retention.ms", "6"), ("cleanup.policy", "compact")]);
     let changes = changes(&wanted, &live).unwrap();
@@ -29,13 +29,13 @@ fn partitions_grow_and_configs_follow() {
 }
 
 #[test]
-fn what_a_topic_cannot_become_is_refused_with_its_field() {
+fn an_impossible_change_is_rejected_with_its_field() {
     let refused = changes(&topic(3, 1, &[("a", "b")]), &topic(4, 2, &[])).unwrap_err().to_string();
     assert!(refused.starts_with("spec.partitions: the topic has 4 partitions"), "{refused}");
 }
 
 #[test]
-fn replicas_follow_until_all_partitions_have_as_many() {
+fn the_replication_factor_changes_until_every_partition_has_it() {
     let wanted = topic(3, 2, &[]);
     let of = |from| changes(&wanted, &Topic { replication_factor: from, ..wanted.clone() }).unwrap();
     assert_eq!(of(Some(2)), []);
@@ -46,7 +46,7 @@ fn replicas_follow_until_all_partitions_have_as_many() {
 }
 
 #[test]
-fn a_value_in_the_brokers_form_is_no_change() {
+fn a_value_that_the_broker_normalised_is_no_change() {
     let same =
         [("05", "5"), ("0.50", "0.5"), ("TRUE", "true"), ("delete, compact", "delete,compact"), ("", "")];
     for (wanted, live) in same {
@@ -65,14 +65,14 @@ fn a_value_in_the_brokers_form_is_no_change() {
 }
 
 #[test]
-fn a_brokers_refusal_is_about_a_field() {
+fn a_broker_error_is_attributed_to_a_field() {
     let wanted = topic(1, 1, &[("retention.ms", "5"), ("local.retention.ms", "x")]);
-    let told = |code, message| refused_by_kafka(&wanted, code, message).to_string();
-    let invalid = |message| told(ErrorCode::InvalidConfig, Some(message));
+    let violation = |code, message| refused_by_kafka(&wanted, code, message).to_string();
+    let invalid = |message| violation(ErrorCode::InvalidConfig, Some(message));
     assert_eq!(invalid("bad local.retention.ms"), "spec.config.local.retention.ms: bad local.retention.ms");
     assert_eq!(invalid("bad retention.ms"), "spec.config.retention.ms: bad retention.ms");
     assert_eq!(invalid("bad"), "spec.config: bad");
-    assert_eq!(told(ErrorCode::InvalidPartitions, Some("x")), "spec.partitions: x");
-    assert_eq!(told(ErrorCode::InvalidTopicException, Some("x")), "spec.topicName: x");
-    assert_eq!(told(ErrorCode::PolicyViolation, None), format!("spec: {}", ErrorCode::PolicyViolation));
+    assert_eq!(violation(ErrorCode::InvalidPartitions, Some("x")), "spec.partitions: x");
+    assert_eq!(violation(ErrorCode::InvalidTopicException, Some("x")), "spec.topicName: x");
+    assert_eq!(violation(ErrorCode::PolicyViolation, None), format!("spec: {}", ErrorCode::PolicyViolation));
 }

@@ -54,7 +54,7 @@ pub struct Changes {
 }
 
 impl Changes {
-    /// Each change, for people.
+    /// Describes each change, for messages.
     pub fn describe(&self) -> Vec<String> {
         let set = self.set_credential.iter().map(|mechanism| format!("set the {mechanism} password"));
         let deleted =

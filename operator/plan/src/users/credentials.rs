@@ -93,7 +93,7 @@ impl KafkaUser {
                 is_warning: false,
                 reason: Reason::PasswordChanged,
                 note: format!(
-                    "the Secret '{}' has a new password; the previous one does not log in",
+                    "the Secret '{}' has a new password; the previous one is no longer valid",
                     self.name
                 ),
             })
@@ -198,7 +198,7 @@ impl KafkaUser {
             Some((_, info))
                 if Serial::parse(&info.serial).is_some_and(|serial| facts.refused.contains(&serial)) =>
             {
-                ("the previous one is refused", false)
+                ("the previous one is on the list of refused certificates", false)
             }
             Some((_, info)) if !info.is_issued_by(&ca_info) => ("the clients CA has changed", false),
             // A certificate that expires with its CA cannot be extended.
@@ -244,7 +244,10 @@ fn days(count: u16) -> SignedDuration {
 }
 
 fn failed(error: PkiError) -> Verdict {
-    Verdict::waits(Reason::CredentialsFailed, format!("failed to make the user's credentials: {error}"))
+    Verdict::waits(
+        Reason::CredentialsFailed,
+        format!("failed to generate the user's credentials; retrying: {error}"),
+    )
 }
 
 /// PLAIN separates its fields with NUL.

@@ -47,16 +47,16 @@ pub struct Plan {
     pub secret: Option<Secret>,
     /// The changes in Kafka.
     pub changes: Changes,
-    /// The verdict once all is done.
+    /// The verdict once every step has succeeded.
     pub verdict: Verdict,
-    /// An event to publish then.
+    /// An event to publish after the last step.
     pub news: Option<News>,
-    /// The parts that the resource owns then.
+    /// The parts that the resource owns after the last step.
     remaining: Vec<UserPart>,
 }
 
 impl Plan {
-    /// The status once all is done, given the version of [`Plan::secret`].
+    /// The status after the last step, given the resource version of [`Plan::secret`].
     pub fn record(&self, secret_version: Option<&str>) -> KafkaUserStatus {
         let mut record = KafkaUserStatus { managed: self.remaining.clone(), ..self.claim.clone() };
         if let Some(secret) = &self.secret {
@@ -80,7 +80,7 @@ impl KafkaUser {
     /// The plan for a resource that the cluster allows and that no other resource blocks.
     ///
     /// # Errors
-    /// Why nothing can be done.
+    /// The reason why nothing can be done.
     pub fn plan(&self, facts: &Facts<'_>) -> Result<Plan, Verdict> {
         let Facts { account, .. } = facts;
         let name = self.principal_name();
@@ -111,7 +111,7 @@ impl KafkaUser {
             return Err(problem.clone());
         }
 
-        // The parts that cannot be changed at present stay with whoever has them.
+        // Parts that cannot be changed at present keep their current owner.
         let mut blocked = BTreeSet::new();
         blocked.extend(credentials.is_err().then_some(UserPart::Credentials));
         blocked.extend(account.acls.is_none().then_some(UserPart::Acls));
@@ -211,7 +211,7 @@ impl KafkaUser {
     }
 
     fn exists(&self, parts: &BTreeSet<UserPart>) -> Verdict {
-        let words = parts.iter().map(|part| match part {
+        let names = parts.iter().map(|part| match part {
             UserPart::Credentials => "credentials",
             UserPart::Acls => "ACLs",
             UserPart::Quotas => "quotas",
@@ -225,7 +225,7 @@ impl KafkaUser {
         };
         let message = format!(
             "Kafka has {} for User:{} that this resource did not create: {advice}",
-            words.collect::<Vec<_>>().join(" and "),
+            names.collect::<Vec<_>>().join(" and "),
             self.principal_name()
         );
         Verdict::stalled(Reason::UserExists, message)

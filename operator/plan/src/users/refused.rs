@@ -11,7 +11,7 @@ const EXPIRES: &str = " expires ";
 /// An expired certificate stays listed for this long, for brokers whose clocks are behind.
 const CLOCK_SKEW: SignedDuration = SignedDuration::from_hours(24);
 
-/// The serial numbers of a list. Other lines are passed over.
+/// The serial numbers in a list. Other lines are ignored.
 pub fn serials(list: &str) -> BTreeSet<Serial> {
     Serial::parse_list(list).0
 }

@@ -1,4 +1,4 @@
-//! Plans, carried out on a model of Kafka and of a namespace's Secrets.
+//! Executes plans on a model of Kafka and of a namespace's Secrets.
 
 mod certificates;
 mod ownership;
@@ -50,7 +50,7 @@ fn acls(rules: &str) -> String {
     format!("authorization: {{type: simple, acls: [{rules}]}}")
 }
 
-/// One user with all that is around it.
+/// One user, its cluster and its Secrets.
 struct World {
     user: KafkaUser,
     cluster: ClusterFacts,

@@ -39,7 +39,7 @@ pub(super) async fn delete(api: &Api<DynamicObject>, object: &ObjectMeta) -> kub
     }
 }
 
-/// The workers' objects as they are.
+/// Reads the workers' live objects.
 pub(super) async fn observe<E: Env>(
     context: &Context<E>,
     resource: &Resource,
@@ -143,7 +143,7 @@ pub(super) fn failed(error: &kube::Error) -> Verdict {
     match error {
         kube::Error::Api(status) if matches!(status.code, 400 | 403 | 413 | 422) => Verdict::stalled(
             Reason::ApiServerRefuses,
-            format!("the API server refuses a request for this link: {}", status.message),
+            format!("the API server rejected a request for this link: {}", status.message),
         ),
         _ => Verdict::waits(
             Reason::ApiServerFails,

@@ -12,7 +12,7 @@ use crate::managed::concurrently;
 
 /// How long all workers together may take. A failover waits for this.
 const TIME_MAX: Duration = Duration::from_secs(2);
-/// Room for a report of more than 20,000 topics.
+/// Enough for a report of more than 20,000 topics.
 const RESPONSE_BYTES_MAX: usize = 8 << 20;
 const READ_BYTES: usize = 16 << 10;
 

@@ -1,4 +1,4 @@
-//! Provides what the workers need to connect to one side of a link, and takes it away again.
+//! Provides and revokes the credentials with which the workers connect to one side of a link.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -14,7 +14,7 @@ use plan::managed::Verdict;
 
 use super::{Report, Resource, objects, reports, sides};
 use crate::context::Context;
-use crate::managed::{Pace, add_finalizer, check_cluster, publish_event};
+use crate::managed::{Requeue, add_finalizer, check_cluster, publish_event};
 
 /// How long a target may take to list the link's topics. One that is down must not delay revocations.
 const READ_TIME_MAX: Duration = Duration::from_secs(3);
@@ -23,30 +23,31 @@ const READ_TIME_MAX: Duration = Duration::from_secs(3);
 pub(super) async fn reconcile<E: Env>(
     context: &Context<E>,
     resource: Arc<Resource>,
-) -> (Arc<Resource>, Pace) {
+) -> (Arc<Resource>, Requeue) {
     if resource.object.is_deleting {
         return delete(context, resource).await.publish(context).await;
     }
     let resource = match add_finalizer(context, resource).await {
         Ok(resource) => resource,
-        Err(report) => return (report.resource, Pace::Blocked),
+        Err(report) => return (report.resource, Requeue::Blocked),
     };
     let Some(Outcome { verdict, status, is_due, news }) = update(context, &resource).await else {
-        return (resource, Pace::Blocked);
+        return (resource, Requeue::Blocked);
     };
-    // Every other pace can grow beyond the interval at which workers are polled.
-    let pace = if verdict.health == Health::Ready { Pace::Settled } else { Pace::Blocked };
+    // Every other backoff can grow beyond the interval at which workers are polled.
+    let requeue = if verdict.health == Health::Ready { Requeue::Settled } else { Requeue::Blocked };
     if !is_due {
-        return (resource, pace);
+        return (resource, requeue);
     }
-    let report = Report { observed: Some(status.clone()), ..Report::saying(resource, verdict, pace) };
-    let (resource, pace) = report.publish(context).await;
-    // If the write failed, the next reconciliation finds the same news.
+    let report =
+        Report { observed: Some(status.clone()), ..Report::with_verdict(resource, verdict, requeue) };
+    let (resource, requeue) = report.publish(context).await;
+    // If the write failed, the next reconciliation produces the same events.
     for news in news.iter().filter(|_| resource.object.status == status) {
         tracing::info!(%resource, reason = news.reason.as_str(), "{}", news.note);
         publish_event(context, &resource, news).await;
     }
-    (resource, pace)
+    (resource, requeue)
 }
 
 /// `None` if the status is to stay as it is for now.
@@ -111,8 +112,8 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Out
     Some(link.outcome(&observed, context.timestamp()))
 }
 
-/// Fails over the topics that are to, with the operator's own access to the target. Returns the link's topics there;
-/// `None` in a mode that stores no state.
+/// Fails over the topics that the spec selects for it, with the operator's own access to the target. Returns the link's
+/// topics there; `None` in a mode that stores no state.
 async fn switch<E: Env>(context: &Context<E>, resource: &Resource) -> Result<Option<Stored>, Verdict> {
     let link = &resource.object;
     let settings = &link.spec.settings;
@@ -150,7 +151,7 @@ async fn switch<E: Env>(context: &Context<E>, resource: &Resource) -> Result<Opt
     if topics.is_empty() {
         return Ok(Some(stored));
     }
-    tracing::info!(%resource, count = topics.len(), "failed topics over");
+    tracing::info!(%resource, count = topics.len(), "completed the failover of a link's topics");
     read().await.map(Some)
 }
 
@@ -215,7 +216,7 @@ async fn finish<E: Env>(context: &Context<E>, resource: &Resource, live: &Worker
 /// brokers are down, because its deleted `KafkaUser` does.
 async fn delete<E: Env>(context: &Context<E>, resource: Arc<Resource>) -> Report {
     if !resource.object.has_finalizer {
-        return Report::silent(resource, Pace::Settled);
+        return Report::unchanged(resource, Requeue::Settled);
     }
     let deleted = async {
         let clusters = objects::delete_users(context, &resource, &[]).await?;
@@ -224,11 +225,11 @@ async fn delete<E: Env>(context: &Context<E>, resource: Arc<Resource>) -> Report
     };
     let is_reachable = |key| context.clusters.get(key).is_some_and(|cluster| cluster.client.is_some());
     match &deleted.await {
-        Ok(clusters) if clusters.iter().any(is_reachable) => Report::silent(resource, Pace::Blocked),
+        Ok(clusters) if clusters.iter().any(is_reachable) => Report::unchanged(resource, Requeue::Blocked),
         Ok(_) => Report::released(resource),
         Err(error) => {
             tracing::warn!(%resource, %error, "failed to delete the users and workers of a link; retrying");
-            Report::silent(resource, Pace::Failed)
+            Report::unchanged(resource, Requeue::Failed)
         }
     }
 }

@@ -10,8 +10,8 @@ use env::Env;
 use futures::{StreamExt, stream};
 use plan::managed::Approach;
 
-use super::surroundings::Surroundings;
-use super::table::{Item, Pace};
+use super::surroundings::BatchScope;
+use super::table::{Item, Requeue};
 use super::{InKafka, Outcomes, Report, Resource};
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
@@ -42,14 +42,14 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
     let with_rivals = items.iter().flat_map(|item| item.rivals.iter().chain([&item.resource]));
     let with_rivals: Vec<&Resource<K>> = with_rivals.map(Arc::as_ref).collect();
     let observed = futures::try_join!(
-        Surroundings::observe(context, cluster, is_complete, &items),
+        BatchScope::observe(context, cluster, is_complete, &items),
         K::unverified(context, &with_rivals)
     );
     let (surroundings, unverified) = match observed {
         Ok(observed) => observed,
         Err(error) => {
             tracing::warn!(kind = K::NAME, %error, "failed to read the state of a cluster from the API server; retrying");
-            return items.into_iter().map(|item| (item.resource, Pace::Failed)).collect();
+            return items.into_iter().map(|item| (item.resource, Requeue::Failed)).collect();
         }
     };
     let denial = |resource: &Resource<K>| K::denial(&resource.object, &cluster?.grants);
@@ -60,7 +60,7 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
         if let Some(verdict) = unverified.get(&resource.key) {
             reports.push(match resource.object.is_deleting {
                 true => Report::released(resource),
-                false => Report::saying(resource, verdict.clone(), Pace::Blocked),
+                false => Report::with_verdict(resource, verdict.clone(), Requeue::Blocked),
             });
             continue;
         }
@@ -77,8 +77,8 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
             abandoned.push(Arc::clone(&resource));
         }
         match approach {
-            Approach::Leave => reports.push(Report::silent(resource, Pace::Settled)),
-            Approach::Say(verdict) => reports.push(Report::saying(resource, verdict, Pace::Settled)),
+            Approach::Leave => reports.push(Report::unchanged(resource, Requeue::Settled)),
+            Approach::Say(verdict) => reports.push(Report::with_verdict(resource, verdict, Requeue::Settled)),
             Approach::Reconcile => updates.push(resource),
             Approach::Delete => deletions.push(resource),
             Approach::Release(why) => {
@@ -104,16 +104,16 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
     concurrently(reports.into_iter().map(|report| report.publish(context)).collect()).await
 }
 
-/// Fails when the brokers are not those of the cluster: an address can have passed on to another's pod.
+/// Fails if the brokers belong to another cluster, which happens when a pod's address has been reused.
 pub(crate) async fn check_cluster<E: Env>(
     client: &Client<E>,
     cluster_id: Option<&str>,
 ) -> Result<(), ClientError> {
     let metadata = client.refresh().await?;
     match (&metadata.cluster_id, cluster_id) {
-        (Some(found), Some(expected)) if found != expected => {
-            Err(ClientError::Invalid(format!("a broker of the cluster {found} answers, not of {expected}")))
-        }
+        (Some(found), Some(expected)) if found != expected => Err(ClientError::Invalid(format!(
+            "the broker belongs to cluster {found}, not to the expected cluster {expected}"
+        ))),
         _ => Ok(()),
     }
 }

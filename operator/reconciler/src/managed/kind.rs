@@ -11,7 +11,7 @@ use plan::managed::{Approach, ClusterAvailability, Grants, Managed, ManagedSpec,
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{Batch, INTERVAL, Item, Pace, Report, Resource};
+use super::{Batch, INTERVAL, Item, Report, Requeue, Resource};
 use crate::catalog::{self, Key};
 use crate::context::Context;
 use crate::metrics::Metrics;
@@ -20,7 +20,7 @@ use crate::metrics::Metrics;
 pub(crate) type Object<K> = Managed<<K as Kind>::Spec, <K as Kind>::Status>;
 
 /// The resources of a batch after it, each with how soon it is due again.
-pub(crate) type Outcomes<K> = Vec<(Arc<Resource<K>>, Pace)>;
+pub(crate) type Outcomes<K> = Vec<(Arc<Resource<K>>, Requeue)>;
 
 /// A kind of resource that belongs to a cluster.
 pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
@@ -39,7 +39,7 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
 
     /// The `kind` of the resources.
     const NAME: &str;
-    /// Their name in the API server's paths.
+    /// The plural name in API paths.
     const PLURAL: &str;
     /// The finalizer of a resource that has something to delete in Kafka.
     const FINALIZER: &str;

@@ -9,7 +9,7 @@ use plan::Health;
 use plan::Reason;
 use plan::managed::{ManagedStatus, News, Verdict};
 
-use super::{Kind, Pace, Resource, write};
+use super::{Kind, Requeue, Resource, write};
 use crate::context::Context;
 
 /// The outcome for one resource.
@@ -23,23 +23,23 @@ pub(crate) struct Report<K: Kind> {
     pub(crate) news: Option<News>,
     /// Whether its finalizer is removed, after the status is written.
     pub(crate) is_released: bool,
-    pub(crate) pace: Pace,
+    pub(crate) requeue: Requeue,
 }
 
 impl<K: Kind> Report<K> {
     /// Writes nothing.
-    pub(crate) fn silent(resource: Arc<Resource<K>>, pace: Pace) -> Self {
-        Self { resource, verdict: None, observed: None, news: None, is_released: false, pace }
+    pub(crate) fn unchanged(resource: Arc<Resource<K>>, requeue: Requeue) -> Self {
+        Self { resource, verdict: None, observed: None, news: None, is_released: false, requeue }
     }
 
     /// Writes a verdict to the status.
-    pub(crate) fn saying(resource: Arc<Resource<K>>, verdict: Verdict, pace: Pace) -> Self {
-        Self { verdict: Some(verdict), ..Self::silent(resource, pace) }
+    pub(crate) fn with_verdict(resource: Arc<Resource<K>>, verdict: Verdict, requeue: Requeue) -> Self {
+        Self { verdict: Some(verdict), ..Self::unchanged(resource, requeue) }
     }
 
     /// Removes the finalizer.
     pub(crate) fn released(resource: Arc<Resource<K>>) -> Self {
-        Self { is_released: true, ..Self::silent(resource, Pace::Settled) }
+        Self { is_released: true, ..Self::unchanged(resource, Requeue::Settled) }
     }
 
     /// The reports of resources whose brokers did not respond. Those that were ready stay ready.
@@ -47,19 +47,23 @@ impl<K: Kind> Report<K> {
         resources: impl IntoIterator<Item = Arc<Resource<K>>>,
         error: &ClientError,
     ) -> Vec<Self> {
-        tracing::info!(kind = K::NAME, %error, "the brokers do not respond; retrying");
-        let verdict = Verdict::waits(Reason::ClusterNotReady, format!("the brokers do not answer: {error}"));
+        tracing::info!(kind = K::NAME, %error, "the cluster's brokers do not respond; retrying");
+        let verdict = Verdict::waits(
+            Reason::ClusterNotReady,
+            format!("the cluster's brokers do not respond; retrying: {error}"),
+        );
         let report = |resource: Arc<Resource<K>>| {
             let verdict = (!resource.object.is_ready()).then(|| verdict.clone());
-            Self { verdict, ..Self::silent(resource, Pace::Failed) }
+            Self { verdict, ..Self::unchanged(resource, Requeue::Failed) }
         };
         resources.into_iter().map(report).collect()
     }
 
     /// Writes what has changed, and publishes the events. Returns the newest version of the resource.
-    pub(crate) async fn publish<E: Env>(self, context: &Context<E>) -> (Arc<Resource<K>>, Pace) {
-        let Report { resource, verdict, observed, news, is_released, pace } = self;
-        let trouble = verdict.as_ref().and_then(|verdict| trouble(verdict, &resource.object.status));
+    pub(crate) async fn publish<E: Env>(self, context: &Context<E>) -> (Arc<Resource<K>>, Requeue) {
+        let Report { resource, verdict, observed, news, is_released, requeue } = self;
+        let warning_event =
+            verdict.as_ref().and_then(|verdict| warning_event(verdict, &resource.object.status));
         let written = async {
             let mut resource = resource;
             if let Some(verdict) = verdict {
@@ -68,24 +72,24 @@ impl<K: Kind> Report<K> {
             }
             if is_released { write::set_finalizer(context, resource, false).await } else { Ok(resource) }
         };
-        let (resource, pace) = match written.await {
-            Ok(resource) => (resource, pace),
-            Err(failed) => (failed.resource, failed.pace),
+        let (resource, requeue) = match written.await {
+            Ok(resource) => (resource, requeue),
+            Err(failed) => (failed.resource, failed.requeue),
         };
-        for news in [trouble, news].into_iter().flatten() {
+        for news in [warning_event, news].into_iter().flatten() {
             publish_event(context, &resource, &news).await;
         }
-        (resource, pace)
+        (resource, requeue)
     }
 }
 
 /// A stall and drift are published once as an event, in addition to their condition.
-fn trouble(verdict: &Verdict, before: &impl ManagedStatus) -> Option<News> {
+fn warning_event(verdict: &Verdict, before: &impl ManagedStatus) -> Option<News> {
     let is_known =
         |condition: &api::Condition| condition.kind == "Ready" && condition.message == verdict.message;
-    let is_trouble = matches!(verdict.health, Health::Stalled) || verdict.reason == Reason::Drift;
-    let is_news = is_trouble && !before.conditions().iter().any(is_known);
-    is_news.then(|| News { is_warning: true, reason: verdict.reason, note: verdict.message.clone() })
+    let is_warning = matches!(verdict.health, Health::Stalled) || verdict.reason == Reason::Drift;
+    let is_new = is_warning && !before.conditions().iter().any(is_known);
+    is_new.then(|| News { is_warning: true, reason: verdict.reason, note: verdict.message.clone() })
 }
 
 /// Publishes an event about a resource.

@@ -15,7 +15,7 @@ pub(crate) struct Resource<K: Kind> {
     pub(crate) key: Key,
     /// Distinguishes it from earlier and later resources of the same name.
     pub(crate) uid: String,
-    /// Grows with each change of the object.
+    /// `metadata.resourceVersion`, which grows with each change.
     pub(super) version: u64,
     /// All finalizers, including those of other controllers.
     pub(super) finalizers: Vec<String>,
@@ -65,8 +65,8 @@ impl<K: Kind> Resource<K> {
         K::claim(&self.object)
     }
 
-    /// Whether `other` requests the same; a status requests nothing.
-    pub(super) fn asks_as(&self, other: &Self) -> bool {
+    /// Whether `other` has the same desired state. A change of the status alone makes no difference.
+    pub(super) fn has_same_desired_state(&self, other: &Self) -> bool {
         let request = |object: &Object<K>| (object.generation, object.is_deleting, object.has_finalizer);
         self.uid == other.uid
             && request(&self.object) == request(&other.object)

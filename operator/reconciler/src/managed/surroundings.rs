@@ -1,4 +1,4 @@
-//! The state of a batch's cluster, and whether its resources are being deleted as part of something larger.
+//! The availability of a batch's cluster, and whether its resources are being deleted with a cluster, namespace or CRD.
 
 use std::collections::BTreeSet;
 
@@ -16,14 +16,14 @@ use crate::catalog;
 use crate::context::Context;
 use crate::resources::kafka_clusters;
 
-/// What is known around the resources of a batch.
-pub(super) struct Surroundings {
+/// What is observed of a batch's cluster and namespaces.
+pub(super) struct BatchScope {
     state: ClusterAvailability,
     /// The namespaces other than the cluster's that are being deleted.
-    ending: BTreeSet<String>,
+    terminating: BTreeSet<String>,
 }
 
-impl Surroundings {
+impl BatchScope {
     /// `is_complete` says whether all clusters have been listed.
     pub(super) async fn observe<E: Env, K: InKafka>(
         context: &Context<E>,
@@ -38,58 +38,66 @@ impl Surroundings {
             Some(cluster) if cluster.client.is_none() => ClusterAvailability::Unreachable,
             Some(_) => ClusterAvailability::Reachable,
         };
-        let (is_ending, ending) =
-            futures::try_join!(surroundings_end(context, state, items), ending_namespaces(context, items))?;
-        let state = match (is_ending, state) {
+        let (is_deleted_in_bulk, terminating) = futures::try_join!(
+            is_bulk_deletion(context, state, items),
+            terminating_namespaces(context, items)
+        )?;
+        let state = match (is_deleted_in_bulk, state) {
             (true, ClusterAvailability::Missing) => state,
             (true, _) => ClusterAvailability::Deleting,
             // The cluster was created a moment ago, or its spec cannot be parsed.
             (false, ClusterAvailability::Missing) => ClusterAvailability::Unreachable,
             (false, _) => state,
         };
-        Ok(Self { state, ending })
+        Ok(Self { state, terminating })
     }
 
     /// The state of the cluster for one resource.
     pub(super) fn state_for<K: Kind>(&self, resource: &Resource<K>) -> ClusterAvailability {
-        if self.ending.contains(&resource.key.namespace) { ClusterAvailability::Deleting } else { self.state }
+        if self.terminating.contains(&resource.key.namespace) {
+            ClusterAvailability::Deleting
+        } else {
+            self.state
+        }
     }
 }
 
-/// Whether the resources are being deleted with their cluster, its namespace or their CRD. This asks the API server,
-/// because the watch of clusters may lag behind that of the resources; but only when a resource is being deleted or the
-/// cluster seems to be missing.
-async fn surroundings_end<E: Env, K: InKafka>(
+/// Whether the resources are being deleted with their cluster, its namespace or their CRD. This reads from the API
+/// server, because the watch of clusters may lag behind that of the resources. It does so only when a resource is being
+/// deleted or the cluster seems to be missing.
+async fn is_bulk_deletion<E: Env, K: InKafka>(
     context: &Context<E>,
     state: ClusterAvailability,
     items: &[Item<K>],
 ) -> kube::Result<bool> {
-    let leaves = |item: &&Item<K>| item.resource.object.is_deleting && item.resource.object.has_finalizer;
-    let item = if state == ClusterAvailability::Missing { items.first() } else { items.iter().find(leaves) };
+    let is_finalizing =
+        |item: &&Item<K>| item.resource.object.is_deleting && item.resource.object.has_finalizer;
+    let item =
+        if state == ClusterAvailability::Missing { items.first() } else { items.iter().find(is_finalizing) };
     let Some(item) = item else { return Ok(false) };
     let key = item.resource.cluster();
     let namespaces: Api<Namespace> = Api::all(context.kube.clone());
     let clusters = objects(context, &key.namespace, &kafka_clusters());
-    let definitions: Api<CustomResourceDefinition> = Api::all(context.kube.clone());
+    let crds: Api<CustomResourceDefinition> = Api::all(context.kube.clone());
     let kind = K::api_resource();
-    let definition = format!("{}.{}", kind.plural, kind.group);
-    let (namespace, cluster, definition) = futures::join!(
+    let crd = format!("{}.{}", kind.plural, kind.group);
+    let (namespace, cluster, crd) = futures::join!(
         namespaces.get_metadata_opt(&key.namespace),
         clusters.get_metadata_opt(&key.name),
-        definitions.get_metadata_opt(&definition)
+        crds.get_metadata_opt(&crd)
     );
     let (namespace, cluster) = (visible(namespace)?, visible(cluster)?);
-    // An operator with rights in some namespaces cannot see it.
-    let definition = visible(definition)?.filter(|_| K::SURVIVES_BULK_DELETION);
-    if definition.is_some_and(|definition| definition.metadata.deletion_timestamp.is_some()) {
+    // An operator with only namespaced permissions cannot read the CRD.
+    let crd = visible(crd)?.filter(|_| K::SURVIVES_BULK_DELETION);
+    if crd.is_some_and(|crd| crd.metadata.deletion_timestamp.is_some()) {
         return Ok(true);
     }
-    let is_there = |metadata: &ObjectMeta| metadata.deletion_timestamp.is_none();
-    Ok(!namespace.is_some_and(|namespace| is_there(&namespace.metadata))
-        || !cluster.is_some_and(|cluster| is_there(&cluster.metadata)))
+    let is_live = |metadata: &ObjectMeta| metadata.deletion_timestamp.is_none();
+    Ok(!namespace.is_some_and(|namespace| is_live(&namespace.metadata))
+        || !cluster.is_some_and(|cluster| is_live(&cluster.metadata)))
 }
 
-/// What the operator has no rights to see is not there for it: they went with a namespace, or were never given.
+/// Treats a forbidden read as a missing object: the permission was deleted with a namespace, or never granted.
 pub(crate) fn visible<T>(found: kube::Result<Option<T>>) -> kube::Result<Option<T>> {
     match found {
         Err(kube::Error::Api(status)) if status.code == 403 => Ok(None),
@@ -97,12 +105,13 @@ pub(crate) fn visible<T>(found: kube::Result<Option<T>>) -> kube::Result<Option<
     }
 }
 
-/// The namespaces beside the cluster's that are being deleted with resources of theirs.
-async fn ending_namespaces<E: Env, K: InKafka>(
+/// The terminating namespaces, other than the cluster's, of the resources that are being deleted.
+async fn terminating_namespaces<E: Env, K: InKafka>(
     context: &Context<E>,
     items: &[Item<K>],
 ) -> kube::Result<BTreeSet<String>> {
-    let leaves = |item: &&Item<K>| item.resource.object.is_deleting && item.resource.object.has_finalizer;
+    let is_finalizing =
+        |item: &&Item<K>| item.resource.object.is_deleting && item.resource.object.has_finalizer;
     if !K::SURVIVES_BULK_DELETION {
         return Ok(BTreeSet::new());
     }
@@ -110,14 +119,14 @@ async fn ending_namespaces<E: Env, K: InKafka>(
         let namespace = &item.resource.key.namespace;
         (item.resource.cluster().namespace != *namespace).then(|| namespace.clone())
     };
-    let foreign: BTreeSet<String> = items.iter().filter(leaves).filter_map(foreign).collect();
+    let foreign: BTreeSet<String> = items.iter().filter(is_finalizing).filter_map(foreign).collect();
     let namespaces: Api<Namespace> = Api::all(context.kube.clone());
-    let mut ending = BTreeSet::new();
+    let mut terminating = BTreeSet::new();
     for name in foreign {
         let found = visible(namespaces.get_metadata_opt(&name).await)?;
         if found.is_none_or(|found| found.metadata.deletion_timestamp.is_some()) {
-            ending.insert(name);
+            terminating.insert(name);
         }
     }
-    Ok(ending)
+    Ok(terminating)
 }

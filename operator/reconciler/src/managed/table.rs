@@ -1,7 +1,11 @@
-//! All resources of a kind by cluster, and when each is to be looked at next. Knows neither Kubernetes nor Kafka.
+//! The work queue of a kind: its resources by cluster, and when each is reconciled next. It makes no requests.
 //!
-//! A cluster's resources are worked on in batches, one at a time for each cluster. What comes meanwhile waits for the next
-//! one, so that batches grow with the load.
+//! A cluster's resources are reconciled in batches, one batch at a time. Changes that arrive meanwhile wait for the next
+//! batch, so batches grow with the load.
+//!
+//! `kube::runtime::Controller` cannot replace it: that reconciles one object per call, whereas thousands of topics must
+//! share Kafka requests and rivals must not run concurrently. It also schedules on tokio's clock, not on the `Env` clock
+//! that the simulator controls.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,58 +17,58 @@ use super::Kind;
 use super::resource::Resource;
 use crate::catalog::Key;
 
-/// How long a change waits for others to go with it.
+/// How long a change waits for others to join its batch.
 const LINGER: Duration = Duration::from_millis(20);
-/// Most resources of one batch.
+/// The maximum number of resources in a batch.
 pub(super) const BATCH_MAX: usize = 200;
-/// How long until a resource is looked at again when nothing happens.
+/// The interval at which an unchanged resource is reconciled.
 pub(crate) const INTERVAL: Duration = Duration::from_secs(60);
-/// How much earlier that may be, for the sake of larger batches.
-const LOOK_SLACK: Duration = Duration::from_secs(10);
-/// The wait before the first retry; it doubles with each.
+/// How much earlier a periodic reconciliation may run, to make batches larger.
+const BATCHING_SLACK: Duration = Duration::from_secs(10);
+/// The backoff before the first retry; it doubles with each.
 const RETRY_MIN: Duration = Duration::from_secs(1);
-/// The longest wait after what should pass by itself.
+/// The maximum backoff after a transient failure.
 const RETRY_MAX: Duration = Duration::from_secs(30);
-/// The longest wait after Kafka's refusal, which ends when somebody changes something.
+/// The maximum backoff after Kafka has rejected a request, which only a user's change can fix.
 const REFUSED_RETRY_MAX: Duration = Duration::from_secs(600);
 
-/// How a look at a resource has ended.
+/// The outcome of a reconciliation, which determines when the resource is requeued.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Pace {
+pub(crate) enum Requeue {
     /// Nothing is to be done until something changes.
     Settled,
     /// A change that takes time is in progress.
-    Moving,
-    /// A person must act, possibly on something that is not watched.
+    InProgress,
+    /// A user must act, possibly on an object that is not watched.
     Blocked,
-    /// Kafka refuses what is asked for.
+    /// Kafka rejected the request.
     Refused,
-    /// Something was in the way that should pass.
+    /// A transient failure.
     Failed,
 }
 
-/// All resources.
+/// All resources of a kind, and their schedule.
 #[derive(Debug)]
-pub(super) struct Table<K: Kind> {
+pub(super) struct WorkQueue<K: Kind> {
     resources: BTreeMap<Arc<Key>, Entry<K>>,
-    clusters: BTreeMap<Key, Group>,
+    clusters: BTreeMap<Key, ClusterQueue>,
     states: BTreeMap<State, i64>,
 }
 
-/// What a resource's status says.
+/// The state that a resource's status reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum State {
-    /// Nothing yet.
+    /// It has no status yet.
     New,
     Ready,
     Reconciling,
     Stalled,
-    /// Not ready, as its spec wants: a link that is paused, promoted or failed over.
+    /// Not ready on request: a link that is paused, promoted or failed over.
     Inactive,
 }
 
 impl State {
-    /// As metrics call it.
+    /// The value of the metric label.
     pub(super) fn name(self) -> &'static str {
         match self {
             State::New => "new",
@@ -79,27 +83,27 @@ impl State {
 #[derive(Debug)]
 struct Entry<K: Kind> {
     resource: Arc<Resource<K>>,
-    /// The last listing that it was part of.
+    /// The number of the last list that included it.
     listing: u32,
-    /// When it is looked at next; `None` while it is part of a batch.
+    /// When it is reconciled next; `None` while it is part of a batch.
     due: Option<Instant>,
-    /// Whether something around it has changed while it was part of a batch.
-    is_called: bool,
-    pace: Pace,
-    /// Looks without success, one after the other.
+    /// Whether it was triggered while it was part of a batch.
+    is_triggered: bool,
+    requeue: Requeue,
+    /// The number of consecutive reconciliations that did not settle it.
     failures: u32,
 }
 
-/// The resources of one cluster, whether that exists or not.
+/// The resources that name one cluster, which need not exist.
 #[derive(Debug, Default)]
-struct Group {
+struct ClusterQueue {
     /// By [`Kind::claim`].
     names: BTreeMap<String, Vec<Arc<Key>>>,
     queue: BTreeSet<(Instant, Arc<Key>)>,
     is_busy: bool,
 }
 
-/// A resource to look at.
+/// A resource to reconcile.
 #[derive(Clone, Debug)]
 pub(crate) struct Item<K: Kind> {
     pub(crate) resource: Arc<Resource<K>>,
@@ -107,14 +111,14 @@ pub(crate) struct Item<K: Kind> {
     pub(super) rivals: Vec<Arc<Resource<K>>>,
 }
 
-impl<K: Kind> Default for Table<K> {
+impl<K: Kind> Default for WorkQueue<K> {
     fn default() -> Self {
         Self { resources: BTreeMap::new(), clusters: BTreeMap::new(), states: BTreeMap::new() }
     }
 }
 
-impl<K: Kind> Table<K> {
-    /// Takes a resource in as the API server sent it, unless a newer version is known.
+impl<K: Kind> WorkQueue<K> {
+    /// Stores a resource from the API server, unless a newer version is known.
     pub(super) fn put(&mut self, resource: Resource<K>, listing: u32, now: Instant) {
         let Some(entry) = self.resources.get_mut(&resource.key) else {
             return self.add(resource, listing, now);
@@ -128,13 +132,13 @@ impl<K: Kind> Table<K> {
         if entry.resource.version >= resource.version {
             return;
         }
-        let is_news = !entry.resource.asks_as(&resource);
-        // What changes during a batch is compared at its end: most of it is the batch's own work.
-        let is_free = entry.due.is_some();
+        let is_changed = !entry.resource.has_same_desired_state(&resource);
+        // Changes during a batch are compared when it finishes, because most are the batch's own writes.
+        let is_queued = entry.due.is_some();
         let key = resource.key.clone();
         self.replace(resource, now);
-        if is_news && is_free {
-            self.call(&key, now);
+        if is_changed && is_queued {
+            self.trigger(&key, now);
         }
     }
 
@@ -149,24 +153,24 @@ impl<K: Kind> Table<K> {
             resource: Arc::new(resource),
             listing,
             due: Some(due),
-            is_called: false,
-            pace: Pace::Failed,
+            is_triggered: false,
+            requeue: Requeue::Failed,
             failures: 0,
         };
         self.resources.insert(Arc::clone(&key), entry);
-        self.call_rivals(&key, now);
+        self.trigger_rivals(&key, now);
     }
 
-    /// Takes a newer version of a resource that is there; its place may have changed with it.
+    /// Stores a newer version of a known resource, whose cluster or claim may have changed.
     fn replace(&mut self, resource: Resource<K>, now: Instant) {
         let Some((key, entry)) = self.resources.get_key_value(&resource.key) else { return };
         let (key, old, due) = (Arc::clone(key), Arc::clone(&entry.resource), entry.due);
         *self.states.entry(state(&old)).or_default() -= 1;
         *self.states.entry(state(&resource)).or_default() += 1;
         let has_moved = old.cluster() != resource.cluster() || old.claim() != resource.claim();
-        let is_news = !old.asks_as(&resource);
+        let is_changed = !old.has_same_desired_state(&resource);
         if has_moved {
-            self.call_rivals(&key, now);
+            self.trigger_rivals(&key, now);
             self.leave_group(&key, &old, due);
             let group = self.clusters.entry(resource.cluster()).or_default();
             group.names.entry(resource.claim()).or_default().push(Arc::clone(&key));
@@ -175,16 +179,16 @@ impl<K: Kind> Table<K> {
         if let Some(entry) = self.resources.get_mut(&key) {
             entry.resource = Arc::new(resource);
         }
-        if is_news {
-            self.call_rivals(&key, now);
+        if is_changed {
+            self.trigger_rivals(&key, now);
         }
     }
 
-    /// Forgets a resource that is gone.
+    /// Removes a deleted resource.
     pub(super) fn remove(&mut self, key: &Key, now: Instant) {
         let Some((key, _)) = self.resources.get_key_value(key) else { return };
         let key = Arc::clone(key);
-        self.call_rivals(&key, now);
+        self.trigger_rivals(&key, now);
         if let Some(entry) = self.resources.remove(&key) {
             *self.states.entry(state(&entry.resource)).or_default() -= 1;
             self.leave_group(&key, &entry.resource, entry.due);
@@ -209,8 +213,8 @@ impl<K: Kind> Table<K> {
         }
     }
 
-    /// Forgets the resources of a namespace (of all when `None`) that were not part of the last `listing`.
-    pub(super) fn keep_listed(&mut self, namespace: Option<&str>, listing: u32, now: Instant) {
+    /// Removes the resources of a namespace (of all if `None`) that the list number `listing` did not include.
+    pub(super) fn remove_unlisted(&mut self, namespace: Option<&str>, listing: u32, now: Instant) {
         let is_gone = |(key, entry): &(&Arc<Key>, &Entry<K>)| {
             entry.listing != listing && namespace.is_none_or(|namespace| key.namespace == namespace)
         };
@@ -221,19 +225,19 @@ impl<K: Kind> Table<K> {
         }
     }
 
-    /// Has a resource looked at soon, as something about it has changed.
-    fn call(&mut self, key: &Key, now: Instant) {
+    /// Schedules a reconciliation soon, and resets the backoff.
+    fn trigger(&mut self, key: &Key, now: Instant) {
         let Some(entry) = self.resources.get_mut(key) else { return };
         entry.failures = 0;
         match entry.due {
             Some(due) => self.schedule(key, due.min(now + LINGER)),
-            None => entry.is_called = true,
+            None => entry.is_triggered = true,
         }
     }
 
-    fn call_rivals(&mut self, key: &Key, now: Instant) {
+    fn trigger_rivals(&mut self, key: &Key, now: Instant) {
         for rival in self.rivals(key) {
-            self.call(&rival.key, now);
+            self.trigger(&rival.key, now);
         }
     }
 
@@ -242,13 +246,13 @@ impl<K: Kind> Table<K> {
         self.clusters.keys().cloned().collect()
     }
 
-    /// Has the resources of a cluster looked at that are not ready, or `all` of them.
-    pub(super) fn call_cluster(&mut self, cluster: &Key, all: bool, now: Instant) {
+    /// Triggers a cluster's resources that are not ready, or `all` of them.
+    pub(super) fn trigger_cluster(&mut self, cluster: &Key, all: bool, now: Instant) {
         let Some(group) = self.clusters.get(cluster) else { return };
         let keys: Vec<Arc<Key>> = group.names.values().flatten().cloned().collect();
         for key in keys {
             if all || self.resources.get(&key).is_some_and(|entry| !entry.resource.object.is_ready()) {
-                self.call(&key, now);
+                self.trigger(&key, now);
             }
         }
     }
@@ -283,25 +287,25 @@ impl<K: Kind> Table<K> {
         idle.filter_map(|group| group.queue.first()).map(|(due, _)| *due).min()
     }
 
-    /// A batch of a cluster that has something to do and nobody at it; give it back to [`Table::finish`].
+    /// Takes a batch from a cluster that has due resources and no running batch. Pass its outcome to [`WorkQueue::finish`].
     pub(super) fn take_batch(&mut self, now: Instant) -> Option<(Key, Vec<Item<K>>)> {
-        let is_due = |group: &Group| group.queue.first().is_some_and(|(due, _)| *due <= now);
+        let is_due = |group: &ClusterQueue| group.queue.first().is_some_and(|(due, _)| *due <= now);
         let (cluster, group) = self.clusters.iter_mut().find(|(_, group)| !group.is_busy && is_due(group))?;
         let cluster = cluster.clone();
         group.is_busy = true;
         let is_wanted = |due: Instant, key: &Arc<Key>| {
-            let is_settled = self.resources.get(key).is_some_and(|entry| entry.pace == Pace::Settled);
+            let is_settled = self.resources.get(key).is_some_and(|entry| entry.requeue == Requeue::Settled);
             due <= now || is_settled
         };
-        let soon = group.queue.iter().take_while(|(due, _)| *due <= now + LOOK_SLACK);
+        let soon = group.queue.iter().take_while(|(due, _)| *due <= now + BATCHING_SLACK);
         let taken: Vec<(Instant, Arc<Key>)> =
             soon.filter(|(due, key)| is_wanted(*due, key)).take(BATCH_MAX).cloned().collect();
-        for place in &taken {
-            group.queue.remove(place);
+        for slot in &taken {
+            group.queue.remove(slot);
         }
         for (_, key) in &taken {
             if let Some(entry) = self.resources.get_mut(key) {
-                (entry.due, entry.is_called) = (None, false);
+                (entry.due, entry.is_triggered) = (None, false);
             }
         }
         let item = |(_, key): &(Instant, Arc<Key>)| {
@@ -312,29 +316,34 @@ impl<K: Kind> Table<K> {
         Some((cluster, items))
     }
 
-    /// The end of a batch: each resource in the newest version that the batch has seen, and how it went.
-    pub(super) fn finish(&mut self, cluster: &Key, outcomes: Vec<(Arc<Resource<K>>, Pace)>, now: Instant) {
+    /// Finishes a batch, given the newest version that it saw of each resource, and the outcome.
+    pub(super) fn finish(&mut self, cluster: &Key, outcomes: Vec<(Arc<Resource<K>>, Requeue)>, now: Instant) {
         let interval = K::interval(self.clusters.get(cluster).map_or(0, |group| group.names.len()));
-        for (resource, pace) in outcomes {
+        for (resource, requeue) in outcomes {
             let Some((key, entry)) = self.resources.get_key_value(&resource.key) else { continue };
             let key = Arc::clone(key);
             if entry.due.is_some() {
-                continue; // another resource of that name by now
+                continue; // it has been replaced by another resource of that name
             }
-            let is_overtaken =
-                entry.resource.version > resource.version && !entry.resource.asks_as(&resource);
+            let is_outdated = entry.resource.version > resource.version
+                && !entry.resource.has_same_desired_state(&resource);
             if resource.version > entry.resource.version && resource.uid == entry.resource.uid {
                 self.replace(Arc::unwrap_or_clone(resource), now);
             }
             let Some(entry) = self.resources.get_mut(&key) else { continue };
-            entry.pace = pace;
-            entry.failures = match pace {
-                Pace::Settled => 0,
-                Pace::Moving | Pace::Blocked | Pace::Refused | Pace::Failed => entry.failures + 1,
+            entry.requeue = requeue;
+            entry.failures = match requeue {
+                Requeue::Settled => 0,
+                Requeue::InProgress | Requeue::Blocked | Requeue::Refused | Requeue::Failed => {
+                    entry.failures + 1
+                }
             };
-            let wait =
-                if entry.is_called || is_overtaken { LINGER } else { wait(pace, entry.failures, interval) };
-            self.schedule(&key, now + wait);
+            let delay = if entry.is_triggered || is_outdated {
+                LINGER
+            } else {
+                delay(requeue, entry.failures, interval)
+            };
+            self.schedule(&key, now + delay);
         }
         if let Some(group) = self.clusters.get_mut(cluster) {
             group.is_busy = false;
@@ -361,14 +370,14 @@ fn state<K: Kind>(resource: &Resource<K>) -> State {
     }
 }
 
-/// How long until the next look.
-fn wait(pace: Pace, failures: u32, interval: Duration) -> Duration {
+/// The delay until the next reconciliation.
+fn delay(requeue: Requeue, failures: u32, interval: Duration) -> Duration {
     let backoff = RETRY_MIN.saturating_mul(1 << failures.saturating_sub(1).min(16));
-    match pace {
-        Pace::Settled => interval,
-        Pace::Blocked => backoff.min(interval),
-        Pace::Refused => backoff.min(REFUSED_RETRY_MAX),
-        Pace::Moving | Pace::Failed => backoff.min(RETRY_MAX),
+    match requeue {
+        Requeue::Settled => interval,
+        Requeue::Blocked => backoff.min(interval),
+        Requeue::Refused => backoff.min(REFUSED_RETRY_MAX),
+        Requeue::InProgress | Requeue::Failed => backoff.min(RETRY_MAX),
     }
 }
 

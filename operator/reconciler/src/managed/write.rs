@@ -7,7 +7,7 @@ use env::Env;
 use kube::api::{Patch, PatchParams};
 use serde_json::{Value, json};
 
-use super::{Kind, Pace, Report, Resource};
+use super::{Kind, Report, Requeue, Resource};
 use crate::apply::{FIELD_MANAGER, replacing, to_value};
 use crate::context::Context;
 use crate::resources::RawResource;
@@ -64,7 +64,7 @@ fn written<K: Kind>(resource: Arc<Resource<K>>, outcome: kube::Result<RawResourc
         }
         Err(error) => tracing::warn!(%resource, %error, "failed to write a {}; retrying", K::NAME),
     }
-    Err(Box::new(Report::silent(resource, Pace::Failed)))
+    Err(Box::new(Report::unchanged(resource, Requeue::Failed)))
 }
 
 async fn patch<E: Env, K: Kind>(

@@ -12,22 +12,22 @@ use plan::topics::{self, Change, Live, Next, Topic};
 use super::Topics;
 use super::kafka::{self, Failure, Found};
 use crate::context::Context;
-use crate::managed::{self, Pace, add_finalizer, concurrently};
+use crate::managed::{self, Requeue, add_finalizer, concurrently};
 
 type Resource = managed::Resource<Topics>;
 type Report = managed::Report<Topics>;
 
-/// What is done of a topic.
+/// The work for one topic.
 #[derive(Clone, Debug)]
 pub(super) struct Task {
     resource: Arc<Resource>,
     wanted: Topic,
-    /// Of a topic that is there.
+    /// The existing topic and its changes; `None` if it must be created.
     changes: Option<(Live, Vec<Change>)>,
     news: Option<News>,
 }
 
-/// Deletes topics; the resources of those that are gone are released.
+/// Deletes topics, and releases the resources of those that no longer exist.
 pub(super) async fn delete<E: Env>(
     context: &Context<E>,
     client: &Client<E>,
@@ -53,8 +53,8 @@ pub(super) async fn delete<E: Env>(
     }
 }
 
-/// Looks at topics and makes them what their resources say.
-pub(super) async fn bring_in_line<E: Env>(
+/// Reads the topics from Kafka, and makes them match their resources.
+pub(super) async fn reconcile<E: Env>(
     context: &Context<E>,
     client: &Client<E>,
     resources: Vec<Arc<Resource>>,
@@ -62,7 +62,7 @@ pub(super) async fn bring_in_line<E: Env>(
 ) {
     let names: Vec<String> =
         resources.iter().map(|resource| resource.object.topic_name().to_owned()).collect();
-    let mut found = match kafka::look(client, &names).await {
+    let mut found = match kafka::describe(client, &names).await {
         Ok(found) => found,
         Err(error) => return reports.extend(Report::unreachable(resources, &error)),
     };
@@ -75,26 +75,31 @@ pub(super) async fn bring_in_line<E: Env>(
         match (next, found) {
             (Next::Keep(drift), Some(found)) => {
                 let mut report = report_found(resource, found, None);
-                if let Some(drift) = drift.filter(|_| report.pace == Pace::Settled) {
+                if let Some(drift) = drift.filter(|_| report.requeue == Requeue::Settled) {
                     report.verdict = Some(topics::drifted(&drift));
                 }
                 reports.push(report);
             }
             (Next::Refuse(verdict), found) => {
                 let live = found.map(|found| found.live);
-                reports.push(Report { observed: live, ..Report::saying(resource, verdict, Pace::Settled) });
+                reports.push(Report {
+                    observed: live,
+                    ..Report::with_verdict(resource, verdict, Requeue::Settled)
+                });
             }
             (Next::Change(changes, news), Some(Found { live, .. })) => {
                 tasks.push(Task { resource, wanted, changes: Some((live, changes)), news });
             }
             (Next::Create(news), _) => tasks.push(Task { resource, wanted, changes: None, news }),
-            // Only of a topic that is there can be said that it is kept or changed.
-            (Next::Keep(_) | Next::Change(..), None) => reports.push(Report::silent(resource, Pace::Failed)),
+            // `Keep` and `Change` are planned only for a topic that exists.
+            (Next::Keep(_) | Next::Change(..), None) => {
+                reports.push(Report::unchanged(resource, Requeue::Failed))
+            }
         }
     }
-    let tasks = refuse_impossible(client, tasks, reports).await;
-    let tasks = own(context, tasks, reports).await;
-    let tasks = carry_out(client, tasks, reports).await;
+    let tasks = validate(client, tasks, reports).await;
+    let tasks = add_finalizers(context, tasks, reports).await;
+    let tasks = execute(client, tasks, reports).await;
     resize(context, &all, &tasks);
     if tasks.is_empty() {
         return;
@@ -103,20 +108,23 @@ pub(super) async fn bring_in_line<E: Env>(
     let mut found = match kafka::wait_for_leaders(client, &wanted).await {
         Ok(found) => found,
         Err(error) => {
-            tracing::warn!(%error, "look at changed topics");
+            tracing::warn!(%error, "failed to describe topics after creating or changing them; retrying");
             BTreeMap::new()
         }
     };
     for task in tasks {
-        let (resized, Task { resource, news, .. }) = (task.resized(), task);
-        match (found.remove(resource.object.topic_name()), resized) {
+        let (new_replication_factor, Task { resource, news, .. }) = (task.new_replication_factor(), task);
+        match (found.remove(resource.object.topic_name()), new_replication_factor) {
             (Some(found), Some(to)) => {
                 let message = format!(
-                    "the topic gets {to} replicas; status.plan.moves of KafkaCluster '{}' says what is left to copy",
+                    "changing the replication factor to {to}; see status.plan.moves of KafkaCluster '{}' for the progress",
                     resource.object.spec.cluster
                 );
-                let report =
-                    Report::saying(resource, Verdict::waits(Reason::ReplicasChange, message), Pace::Moving);
+                let report = Report::with_verdict(
+                    resource,
+                    Verdict::waits(Reason::ReplicasChange, message),
+                    Requeue::InProgress,
+                );
                 reports.push(Report { observed: Some(found.live), news, ..report });
             }
             (Some(found), None) => reports.push(report_found(resource, found, news)),
@@ -125,29 +133,26 @@ pub(super) async fn bring_in_line<E: Env>(
     }
 }
 
-/// Has the clusters' worker change the numbers of replicas as `tasks` say, and of the other topics of `resources` no more.
+/// Passes the replication factor changes in `tasks` to the cluster controller, and cancels those of the other
+/// `resources`.
 pub(super) fn resize<E: Env>(context: &Context<E>, resources: &[Arc<Resource>], tasks: &[Task]) {
     let Some(first) = resources.first() else { return };
     let mut sizes: BTreeMap<String, Option<usize>> =
         resources.iter().map(|resource| (resource.object.topic_name().to_owned(), None)).collect();
     for task in tasks {
-        let to = task.resized().and_then(|to| usize::try_from(to).ok());
+        let to = task.new_replication_factor().and_then(|to| usize::try_from(to).ok());
         sizes.insert(task.resource.object.topic_name().to_owned(), to);
     }
     context.clusters.resize(&first.cluster(), &sizes);
 }
 
-/// Asks Kafka about topics that nobody owns yet: what it refuses gets no finalizer. Nor are there more replicas than brokers.
-async fn refuse_impossible<E: Env>(
-    client: &Client<E>,
-    tasks: Vec<Task>,
-    reports: &mut Vec<Report>,
-) -> Vec<Task> {
+/// Validates new topics with Kafka, so that a rejected one gets no finalizer. Also rejects more replicas than brokers.
+async fn validate<E: Env>(client: &Client<E>, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
     let is_new = |task: &&Task| task.changes.is_none() && !task.resource.object.has_finalizer;
     let new: Vec<kafka::Wanted<'_>> = tasks.iter().filter(is_new).map(Task::wanted).collect();
     let mut failures = kafka::create(client, &new, true).await;
-    if tasks.iter().any(|task| task.resized().is_some()) {
-        // Those that are away for a moment count.
+    if tasks.iter().any(|task| task.new_replication_factor().is_some()) {
+        // Brokers that are temporarily down count too.
         let brokers = client.describe_cluster().await.map_or(usize::MAX, |cluster| cluster.brokers.len());
         let too_many = tasks.iter().filter_map(|task| {
             let (_, changes) = task.changes.as_ref()?;
@@ -159,8 +164,12 @@ async fn refuse_impossible<E: Env>(
     without_failed(tasks, failures, reports)
 }
 
-/// Puts the finalizer on where it is missing.
-async fn own<E: Env>(context: &Context<E>, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
+/// Adds the finalizer where it is missing.
+async fn add_finalizers<E: Env>(
+    context: &Context<E>,
+    tasks: Vec<Task>,
+    reports: &mut Vec<Report>,
+) -> Vec<Task> {
     let own = |task: Task| async move {
         add_finalizer(context, task.resource).await.map(|resource| Task { resource, ..task })
     };
@@ -175,8 +184,8 @@ async fn own<E: Env>(context: &Context<E>, tasks: Vec<Task>, reports: &mut Vec<R
     tasks
 }
 
-/// Creates and changes topics; returns those where it worked.
-async fn carry_out<E: Env>(client: &Client<E>, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
+/// Creates and changes topics. Returns the tasks that succeeded.
+async fn execute<E: Env>(client: &Client<E>, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
     let missing = tasks.iter().filter(|task| task.changes.is_none());
     let missing: Vec<kafka::Wanted<'_>> = missing.map(Task::wanted).collect();
     let mut failures = kafka::create(client, &missing, false).await;
@@ -208,8 +217,8 @@ impl Task {
         (self.resource.object.topic_name(), &self.wanted)
     }
 
-    /// How many replicas a topic shall have that has others.
-    fn resized(&self) -> Option<i16> {
+    /// The new replication factor, if it changes.
+    fn new_replication_factor(&self) -> Option<i16> {
         let (_, changes) = self.changes.as_ref()?;
         changes.iter().find_map(|change| match change {
             Change::Resize { to, .. } => Some(*to),
@@ -229,21 +238,28 @@ fn report_found(resource: Arc<Resource>, found: Found, news: Option<News>) -> Re
     if !found.has_leaders && !resource.object.is_ready() {
         return Report { news, ..leaderless(resource, Some(found.live)) };
     }
-    Report { observed: Some(found.live), news, ..Report::saying(resource, topics::ready(), Pace::Settled) }
+    Report {
+        observed: Some(found.live),
+        news,
+        ..Report::with_verdict(resource, topics::ready(), Requeue::Settled)
+    }
 }
 
 fn leaderless(resource: Arc<Resource>, observed: Option<Live>) -> Report {
-    let verdict = Verdict::waits(Reason::NoLeader, "the topic's partitions have no leaders yet");
-    Report { observed, ..Report::saying(resource, verdict, Pace::Failed) }
+    let verdict =
+        Verdict::waits(Reason::NoLeader, "waiting for every partition of the topic to have a leader");
+    Report { observed, ..Report::with_verdict(resource, verdict, Requeue::Failed) }
 }
 
 fn failed(resource: Arc<Resource>, failure: Failure) -> Report {
     match failure {
-        Failure::Refused(violation) => {
-            Report::saying(resource, Verdict::refused(Reason::KafkaRefuses, &violation), Pace::Refused)
-        }
-        Failure::Passing(message) => {
-            Report::saying(resource, Verdict::waits(Reason::KafkaFails, message), Pace::Failed)
+        Failure::Refused(violation) => Report::with_verdict(
+            resource,
+            Verdict::refused(Reason::KafkaRefuses, &violation),
+            Requeue::Refused,
+        ),
+        Failure::Transient(message) => {
+            Report::with_verdict(resource, Verdict::waits(Reason::KafkaFails, message), Requeue::Failed)
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Topics in Kafka, many at a time: look, create, change, delete.
+//! Batched requests that describe, create, change and delete topics.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,36 +11,37 @@ use env::Env;
 use model::{ErrorCode, NodeId};
 use plan::topics::{Change, Live, Topic, refused_by_kafka};
 
-/// Topics whose configs are asked for at once: each answer has every config there is, some 10 kB a topic in memory.
+/// The maximum number of topics per DescribeConfigs request. The response has every config, about 10 kB per topic in
+/// memory.
 const DESCRIBED_MAX: usize = 50;
-/// Partitions that one request may create, as in Kafka.
+/// The maximum number of partitions that one request may create, as in Kafka.
 const CREATED_PARTITIONS_MAX: i64 = 10_000;
 /// How long new partitions may take to get their leaders.
 const LEADER_LIMIT: Duration = Duration::from_secs(5);
 const LEADER_INTERVAL: Duration = Duration::from_millis(10);
 
-/// A topic that is there.
+/// An existing topic.
 #[derive(Clone, Debug)]
 pub(super) struct Found {
     pub(super) live: Live,
-    /// Whether every partition can be written to.
+    /// Whether every partition has a leader.
     pub(super) has_leaders: bool,
 }
 
-/// Why Kafka did not do something.
+/// Why a request for a topic failed.
 #[derive(Clone, Debug)]
 pub(super) enum Failure {
-    /// It will not, unless somebody changes something.
+    /// Kafka rejects it until a user changes something.
     Refused(Violation),
-    /// It may the next time.
-    Passing(String),
+    /// A retry may succeed.
+    Transient(String),
 }
 
-/// A topic with what is wanted of it.
+/// A topic's name and desired state.
 pub(super) type Wanted<'a> = (&'a str, &'a Topic);
 
 /// Those of the named topics that exist, with their own configs.
-pub(super) async fn look<E: Env>(
+pub(super) async fn describe<E: Env>(
     client: &Client<E>,
     names: &[String],
 ) -> Result<BTreeMap<String, Found>, ClientError> {
@@ -56,7 +57,7 @@ pub(super) async fn look<E: Env>(
                             own.map(|entry| (entry.name, entry.value.unwrap_or_default())).collect();
                     }
                 }
-                Err(error) if is_absence(&error) => drop(found.remove(&resource.name)),
+                Err(error) if is_not_found(&error) => drop(found.remove(&resource.name)),
                 Err(error) => return Err(error),
             }
         }
@@ -86,15 +87,15 @@ async fn partitions<E: Env>(
                 let has_leaders = topic.partitions.iter().all(|partition| partition.leader != NodeId::NONE);
                 found.insert(name, Found { live, has_leaders });
             }
-            Err(error) if is_absence(&error) => {}
+            Err(error) if is_not_found(&error) => {}
             Err(error) => return Err(error),
         }
     }
     Ok(found)
 }
 
-/// Whether a topic is not there; of a name that no topic can have, its creation says what is wrong.
-fn is_absence(error: &ClientError) -> bool {
+/// Whether an error means that the topic does not exist. An invalid name counts too: creating the topic reports it.
+fn is_not_found(error: &ClientError) -> bool {
     matches!(
         error.code(),
         Some(
@@ -103,36 +104,36 @@ fn is_absence(error: &ClientError) -> bool {
     )
 }
 
-/// The named topics once they have all these partitions and each has a leader; those that take too long are missing.
+/// Waits until the topics have all their partitions, each with a leader. Topics that time out are omitted.
 pub(super) async fn wait_for_leaders<E: Env>(
     client: &Client<E>,
     wanted: &[Wanted<'_>],
 ) -> Result<BTreeMap<String, Found>, ClientError> {
     let env = client.env();
     let deadline = env.now() + LEADER_LIMIT;
-    let mut open: BTreeMap<&str, i32> =
+    let mut pending: BTreeMap<&str, i32> =
         wanted.iter().map(|(name, topic)| (*name, topic.partition_count)).collect();
     let mut done = BTreeMap::new();
-    while !open.is_empty() {
-        let names: Vec<String> = open.keys().map(|name| (*name).to_owned()).collect();
+    while !pending.is_empty() {
+        let names: Vec<String> = pending.keys().map(|name| (*name).to_owned()).collect();
         for (name, found) in partitions(client, &names).await? {
-            let count = open.get(name.as_str()).copied().unwrap_or_default();
+            let count = pending.get(name.as_str()).copied().unwrap_or_default();
             if found.has_leaders && found.live.topic.partition_count >= count {
-                open.remove(name.as_str());
+                pending.remove(name.as_str());
                 done.insert(name, found);
             }
         }
         if env.now() >= deadline {
             break;
         }
-        if !open.is_empty() {
+        if !pending.is_empty() {
             env.sleep(LEADER_INTERVAL).await;
         }
     }
     Ok(done)
 }
 
-/// Creates topics, or with `validate_only` asks whether that would work. Returns what did not.
+/// Creates topics, or only validates them. Returns the failures.
 pub(super) async fn create<E: Env>(
     client: &Client<E>,
     wanted: &[Wanted<'_>],
@@ -146,7 +147,7 @@ pub(super) async fn create<E: Env>(
             partitions += i64::from(topic.partition_count);
             partitions <= CREATED_PARTITIONS_MAX
         });
-        // One that is too large for any request is Kafka's to refuse.
+        // A topic that is too large for any request is sent alone, and Kafka rejects it.
         let (now, later) = rest.split_at(fits.count().max(1));
         rest = later;
         let creation = |(name, topic): &Wanted<'_>| CreateTopic {
@@ -158,12 +159,12 @@ pub(super) async fn create<E: Env>(
         };
         let creations: Vec<CreateTopic> = now.iter().map(creation).collect();
         let outcomes = client.create_topics(&creations, validate_only).await;
-        note_failures(&mut failures, wanted, outcomes);
+        record_failures(&mut failures, wanted, outcomes);
     }
     failures
 }
 
-/// Makes changes of topics. Returns what did not work; of a topic's changes some may have been made then.
+/// Applies changes to topics. Returns the failures; a failed topic may have been changed in part.
 pub(super) async fn change<E: Env>(
     client: &Client<E>,
     wanted: &[(Wanted<'_>, &[Change])],
@@ -176,7 +177,7 @@ pub(super) async fn change<E: Env>(
                 Change::Grow { to, .. } => {
                     growths.push(NewPartitions { topic: (*name).to_owned(), count: *to, assignments: None });
                 }
-                // It takes its time, and goes with all that moves in the cluster.
+                // The cluster controller does this, together with the cluster's other reassignments.
                 Change::Resize { .. } => {}
                 Change::Set { key, value, .. } => configs.push(AlterConfig {
                     name: key.clone(),
@@ -195,28 +196,28 @@ pub(super) async fn change<E: Env>(
     let topics: Vec<Wanted<'_>> = wanted.iter().map(|(wanted, _)| *wanted).collect();
     let mut failures = BTreeMap::new();
     if !growths.is_empty() {
-        note_failures(&mut failures, &topics, client.create_partitions(&growths, false).await);
+        record_failures(&mut failures, &topics, client.create_partitions(&growths, false).await);
     }
     if !alterations.is_empty() {
         let outcomes = client.incremental_alter_configs(&alterations, false).await;
         let outcomes = outcomes.into_iter().map(|(resource, outcome)| (resource.name, outcome));
-        note_failures(&mut failures, &topics, outcomes);
+        record_failures(&mut failures, &topics, outcomes);
     }
     failures
 }
 
-/// Deletes topics; one that is gone already is no failure. Returns what did not work.
+/// Deletes topics, ignoring those that do not exist. Returns the failures.
 pub(super) async fn delete<E: Env>(client: &Client<E>, wanted: &[Wanted<'_>]) -> BTreeMap<String, Failure> {
     let names: BTreeSet<String> = wanted.iter().map(|(name, _)| (*name).to_owned()).collect();
     let names: Vec<String> = names.into_iter().collect();
     let outcomes = client.delete_topics(&names).await;
-    let failed = outcomes.into_iter().filter(|(_, outcome)| !outcome.as_ref().is_err_and(is_absence));
+    let failed = outcomes.into_iter().filter(|(_, outcome)| !outcome.as_ref().is_err_and(is_not_found));
     let mut failures = BTreeMap::new();
-    note_failures(&mut failures, wanted, failed);
+    record_failures(&mut failures, wanted, failed);
     failures
 }
 
-fn note_failures<T>(
+fn record_failures<T>(
     failures: &mut BTreeMap<String, Failure>,
     wanted: &[Wanted<'_>],
     outcomes: impl IntoIterator<Item = (String, Result<T, ClientError>)>,
@@ -225,14 +226,14 @@ fn note_failures<T>(
         let Err(error) = outcome else { continue };
         let topic = wanted.iter().find(|(wanted, _)| *wanted == name).map(|(_, topic)| *topic);
         failures.entry(name).or_insert_with(|| match (&error, topic) {
-            // Somebody was faster: the next look sees it.
-            (ClientError::Broker(answer), _) if answer.code == ErrorCode::TopicAlreadyExists => {
-                Failure::Passing(error.to_string())
+            // Another client created it first. The next reconciliation finds it.
+            (ClientError::Broker(response), _) if response.code == ErrorCode::TopicAlreadyExists => {
+                Failure::Transient(error.to_string())
             }
-            (ClientError::Broker(answer), Some(topic)) if error.retry_class() == RetryClass::Never => {
-                Failure::Refused(refused_by_kafka(topic, answer.code, answer.message.as_deref()))
+            (ClientError::Broker(response), Some(topic)) if error.retry_class() == RetryClass::Never => {
+                Failure::Refused(refused_by_kafka(topic, response.code, response.message.as_deref()))
             }
-            _ => Failure::Passing(error.to_string()),
+            _ => Failure::Transient(error.to_string()),
         });
     }
 }

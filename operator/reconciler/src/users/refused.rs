@@ -18,7 +18,7 @@ use super::Report;
 use crate::apply::FIELD_MANAGER;
 use crate::catalog::Key;
 use crate::context::Context;
-use crate::managed::Pace;
+use crate::managed::Requeue;
 
 fn config_maps<E: Env>(context: &Context<E>, cluster: &Key) -> Api<ConfigMap> {
     Api::namespaced(context.kube.clone(), &cluster.namespace)
@@ -76,7 +76,10 @@ pub(super) async fn revoke<E: Env>(context: &Context<E>, reports: &mut [Report])
     for report in revoking {
         match (&failure, &mut report.observed) {
             (None, Some(record)) => record.certificates.retain(|certificate| !certificate.revoking),
-            _ => (report.verdict, report.is_released, report.pace) = (failure.clone(), false, Pace::Failed),
+            _ => {
+                (report.verdict, report.is_released, report.requeue) =
+                    (failure.clone(), false, Requeue::Failed)
+            }
         }
     }
 }

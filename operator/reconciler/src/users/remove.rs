@@ -1,4 +1,4 @@
-//! Takes everything away from users that are deleted, or that their cluster does not allow any more.
+//! Removes the credentials, ACLs and quotas of users that are deleted, or that their cluster no longer allows.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use super::seal::Sealer;
 use super::{Report, Resource, kafka_failed, refused};
 use crate::apply::objects;
 use crate::context::Context;
-use crate::managed::{Batch, Pace, concurrently, visible};
+use crate::managed::{Batch, Requeue, concurrently, visible};
 use crate::resources::of_kind;
 
 /// Deletes what the users own in Kafka, and revokes their certificates.
@@ -55,11 +55,11 @@ fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: b
         return Report { verdict: denial, news, ..Report::released(resource) };
     }
     if let Some(denial) = denial {
-        return Report::saying(resource, denial, Pace::Blocked);
+        return Report::with_verdict(resource, denial, Requeue::Blocked);
     }
     if batch.cluster.users.has_authorization {
         let verdict = user.without_authorizer(&batch.cluster.users);
-        return Report::saying(resource, verdict, Pace::Moving);
+        return Report::with_verdict(resource, verdict, Requeue::InProgress);
     }
     let note = format!(
         "the ACLs of User:{name} cannot be deleted while authorization is off: delete them with 'ottla acls' if you \

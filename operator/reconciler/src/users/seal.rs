@@ -15,7 +15,7 @@ use super::{Report, Resource};
 use crate::apply::{FIELD_MANAGER, objects, to_value};
 use crate::catalog::Key;
 use crate::context::Context;
-use crate::managed::{Pace, visible};
+use crate::managed::{Requeue, visible};
 use crate::resources::of_kind;
 
 async fn read<E: Env>(context: &Context<E>, cluster: &Key) -> kube::Result<Option<SealKey>> {
@@ -61,8 +61,9 @@ impl Sealer {
         let name = SealKey::secret_name(&cluster.name);
         let message =
             format!("failed to read or create the Secret {}/{name}; retrying: {error:#}", cluster.namespace);
-        let report =
-            |resource| Report::saying(resource, Verdict::waits(Reason::SecretFails, &message), Pace::Failed);
+        let report = |resource| {
+            Report::with_verdict(resource, Verdict::waits(Reason::SecretFails, &message), Requeue::Failed)
+        };
         (Self(None), resources.extract_if(.., |resource| resource.object.is_foreign()).map(report).collect())
     }
 
@@ -93,7 +94,7 @@ impl Sealer {
         );
         for report in revoked {
             report.verdict = Some(Verdict::waits(Reason::SecretFails, &message));
-            (report.is_released, report.pace) = (false, Pace::Failed);
+            (report.is_released, report.requeue) = (false, Requeue::Failed);
         }
     }
 

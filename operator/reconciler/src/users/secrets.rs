@@ -50,7 +50,7 @@ pub(super) async fn write<E: Env>(
     Ok(written.metadata.resource_version.unwrap_or_default())
 }
 
-/// Whether the API server has certainly not carried out a request.
+/// Whether the API server has certainly not executed a request.
 pub(super) fn is_rejection(error: &kube::Error) -> bool {
     matches!(error, kube::Error::Api(status) if (400..500).contains(&status.code))
 }
@@ -60,7 +60,7 @@ pub(super) fn failed(what: &str, error: &kube::Error) -> Verdict {
     match error {
         kube::Error::Api(status) if matches!(status.code, 400 | 403 | 422) => Verdict::stalled(
             Reason::SecretRefused,
-            format!("the API server refuses to {what}: {}", status.message),
+            format!("the API server rejected the request to {what}: {}", status.message),
         ),
         _ => Verdict::waits(Reason::SecretFails, format!("failed to {what}; retrying: {error}")),
     }

@@ -14,7 +14,7 @@ use plan::users::{Facts, Plan, Secret};
 
 use super::seal::Sealer;
 use super::{Report, Resource, kafka_failed, refused, secrets};
-use crate::managed::{Batch, Pace, add_finalizer, concurrently, set_status};
+use crate::managed::{Batch, Requeue, add_finalizer, concurrently, set_status};
 
 /// What is read once for a batch.
 struct Shared<'a, E: Env> {
@@ -41,9 +41,9 @@ pub(super) async fn reconcile<E: Env>(
     {
         match refused::read(batch.context, &resource.cluster()).await {
             Ok(serials) => refused = serials,
-            // It only tells which certificates to issue again, which the next reconciliation can do.
+            // The list only determines which certificates to reissue, which the next reconciliation can do.
             Err(error) => {
-                tracing::warn!(%resource, %error, "failed to read the refused certificates of a user's cluster")
+                tracing::warn!(%resource, %error, "failed to read the refused certificates of a user's cluster; retrying at the next reconciliation")
             }
         }
     }
@@ -63,14 +63,14 @@ pub(super) async fn reconcile<E: Env>(
 }
 
 impl<E: Env> Shared<'_, E> {
-    /// Resources for one principal take turns, and the first that can claims it.
+    /// Resources for one principal are reconciled in turn, and the first that can claims it.
     async fn reconcile_rivals(&self, rivals: Vec<Arc<Resource>>) -> Vec<Report> {
         let mut reports: Vec<Report> = Vec::new();
         for resource in rivals {
             // A write that failed may have made its resource the owner all the same.
             let may_own = |report: &&Report| report.resource.object.is_owner() || report.verdict.is_none();
             let report = match reports.iter().find(may_own) {
-                Some(_) => Report::silent(resource, Pace::Moving),
+                Some(_) => Report::unchanged(resource, Requeue::InProgress),
                 None => self.reconcile_one(resource).await.unwrap_or_else(|report| *report),
             };
             reports.push(report);
@@ -84,7 +84,7 @@ impl<E: Env> Shared<'_, E> {
         let name = user.principal_name();
         let account = match self.catalog.account(client, &name).await {
             Ok(account) => account,
-            Err(_) if user.is_ready() => return Ok(Report::silent(resource, Pace::Failed)),
+            Err(_) if user.is_ready() => return Ok(Report::unchanged(resource, Requeue::Failed)),
             Err(error) => return Ok(kafka_failed(self.batch, resource, &error)),
         };
         let read = futures::try_join!(
@@ -95,7 +95,7 @@ impl<E: Env> Shared<'_, E> {
             Ok(secrets) => secrets,
             Err(error) => {
                 let verdict = secrets::failed("read the user's Secrets", &error);
-                return Ok(Report::saying(resource, verdict, Pace::Failed));
+                return Ok(Report::with_verdict(resource, verdict, Requeue::Failed));
             }
         };
         let plan = user.plan(&Facts {
@@ -110,12 +110,12 @@ impl<E: Env> Shared<'_, E> {
             now: context.timestamp(),
         });
         match plan {
-            Ok(plan) => self.carry_out(resource, plan, live.as_ref()).await,
+            Ok(plan) => self.execute(resource, plan, live.as_ref()).await,
             Err(verdict) => Ok(report(resource, verdict)),
         }
     }
 
-    async fn carry_out(
+    async fn execute(
         &self,
         before: Arc<Resource>,
         mut plan: Plan,
@@ -152,7 +152,7 @@ impl<E: Env> Shared<'_, E> {
     }
 }
 
-/// A certificate that was never delivered needs no place on the list of refused ones.
+/// A certificate that was never delivered need not be added to the list of refused ones.
 fn forget_new_certificate(claim: &mut KafkaUserStatus, before: &KafkaUserStatus) {
     let was_issued = |serial: &str| before.certificates.iter().any(|one| one.serial_number == serial);
     claim.certificates.retain(|certificate| was_issued(&certificate.serial_number));
@@ -160,10 +160,10 @@ fn forget_new_certificate(claim: &mut KafkaUserStatus, before: &KafkaUserStatus)
 
 /// No watch reports the changes of Kafka and of Secrets that end a problem, so it is checked again soon.
 fn report(resource: Arc<Resource>, verdict: Verdict) -> Report {
-    let pace = match verdict.health {
-        Health::Ready => Pace::Settled,
-        Health::Reconciling => Pace::Moving,
-        Health::Stalled => Pace::Blocked,
+    let requeue = match verdict.health {
+        Health::Ready => Requeue::Settled,
+        Health::Reconciling => Requeue::InProgress,
+        Health::Stalled => Requeue::Blocked,
     };
-    Report::saying(resource, verdict, pace)
+    Report::with_verdict(resource, verdict, requeue)
 }

@@ -40,7 +40,7 @@ fn settled(name: &str) -> KafkaTopic {
     KafkaTopic { status, ..owner }
 }
 
-fn called(topic_name: &str, mut topic: KafkaTopic) -> KafkaTopic {
+fn with_topic_name(topic_name: &str, mut topic: KafkaTopic) -> KafkaTopic {
     topic.spec.topic_name = Some(topic_name.to_owned());
     topic
 }
@@ -55,7 +55,7 @@ fn deleting(topic: KafkaTopic) -> KafkaTopic {
     KafkaTopic { is_deleting: true, ..topic }
 }
 
-/// The reason of what is said, or the kind of what is done.
+/// The reason of the reported verdict, or the name of the action.
 fn approach(topic: &KafkaTopic, cluster: ClusterAvailability, rivals: &[&KafkaTopic]) -> &'static str {
     match topic.approach(cluster, topic.denial(&Grants::default()), rivals.iter().copied()) {
         Approach::Leave => "leave",
@@ -77,8 +77,8 @@ fn next(topic: &KafkaTopic, live: Option<&Live>) -> (&'static str, Option<&'stat
     }
 }
 
-/// Goal: a finalizer never holds a resource whose topic is gone or stays, and no topic goes that is not ours. Method:
-/// every state of the cluster.
+/// Goal: in every state of the cluster, the finalizer does not block a deletion needlessly, and only an owned topic is
+/// deleted.
 #[test]
 fn deletion_in_every_state_of_the_cluster() {
     use ClusterAvailability::{Deleting, Missing, Reachable, Unknown, Unreachable};
@@ -98,10 +98,10 @@ fn deletion_in_every_state_of_the_cluster() {
 
 #[test]
 fn a_topic_that_another_resource_wants_is_not_deleted() {
-    let heir = called("a", resource("b", 9));
+    let successor = with_topic_name("a", resource("b", 9));
     let owner = deleting(settled("a"));
-    assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&heir]), "release");
-    assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&deleting(heir)]), "delete");
+    assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&successor]), "release");
+    assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&deleting(successor)]), "delete");
     let collides = resource("a_", 9);
     assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&collides]), "delete");
 }
@@ -119,14 +119,14 @@ fn a_resource_waits_for_its_cluster() {
     for (cluster, what) in expected {
         assert_eq!(approach(&resource("a", 0), cluster, &[]), what, "{cluster:?}");
     }
-    assert_eq!(approach(&settled("a"), Unreachable, &[]), "leave", "what was true is not taken back");
+    assert_eq!(approach(&settled("a"), Unreachable, &[]), "leave", "an outage leaves a ready topic ready");
     let changed = KafkaTopic { generation: 2, ..settled("a") };
     assert_eq!(approach(&changed, Unreachable, &[]), "ClusterNotReady");
 }
 
 #[test]
-fn of_two_resources_the_owner_has_the_topic_else_the_oldest() {
-    let (old, young) = (called("t", resource("b", 1)), called("t", resource("a", 2)));
+fn a_topic_name_belongs_to_its_owner_or_else_the_oldest_resource() {
+    let (old, young) = (with_topic_name("t", resource("b", 1)), with_topic_name("t", resource("a", 2)));
     let two = |one: &KafkaTopic, other: &KafkaTopic| {
         (
             approach(one, ClusterAvailability::Reachable, &[other]),
@@ -137,17 +137,21 @@ fn of_two_resources_the_owner_has_the_topic_else_the_oldest() {
     let owner = KafkaTopic { has_finalizer: true, ..young.clone() };
     assert_eq!(two(&old, &owner), ("TopicTaken", "look"));
     assert_eq!(two(&deleting(old.clone()), &young), ("leave", "look"));
-    assert_eq!(two(&old, &called("t", resource("c", 1))), ("look", "TopicTaken"), "of the same second");
+    assert_eq!(
+        two(&old, &with_topic_name("t", resource("c", 1))),
+        ("look", "TopicTaken"),
+        "created in the same second"
+    );
     assert_eq!(two(&resource("a.b", 1), &resource("a-b", 2)), ("look", "NameCollides"));
     assert_eq!(
         approach(&foreign(young), ClusterAvailability::Reachable, &[&old]),
         "NotGranted",
-        "it is not told what others have"
+        "a denied resource must not learn of other topics"
     );
 }
 
 #[test]
-fn what_is_missing_is_created_and_what_was_lost_is_told() {
+fn a_missing_topic_is_created_and_a_lost_one_is_reported() {
     assert_eq!(next(&resource("a", 0), None), ("create", None));
     let killed_before_its_status = KafkaTopic { has_finalizer: true, ..resource("a", 0) };
     assert_eq!(next(&killed_before_its_status, None), ("create", None));
@@ -156,18 +160,18 @@ fn what_is_missing_is_created_and_what_was_lost_is_told() {
 }
 
 #[test]
-fn a_topic_of_somebody_else_is_taken_over_only_when_told_so() {
-    let stranger = live("x", 3, "6");
-    assert_eq!(next(&resource("a", 0), Some(&stranger)), ("refuse", Some("TopicExists")));
+fn an_existing_topic_is_adopted_only_on_request() {
+    let unowned = live("x", 3, "6");
+    assert_eq!(next(&resource("a", 0), Some(&unowned)), ("refuse", Some("TopicExists")));
     let mut adopting = resource("a", 0);
     adopting.spec.adopt = true;
-    assert_eq!(next(&adopting, Some(&stranger)), ("change", Some("Adopted")));
+    assert_eq!(next(&adopting, Some(&unowned)), ("change", Some("Adopted")));
     assert_eq!(next(&adopting, Some(&live("x", 3, "5"))), ("own", Some("Adopted")));
     assert_eq!(next(&adopting, Some(&live("x", 4, "5"))), ("refuse", Some("NotPossible")));
 }
 
 #[test]
-fn drift_is_told_and_mended_a_changed_spec_only_carried_out() {
+fn drift_is_reported_and_corrected_but_a_new_spec_is_only_applied() {
     assert_eq!(next(&settled("a"), Some(&live("a", 3, "5"))), ("keep", None));
     assert_eq!(next(&settled("a"), Some(&live("a", 3, "6"))), ("change", Some("Drift")));
     assert_eq!(next(&settled("a"), Some(&live("a", 4, "5"))), ("refuse", Some("NotPossible")));
@@ -177,7 +181,7 @@ fn drift_is_told_and_mended_a_changed_spec_only_carried_out() {
 }
 
 #[test]
-fn what_others_change_stays_where_the_spec_lets_it() {
+fn drift_is_kept_where_the_spec_allows_it() {
     let with = |topic: KafkaTopic, mode, keys: &[(&str, DriftMode)]| {
         let keys = keys.iter().map(|(key, mode)| ((*key).to_owned(), *mode)).collect();
         KafkaTopic { spec: KafkaTopicSpec { drift: Drift { mode, keys }, ..topic.spec }, ..topic }
@@ -187,12 +191,12 @@ fn what_others_change_stays_where_the_spec_lets_it() {
     assert_eq!(next(&observing, Some(&same)), ("keep", None));
     assert_eq!(next(&observing, Some(&other)), ("keep", Some("Drift")));
     assert_eq!(next(&observing, Some(&more)), ("keep", Some("Drift")));
-    // A new spec is carried out.
+    // A new generation of the spec is applied.
     assert_eq!(next(&KafkaTopic { generation: 2, ..observing }, Some(&other)), ("change", None));
     let ignoring = with(settled("a"), DriftMode::Enforce, &[("partitions", DriftMode::Ignore)]);
     assert_eq!(next(&ignoring, Some(&more)), ("keep", None));
     assert_eq!(next(&ignoring, Some(&other)), ("change", Some("Drift")));
-    // One that was there before stays as it is.
+    // An adopted topic is left unchanged.
     let mut adopting = with(resource("a", 0), DriftMode::Observe, &[]);
     adopting.spec.adopt = true;
     assert_eq!(next(&adopting, Some(&more)), ("own", Some("Adopted")));
@@ -210,16 +214,16 @@ fn the_same_facts_give_the_same_status() {
     assert!(topic.is_ready());
     let later = "2026-01-01T00:01:00Z";
     assert_eq!(topic.status(&ready(), Some(&live("a", 3, "5")), later), topic.status);
-    assert_eq!(topic.status(&ready(), None, later), topic.status, "not looked at again");
+    assert_eq!(topic.status(&ready(), None, later), topic.status, "the topic was not read again");
     let refused =
         topic.status(&Verdict::stalled(Reason::NotPossible, "why"), Some(&live("a", 4, "5")), later);
     assert_eq!((refused.partitions, refused.conditions.len()), (Some(4), 2));
-    let stranger =
+    let unowned =
         resource("a", 0).status(&Verdict::stalled(Reason::TopicExists, ""), Some(&live("x", 1, "")), NOW);
     assert_eq!(
-        (stranger.topic_id, stranger.partitions),
+        (unowned.topic_id, unowned.partitions),
         (None, None),
-        "another's topic is not shown as ours"
+        "a topic that is not owned must not appear in the status"
     );
 }
 
@@ -243,7 +247,7 @@ fn the_prefixes_of_a_grant_limit_the_topics_of_its_namespace() {
         let grants = Grants { topic_namespaces, user_namespaces: vec![grant.clone()], ..Grants::default() };
         assert_eq!(foreign(settled("shop.orders")).denial(&grants), None);
         assert_eq!(settled("billing").denial(&grants), None, "the cluster's own namespace has no limits");
-        let denial = foreign(called("billing", settled("shop.orders"))).denial(&grants).unwrap();
+        let denial = foreign(with_topic_name("billing", settled("shop.orders"))).denial(&grants).unwrap();
         assert!(
             denial.reason.as_str() == "NotGranted" && denial.message.contains("starts with 'shop.'"),
             "{denial:?}"

@@ -79,7 +79,7 @@ fn a_user_that_was_made_by_hand_is_neither_changed_nor_deleted() {
         {
             let mut world =
                 World { account: account.clone(), ..World::new(user(namespace, "shop.app", spec)) };
-            // Whoever creates a resource can give it the finalizer, but not a status.
+            // The creator of a resource can set the finalizer, but not the status.
             world.user.has_finalizer = true;
             assert_eq!(world.plan().unwrap_err().reason.as_str(), "UserExists");
             world.user.is_deleting = true;

@@ -5,7 +5,7 @@ use super::*;
 use crate::topics::Topics;
 
 type Resource = super::Resource<Topics>;
-type Table = super::Table<Topics>;
+type WorkQueue = super::WorkQueue<Topics>;
 type Item = super::Item<Topics>;
 
 const START: Instant = Instant::from_origin(Duration::from_secs(1000));
@@ -45,7 +45,7 @@ fn resource(name: &str, version: u64, generation: i64) -> Resource {
     Resource { key: key(name), uid: format!("uid-{name}"), version, finalizers: Vec::new(), object }
 }
 
-/// What a batch makes of a resource: owned and ready.
+/// The resource after a successful batch: owned and ready.
 fn made_ready(resource: &Resource) -> Resource {
     let mut ready = resource.clone();
     ready.version += 2;
@@ -60,23 +60,23 @@ fn names(batch: &Option<(Key, Vec<Item>)>) -> Vec<&str> {
     items.map(|item| item.resource.key.name.as_str()).collect()
 }
 
-/// Takes a batch and ends it with everything ready.
-fn settle(table: &mut Table, now: Instant) -> Vec<String> {
+/// Takes a batch and finishes it with every resource ready.
+fn settle(table: &mut WorkQueue, now: Instant) -> Vec<String> {
     let batch = table.take_batch(now);
     let names = names(&batch).into_iter().map(str::to_owned).collect();
     if let Some((cluster, items)) = batch {
-        let outcomes = items.iter().map(|item| (Arc::new(made_ready(&item.resource)), Pace::Settled));
+        let outcomes = items.iter().map(|item| (Arc::new(made_ready(&item.resource)), Requeue::Settled));
         table.finish(&cluster, outcomes.collect(), now);
     }
     names
 }
 
 #[test]
-fn what_comes_together_is_one_batch_and_the_rest_waits_for_it() {
-    let mut table = Table::default();
+fn simultaneous_changes_form_one_batch_and_later_ones_wait() {
+    let mut table = WorkQueue::default();
     table.put(resource("a", 1, 1), 0, START);
     table.put(resource("b", 2, 1), 0, START);
-    assert!(table.take_batch(START).is_none(), "others may come");
+    assert!(table.take_batch(START).is_none(), "the batch waits for more changes");
     let batch = table.take_batch(after(1));
     assert_eq!(names(&batch), ["a", "b"]);
     table.put(resource("c", 3, 1), 0, after(1));
@@ -87,12 +87,12 @@ fn what_comes_together_is_one_batch_and_the_rest_waits_for_it() {
 }
 
 #[test]
-fn our_own_writes_are_no_news_and_settled_topics_are_looked_at_each_minute() {
-    let mut table = Table::default();
+fn own_writes_trigger_nothing_and_settled_topics_are_reconciled_each_minute() {
+    let mut table = WorkQueue::default();
     let new = resource("a", 1, 1);
     table.put(new.clone(), 0, START);
     assert_eq!(settle(&mut table, after(1)), ["a"]);
-    table.put(made_ready(&new), 0, after(2)); // what the watch tells of it afterwards
+    table.put(made_ready(&new), 0, after(2)); // the watch event of our own write
     assert_eq!(table.next_due(), Some(after(61)));
     assert_eq!(table.states()[&State::Ready], 1);
     assert_eq!(settle(&mut table, after(61)), ["a"]);
@@ -101,41 +101,41 @@ fn our_own_writes_are_no_news_and_settled_topics_are_looked_at_each_minute() {
 }
 
 #[test]
-fn what_changes_during_a_batch_is_looked_at_again() {
-    let mut table = Table::default();
+fn a_change_during_a_batch_is_reconciled_again() {
+    let mut table = WorkQueue::default();
     let old = resource("a", 1, 1);
     table.put(old.clone(), 0, START);
     let (cluster, _) = table.take_batch(after(1)).unwrap();
     table.put(resource("a", 9, 2), 0, after(1));
-    table.finish(&cluster, vec![(Arc::new(made_ready(&old)), Pace::Settled)], after(2));
+    table.finish(&cluster, vec![(Arc::new(made_ready(&old)), Requeue::Settled)], after(2));
     let batch = table.take_batch(after(3)).unwrap();
     assert_eq!(batch.1[0].resource.object.generation, 2);
 }
 
 #[test]
-fn failures_are_tried_again_ever_later() {
-    let mut table = Table::default();
+fn failures_are_retried_with_backoff() {
+    let mut table = WorkQueue::default();
     table.put(resource("a", 1, 1), 0, START);
     let mut now = after(1);
     let mut waits = Vec::new();
     for _ in 0..7 {
         let (cluster, items) = table.take_batch(now).unwrap();
-        table.finish(&cluster, vec![(Arc::clone(&items[0].resource), Pace::Failed)], now);
+        table.finish(&cluster, vec![(Arc::clone(&items[0].resource), Requeue::Failed)], now);
         let due = table.next_due().unwrap();
         waits.push(due.saturating_since(now).as_secs());
         now = due;
     }
     assert_eq!(waits, [1, 2, 4, 8, 16, 30, 30]);
     let (cluster, items) = table.take_batch(now).unwrap();
-    let outcomes = items.iter().map(|item| (Arc::clone(&item.resource), Pace::Refused)).collect();
+    let outcomes = items.iter().map(|item| (Arc::clone(&item.resource), Requeue::Refused)).collect();
     table.finish(&cluster, outcomes, now);
-    table.call_cluster(&cluster, false, now);
-    assert_eq!(table.next_due(), Some(now + LINGER), "news of the cluster end the wait");
+    table.trigger_cluster(&cluster, false, now);
+    assert_eq!(table.next_due(), Some(now + LINGER), "a change of the cluster ends the backoff");
 }
 
 #[test]
-fn rivals_hear_of_each_other() {
-    let mut table = Table::default();
+fn a_change_triggers_the_rivals() {
+    let mut table = WorkQueue::default();
     table.put(resource("a.b", 1, 1), 0, START);
     assert_eq!(settle(&mut table, after(1)), ["a.b"]);
     let mut other = resource("b", 2, 1);
@@ -144,7 +144,7 @@ fn rivals_hear_of_each_other() {
     let (cluster, items) = table.take_batch(after(3)).unwrap();
     assert_eq!(items.len(), 2);
     assert!(items.iter().all(|item| item.rivals.len() == 1));
-    let outcomes = items.iter().map(|item| (Arc::clone(&item.resource), Pace::Settled)).collect();
+    let outcomes = items.iter().map(|item| (Arc::clone(&item.resource), Requeue::Settled)).collect();
     table.finish(&cluster, outcomes, after(3));
     table.remove(&key("a.b"), after(4));
     let batch = table.take_batch(after(5));
@@ -153,14 +153,14 @@ fn rivals_hear_of_each_other() {
 }
 
 #[test]
-fn what_a_new_listing_lacks_is_gone() {
-    let mut table = Table::default();
+fn a_resource_missing_from_a_new_list_is_removed() {
+    let mut table = WorkQueue::default();
     table.put(resource("a", 1, 1), 1, START);
     table.put(resource("b", 1, 1), 1, START);
     table.put(resource("b", 1, 1), 2, after(1));
-    table.keep_listed(Some("other"), 2, after(1));
+    table.remove_unlisted(Some("other"), 2, after(1));
     assert_eq!(table.states()[&State::New], 2);
-    table.keep_listed(None, 2, after(1));
+    table.remove_unlisted(None, 2, after(1));
     assert_eq!(settle(&mut table, after(2)), ["b"]);
     table.remove(&key("b"), after(3));
     assert_eq!((table.next_due(), table.clusters()), (None, Vec::new()), "nothing is left of a cluster");
