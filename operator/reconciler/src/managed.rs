@@ -1,16 +1,16 @@
 //! The controller of the resources that belong to a cluster: queue, batching, finalizer, namespace grants and status.
 //! A [`Kind`] supplies only what is specific to it.
 //!
-//! One loop for each kind owns the [`table`] of its resources. It follows watch events, changes of clusters and the
+//! One loop for each kind owns the [`queue`] of its resources. It follows watch events, changes of clusters and the
 //! clock, and reconciles the resources that are due in one [`batch`] for each cluster. Two batches of one kind and
 //! cluster never run at once.
 
 mod batch;
 mod kind;
+mod queue;
 mod report;
 mod resource;
-mod surroundings;
-mod table;
+mod scope;
 mod write;
 
 use std::collections::BTreeSet;
@@ -26,11 +26,11 @@ use crate::context::Context;
 use crate::resources::RawResource;
 pub(crate) use batch::{Batch, act_in_kafka, check_cluster, concurrently};
 pub(crate) use kind::{InKafka, Kind, Outcomes};
+use queue::WorkQueue;
+pub(crate) use queue::{INTERVAL, Item, Requeue};
 pub(crate) use report::{Report, publish_event};
 pub(crate) use resource::Resource;
-pub(crate) use surroundings::visible;
-use table::WorkQueue;
-pub(crate) use table::{INTERVAL, Item, Requeue};
+pub(crate) use scope::visible;
 pub(crate) use write::{add_finalizer, set_status};
 
 /// Reconciles all resources of a kind, forever. May be dropped at any moment.
@@ -45,12 +45,12 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
             let cluster = worker.known.clusters.get(&key).cloned();
             batches.push(reconcile(&context, key, cluster, worker.known.is_complete, items));
         }
-        for (state, count) in worker.table.states() {
+        for (state, count) in worker.queue.states() {
             K::count(&context.metrics, state.name(), *count);
         }
         tokio::select! {
             biased;
-            Some(done) = batches.next() => worker.table.finish(&done.cluster, done.outcomes, context.env.now()),
+            Some(done) = batches.next() => worker.queue.finish(&done.cluster, done.outcomes, context.env.now()),
             Ok(()) = clusters.changed() => worker.handle_cluster_change(clusters.borrow_and_update().clone()),
             Some((source, event)) = events.next() => worker.handle_event(source, event),
             () = context.sleep_until(worker.next_due()) => {}
@@ -92,7 +92,7 @@ fn watch<E: Env, K: Kind>(context: &Context<E>) -> SelectAll<BoxStream<'static, 
 
 struct Worker<'a, E: Env, K: Kind> {
     context: &'a Context<E>,
-    table: WorkQueue<K>,
+    queue: WorkQueue<K>,
     known: Known<E>,
     /// How often each watch has started a list.
     listings: Vec<u32>,
@@ -104,16 +104,16 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
     fn new(context: &'a Context<E>) -> Self {
         let listings = vec![0; context.options.namespaces.len().max(1)];
         let unlisted = (0..listings.len()).collect();
-        Self { context, table: WorkQueue::default(), known: Known::default(), listings, unlisted }
+        Self { context, queue: WorkQueue::default(), known: Known::default(), listings, unlisted }
     }
 
     /// Nothing is reconciled before all resources are listed: an unlisted one could own the name that another claims.
     fn take_batch(&mut self) -> Option<(Key, Vec<Item<K>>)> {
-        if self.unlisted.is_empty() { self.table.take_batch(self.context.env.now()) } else { None }
+        if self.unlisted.is_empty() { self.queue.take_batch(self.context.env.now()) } else { None }
     }
 
     fn next_due(&self) -> Option<Instant> {
-        if self.unlisted.is_empty() { self.table.next_due() } else { None }
+        if self.unlisted.is_empty() { self.queue.next_due() } else { None }
     }
 
     fn handle_event(&mut self, source: usize, change: WatchEvent) {
@@ -123,18 +123,18 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
             Event::Init => self.listings[source] += 1,
             Event::Apply(object) | Event::InitApply(object) => {
                 if let Some(resource) = Resource::of(object) {
-                    self.table.put(resource, listing, now);
+                    self.queue.put(resource, listing, now);
                 }
             }
             Event::Delete(RawResource { metadata, .. }) => {
                 if let (Some(namespace), Some(name)) = (metadata.namespace, metadata.name) {
-                    self.table.remove(&Key { namespace, name }, now);
+                    self.queue.remove(&Key { namespace, name }, now);
                 }
             }
             Event::InitDone => {
                 self.unlisted.remove(&source);
                 let namespace = self.context.options.namespaces.get(source);
-                self.table.remove_unlisted(namespace.map(String::as_str), listing, now);
+                self.queue.remove_unlisted(namespace.map(String::as_str), listing, now);
             }
         }
     }
@@ -143,7 +143,7 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
     fn handle_cluster_change(&mut self, known: Known<E>) {
         let now = self.context.env.now();
         let before = std::mem::replace(&mut self.known, known);
-        for cluster in self.table.clusters() {
+        for cluster in self.queue.clusters() {
             let (old, new) = (before.clusters.get(&cluster), self.known.clusters.get(&cluster));
             let is_same = match (old, new) {
                 (Some(old), Some(new)) => Arc::ptr_eq(old, new),
@@ -157,7 +157,7 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
                 (old, new) => old.is_some() != new.is_some(),
             };
             if !is_same {
-                self.table.trigger_cluster(&cluster, affects_all, now);
+                self.queue.trigger_cluster(&cluster, affects_all, now);
             }
         }
     }

@@ -10,8 +10,8 @@ use env::Env;
 use futures::{StreamExt, stream};
 use plan::managed::Approach;
 
-use super::surroundings::BatchScope;
-use super::table::{Item, Requeue};
+use super::queue::{Item, Requeue};
+use super::scope::BatchScope;
 use super::{InKafka, Outcomes, Report, Resource};
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
@@ -45,7 +45,7 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
         BatchScope::observe(context, cluster, is_complete, &items),
         K::unverified(context, &with_rivals)
     );
-    let (surroundings, unverified) = match observed {
+    let (scope, unverified) = match observed {
         Ok(observed) => observed,
         Err(error) => {
             tracing::warn!(kind = K::NAME, %error, "failed to read the state of a cluster from the API server; retrying");
@@ -68,7 +68,7 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
         // A denied resource blocks only those that hold nothing themselves.
         let holds = |resource: &Resource<K>| K::holds_claim_while_denied(&resource.object);
         rivals.retain(|rival| denial(rival).is_none() || holds(rival) && !holds(&resource));
-        let state = surroundings.state_for(&resource);
+        let state = scope.state_for(&resource);
         let denial = denial(&resource).filter(|_| state != plan::managed::ClusterAvailability::Deleting);
         let is_denied = denial.is_some();
         let others: Vec<_> = rivals.iter().map(|rival| &rival.object).collect();

@@ -9,7 +9,7 @@ use kube::Api;
 use kube::core::ObjectMeta;
 use plan::managed::ClusterAvailability;
 
-use super::table::Item;
+use super::queue::Item;
 use super::{InKafka, Kind, Resource};
 use crate::apply::objects;
 use crate::catalog;

@@ -61,107 +61,107 @@ fn names(batch: &Option<(Key, Vec<Item>)>) -> Vec<&str> {
 }
 
 /// Takes a batch and finishes it with every resource ready.
-fn settle(table: &mut WorkQueue, now: Instant) -> Vec<String> {
-    let batch = table.take_batch(now);
+fn settle(queue: &mut WorkQueue, now: Instant) -> Vec<String> {
+    let batch = queue.take_batch(now);
     let names = names(&batch).into_iter().map(str::to_owned).collect();
     if let Some((cluster, items)) = batch {
         let outcomes = items.iter().map(|item| (Arc::new(made_ready(&item.resource)), Requeue::Settled));
-        table.finish(&cluster, outcomes.collect(), now);
+        queue.finish(&cluster, outcomes.collect(), now);
     }
     names
 }
 
 #[test]
 fn simultaneous_changes_form_one_batch_and_later_ones_wait() {
-    let mut table = WorkQueue::default();
-    table.put(resource("a", 1, 1), 0, START);
-    table.put(resource("b", 2, 1), 0, START);
-    assert!(table.take_batch(START).is_none(), "the batch waits for more changes");
-    let batch = table.take_batch(after(1));
+    let mut queue = WorkQueue::default();
+    queue.put(resource("a", 1, 1), 0, START);
+    queue.put(resource("b", 2, 1), 0, START);
+    assert!(queue.take_batch(START).is_none(), "the batch waits for more changes");
+    let batch = queue.take_batch(after(1));
     assert_eq!(names(&batch), ["a", "b"]);
-    table.put(resource("c", 3, 1), 0, after(1));
-    assert!(table.take_batch(after(2)).is_none(), "one batch of a cluster at a time");
-    assert_eq!(table.next_due(), None);
-    table.finish(&key("demo"), Vec::new(), after(2));
-    assert_eq!(names(&table.take_batch(after(2))), ["c"]);
+    queue.put(resource("c", 3, 1), 0, after(1));
+    assert!(queue.take_batch(after(2)).is_none(), "one batch of a cluster at a time");
+    assert_eq!(queue.next_due(), None);
+    queue.finish(&key("demo"), Vec::new(), after(2));
+    assert_eq!(names(&queue.take_batch(after(2))), ["c"]);
 }
 
 #[test]
 fn own_writes_trigger_nothing_and_settled_topics_are_reconciled_each_minute() {
-    let mut table = WorkQueue::default();
+    let mut queue = WorkQueue::default();
     let new = resource("a", 1, 1);
-    table.put(new.clone(), 0, START);
-    assert_eq!(settle(&mut table, after(1)), ["a"]);
-    table.put(made_ready(&new), 0, after(2)); // the watch event of our own write
-    assert_eq!(table.next_due(), Some(after(61)));
-    assert_eq!(table.states()[&State::Ready], 1);
-    assert_eq!(settle(&mut table, after(61)), ["a"]);
-    table.put(Resource { version: 9, ..made_ready(&resource("a", 9, 2)) }, 0, after(62));
-    assert_eq!(settle(&mut table, after(63)), ["a"], "a new generation does not wait");
+    queue.put(new.clone(), 0, START);
+    assert_eq!(settle(&mut queue, after(1)), ["a"]);
+    queue.put(made_ready(&new), 0, after(2)); // the watch event of our own write
+    assert_eq!(queue.next_due(), Some(after(61)));
+    assert_eq!(queue.states()[&State::Ready], 1);
+    assert_eq!(settle(&mut queue, after(61)), ["a"]);
+    queue.put(Resource { version: 9, ..made_ready(&resource("a", 9, 2)) }, 0, after(62));
+    assert_eq!(settle(&mut queue, after(63)), ["a"], "a new generation does not wait");
 }
 
 #[test]
 fn a_change_during_a_batch_is_reconciled_again() {
-    let mut table = WorkQueue::default();
+    let mut queue = WorkQueue::default();
     let old = resource("a", 1, 1);
-    table.put(old.clone(), 0, START);
-    let (cluster, _) = table.take_batch(after(1)).unwrap();
-    table.put(resource("a", 9, 2), 0, after(1));
-    table.finish(&cluster, vec![(Arc::new(made_ready(&old)), Requeue::Settled)], after(2));
-    let batch = table.take_batch(after(3)).unwrap();
+    queue.put(old.clone(), 0, START);
+    let (cluster, _) = queue.take_batch(after(1)).unwrap();
+    queue.put(resource("a", 9, 2), 0, after(1));
+    queue.finish(&cluster, vec![(Arc::new(made_ready(&old)), Requeue::Settled)], after(2));
+    let batch = queue.take_batch(after(3)).unwrap();
     assert_eq!(batch.1[0].resource.object.generation, 2);
 }
 
 #[test]
 fn failures_are_retried_with_backoff() {
-    let mut table = WorkQueue::default();
-    table.put(resource("a", 1, 1), 0, START);
+    let mut queue = WorkQueue::default();
+    queue.put(resource("a", 1, 1), 0, START);
     let mut now = after(1);
     let mut waits = Vec::new();
     for _ in 0..7 {
-        let (cluster, items) = table.take_batch(now).unwrap();
-        table.finish(&cluster, vec![(Arc::clone(&items[0].resource), Requeue::Failed)], now);
-        let due = table.next_due().unwrap();
+        let (cluster, items) = queue.take_batch(now).unwrap();
+        queue.finish(&cluster, vec![(Arc::clone(&items[0].resource), Requeue::Failed)], now);
+        let due = queue.next_due().unwrap();
         waits.push(due.saturating_since(now).as_secs());
         now = due;
     }
     assert_eq!(waits, [1, 2, 4, 8, 16, 30, 30]);
-    let (cluster, items) = table.take_batch(now).unwrap();
+    let (cluster, items) = queue.take_batch(now).unwrap();
     let outcomes = items.iter().map(|item| (Arc::clone(&item.resource), Requeue::Refused)).collect();
-    table.finish(&cluster, outcomes, now);
-    table.trigger_cluster(&cluster, false, now);
-    assert_eq!(table.next_due(), Some(now + LINGER), "a change of the cluster ends the backoff");
+    queue.finish(&cluster, outcomes, now);
+    queue.trigger_cluster(&cluster, false, now);
+    assert_eq!(queue.next_due(), Some(now + LINGER), "a change of the cluster ends the backoff");
 }
 
 #[test]
 fn a_change_triggers_the_rivals() {
-    let mut table = WorkQueue::default();
-    table.put(resource("a.b", 1, 1), 0, START);
-    assert_eq!(settle(&mut table, after(1)), ["a.b"]);
+    let mut queue = WorkQueue::default();
+    queue.put(resource("a.b", 1, 1), 0, START);
+    assert_eq!(settle(&mut queue, after(1)), ["a.b"]);
     let mut other = resource("b", 2, 1);
     other.object.spec.topic_name = Some("a_b".to_owned());
-    table.put(other, 0, after(2));
-    let (cluster, items) = table.take_batch(after(3)).unwrap();
+    queue.put(other, 0, after(2));
+    let (cluster, items) = queue.take_batch(after(3)).unwrap();
     assert_eq!(items.len(), 2);
     assert!(items.iter().all(|item| item.rivals.len() == 1));
     let outcomes = items.iter().map(|item| (Arc::clone(&item.resource), Requeue::Settled)).collect();
-    table.finish(&cluster, outcomes, after(3));
-    table.remove(&key("a.b"), after(4));
-    let batch = table.take_batch(after(5));
+    queue.finish(&cluster, outcomes, after(3));
+    queue.remove(&key("a.b"), after(4));
+    let batch = queue.take_batch(after(5));
     assert_eq!(names(&batch), ["b"]);
     assert!(batch.unwrap().1[0].rivals.is_empty());
 }
 
 #[test]
 fn a_resource_missing_from_a_new_list_is_removed() {
-    let mut table = WorkQueue::default();
-    table.put(resource("a", 1, 1), 1, START);
-    table.put(resource("b", 1, 1), 1, START);
-    table.put(resource("b", 1, 1), 2, after(1));
-    table.remove_unlisted(Some("other"), 2, after(1));
-    assert_eq!(table.states()[&State::New], 2);
-    table.remove_unlisted(None, 2, after(1));
-    assert_eq!(settle(&mut table, after(2)), ["b"]);
-    table.remove(&key("b"), after(3));
-    assert_eq!((table.next_due(), table.clusters()), (None, Vec::new()), "nothing is left of a cluster");
+    let mut queue = WorkQueue::default();
+    queue.put(resource("a", 1, 1), 1, START);
+    queue.put(resource("b", 1, 1), 1, START);
+    queue.put(resource("b", 1, 1), 2, after(1));
+    queue.remove_unlisted(Some("other"), 2, after(1));
+    assert_eq!(queue.states()[&State::New], 2);
+    queue.remove_unlisted(None, 2, after(1));
+    assert_eq!(settle(&mut queue, after(2)), ["b"]);
+    queue.remove(&key("b"), after(3));
+    assert_eq!((queue.next_due(), queue.clusters()), (None, Vec::new()), "nothing is left of a cluster");
 }
