@@ -158,6 +158,6 @@ fn only_the_present_pods_of_the_deployment_are_polled_and_reported() {
     live.pods.push(pod(&live, "copy-mirror-abc", json!({"containerStatuses": [waiting]})));
     assert_eq!(
         live.trouble(UID).unwrap().message,
-        "pod worker does not run (ImagePullBackOff): mirror: no such tag"
+        "worker pod worker is not running (ImagePullBackOff): mirror: no such tag"
     );
 }
