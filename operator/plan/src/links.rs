@@ -21,7 +21,7 @@ pub use access::Access;
 pub use connection::{CREDENTIALS_LABEL, Connection, Files};
 pub use status::{Observed, Outcome, Stored};
 pub(crate) use user::user_denial;
-pub use user::{LINK_UID, UserStep};
+pub use user::{LINK_UID, LinkUser, UserStep};
 pub use workers::{HTTP_PORT, LINK, Runtime, WorkerObjects, revision};
 
 /// The finalizer of a link that may have users.

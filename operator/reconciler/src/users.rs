@@ -3,7 +3,7 @@
 mod refused;
 mod remove;
 mod seal;
-mod secrets;
+pub(crate) mod secrets;
 mod update;
 
 use std::collections::BTreeMap;

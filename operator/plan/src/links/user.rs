@@ -12,7 +12,6 @@ use serde_json::{Value, json};
 use super::{KafkaMirrorLink, LINK};
 use crate::Reason;
 use crate::managed::{Grants, Verdict};
-
 use crate::object::{ObjectExt, metadata, string_map};
 use crate::users::KafkaUser;
 use crate::users::secret::MANAGED_BY;
@@ -59,15 +58,42 @@ pub(crate) fn user_denial(user: &KafkaUser, grants: &Grants) -> Option<Verdict> 
     })
 }
 
-fn metadata_of(user: &Value) -> ObjectMeta {
-    ObjectMeta::deserialize(&user["metadata"]).unwrap_or_default()
+/// The `KafkaUser` object of one side of a link.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LinkUser {
+    metadata: ObjectMeta,
+    /// `None` if this version cannot parse it. Such a user is replaced.
+    spec: Option<KafkaUserSpec>,
+    status: KafkaUserStatus,
+}
+
+impl LinkUser {
+    /// Reads an object from the API server. Its parts are parsed separately, so that it can always be deleted.
+    pub fn from_json(object: &Value) -> Self {
+        Self {
+            metadata: ObjectMeta::deserialize(&object["metadata"]).unwrap_or_default(),
+            spec: KafkaUserSpec::deserialize(&object["spec"]).ok(),
+            status: KafkaUserStatus::deserialize(&object["status"]).unwrap_or_default(),
+        }
+    }
+
+    /// The object as it is applied, without a status.
+    pub fn to_json(&self) -> Value {
+        json!({"apiVersion": api::API_VERSION, "kind": "KafkaUser", "metadata": self.metadata, "spec": self.spec})
+    }
+}
+
+impl ObjectExt for LinkUser {
+    fn meta(&self) -> &ObjectMeta {
+        &self.metadata
+    }
 }
 
 /// What to do about the `KafkaUser` of one side.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum UserStep {
     /// Apply this object.
-    Apply(Value),
+    Apply(Box<LinkUser>),
     /// Delete it: none is wanted, or the wanted one has another cluster or principal.
     Delete,
     /// Nothing: there is none and none is wanted, or it is being deleted.
@@ -88,22 +114,20 @@ impl KafkaMirrorLink {
         uid: &str,
         side: Side,
         wanted: Option<&KafkaUserSpec>,
-        live: Option<&Value>,
+        live: Option<&LinkUser>,
     ) -> UserStep {
         let (name, namespace) = (self.user_name(uid, side), self.cluster_of(side).unwrap_or_default().0);
         let principal = format!("{PREFIX}{uid}-{side}");
         if let Some(live) = live {
-            let metadata = metadata_of(live);
-            if metadata.label(LINK_UID) != Some(uid) {
+            if live.label(LINK_UID) != Some(uid) {
                 let conflict = || self.conflict(&format!("KafkaUser {namespace}/{name}"));
                 return wanted.map_or(UserStep::Leave, |_| UserStep::Conflict(conflict()));
             }
-            if metadata.is_terminating() {
+            if live.is_terminating() {
                 return UserStep::Leave;
             }
             let identity = |spec: &KafkaUserSpec| (spec.cluster.clone(), spec.principal_name(&principal));
-            let found = serde_json::from_value::<KafkaUserSpec>(live["spec"].clone()).ok();
-            if wanted.is_none_or(|wanted| found.as_ref().map(identity) != Some(identity(wanted))) {
+            if wanted.is_none_or(|wanted| live.spec.as_ref().map(identity) != Some(identity(wanted))) {
                 return UserStep::Delete;
             }
         }
@@ -114,20 +138,15 @@ impl KafkaMirrorLink {
             ..metadata(name, string_map([MANAGED_BY, (LINK, &self.name), (LINK_UID, uid)]))
         };
         let spec = KafkaUserSpec { user_name: Some(principal), ..spec.clone() };
-        UserStep::Apply(
-            json!({"apiVersion": api::API_VERSION, "kind": "KafkaUser", "metadata": metadata, "spec": spec}),
-        )
+        UserStep::Apply(Box::new(LinkUser { metadata, spec: Some(spec), status: KafkaUserStatus::default() }))
     }
 
     /// Why Kafka does not have the credentials and ACLs of a side's `user` yet, if it does not.
-    pub fn user_trouble(&self, side: Side, user: Option<&Value>) -> Option<Verdict> {
+    pub fn user_trouble(&self, side: Side, user: Option<&LinkUser>) -> Option<Verdict> {
         let waiting = || Some(self.waiting_for("the workers' credentials and ACLs on the brokers", side));
-        let Some(user) = user else { return waiting() };
-        let metadata = metadata_of(user);
-        if metadata.is_terminating() {
+        let Some(LinkUser { metadata, status, .. }) = user.filter(|user| !user.is_terminating()) else {
             return waiting();
-        }
-        let status: KafkaUserStatus = serde_json::from_value(user["status"].clone()).unwrap_or_default();
+        };
         let is_current = metadata.generation == Some(status.observed_generation);
         let condition = |kind| {
             status.conditions.iter().find(|one| is_current && one.kind == kind && one.status == "True")

@@ -10,12 +10,14 @@ use api::KafkaUserStatus;
 use aws_lc_rs::hmac;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use k8s_openapi::api::core::v1;
 use serde_json::{Value, json};
 
 use super::secret::MANAGED_BY;
 use super::{KafkaUser, Secret};
 use crate::Reason;
 use crate::managed::Verdict;
+use crate::object::{metadata, secret_data, string_map};
 use crate::pki::{self, PkiError};
 
 const KEY: &str = "key";
@@ -39,10 +41,12 @@ impl SealKey {
     ///
     /// # Errors
     /// If the system provides no randomness.
-    pub fn new_secret(cluster: &str) -> Result<Value, PkiError> {
-        let metadata = json!({"name": Self::secret_name(cluster), "labels": {MANAGED_BY.0: MANAGED_BY.1}});
-        let data = json!({KEY: BASE64_STANDARD.encode(pki::random_password()?)});
-        Ok(json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data}))
+    pub fn new_secret(cluster: &str) -> Result<v1::Secret, PkiError> {
+        Ok(v1::Secret {
+            metadata: metadata(Self::secret_name(cluster), string_map([MANAGED_BY])),
+            data: Some(secret_data([(KEY, pki::random_password()?)])),
+            ..Default::default()
+        })
     }
 
     /// The key in a Secret, if it has one.

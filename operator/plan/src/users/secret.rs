@@ -5,9 +5,12 @@ use std::fmt::{self, Write};
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use k8s_openapi::api::core::v1;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::{Map, Value, json};
 
 use super::{KafkaUser, RENEW_CREDENTIALS};
+use crate::object::{controller_reference, metadata, secret_data};
 
 pub(crate) const USERNAME: &str = "username";
 pub(crate) const PASSWORD: &str = "password";
@@ -53,6 +56,20 @@ impl fmt::Debug for Secret {
     }
 }
 
+impl From<v1::Secret> for Secret {
+    fn from(object: v1::Secret) -> Self {
+        let metadata = object.metadata;
+        Self {
+            version: metadata.resource_version.unwrap_or_default(),
+            kind: object.type_.unwrap_or_default(),
+            owners: metadata.owner_references.into_iter().flatten().map(|owner| owner.uid).collect(),
+            labels: metadata.labels.unwrap_or_default(),
+            annotations: metadata.annotations.unwrap_or_default(),
+            data: object.data.into_iter().flatten().map(|(key, value)| (key, value.0)).collect(),
+        }
+    }
+}
+
 impl Secret {
     /// The keys that the operator writes. It leaves other keys alone.
     pub const KEYS: [&str; 14] = [
@@ -72,7 +89,8 @@ impl Secret {
         CLIENT_PROPERTIES,
     ];
 
-    /// Reads an object of the API server or of a manifest.
+    /// Reads a Secret in a manifest of `ottla up`. No API server has validated it, so it is not parsed as the
+    /// `k8s-openapi` type: a malformed entry is skipped, instead of making the whole Secret unreadable.
     pub fn from_json(object: &Value) -> Self {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let strings = |value: &Value| -> BTreeMap<String, String> {
@@ -139,26 +157,22 @@ impl Secret {
     }
 
     /// The object to create for `user`, which has this UID.
-    pub fn to_object(&self, user: &KafkaUser, uid: &str) -> Value {
-        let owner = json!({
-            "apiVersion": api::API_VERSION, "kind": "KafkaUser", "name": user.name, "uid": uid, "controller": true,
-        });
-        json!({
-            "apiVersion": "v1",
-            "kind": "Secret",
-            "type": "Opaque",
-            "metadata": {
-                "name": user.name,
-                "namespace": user.namespace,
-                "labels": self.labels,
-                "annotations": self.annotations,
-                "ownerReferences": [owner],
+    pub fn to_object(&self, user: &KafkaUser, uid: &str) -> v1::Secret {
+        v1::Secret {
+            metadata: ObjectMeta {
+                namespace: Some(user.namespace.clone()),
+                annotations: Some(self.annotations.clone()),
+                owner_references: Some(vec![controller_reference("KafkaUser", &user.name, uid)]),
+                ..metadata(&user.name, self.labels.clone())
             },
-            "data": self.encoded(),
-        })
+            type_: Some("Opaque".to_owned()),
+            data: Some(secret_data(&self.data)),
+            ..Default::default()
+        }
     }
 
-    /// The merge patch that turns `live` into this Secret, and fails on any other version.
+    /// The merge patch that turns `live` into this Secret, and fails on any other version. It is JSON because a
+    /// typed object cannot hold the `null` that removes a key.
     pub fn to_patch(&self, live: &Secret) -> Value {
         let difference = |before: &BTreeMap<String, String>, after: &BTreeMap<String, String>| {
             let changed = before.keys().chain(after.keys()).filter(|key| before.get(*key) != after.get(*key));

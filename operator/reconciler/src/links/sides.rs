@@ -6,11 +6,9 @@ use std::sync::Arc;
 use api::KafkaUserSpec;
 use api::kafka_mirror_link::Side;
 use env::Env;
-use plan::Kind;
-use plan::links::{Connection, Stored, UserStep};
+use plan::ObjectExt;
+use plan::links::{Connection, LinkUser, Stored, UserStep};
 use plan::managed::Verdict;
-use plan::users::Secret;
-use serde_json::Value;
 
 use super::Resource;
 use super::objects::{delete, get, kafka_users};
@@ -18,7 +16,7 @@ use crate::apply::{enforce, objects};
 use crate::catalog::{ClusterEntry, Key};
 use crate::context::Context;
 use crate::managed::visible;
-use crate::resources::of_kind;
+use crate::users::secrets;
 
 /// One side of a link, as far as it can be used.
 pub(super) struct Prepared {
@@ -66,10 +64,8 @@ pub(super) async fn prepare<E: Env>(
     };
     let mut secret = None;
     if let Some(user) = &user {
-        let secrets = objects(context, namespace, &of_kind(Kind::Secret));
-        let found =
-            get(&secrets, &link.user_name(&resource.uid, side)).await?.as_ref().map(Secret::from_json);
-        secret = found.filter(|secret| secret.owners.iter().any(|uid| user["metadata"]["uid"] == **uid));
+        let found = secrets::get(context, namespace, &link.user_name(&resource.uid, side)).await?;
+        secret = found.filter(|secret| secret.owners.iter().any(|uid| uid == user.uid()));
     }
     let pending = access.user.as_ref().and_then(|_| link.user_trouble(side, user.as_ref()));
     let waiting = || pending.clone().unwrap_or_else(|| link.waiting_for("the workers' credentials", side));
@@ -82,20 +78,21 @@ pub(super) async fn set_user<E: Env>(
     resource: &Resource,
     side: Side,
     wanted: Option<&KafkaUserSpec>,
-) -> kube::Result<Result<Option<Value>, Verdict>> {
+) -> kube::Result<Result<Option<LinkUser>, Verdict>> {
     let link = &resource.object;
     let watched = &context.options.namespaces;
     let is_watched =
         |(namespace, _): &(&str, &str)| watched.is_empty() || watched.iter().any(|one| one == namespace);
     let Some((namespace, _)) = link.cluster_of(side).filter(is_watched) else { return Ok(Ok(None)) };
     let users = objects(context, namespace, &kafka_users());
-    let live = visible(get(&users, &link.user_name(&resource.uid, side)).await)?;
+    let json = visible(get(&users, &link.user_name(&resource.uid, side)).await)?;
+    let live = json.as_ref().map(LinkUser::from_json);
     Ok(match (link.user_step(&resource.uid, side, wanted, live.as_ref()), live) {
-        (UserStep::Apply(user), live) => Ok(Some(enforce(&users, &user, live.as_ref()).await?)),
+        (UserStep::Apply(user), _) => {
+            Ok(Some(LinkUser::from_json(&enforce(&users, &user.to_json(), json.as_ref()).await?)))
+        }
         (UserStep::Delete, Some(live)) => {
-            let metadata =
-                serde_json::from_value(live["metadata"].clone()).map_err(kube::Error::SerdeError)?;
-            delete(&users, &metadata).await?;
+            delete(&users, live.meta()).await?;
             tracing::info!(%resource, %side, "revoked the credentials of a link");
             Ok(None)
         }
@@ -106,13 +103,12 @@ pub(super) async fn set_user<E: Env>(
 
 async fn external<E: Env>(context: &Context<E>, resource: &Resource, side: Side) -> kube::Result<Prepared> {
     let link = &resource.object;
-    let api = objects(context, &link.namespace, &of_kind(Kind::Secret));
     let mut secrets = BTreeMap::new();
     for (_, source) in link.spec.side(side).secret_refs() {
         if !secrets.contains_key(&source.name)
-            && let Some(secret) = get(&api, &source.name).await?
+            && let Some(secret) = secrets::get(context, &link.namespace, &source.name).await?
         {
-            secrets.insert(source.name.clone(), Secret::from_json(&secret));
+            secrets.insert(source.name.clone(), secret);
         }
     }
     Ok(link.external_connection(side, &secrets, &context.clusters.secret_names(&link.namespace)).into())

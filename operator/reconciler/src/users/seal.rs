@@ -9,21 +9,18 @@ use env::Env;
 use kube::api::{Patch, PatchParams, PostParams};
 use plan::Reason;
 use plan::managed::Verdict;
-use plan::users::{SealKey, Secret};
+use plan::users::SealKey;
 
-use super::{Report, Resource};
-use crate::apply::{FIELD_MANAGER, objects, to_value};
+use super::{Report, Resource, secrets};
+use crate::apply::FIELD_MANAGER;
 use crate::catalog::Key;
 use crate::context::Context;
 use crate::managed::{Requeue, visible};
-use crate::resources::of_kind;
 
 async fn read<E: Env>(context: &Context<E>, cluster: &Key) -> kube::Result<Option<SealKey>> {
-    let secrets = objects(context, &cluster.namespace, &of_kind(plan::Kind::Secret));
-    let Some(found) = visible(secrets.get_opt(&SealKey::secret_name(&cluster.name)).await)? else {
-        return Ok(None);
-    };
-    Ok(SealKey::from_secret(&Secret::from_json(&to_value(&found)?)))
+    let found =
+        visible(secrets::get(context, &cluster.namespace, &SealKey::secret_name(&cluster.name)).await)?;
+    Ok(found.as_ref().and_then(SealKey::from_secret))
 }
 
 /// The verdicts on those users of one cluster whose status needs a seal and has no valid one.
@@ -86,7 +83,7 @@ impl Sealer {
         let uids: Vec<&str> = revoked.iter().map(|report| report.resource.uid.as_str()).collect();
         let (name, patch) = (SealKey::secret_name(&cluster.name), Patch::Merge(key.invalidation(&uids)));
         let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
-        let secrets = objects(context, &cluster.namespace, &of_kind(plan::Kind::Secret));
+        let secrets = secrets::api(context, &cluster.namespace);
         let Err(error) = secrets.patch(&name, &params, &patch).await else { return };
         let message = format!(
             "failed to record the revocation in the Secret {}/{name}; retrying: {error}",
@@ -111,9 +108,9 @@ async fn read_or_create<E: Env>(context: &Context<E>, cluster: &Key) -> anyhow::
         return Ok(key);
     }
     let secret = SealKey::new_secret(&cluster.name)?;
-    let key = SealKey::from_secret(&Secret::from_json(&secret)).context("the new Secret has no key")?;
+    let key = SealKey::from_secret(&secret.clone().into()).context("the new Secret has no key")?;
     let params = PostParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PostParams::default() };
-    let secrets = objects(context, &cluster.namespace, &of_kind(plan::Kind::Secret));
-    secrets.create(&params, &serde_json::from_value(secret)?).await?;
+    let secrets = secrets::api(context, &cluster.namespace);
+    secrets.create(&params, &secret).await?;
     Ok(key)
 }

@@ -1,19 +1,28 @@
-//! Reads and writes single Secrets in a user's namespace. None is listed, watched or cached.
+//! Reads and writes single Secrets for users and links. None is listed, watched or cached.
 
 use env::Env;
+use k8s_openapi::api::core::v1;
 use kube::Api;
-use kube::api::{DynamicObject, Patch, PatchParams, PostParams};
+use kube::api::{Patch, PatchParams, PostParams};
 use plan::Reason;
 use plan::managed::Verdict;
 use plan::users::Secret;
 
 use super::Resource;
-use crate::apply::{FIELD_MANAGER, objects, to_value};
+use crate::apply::FIELD_MANAGER;
 use crate::context::Context;
-use crate::resources::of_kind;
 
-fn secrets<E: Env>(context: &Context<E>, resource: &Resource) -> Api<DynamicObject> {
-    objects(context, &resource.key.namespace, &of_kind(plan::Kind::Secret))
+pub(super) fn api<E: Env>(context: &Context<E>, namespace: &str) -> Api<v1::Secret> {
+    Api::namespaced(context.kube.clone(), namespace)
+}
+
+/// The Secret with this namespace and name, if it exists.
+pub(crate) async fn get<E: Env>(
+    context: &Context<E>,
+    namespace: &str,
+    name: &str,
+) -> kube::Result<Option<Secret>> {
+    Ok(api(context, namespace).get_opt(name).await?.map(Secret::from))
 }
 
 /// The Secret with this name in the resource's namespace; `None` also without a name.
@@ -23,8 +32,7 @@ pub(super) async fn read<E: Env>(
     name: Option<&str>,
 ) -> kube::Result<Option<Secret>> {
     let Some(name) = name else { return Ok(None) };
-    let found = secrets(context, resource).get_opt(name).await?;
-    found.map(|object| Ok(Secret::from_json(&to_value(&object)?))).transpose()
+    get(context, &resource.key.namespace, name).await
 }
 
 /// Makes the user's Secret `wanted`, and returns its version. Fails if the Secret is not `live` any more.
@@ -34,7 +42,7 @@ pub(super) async fn write<E: Env>(
     wanted: &Secret,
     live: Option<&Secret>,
 ) -> kube::Result<String> {
-    let (api, field_manager) = (secrets(context, resource), Some(FIELD_MANAGER.to_owned()));
+    let (api, field_manager) = (api(context, &resource.key.namespace), Some(FIELD_MANAGER.to_owned()));
     let written = match live {
         Some(live) if live == wanted => return Ok(live.version.clone()),
         Some(live) => {
@@ -42,9 +50,9 @@ pub(super) async fn write<E: Env>(
             api.patch(&resource.key.name, &params, &Patch::Merge(wanted.to_patch(live))).await?
         }
         None => {
-            let object = serde_json::from_value(wanted.to_object(&resource.object, &resource.uid));
+            let object = wanted.to_object(&resource.object, &resource.uid);
             let params = PostParams { field_manager, ..PostParams::default() };
-            api.create(&params, &object.map_err(kube::Error::SerdeError)?).await?
+            api.create(&params, &object).await?
         }
     };
     Ok(written.metadata.resource_version.unwrap_or_default())

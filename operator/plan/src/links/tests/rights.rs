@@ -190,13 +190,14 @@ fn a_user_is_replaced_or_deleted_but_never_taken_from_another_owner() {
     let spec = access(&link, Side::Source, SCRAM, &grant("shop.", "Read")).unwrap().user.unwrap();
     let step = |wanted, live| link.user_step(UID, Side::Source, wanted, live);
     let UserStep::Apply(user) = step(Some(&spec), None) else { panic!("no user") };
-    assert_eq!(user["metadata"]["namespace"], "prod");
+    assert_eq!(user.to_json()["metadata"]["namespace"], "prod");
     assert_eq!(step(Some(&spec), Some(&user)), UserStep::Apply(user.clone()));
     assert_eq!(step(None, Some(&user)), UserStep::Delete);
     let moved = api::KafkaUserSpec { cluster: "other".to_owned(), ..spec.clone() };
     assert_eq!(step(Some(&moved), Some(&user)), UserStep::Delete);
-    let mut foreign = user.clone();
+    let mut foreign = user.to_json();
     foreign["metadata"]["labels"] = json!({});
+    let foreign = LinkUser::from_json(&foreign);
     assert!(matches!(step(Some(&spec), Some(&foreign)), UserStep::Conflict(_)));
     assert_eq!(step(None, Some(&foreign)), UserStep::Leave);
 }

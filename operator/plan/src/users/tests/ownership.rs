@@ -179,7 +179,7 @@ fn revoking_a_grant_deletes_its_users() {
 
 #[test]
 fn a_status_outside_the_clusters_namespace_counts_only_as_the_operator_sealed_it() {
-    let new_key = || SealKey::from_secret(&Secret::from_json(&SealKey::new_secret("demo").unwrap())).unwrap();
+    let new_key = || SealKey::from_secret(&SealKey::new_secret("demo").unwrap().into()).unwrap();
     let (key, mut world) = (new_key(), World::new(user("shop", "shop.app", TLS)));
     assert!(!world.user.needs_seal() && !World::ready(TLS).user.needs_seal());
     world.reconcile();

@@ -159,8 +159,11 @@ fn a_password_is_only_in_the_data_of_the_secret() {
     world.user.request = Some("1".to_owned());
     let plan = world.plan().unwrap();
     let secret = plan.secret.as_ref().unwrap();
-    let visible =
-        format!("{plan:?} {:?} {}", plan.record(Some("1")), secret.to_object(&world.user, UID)["metadata"]);
+    let visible = format!(
+        "{plan:?} {:?} {}",
+        plan.record(Some("1")),
+        json!(secret.to_object(&world.user, UID).metadata)
+    );
     assert!(!visible.contains(secret.password().unwrap()) && !visible.contains(&world.text("password")));
 }
 
@@ -184,6 +187,29 @@ fn the_template_changes_only_its_own_labels_and_annotations() {
     });
     let wanted = world.plan().unwrap().secret.unwrap();
     assert_eq!(wanted.to_patch(world.secret()), expected);
-    let stored = Secret::from_json(&wanted.to_object(&world.user, UID));
+    let stored = Secret::from(wanted.to_object(&world.user, UID));
     assert_eq!((stored.data, stored.owners), (wanted.data, vec![UID.to_owned()]));
+}
+
+#[test]
+fn a_new_secret_has_exactly_these_fields() {
+    let mut wanted = Secret::blank(&user("shop", "app", ""), None);
+    wanted.set("password", "pencil");
+    let owner = json!({"apiVersion": api::API_VERSION, "kind": "KafkaUser", "name": "app", "uid": UID, "controller": true});
+    let expected = json!({
+        "apiVersion": "v1",
+        "kind": "Secret",
+        "type": "Opaque",
+        "metadata": {
+            "name": "app",
+            "namespace": "shop",
+            "labels": {"app.kubernetes.io/managed-by": "ottla-operator"},
+            "annotations": {},
+            "ownerReferences": [owner],
+        },
+        "data": {"password": "cGVuY2ls"},
+    });
+    let object = wanted.to_object(&user("shop", "app", ""), UID);
+    assert_eq!(json!(object), expected);
+    assert_eq!(Secret::from(object), Secret::from_json(&expected));
 }

@@ -65,7 +65,7 @@ fn a_user_lives_beside_its_application_within_the_grant() {
         &format!("{SCRAM}, {}", acls(&format!("{READ_SHOP}, {READ_CART}"))),
     ));
     assert_eq!((world.user.denial(&world.grants), world.reconcile().0), (None, "Ready"));
-    assert_eq!(world.secret().to_object(&world.user, UID)["metadata"]["namespace"], "shop");
+    assert_eq!(world.secret().to_object(&world.user, UID).metadata.namespace.as_deref(), Some("shop"));
 
     for (namespace, name, spec) in
         [("other", "shop.app", ""), ("shop", "app", ""), ("shop", "shop.app", "userName: app")]
