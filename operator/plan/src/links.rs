@@ -107,7 +107,7 @@ impl KafkaMirrorLink {
             "spec.{side}: {} was not found or is being deleted: create it{advice}",
             self.cluster_name(side)
         );
-        Verdict::waits(Reason::ClusterNotFound, message)
+        Verdict::reconciling(Reason::ClusterNotFound, message)
     }
 
     /// The verdict on a request of the operator that the target failed, or does not support.
@@ -120,7 +120,7 @@ impl KafkaMirrorLink {
                     "the image of {cluster} is too old for mode OffsetPreserving: set a newer spec.image there"
                 ),
             ),
-            false => Verdict::waits(
+            false => Verdict::reconciling(
                 Reason::TargetUnavailable,
                 format!("a request to {cluster} failed; retrying: {error}"),
             ),
@@ -129,7 +129,7 @@ impl KafkaMirrorLink {
 
     /// The verdict on a link that waits for `what` from a side's `KafkaCluster`.
     pub fn waiting_for(&self, what: &str, side: Side) -> Verdict {
-        Verdict::waits(
+        Verdict::reconciling(
             Reason::ClusterNotReady,
             format!("spec.{side}: waiting for {what} of {}", self.cluster_name(side)),
         )

@@ -113,9 +113,9 @@ pub(crate) fn quoted(prefixes: &[String]) -> String {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Approach {
     /// Do nothing until something changes.
-    Leave,
+    Skip,
     /// Write this to the status, and continue when something changes.
-    Say(Verdict),
+    Report(Verdict),
     /// Compare the spec with Kafka, and apply the differences.
     Reconcile,
     /// Delete what the resource owns in Kafka, then remove the finalizer.
@@ -126,7 +126,7 @@ pub enum Approach {
 
 /// A Kubernetes event to publish.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct News {
+pub struct ResourceEvent {
     /// Whether its type is `Warning`.
     pub is_warning: bool,
     /// The reason of the event.
@@ -153,7 +153,7 @@ impl Verdict {
     }
 
     /// Kafka does not match the spec yet, but will without intervention.
-    pub fn waits(reason: Reason, message: impl Into<String>) -> Self {
+    pub fn reconciling(reason: Reason, message: impl Into<String>) -> Self {
         Self { health: Health::Reconciling, reason, message: message.into() }
     }
 
@@ -195,7 +195,7 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
     }
 
     /// The namespace of its cluster, worded for messages.
-    pub(crate) fn place(&self) -> String {
+    pub(crate) fn cluster_location(&self) -> String {
         match self.spec.cluster_namespace() {
             Some(namespace) => format!("namespace '{namespace}'"),
             None => "this namespace".to_owned(),
@@ -215,21 +215,21 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
         let name = self.spec.cluster();
         match cluster {
             ClusterAvailability::Reachable => Approach::Reconcile,
-            ClusterAvailability::Unknown => Approach::Leave,
+            ClusterAvailability::Unknown => Approach::Skip,
             // An outage is reported once, on the cluster.
-            ClusterAvailability::Unreachable if self.is_ready() => Approach::Leave,
-            ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
+            ClusterAvailability::Unreachable if self.is_ready() => Approach::Skip,
+            ClusterAvailability::Unreachable => Approach::Report(Verdict::reconciling(
                 Reason::ClusterNotReady,
                 format!("waiting for the brokers of KafkaCluster '{name}' to respond"),
             )),
-            ClusterAvailability::Missing => Approach::Say(Verdict::waits(
+            ClusterAvailability::Missing => Approach::Report(Verdict::reconciling(
                 Reason::ClusterNotFound,
                 format!(
                     "there is no KafkaCluster '{name}' in {}: create it, or correct spec.cluster",
-                    self.place()
+                    self.cluster_location()
                 ),
             )),
-            ClusterAvailability::Deleting => Approach::Say(Verdict::waits(
+            ClusterAvailability::Deleting => Approach::Report(Verdict::reconciling(
                 Reason::ClusterDeleted,
                 format!("KafkaCluster '{name}' is being deleted: create it again, or delete this resource"),
             )),

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use api::{KafkaTopicSpec, Violation};
 use model::ErrorCode;
 
-pub use resource::{FINALIZER, KafkaTopic, Live, Next, drifted, ready};
+pub use resource::{FINALIZER, KafkaTopic, LiveTopic, TopicAction, drifted, ready};
 
 /// The desired or actual state of a topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use api::{KafkaTopicSpec, KafkaTopicStatus};
 use env::Env;
 use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
-use plan::topics::{KafkaTopic, Live};
+use plan::topics::{KafkaTopic, LiveTopic};
 
 use crate::context::Context;
 use crate::managed::{self, Batch, InKafka, Item, Kind, Outcomes, Report, Resource};
@@ -21,7 +21,7 @@ pub(crate) struct Topics;
 impl Kind for Topics {
     type Spec = KafkaTopicSpec;
     type Status = KafkaTopicStatus;
-    type Observed = Live;
+    type Observed = LiveTopic;
 
     const NAME: &str = "KafkaTopic";
     const PLURAL: &str = "kafkatopics";
@@ -32,7 +32,12 @@ impl Kind for Topics {
         topic.topic_name().replace('.', "_")
     }
 
-    fn status(topic: &KafkaTopic, verdict: &Verdict, live: Option<&Live>, now: &str) -> KafkaTopicStatus {
+    fn status(
+        topic: &KafkaTopic,
+        verdict: &Verdict,
+        live: Option<&LiveTopic>,
+        now: &str,
+    ) -> KafkaTopicStatus {
         topic.status(verdict, live, now)
     }
 

@@ -130,7 +130,7 @@ fn kafka_failed<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, error: &C
             Requeue::Refused,
         ),
         _ => {
-            let verdict = Verdict::waits(
+            let verdict = Verdict::reconciling(
                 Reason::KafkaFails,
                 format!("a request to Kafka failed and is retried: {error}"),
             );

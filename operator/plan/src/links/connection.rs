@@ -149,7 +149,7 @@ fn read<'a>(
         let message = format!(
             "{field}: there is no Secret '{name}' in this namespace: create it, with the label {CREDENTIALS_LABEL}=true"
         );
-        return Err(Verdict::waits(Reason::SecretNotFound, message));
+        return Err(Verdict::reconciling(Reason::SecretNotFound, message));
     };
     if secret.labels.get(CREDENTIALS_LABEL).is_none_or(|value| value != "true") {
         let message = format!(

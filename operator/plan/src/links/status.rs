@@ -9,7 +9,7 @@ use api::mirror_worker::{PROBLEMS_MAX, Problem, Reason as WorkerReason, Report, 
 use jiff::{SignedDuration, Timestamp};
 
 use super::KafkaMirrorLink;
-use crate::managed::{News, Verdict};
+use crate::managed::{ResourceEvent, Verdict};
 use crate::{Health, Reason, condition};
 
 /// How long the status keeps a lag that has changed only a little.
@@ -40,7 +40,7 @@ pub struct Observed<'a> {
     /// Whether the link has workers, running or not.
     pub has_workers: bool,
     /// What keeps the workers from running, or a failover from completing.
-    pub trouble: Option<&'a Verdict>,
+    pub problem: Option<&'a Verdict>,
 }
 
 /// What to publish about a link.
@@ -53,7 +53,7 @@ pub struct Outcome {
     /// Whether it differs enough from the last one to be written.
     pub is_due: bool,
     /// The events to publish with it.
-    pub news: Vec<News>,
+    pub events: Vec<ResourceEvent>,
 }
 
 impl KafkaMirrorLink {
@@ -120,7 +120,7 @@ impl KafkaMirrorLink {
         if state == State::Promoted && self.spec.settings.state == LinkState::FailedOver {
             status.conditions.push(condition("FailedOver", true));
         }
-        Outcome { is_due: is_due(&self.status, &status, now), news: self.news(&status), verdict, status }
+        Outcome { is_due: is_due(&self.status, &status, now), events: self.events(&status), verdict, status }
     }
 
     /// The status without the state and the conditions. Fields that were not observed keep their last value.
@@ -227,11 +227,14 @@ impl KafkaMirrorLink {
             }
             _ => {}
         }
-        if let Some(trouble) = observed.trouble {
-            return trouble.clone();
+        if let Some(problem) = observed.problem {
+            return problem.clone();
         }
         if self.spec.settings.state == LinkState::FailedOver {
-            return Verdict::waits(Reason::FailingOver, "waiting for the target to make the topics writable");
+            return Verdict::reconciling(
+                Reason::FailingOver,
+                "waiting for the target to make the topics writable",
+            );
         }
         if let Some(problem) = observed.report.and_then(|report| report.problems.first()) {
             let (reason, health) = condition_of(problem.reason);
@@ -252,7 +255,7 @@ impl KafkaMirrorLink {
                     super::HTTP_PORT
                 ),
             };
-            return Verdict::waits(Reason::WorkersStarting, message);
+            return Verdict::reconciling(Reason::WorkersStarting, message);
         };
         let is_selected = |name: &&String| report.topics.values().any(|topic| topic.target == **name);
         let mut read_only = observed.stored.into_iter().flatten().filter(|(_, state)| !is_switched(state));
@@ -278,18 +281,20 @@ impl KafkaMirrorLink {
             State::Paused => {
                 inactive(Reason::Paused, "the link is paused; its workers report the lag".to_owned())
             }
-            _ if state == State::Promoting || count(status, TopicState::Promoting) > 0 => Verdict::waits(
-                Reason::Promoting,
-                "the workers are copying the last records and group offsets",
-            ),
-            _ if starting > 0 => Verdict::waits(
+            _ if state == State::Promoting || count(status, TopicState::Promoting) > 0 => {
+                Verdict::reconciling(
+                    Reason::Promoting,
+                    "the workers are copying the last records and group offsets",
+                )
+            }
+            _ if starting > 0 => Verdict::reconciling(
                 Reason::TopicsPending,
                 format!("the copy of {starting} topic(s) has not started yet"),
             ),
             _ if copied > 0 => Verdict::ready(format!("copying {copied} topic(s)")),
             _ => match warning(WorkerReason::SourceChanged) {
                 Some(message) => Verdict::stalled(Reason::SourceChanged, message),
-                None => Verdict::waits(
+                None => Verdict::reconciling(
                     Reason::NoTopics,
                     "no topic of the source matches spec.topics: create one, or correct the filters",
                 ),
@@ -297,16 +302,16 @@ impl KafkaMirrorLink {
         }
     }
 
-    fn news(&self, status: &KafkaMirrorLinkStatus) -> Vec<News> {
+    fn events(&self, status: &KafkaMirrorLinkStatus) -> Vec<ResourceEvent> {
         let added = |state| {
             Some(count(status, state).saturating_sub(count(&self.status, state))).filter(|count| *count > 0)
         };
-        let promoted = added(TopicState::Promoted).map(|count| News {
+        let promoted = added(TopicState::Promoted).map(|count| ResourceEvent {
             is_warning: false,
             reason: Reason::Promoted,
             note: format!("{count} topic(s) are promoted and writable on the target"),
         });
-        let failed_over = added(TopicState::FailedOver).map(|count| News {
+        let failed_over = added(TopicState::FailedOver).map(|count| ResourceEvent {
             is_warning: true,
             reason: Reason::FailedOver,
             note: format!(
@@ -315,7 +320,7 @@ impl KafkaMirrorLink {
             ),
         });
         let gaps = status.warnings.iter().filter(|one| is_gap(one) && !self.status.warnings.contains(one));
-        let gaps = gaps.map(|gap| News {
+        let gaps = gaps.map(|gap| ResourceEvent {
             is_warning: true,
             reason: Reason::RecordsSkipped,
             note: with_location(gap),

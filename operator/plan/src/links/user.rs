@@ -97,7 +97,7 @@ pub enum UserStep {
     /// Delete it: none is wanted, or the wanted one has another cluster or principal.
     Delete,
     /// Nothing: there is none and none is wanted, or it is being deleted.
-    Leave,
+    Skip,
     /// It does not belong to this link.
     Conflict(Verdict),
 }
@@ -121,17 +121,17 @@ impl KafkaMirrorLink {
         if let Some(live) = live {
             if live.label(LINK_UID) != Some(uid) {
                 let conflict = || self.conflict(&format!("KafkaUser {namespace}/{name}"));
-                return wanted.map_or(UserStep::Leave, |_| UserStep::Conflict(conflict()));
+                return wanted.map_or(UserStep::Skip, |_| UserStep::Conflict(conflict()));
             }
             if live.is_terminating() {
-                return UserStep::Leave;
+                return UserStep::Skip;
             }
             let identity = |spec: &KafkaUserSpec| (spec.cluster.clone(), spec.principal_name(&principal));
             if wanted.is_none_or(|wanted| live.spec.as_ref().map(identity) != Some(identity(wanted))) {
                 return UserStep::Delete;
             }
         }
-        let Some(spec) = wanted else { return UserStep::Leave };
+        let Some(spec) = wanted else { return UserStep::Skip };
         let metadata = ObjectMeta {
             namespace: Some(namespace.to_owned()),
             owner_references: (namespace == self.namespace).then(|| vec![self.owner_reference(uid)]),
@@ -142,7 +142,7 @@ impl KafkaMirrorLink {
     }
 
     /// Why Kafka does not have the credentials and ACLs of a side's `user` yet, if it does not.
-    pub fn user_trouble(&self, side: Side, user: Option<&LinkUser>) -> Option<Verdict> {
+    pub fn user_problem(&self, side: Side, user: Option<&LinkUser>) -> Option<Verdict> {
         let waiting = || Some(self.waiting_for("the workers' credentials and ACLs on the brokers", side));
         let Some(LinkUser { metadata, status, .. }) = user.filter(|user| !user.is_terminating()) else {
             return waiting();

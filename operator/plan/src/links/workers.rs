@@ -109,7 +109,7 @@ impl WorkerObjects {
     }
 
     /// Why a worker does not start, if one does not.
-    pub fn trouble(&self, uid: &str) -> Option<Verdict> {
+    pub fn problem(&self, uid: &str) -> Option<Verdict> {
         let failing = self.current_pods(uid).find_map(|pod| match pod_state(pod) {
             PodState::Failing { reason, words } => {
                 let words = if was_oom_killed(pod) {
@@ -136,7 +136,7 @@ impl WorkerObjects {
     /// An operator upgrade restarts no worker. Workers get the new image when they restart anyway, or are failing.
     fn image<'a>(&'a self, uid: &str, wanted_revision: &str, runtime: &Runtime<'a>) -> &'a str {
         let kept = self.own_deployment(uid).filter(|deployment| {
-            !runtime.upgrades && revision(deployment) == wanted_revision && self.trouble(uid).is_none()
+            !runtime.upgrades && revision(deployment) == wanted_revision && self.problem(uid).is_none()
         });
         kept.map_or(runtime.image, |deployment| image(deployment).unwrap_or_default())
     }
@@ -190,7 +190,7 @@ impl KafkaMirrorLink {
             let Some(other) = live.get(kind).filter(|_| live.own(kind, uid).is_none()) else { continue };
             let object = format!("{} {}", kind.name(), self.workers_name());
             return Err(match other.owners().iter().any(|owner| owner.kind == "KafkaMirrorLink") {
-                true => Verdict::waits(
+                true => Verdict::reconciling(
                     Reason::WaitingForDeletion,
                     format!(
                         "waiting for Kubernetes to delete {object}, which belongs to an earlier link of this name"
@@ -204,7 +204,7 @@ impl KafkaMirrorLink {
         let kept = live.secret.as_ref().and_then(|live| secret_bytes(Secret::of(live)?, REVISION_KEY));
         let kept = kept.and_then(|key| String::from_utf8(key.to_vec()).ok()).filter(|key| !key.is_empty());
         let key = kept.map_or_else(pki::random_password, Ok).map_err(|error| {
-            Verdict::waits(
+            Verdict::reconciling(
                 Reason::CredentialsFailed,
                 format!("failed to generate a key for the workers' Secret; retrying: {error}"),
             )

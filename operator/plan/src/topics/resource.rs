@@ -10,8 +10,8 @@ use super::{Change, Topic, changes};
 use crate::Health;
 use crate::Reason;
 use crate::managed::{
-    Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, News, Verdict, has_prefix,
-    quoted,
+    Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, ResourceEvent, Verdict,
+    has_prefix, quoted,
 };
 
 /// The finalizer of a resource that owns its topic.
@@ -42,7 +42,7 @@ impl ManagedStatus for KafkaTopicStatus {
 
 /// A topic in Kafka.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Live {
+pub struct LiveTopic {
     /// Its id.
     pub id: String,
     /// Its partitions, replication factor and configs.
@@ -51,13 +51,13 @@ pub struct Live {
 
 /// What to do about a resource once its topic has been read from Kafka.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Next {
+pub enum TopicAction {
     /// Change nothing. The text describes drift that is reported but not corrected.
     Keep(Option<String>),
     /// Add the finalizer, then create the topic.
-    Create(Option<News>),
+    Create(Option<ResourceEvent>),
     /// Add the finalizer, then make these changes.
-    Change(Vec<Change>, Option<News>),
+    Change(Vec<Change>, Option<ResourceEvent>),
     /// Change nothing, and report why.
     Refuse(Verdict),
 }
@@ -105,7 +105,7 @@ impl KafkaTopic {
         let message = format!(
             "KafkaCluster '{}' in {} accepts no topics from this namespace: add it to spec.topicNamespaces there",
             self.spec.cluster,
-            self.place()
+            self.cluster_location()
         );
         Some(Verdict::stalled(Reason::NotGranted, message))
     }
@@ -125,13 +125,13 @@ impl KafkaTopic {
             return self.approach_deletion(cluster, denial.is_some(), rivals.any(is_successor));
         }
         if let Some(denial) = denial {
-            return Approach::Say(denial);
+            return Approach::Report(denial);
         }
         let first = rivals
             .filter(|rival| rival.has_finalizer || !rival.is_deleting)
             .min_by_key(|rival| rival.precedence());
         match first.filter(|rival| rival.precedence() < self.precedence()) {
-            Some(rival) => Approach::Say(self.taken_by(rival)),
+            Some(rival) => Approach::Report(self.taken_by(rival)),
             None => self.approach_cluster(cluster),
         }
     }
@@ -144,10 +144,10 @@ impl KafkaTopic {
     ) -> Approach {
         let name = &self.spec.cluster;
         if !self.has_finalizer {
-            return Approach::Leave;
+            return Approach::Skip;
         }
         match cluster {
-            ClusterAvailability::Unknown => Approach::Leave,
+            ClusterAvailability::Unknown => Approach::Skip,
             _ if self.spec.deletion_policy == DeletionPolicy::Retain => {
                 Approach::Release("spec.deletionPolicy is Retain".to_owned())
             }
@@ -160,7 +160,7 @@ impl KafkaTopic {
             }
             _ if has_successor => Approach::Release("another KafkaTopic declares the same topic".to_owned()),
             ClusterAvailability::Reachable => Approach::Delete,
-            ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
+            ClusterAvailability::Unreachable => Approach::Report(Verdict::reconciling(
                 Reason::ClusterNotReady,
                 format!("the topic will be deleted once the brokers of KafkaCluster '{name}' respond"),
             )),
@@ -190,11 +190,11 @@ impl KafkaTopic {
     }
 
     /// The second step. `live` is the topic in Kafka, if it exists.
-    pub fn next(&self, live: Option<&Live>) -> Next {
+    pub fn next(&self, live: Option<&LiveTopic>) -> TopicAction {
         let name = self.topic_name();
         let Some(live) = live else {
             let existed = self.has_finalizer && self.status.topic_id.is_some();
-            return Next::Create(existed.then(|| News {
+            return TopicAction::Create(existed.then(|| ResourceEvent {
                 is_warning: true,
                 reason: Reason::TopicLost,
                 note: format!(
@@ -207,7 +207,7 @@ impl KafkaTopic {
                 "Kafka has a topic '{name}' that this resource did not create: set spec.adopt to true to adopt it \
                  with this spec, or use another spec.topicName"
             );
-            return Next::Refuse(Verdict::stalled(Reason::TopicExists, message));
+            return TopicAction::Refuse(Verdict::stalled(Reason::TopicExists, message));
         }
         let known_id = self.status.topic_id.as_ref();
         let keeps_live_value = |key: &str| match self.spec.drift.mode_of(key) {
@@ -221,20 +221,26 @@ impl KafkaTopic {
         let wanted = Topic::from(&self.spec);
         let changes = match changes(&wanted.with_live_values(&live.topic, keeps_live_value), &live.topic) {
             Ok(changes) => changes,
-            Err(refused) => return Next::Refuse(Verdict::refused(Reason::NotPossible, &refused)),
+            Err(refused) => return TopicAction::Refuse(Verdict::refused(Reason::NotPossible, &refused)),
         };
         if !self.has_finalizer {
             let note = format!("topic '{name}' already existed in Kafka and is now managed by this resource");
-            Next::Change(changes, Some(News { is_warning: false, reason: Reason::Adopted, note }))
+            TopicAction::Change(
+                changes,
+                Some(ResourceEvent { is_warning: false, reason: Reason::Adopted, note }),
+            )
         } else if known_id.is_some_and(|known_id| *known_id != live.id) {
             let note = format!(
                 "topic '{name}' was deleted and recreated directly in Kafka; its earlier records are lost"
             );
-            Next::Change(changes, Some(News { is_warning: true, reason: Reason::TopicReplaced, note }))
+            TopicAction::Change(
+                changes,
+                Some(ResourceEvent { is_warning: true, reason: Reason::TopicReplaced, note }),
+            )
         } else if changes.is_empty() {
-            Next::Keep(self.drift(&wanted, &live.topic))
+            TopicAction::Keep(self.drift(&wanted, &live.topic))
         } else {
-            let news = self.is_ready().then(|| News {
+            let event = self.is_ready().then(|| ResourceEvent {
                 is_warning: true,
                 reason: Reason::Drift,
                 note: format!(
@@ -242,7 +248,7 @@ impl KafkaTopic {
                     describe(&changes)
                 ),
             });
-            Next::Change(changes, news)
+            TopicAction::Change(changes, event)
         }
     }
 
@@ -256,7 +262,7 @@ impl KafkaTopic {
     }
 
     /// The status that reports `verdict`. `live` is the topic, if it was read. `now` is in RFC 3339.
-    pub fn status(&self, verdict: &Verdict, live: Option<&Live>, now: &str) -> KafkaTopicStatus {
+    pub fn status(&self, verdict: &Verdict, live: Option<&LiveTopic>, now: &str) -> KafkaTopicStatus {
         let before = &self.status;
         let seen = live.filter(|_| self.has_finalizer);
         KafkaTopicStatus {

@@ -110,7 +110,7 @@ impl ClusterFacts {
             })?),
         };
         match found {
-            Some(UserListener { spec, bootstrap: None, .. }) => Err(Verdict::waits(
+            Some(UserListener { spec, bootstrap: None, .. }) => Err(Verdict::reconciling(
                 Reason::ClusterNotReady,
                 format!(
                     "waiting for the address and CA of listener '{}' of KafkaCluster '{cluster}'",

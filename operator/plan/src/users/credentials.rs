@@ -7,7 +7,7 @@ use super::refused::Serial;
 use super::secret::{self, Secret};
 use super::{Facts, KafkaUser, RENEW_CREDENTIALS, UserListener, account};
 use crate::Reason;
-use crate::managed::{News, Verdict};
+use crate::managed::{ResourceEvent, Verdict};
 use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError, Usage};
 
 const VALIDITY_DAYS: u16 = 365;
@@ -25,7 +25,7 @@ pub(super) struct Credentials {
     /// Whether the Secret has the address of a listener.
     pub(super) has_listener: bool,
     /// Reports that credentials were replaced.
-    pub(super) news: Option<News>,
+    pub(super) event: Option<ResourceEvent>,
 }
 
 impl KafkaUser {
@@ -53,7 +53,7 @@ impl KafkaUser {
                 secret: live.map(|_| wanted),
                 certificates,
                 has_listener: false,
-                news: None,
+                event: None,
             });
         }
         if facts.cluster_secrets.contains(&self.name) || facts.secret.is_some() && live.is_none() {
@@ -79,7 +79,7 @@ impl KafkaUser {
 
         let (jaas_config, key);
         let mut bundle = listener_cas.to_owned();
-        let news = if let Some(scram) = account::mechanism(&self.spec) {
+        let event = if let Some(scram) = account::mechanism(&self.spec) {
             let password = self.password(facts, live)?;
             let mechanism =
                 listener.and_then(|listener| listener.spec.sasl_mechanism()).unwrap_or(scram.name());
@@ -89,7 +89,7 @@ impl KafkaUser {
                 self.status.secret.is_some() && live.and_then(Secret::password) != Some(&password);
             wanted.set(secret::USERNAME, name.as_str());
             wanted.set(secret::PASSWORD, password);
-            is_changed.then(|| News {
+            is_changed.then(|| ResourceEvent {
                 is_warning: false,
                 reason: Reason::PasswordChanged,
                 note: format!(
@@ -99,8 +99,8 @@ impl KafkaUser {
             })
         } else {
             let ca = self.clients_ca(facts, listener)?;
-            let news;
-            (key, news) = self.certificate(facts, ca, live, &mut certificates).map_err(failed)?;
+            let event;
+            (key, event) = self.certificate(facts, ca, live, &mut certificates).map_err(failed)?;
             wanted.set(secret::USER_CERTIFICATE, key.certificate.as_str());
             wanted.set(secret::USER_KEY, key.key.as_str());
             let keys = [secret::USER_CERTIFICATE, secret::USER_STORE, secret::USER_STORE_PASSWORD];
@@ -113,7 +113,7 @@ impl KafkaUser {
             ]);
             // Strimzi's `ca.crt` is the clients CA.
             bundle += &ca.certificate;
-            news
+            event
         };
         if !bundle.is_empty() {
             wanted.set(secret::CA_CERTIFICATE, bundle.as_str());
@@ -125,7 +125,7 @@ impl KafkaUser {
             wanted.set(key, *value);
         }
         wanted.set(secret::CLIENT_PROPERTIES, secret::properties(&[shared, stores].concat()));
-        Ok(Credentials { secret: Some(wanted), certificates, has_listener: listener.is_some(), news })
+        Ok(Credentials { secret: Some(wanted), certificates, has_listener: listener.is_some(), event })
     }
 
     /// Whether the annotation on the resource has a value that `live` was not made for.
@@ -152,7 +152,7 @@ impl KafkaUser {
         let cluster = &self.spec.cluster;
         match (listener, &facts.cluster.clients_ca) {
             (Some(_), Some(ca)) => Ok(ca),
-            (Some(_), None) => Err(Verdict::waits(
+            (Some(_), None) => Err(Verdict::reconciling(
                 Reason::ClusterNotReady,
                 format!("waiting for the clients CA of KafkaCluster '{cluster}'"),
             )),
@@ -173,7 +173,7 @@ impl KafkaUser {
         ca: &CertifiedKey,
         live: Option<&Secret>,
         issued: &mut Vec<IssuedCertificate>,
-    ) -> Result<(CertifiedKey, Option<News>), PkiError> {
+    ) -> Result<(CertifiedKey, Option<ResourceEvent>), PkiError> {
         let authentication = self.spec.authentication.as_ref();
         let validity = authentication.and_then(|spec| spec.validity_days).unwrap_or(VALIDITY_DAYS);
         let renewal = authentication.and_then(|spec| spec.renewal_days).unwrap_or(RENEWAL_DAYS);
@@ -214,17 +214,17 @@ impl KafkaUser {
         let common_name = self.spec.user_name.as_ref().unwrap_or(&self.name);
         let key = ca.issue(common_name, Usage::Client, facts.now, validity.into())?;
         let CertificateInfo { serial, not_after, .. } = CertificateInfo::parse(&key.certificate)?;
-        let news = self.status.secret.is_some().then(|| {
+        let event = self.status.secret.is_some().then(|| {
             let earlier = if revokes { "; earlier certificates are revoked" } else { "" };
             let note = format!("issued the certificate with serial number {serial} because {why}{earlier}");
-            News { is_warning: false, reason: Reason::CertificateRenewed, note }
+            ResourceEvent { is_warning: false, reason: Reason::CertificateRenewed, note }
         });
         issued.push(IssuedCertificate {
             serial_number: serial,
             not_after: not_after.to_string(),
             revoking: false,
         });
-        Ok((key, news))
+        Ok((key, event))
     }
 
     /// The certificates of the status that a broker may still accept.
@@ -244,7 +244,7 @@ fn days(count: u16) -> SignedDuration {
 }
 
 fn failed(error: PkiError) -> Verdict {
-    Verdict::waits(
+    Verdict::reconciling(
         Reason::CredentialsFailed,
         format!("failed to generate the user's credentials; retrying: {error}"),
     )
@@ -276,7 +276,7 @@ fn given_password<'a>(source: &SecretKeyRef, facts: &Facts<'a>) -> Result<&'a st
     let Some(secret) = facts.password_secret.filter(|secret| secret.data.contains_key(key)) else {
         let message =
             format!("{field}: there is no Secret '{name}' with the key '{key}' in this namespace: create it");
-        return Err(Verdict::waits(Reason::PasswordNotFound, message));
+        return Err(Verdict::reconciling(Reason::PasswordNotFound, message));
     };
     secret.text(key).filter(|password| is_usable(password)).ok_or_else(|| {
         let message = format!(

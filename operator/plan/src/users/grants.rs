@@ -19,7 +19,7 @@ impl KafkaUser {
                 let message = format!(
                     "KafkaCluster '{cluster}' in {} accepts no users of this namespace: add it to \
                      spec.userNamespaces there",
-                    self.place()
+                    self.cluster_location()
                 );
                 return Some(Verdict::stalled(Reason::NotGranted, message));
             };

@@ -13,7 +13,7 @@ use super::credentials::{Credentials, revoke};
 use super::refused::Serial;
 use super::{ClusterFacts, KafkaUser, Secret};
 use crate::Reason;
-use crate::managed::{Grants, News, Verdict};
+use crate::managed::{Grants, ResourceEvent, Verdict};
 
 /// What is observed for one user.
 #[derive(Clone, Copy, Debug)]
@@ -50,7 +50,7 @@ pub struct Plan {
     /// The verdict once every step has succeeded.
     pub verdict: Verdict,
     /// An event to publish after the last step.
-    pub news: Option<News>,
+    pub news: Option<ResourceEvent>,
     /// The parts that the resource owns after the last step.
     remaining: Vec<UserPart>,
 }
@@ -117,11 +117,11 @@ impl KafkaUser {
         blocked.extend(account.acls.is_none().then_some(UserPart::Acls));
         taken.retain(|part| owned.contains(part) || !blocked.contains(part));
         let managed = &owned | &taken;
-        let Credentials { secret, certificates, has_listener, news } = credentials.unwrap_or(Credentials {
+        let Credentials { secret, certificates, has_listener, event } = credentials.unwrap_or(Credentials {
             secret: None,
             certificates,
             has_listener: false,
-            news: None,
+            event: None,
         });
 
         let mut changes = Changes::default();
@@ -141,15 +141,15 @@ impl KafkaUser {
         let problem = problem.or_else(|| {
             (account.acls.is_none() && !rules.is_empty()).then(|| self.without_authorizer(facts.cluster))
         });
-        let news = if !foreign.is_empty() && adopts {
+        let event = if !foreign.is_empty() && adopts {
             let note = format!("User:{name} already existed in Kafka and is managed by this resource");
-            Some(News { is_warning: false, reason: Reason::Adopted, note })
+            Some(ResourceEvent { is_warning: false, reason: Reason::Adopted, note })
         } else if self.is_ready() && problem.is_none() && changes != Changes::default() {
             let note =
                 format!("User:{name} was changed directly in Kafka; {}", changes.describe().join(", "));
-            Some(News { is_warning: true, reason: Reason::Drift, note })
+            Some(ResourceEvent { is_warning: true, reason: Reason::Drift, note })
         } else {
-            news
+            event
         };
         if let Some(password) = secret.as_ref().and_then(Secret::password) {
             let is_applied = |live: &Secret| {
@@ -182,7 +182,7 @@ impl KafkaUser {
             secret,
             changes,
             verdict,
-            news,
+            news: event,
             remaining: (&taken | &(&owned & &blocked)).into_iter().collect(),
         })
     }
@@ -201,7 +201,7 @@ impl KafkaUser {
         if cluster.has_authorization {
             let message =
                 format!("waiting for the nodes of KafkaCluster '{name}' to restart with authorization");
-            return Verdict::waits(Reason::AuthorizationPending, message);
+            return Verdict::reconciling(Reason::AuthorizationPending, message);
         }
         let message = format!(
             "the user's ACLs are not stored, because KafkaCluster '{name}' allows every request: set \

@@ -66,9 +66,9 @@ impl KafkaUser {
         let name = &self.spec.cluster;
         if self.is_deleting {
             return match cluster {
-                _ if !self.has_finalizer => Approach::Leave,
+                _ if !self.has_finalizer => Approach::Skip,
                 _ if !must_delete => Approach::Release("it owns no principal".to_owned()),
-                ClusterAvailability::Unknown => Approach::Leave,
+                ClusterAvailability::Unknown => Approach::Skip,
                 ClusterAvailability::Missing => {
                     Approach::Release(format!("there is no KafkaCluster '{name}'"))
                 }
@@ -76,7 +76,7 @@ impl KafkaUser {
                     Approach::Release(format!("KafkaCluster '{name}' is being deleted"))
                 }
                 ClusterAvailability::Reachable => Approach::Delete,
-                ClusterAvailability::Unreachable => Approach::Say(Verdict::waits(
+                ClusterAvailability::Unreachable => Approach::Report(Verdict::reconciling(
                     Reason::ClusterNotReady,
                     format!("the user is deleted once the brokers of KafkaCluster '{name}' respond"),
                 )),
@@ -84,8 +84,8 @@ impl KafkaUser {
         }
         match (denial, owner) {
             (Some(_), _) if must_delete && cluster == ClusterAvailability::Reachable => Approach::Delete,
-            (Some(denial), _) => Approach::Say(denial),
-            (None, Some(owner)) => Approach::Say(self.taken_by(owner)),
+            (Some(denial), _) => Approach::Report(denial),
+            (None, Some(owner)) => Approach::Report(self.taken_by(owner)),
             (None, None) => self.approach_cluster(cluster),
         }
     }

@@ -110,7 +110,7 @@ impl KafkaUser {
             "the status is not the one that the operator wrote last, or the Secret '{}' in {} is lost, so this resource has no \
              effect: restore that Secret, or delete this resource and have an administrator delete its user in Kafka",
             SealKey::secret_name(&self.spec.cluster),
-            self.place()
+            self.cluster_location()
         );
         Verdict::stalled(Reason::StatusUnverified, message)
     }

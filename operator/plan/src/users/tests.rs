@@ -149,7 +149,7 @@ impl World {
         if steps > 4 {
             self.user.status = self.user.status(&plan.verdict, Some(&record), "now");
         }
-        (plan.verdict.reason.as_str(), plan.news.map(|news| news.reason.as_str()))
+        (plan.verdict.reason.as_str(), plan.news.map(|event| event.reason.as_str()))
     }
 
     fn apply(&mut self, Plan { changes, secret, .. }: &Plan) {

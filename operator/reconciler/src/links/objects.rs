@@ -145,7 +145,7 @@ pub(super) fn failed(error: &kube::Error) -> Verdict {
             Reason::ApiServerRefuses,
             format!("the API server rejected a request for this link: {}", status.message),
         ),
-        _ => Verdict::waits(
+        _ => Verdict::reconciling(
             Reason::ApiServerFails,
             format!("a request to the API server failed; retrying: {error}"),
         ),

@@ -67,7 +67,7 @@ pub(super) async fn prepare<E: Env>(
         let found = secrets::get(context, namespace, &link.user_name(&resource.uid, side)).await?;
         secret = found.filter(|secret| secret.owners.iter().any(|uid| uid == user.uid()));
     }
-    let pending = access.user.as_ref().and_then(|_| link.user_trouble(side, user.as_ref()));
+    let pending = access.user.as_ref().and_then(|_| link.user_problem(side, user.as_ref()));
     let waiting = || pending.clone().unwrap_or_else(|| link.waiting_for("the workers' credentials", side));
     Ok(Prepared { connection: access.connection(secret.as_ref()).ok_or_else(waiting), pending })
 }
@@ -96,7 +96,7 @@ pub(super) async fn set_user<E: Env>(
             tracing::info!(%resource, %side, "revoked the credentials of a link");
             Ok(None)
         }
-        (UserStep::Delete | UserStep::Leave, _) => Ok(None),
+        (UserStep::Delete | UserStep::Skip, _) => Ok(None),
         (UserStep::Conflict(verdict), _) => Err(verdict),
     })
 }

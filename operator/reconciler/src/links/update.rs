@@ -31,7 +31,7 @@ pub(super) async fn reconcile<E: Env>(
         Ok(resource) => resource,
         Err(report) => return (report.resource, Requeue::Blocked),
     };
-    let Some(Outcome { verdict, status, is_due, news }) = update(context, &resource).await else {
+    let Some(Outcome { verdict, status, is_due, events }) = update(context, &resource).await else {
         return (resource, Requeue::Blocked);
     };
     // Every other backoff can grow beyond the interval at which workers are polled.
@@ -43,9 +43,9 @@ pub(super) async fn reconcile<E: Env>(
         Report { observed: Some(status.clone()), ..Report::with_verdict(resource, verdict, requeue) };
     let (resource, requeue) = report.publish(context).await;
     // If the write failed, the next reconciliation produces the same events.
-    for news in news.iter().filter(|_| resource.object.status == status) {
-        tracing::info!(%resource, reason = news.reason.as_str(), "{}", news.note);
-        publish_event(context, &resource, news).await;
+    for event in events.iter().filter(|_| resource.object.status == status) {
+        tracing::info!(%resource, reason = event.reason.as_str(), "{}", event.note);
+        publish_event(context, &resource, event).await;
     }
     (resource, requeue)
 }
@@ -65,11 +65,11 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Out
         None => None,
     };
     let has_workers = deployment.is_some() || live.is_err();
-    let (stored, switch_trouble) = match switch(context, resource).await {
+    let (stored, failover_problem) = match switch(context, resource).await {
         Ok(stored) => (stored, None),
         Err(verdict) => (None, Some(verdict)),
     };
-    let observed = Observed { report: report.as_ref(), stored: stored.as_ref(), has_workers, trouble: None };
+    let observed = Observed { report: report.as_ref(), stored: stored.as_ref(), has_workers, problem: None };
     let is_finished = link.is_finished(&observed);
     let may_report = knows_clusters || is_finished && stored.is_some();
     if !may_report {
@@ -88,8 +88,8 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Out
         tracing::warn!(%resource, %error, "failed to delete the former users of a link; retrying");
         return None;
     }
-    let trouble = match acted {
-        Ok(trouble) => trouble,
+    let problem = match acted {
+        Ok(problem) => problem,
         // An object changed during the reconciliation.
         Err(kube::Error::Api(status)) if status.code == 409 => return None,
         Err(error) => {
@@ -106,9 +106,9 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Out
     let matters = |verdict: &Verdict| {
         verdict.health == Health::Stalled || link.spec.settings.wants(LinkState::FailedOver)
     };
-    let trouble = switch_trouble.filter(matters).or(trouble);
+    let problem = failover_problem.filter(matters).or(problem);
     let observed =
-        Observed { report: report.as_ref(), stored: stored.as_ref(), has_workers, trouble: trouble.as_ref() };
+        Observed { report: report.as_ref(), stored: stored.as_ref(), has_workers, problem: problem.as_ref() };
     Some(link.outcome(&observed, context.timestamp()))
 }
 
@@ -193,7 +193,7 @@ async fn run<E: Env>(
     match planned {
         Ok((wanted, pending)) => {
             live.deployment = objects::run_workers(context, resource, &wanted, live).await?;
-            Ok(live.trouble(uid).or(pending))
+            Ok(live.problem(uid).or(pending))
         }
         Err(verdict) => {
             objects::stop_workers(context, resource, live).await?;

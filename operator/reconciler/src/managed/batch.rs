@@ -77,8 +77,10 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
             abandoned.push(Arc::clone(&resource));
         }
         match approach {
-            Approach::Leave => reports.push(Report::unchanged(resource, Requeue::Settled)),
-            Approach::Say(verdict) => reports.push(Report::with_verdict(resource, verdict, Requeue::Settled)),
+            Approach::Skip => reports.push(Report::unchanged(resource, Requeue::Settled)),
+            Approach::Report(verdict) => {
+                reports.push(Report::with_verdict(resource, verdict, Requeue::Settled))
+            }
             Approach::Reconcile => updates.push(resource),
             Approach::Delete => deletions.push(resource),
             Approach::Release(why) => {

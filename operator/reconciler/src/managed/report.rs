@@ -7,7 +7,7 @@ use env::Env;
 use kube::core::DynamicObject;
 use plan::Health;
 use plan::Reason;
-use plan::managed::{ManagedStatus, News, Verdict};
+use plan::managed::{ManagedStatus, ResourceEvent, Verdict};
 
 use super::{Kind, Requeue, Resource, write};
 use crate::context::Context;
@@ -20,7 +20,7 @@ pub(crate) struct Report<K: Kind> {
     /// What was learned for the status.
     pub(crate) observed: Option<K::Observed>,
     /// An event to publish.
-    pub(crate) news: Option<News>,
+    pub(crate) event: Option<ResourceEvent>,
     /// Whether its finalizer is removed, after the status is written.
     pub(crate) is_released: bool,
     pub(crate) requeue: Requeue,
@@ -29,7 +29,7 @@ pub(crate) struct Report<K: Kind> {
 impl<K: Kind> Report<K> {
     /// Writes nothing.
     pub(crate) fn unchanged(resource: Arc<Resource<K>>, requeue: Requeue) -> Self {
-        Self { resource, verdict: None, observed: None, news: None, is_released: false, requeue }
+        Self { resource, verdict: None, observed: None, event: None, is_released: false, requeue }
     }
 
     /// Writes a verdict to the status.
@@ -48,7 +48,7 @@ impl<K: Kind> Report<K> {
         error: &ClientError,
     ) -> Vec<Self> {
         tracing::info!(kind = K::NAME, %error, "the cluster's brokers do not respond; retrying");
-        let verdict = Verdict::waits(
+        let verdict = Verdict::reconciling(
             Reason::ClusterNotReady,
             format!("the cluster's brokers do not respond; retrying: {error}"),
         );
@@ -61,7 +61,7 @@ impl<K: Kind> Report<K> {
 
     /// Writes what has changed, and publishes the events. Returns the newest version of the resource.
     pub(crate) async fn publish<E: Env>(self, context: &Context<E>) -> (Arc<Resource<K>>, Requeue) {
-        let Report { resource, verdict, observed, news, is_released, requeue } = self;
+        let Report { resource, verdict, observed, event, is_released, requeue } = self;
         let warning_event =
             verdict.as_ref().and_then(|verdict| warning_event(verdict, &resource.object.status));
         let written = async {
@@ -76,33 +76,33 @@ impl<K: Kind> Report<K> {
             Ok(resource) => (resource, requeue),
             Err(failed) => (failed.resource, failed.requeue),
         };
-        for news in [warning_event, news].into_iter().flatten() {
-            publish_event(context, &resource, &news).await;
+        for event in [warning_event, event].into_iter().flatten() {
+            publish_event(context, &resource, &event).await;
         }
         (resource, requeue)
     }
 }
 
 /// A stall and drift are published once as an event, in addition to their condition.
-fn warning_event(verdict: &Verdict, before: &impl ManagedStatus) -> Option<News> {
+fn warning_event(verdict: &Verdict, before: &impl ManagedStatus) -> Option<ResourceEvent> {
     let is_known =
         |condition: &api::Condition| condition.kind == "Ready" && condition.message == verdict.message;
     let is_warning = matches!(verdict.health, Health::Stalled) || verdict.reason == Reason::Drift;
     let is_new = is_warning && !before.conditions().iter().any(is_known);
-    is_new.then(|| News { is_warning: true, reason: verdict.reason, note: verdict.message.clone() })
+    is_new.then(|| ResourceEvent { is_warning: true, reason: verdict.reason, note: verdict.message.clone() })
 }
 
 /// Publishes an event about a resource.
 pub(crate) async fn publish_event<E: Env, K: Kind>(
     context: &Context<E>,
     resource: &Resource<K>,
-    news: &News,
+    event: &ResourceEvent,
 ) {
     let kind = K::api_resource();
     let mut about = DynamicObject::new(&resource.key.name, &kind).within(&resource.key.namespace);
     about.metadata.uid = Some(resource.uid.clone());
     about.metadata.resource_version = Some(resource.version.to_string());
-    let News { is_warning, reason, note } = news;
+    let ResourceEvent { is_warning, reason, note } = event;
     match is_warning {
         true => context.events.warning(&about, &kind, reason.as_str(), note).await,
         false => context.events.normal(&about, &kind, reason.as_str(), note).await,

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use client::Client;
 use env::Env;
 use plan::Reason;
-use plan::managed::{News, Verdict};
-use plan::topics::{self, Change, Live, Next, Topic};
+use plan::managed::{ResourceEvent, Verdict};
+use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
 
 use super::Topics;
 use super::kafka::{self, Failure, Found};
@@ -23,8 +23,8 @@ pub(super) struct Task {
     resource: Arc<Resource>,
     wanted: Topic,
     /// The existing topic and its changes; `None` if it must be created.
-    changes: Option<(Live, Vec<Change>)>,
-    news: Option<News>,
+    changes: Option<(LiveTopic, Vec<Change>)>,
+    event: Option<ResourceEvent>,
 }
 
 /// Deletes topics, and releases the resources of those that no longer exist.
@@ -73,26 +73,26 @@ pub(super) async fn reconcile<E: Env>(
         let found = found.remove(resource.object.topic_name());
         let next = resource.object.next(found.as_ref().map(|found| &found.live));
         match (next, found) {
-            (Next::Keep(drift), Some(found)) => {
+            (TopicAction::Keep(drift), Some(found)) => {
                 let mut report = report_found(resource, found, None);
                 if let Some(drift) = drift.filter(|_| report.requeue == Requeue::Settled) {
                     report.verdict = Some(topics::drifted(&drift));
                 }
                 reports.push(report);
             }
-            (Next::Refuse(verdict), found) => {
+            (TopicAction::Refuse(verdict), found) => {
                 let live = found.map(|found| found.live);
                 reports.push(Report {
                     observed: live,
                     ..Report::with_verdict(resource, verdict, Requeue::Settled)
                 });
             }
-            (Next::Change(changes, news), Some(Found { live, .. })) => {
-                tasks.push(Task { resource, wanted, changes: Some((live, changes)), news });
+            (TopicAction::Change(changes, event), Some(Found { live, .. })) => {
+                tasks.push(Task { resource, wanted, changes: Some((live, changes)), event });
             }
-            (Next::Create(news), _) => tasks.push(Task { resource, wanted, changes: None, news }),
+            (TopicAction::Create(event), _) => tasks.push(Task { resource, wanted, changes: None, event }),
             // `Keep` and `Change` are planned only for a topic that exists.
-            (Next::Keep(_) | Next::Change(..), None) => {
+            (TopicAction::Keep(_) | TopicAction::Change(..), None) => {
                 reports.push(Report::unchanged(resource, Requeue::Failed))
             }
         }
@@ -113,7 +113,7 @@ pub(super) async fn reconcile<E: Env>(
         }
     };
     for task in tasks {
-        let (new_replication_factor, Task { resource, news, .. }) = (task.new_replication_factor(), task);
+        let (new_replication_factor, Task { resource, event, .. }) = (task.new_replication_factor(), task);
         match (found.remove(resource.object.topic_name()), new_replication_factor) {
             (Some(found), Some(to)) => {
                 let message = format!(
@@ -122,13 +122,13 @@ pub(super) async fn reconcile<E: Env>(
                 );
                 let report = Report::with_verdict(
                     resource,
-                    Verdict::waits(Reason::ReplicasChange, message),
+                    Verdict::reconciling(Reason::ReplicasChange, message),
                     Requeue::InProgress,
                 );
-                reports.push(Report { observed: Some(found.live), news, ..report });
+                reports.push(Report { observed: Some(found.live), event, ..report });
             }
-            (Some(found), None) => reports.push(report_found(resource, found, news)),
-            (None, _) => reports.push(Report { news, ..leaderless(resource, None) }),
+            (Some(found), None) => reports.push(report_found(resource, found, event)),
+            (None, _) => reports.push(Report { event, ..leaderless(resource, None) }),
         }
     }
 }
@@ -233,21 +233,21 @@ impl Task {
 }
 
 /// The report of a topic that matches its spec.
-fn report_found(resource: Arc<Resource>, found: Found, news: Option<News>) -> Report {
+fn report_found(resource: Arc<Resource>, found: Found, event: Option<ResourceEvent>) -> Report {
     // A topic that loses a leader later stays ready: that is reported on the cluster.
     if !found.has_leaders && !resource.object.is_ready() {
-        return Report { news, ..leaderless(resource, Some(found.live)) };
+        return Report { event, ..leaderless(resource, Some(found.live)) };
     }
     Report {
         observed: Some(found.live),
-        news,
+        event,
         ..Report::with_verdict(resource, topics::ready(), Requeue::Settled)
     }
 }
 
-fn leaderless(resource: Arc<Resource>, observed: Option<Live>) -> Report {
+fn leaderless(resource: Arc<Resource>, observed: Option<LiveTopic>) -> Report {
     let verdict =
-        Verdict::waits(Reason::NoLeader, "waiting for every partition of the topic to have a leader");
+        Verdict::reconciling(Reason::NoLeader, "waiting for every partition of the topic to have a leader");
     Report { observed, ..Report::with_verdict(resource, verdict, Requeue::Failed) }
 }
 
@@ -259,7 +259,7 @@ fn failed(resource: Arc<Resource>, failure: Failure) -> Report {
             Requeue::Refused,
         ),
         Failure::Transient(message) => {
-            Report::with_verdict(resource, Verdict::waits(Reason::KafkaFails, message), Requeue::Failed)
+            Report::with_verdict(resource, Verdict::reconciling(Reason::KafkaFails, message), Requeue::Failed)
         }
     }
 }

@@ -9,7 +9,7 @@ use client::{
 };
 use env::Env;
 use model::{ErrorCode, NodeId};
-use plan::topics::{Change, Live, Topic, refused_by_kafka};
+use plan::topics::{Change, LiveTopic, Topic, refused_by_kafka};
 
 /// The maximum number of topics per DescribeConfigs request. The response has every config, about 10 kB per topic in
 /// memory.
@@ -23,7 +23,7 @@ const LEADER_INTERVAL: Duration = Duration::from_millis(10);
 /// An existing topic.
 #[derive(Clone, Debug)]
 pub(super) struct Found {
-    pub(super) live: Live,
+    pub(super) live: LiveTopic,
     /// Whether every partition has a leader.
     pub(super) has_leaders: bool,
 }
@@ -76,7 +76,7 @@ async fn partitions<E: Env>(
         match outcome {
             Ok(topic) => {
                 let replicas = topic.partitions.iter().map(|one| (one.index, one.replicas.as_slice()));
-                let live = Live {
+                let live = LiveTopic {
                     id: topic.id.to_string(),
                     topic: Topic {
                         partition_count: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),

@@ -71,7 +71,7 @@ pub(super) async fn revoke<E: Env>(context: &Context<E>, reports: &mut [Report])
             "failed to add the user's revoked certificates to the ConfigMap {}/{name}; retrying: {error}",
             cluster.namespace
         );
-        Verdict::waits(Reason::RevocationFails, message)
+        Verdict::reconciling(Reason::RevocationFails, message)
     });
     for report in revoking {
         match (&failure, &mut report.observed) {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use api::KafkaUserStatus;
 use env::Env;
 use plan::Reason;
-use plan::managed::News;
+use plan::managed::ResourceEvent;
 use plan::security_names::clients_ca;
 
 use super::seal::Sealer;
@@ -51,8 +51,9 @@ fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: b
     if is_complete {
         tracing::info!(%resource, principal = name, "deleted a user's credentials, ACLs and quotas");
         let note = format!("deleted the credentials, ACLs and quotas that this resource had for User:{name}");
-        let news = denial.is_some().then_some(News { is_warning: true, reason: Reason::Revoked, note });
-        return Report { verdict: denial, news, ..Report::released(resource) };
+        let event =
+            denial.is_some().then_some(ResourceEvent { is_warning: true, reason: Reason::Revoked, note });
+        return Report { verdict: denial, event, ..Report::released(resource) };
     }
     if let Some(denial) = denial {
         return Report::with_verdict(resource, denial, Requeue::Blocked);
@@ -66,7 +67,7 @@ fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: b
          turn it on again"
     );
     Report {
-        news: Some(News { is_warning: true, reason: Reason::AclsKept, note }),
+        event: Some(ResourceEvent { is_warning: true, reason: Reason::AclsKept, note }),
         ..Report::released(resource)
     }
 }

@@ -59,7 +59,11 @@ impl Sealer {
         let message =
             format!("failed to read or create the Secret {}/{name}; retrying: {error:#}", cluster.namespace);
         let report = |resource| {
-            Report::with_verdict(resource, Verdict::waits(Reason::SecretFails, &message), Requeue::Failed)
+            Report::with_verdict(
+                resource,
+                Verdict::reconciling(Reason::SecretFails, &message),
+                Requeue::Failed,
+            )
         };
         (Self(None), resources.extract_if(.., |resource| resource.object.is_foreign()).map(report).collect())
     }
@@ -90,7 +94,7 @@ impl Sealer {
             cluster.namespace
         );
         for report in revoked {
-            report.verdict = Some(Verdict::waits(Reason::SecretFails, &message));
+            report.verdict = Some(Verdict::reconciling(Reason::SecretFails, &message));
             (report.is_released, report.requeue) = (false, Requeue::Failed);
         }
     }

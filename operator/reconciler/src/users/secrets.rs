@@ -70,6 +70,6 @@ pub(super) fn failed(what: &str, error: &kube::Error) -> Verdict {
             Reason::SecretRefused,
             format!("the API server rejected the request to {what}: {}", status.message),
         ),
-        _ => Verdict::waits(Reason::SecretFails, format!("failed to {what}; retrying: {error}")),
+        _ => Verdict::reconciling(Reason::SecretFails, format!("failed to {what}; retrying: {error}")),
     }
 }

@@ -199,7 +199,7 @@ fn a_user_is_replaced_or_deleted_but_never_taken_from_another_owner() {
     foreign["metadata"]["labels"] = json!({});
     let foreign = LinkUser::from_json(&foreign);
     assert!(matches!(step(Some(&spec), Some(&foreign)), UserStep::Conflict(_)));
-    assert_eq!(step(None, Some(&foreign)), UserStep::Leave);
+    assert_eq!(step(None, Some(&foreign)), UserStep::Skip);
 }
 
 #[test]

@@ -29,7 +29,7 @@ fn observe(
     stored: Option<TopicState>,
 ) -> Outcome {
     let stored: Option<Stored> = stored.map(|state| [("orders".to_owned(), state)].into());
-    let observed = Observed { report, stored: stored.as_ref(), has_workers: report.is_some(), trouble: None };
+    let observed = Observed { report, stored: stored.as_ref(), has_workers: report.is_some(), problem: None };
     let outcome = link.outcome(&observed, Timestamp::from_second(second).unwrap());
     if outcome.is_due {
         link.status = outcome.status.clone();
@@ -91,18 +91,18 @@ fn a_promotion_ends_when_the_workers_and_the_target_agree() {
             report,
             stored: Some(&stored),
             has_workers: true,
-            trouble: None
+            problem: None
         }));
     }
     let outcome = observe(&mut link, 0, Some(&report(Promoted, 0)), Some(Promoted));
     assert_eq!(
-        (summary(&outcome).as_str(), outcome.news[0].reason.as_str()),
+        (summary(&outcome).as_str(), outcome.events[0].reason.as_str()),
         ("Promoted Promoted Promoted", "Promoted")
     );
     // Neither the end of the workers nor an outage of the target changes that.
     for stored in [Some(Promoted), None] {
         let outcome = observe(&mut link, 100, None, stored);
-        assert!(!outcome.is_due && outcome.news.is_empty(), "{outcome:?}");
+        assert!(!outcome.is_due && outcome.events.is_empty(), "{outcome:?}");
     }
     link.spec.settings.state = LinkState::FailedOver;
     assert_eq!(
@@ -119,13 +119,13 @@ fn a_failover_keeps_the_last_lag_and_outlasts_a_revert() {
     link.spec.settings.state = LinkState::FailedOver;
     let outcome = observe(&mut link, 10, None, Some(FailedOver));
     assert_eq!(summary(&outcome), "FailedOver FailedOver FailedOver");
-    for text in [&outcome.verdict.message, &outcome.news[0].note] {
+    for text in [&outcome.verdict.message, &outcome.events[0].note] {
         assert!(text.contains("42 record(s) and 2 s") && text.contains("may still accept writes"), "{text}");
     }
     link.spec.settings.state = LinkState::Mirroring;
     let reverted = observe(&mut link, 15, Some(&report(FailedOver, 0)), Some(FailedOver));
     assert_eq!((summary(&reverted), reverted.status.lag_records), (summary(&outcome), Some(42)));
-    assert!(reverted.news.is_empty());
+    assert!(reverted.events.is_empty());
     assert_eq!(summary(&observe(&mut super::link(""), 0, None, Some(FailedOver))), summary(&outcome));
 }
 
@@ -165,7 +165,7 @@ fn each_skipped_gap_is_one_event() {
         Some(skipping("9 to 12")),
     ] {
         let outcome = observe(&mut link, 0, report.as_ref(), Some(Mirroring));
-        notes.extend(outcome.news.into_iter().filter(|_| outcome.is_due).map(|news| news.note));
+        notes.extend(outcome.events.into_iter().filter(|_| outcome.is_due).map(|events| events.note));
     }
     assert_eq!(notes, ["orders-1: 3 to 7", "orders-1: 9 to 12"]);
 }

@@ -152,12 +152,12 @@ fn only_the_present_pods_of_the_deployment_are_polled_and_reported() {
     live.pods =
         vec![pod(&live, "copy-mirror-abc", at("10.0.0.1")), pod(&live, "other-abc", at("10.0.0.2")), old];
     assert_eq!(live.addresses(UID), ["10.0.0.1:9406".parse().unwrap()]);
-    assert_eq!(live.trouble(UID), None);
+    assert_eq!(live.problem(UID), None);
 
     let waiting = json!({"name": "mirror", "state": {"waiting": {"reason": "ImagePullBackOff", "message": "no such tag"}}});
     live.pods.push(pod(&live, "copy-mirror-abc", json!({"containerStatuses": [waiting]})));
     assert_eq!(
-        live.trouble(UID).unwrap().message,
+        live.problem(UID).unwrap().message,
         "worker pod worker is not running (ImagePullBackOff): mirror: no such tag"
     );
 }

@@ -28,9 +28,9 @@ fn resource(name: &str, created_at: i64) -> KafkaTopic {
     }
 }
 
-fn live(id: &str, partition_count: i32, retention: &str) -> Live {
+fn live(id: &str, partition_count: i32, retention: &str) -> LiveTopic {
     let configs = [("retention.ms".to_owned(), retention.to_owned())].into();
-    Live { id: id.to_owned(), topic: Topic { partition_count, replication_factor: Some(1), configs } }
+    LiveTopic { id: id.to_owned(), topic: Topic { partition_count, replication_factor: Some(1), configs } }
 }
 
 /// [`resource`], created in Kafka with the id `a`.
@@ -58,22 +58,24 @@ fn deleting(topic: KafkaTopic) -> KafkaTopic {
 /// The reason of the reported verdict, or the name of the action.
 fn approach(topic: &KafkaTopic, cluster: ClusterAvailability, rivals: &[&KafkaTopic]) -> &'static str {
     match topic.approach(cluster, topic.denial(&Grants::default()), rivals.iter().copied()) {
-        Approach::Leave => "leave",
-        Approach::Say(verdict) => verdict.reason.as_str(),
-        Approach::Reconcile => "look",
+        Approach::Skip => "skip",
+        Approach::Report(verdict) => verdict.reason.as_str(),
+        Approach::Reconcile => "reconcile",
         Approach::Delete => "delete",
         Approach::Release(_) => "release",
     }
 }
 
-fn next(topic: &KafkaTopic, live: Option<&Live>) -> (&'static str, Option<&'static str>) {
+fn next(topic: &KafkaTopic, live: Option<&LiveTopic>) -> (&'static str, Option<&'static str>) {
     match topic.next(live) {
-        Next::Keep(None) => ("keep", None),
-        Next::Keep(Some(_)) => ("keep", Some("Drift")),
-        Next::Create(news) => ("create", news.map(|news| news.reason.as_str())),
-        Next::Change(changes, news) if changes.is_empty() => ("own", news.map(|news| news.reason.as_str())),
-        Next::Change(_, news) => ("change", news.map(|news| news.reason.as_str())),
-        Next::Refuse(verdict) => ("refuse", Some(verdict.reason.as_str())),
+        TopicAction::Keep(None) => ("keep", None),
+        TopicAction::Keep(Some(_)) => ("keep", Some("Drift")),
+        TopicAction::Create(event) => ("create", event.map(|event| event.reason.as_str())),
+        TopicAction::Change(changes, event) if changes.is_empty() => {
+            ("own", event.map(|event| event.reason.as_str()))
+        }
+        TopicAction::Change(_, event) => ("change", event.map(|event| event.reason.as_str())),
+        TopicAction::Refuse(verdict) => ("refuse", Some(verdict.reason.as_str())),
     }
 }
 
@@ -84,7 +86,7 @@ fn deletion_in_every_state_of_the_cluster() {
     use ClusterAvailability::{Deleting, Missing, Reachable, Unknown, Unreachable};
     let owner = deleting(settled("a"));
     let expected = [
-        (Unknown, "leave"),
+        (Unknown, "skip"),
         (Missing, "release"),
         (Deleting, "release"),
         (Unreachable, "ClusterNotReady"),
@@ -92,7 +94,7 @@ fn deletion_in_every_state_of_the_cluster() {
     ];
     for (cluster, what) in expected {
         assert_eq!(approach(&owner, cluster, &[]), what, "{cluster:?}");
-        assert_eq!(approach(&deleting(resource("a", 0)), cluster, &[]), "leave", "{cluster:?}, never ours");
+        assert_eq!(approach(&deleting(resource("a", 0)), cluster, &[]), "skip", "{cluster:?}, never ours");
     }
 }
 
@@ -110,16 +112,16 @@ fn a_topic_that_another_resource_wants_is_not_deleted() {
 fn a_resource_waits_for_its_cluster() {
     use ClusterAvailability::{Deleting, Missing, Reachable, Unknown, Unreachable};
     let expected = [
-        (Unknown, "leave"),
+        (Unknown, "skip"),
         (Missing, "ClusterNotFound"),
         (Deleting, "ClusterDeleted"),
         (Unreachable, "ClusterNotReady"),
-        (Reachable, "look"),
+        (Reachable, "reconcile"),
     ];
     for (cluster, what) in expected {
         assert_eq!(approach(&resource("a", 0), cluster, &[]), what, "{cluster:?}");
     }
-    assert_eq!(approach(&settled("a"), Unreachable, &[]), "leave", "an outage leaves a ready topic ready");
+    assert_eq!(approach(&settled("a"), Unreachable, &[]), "skip", "an outage leaves a ready topic ready");
     let changed = KafkaTopic { generation: 2, ..settled("a") };
     assert_eq!(approach(&changed, Unreachable, &[]), "ClusterNotReady");
 }
@@ -133,16 +135,16 @@ fn a_topic_name_belongs_to_its_owner_or_else_the_oldest_resource() {
             approach(other, ClusterAvailability::Reachable, &[one]),
         )
     };
-    assert_eq!(two(&old, &young), ("look", "TopicTaken"));
+    assert_eq!(two(&old, &young), ("reconcile", "TopicTaken"));
     let owner = KafkaTopic { has_finalizer: true, ..young.clone() };
-    assert_eq!(two(&old, &owner), ("TopicTaken", "look"));
-    assert_eq!(two(&deleting(old.clone()), &young), ("leave", "look"));
+    assert_eq!(two(&old, &owner), ("TopicTaken", "reconcile"));
+    assert_eq!(two(&deleting(old.clone()), &young), ("skip", "reconcile"));
     assert_eq!(
         two(&old, &with_topic_name("t", resource("c", 1))),
-        ("look", "TopicTaken"),
+        ("reconcile", "TopicTaken"),
         "created in the same second"
     );
-    assert_eq!(two(&resource("a.b", 1), &resource("a-b", 2)), ("look", "NameCollides"));
+    assert_eq!(two(&resource("a.b", 1), &resource("a-b", 2)), ("reconcile", "NameCollides"));
     assert_eq!(
         approach(&foreign(young), ClusterAvailability::Reachable, &[&old]),
         "NotGranted",

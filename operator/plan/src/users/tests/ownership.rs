@@ -12,8 +12,8 @@ fn approach(
     rivals: &[&KafkaUser],
 ) -> &'static str {
     match user.approach(cluster, user.denial(grants), rivals) {
-        Approach::Leave => "leave",
-        Approach::Say(verdict) => verdict.reason.as_str(),
+        Approach::Skip => "skip",
+        Approach::Report(verdict) => verdict.reason.as_str(),
         Approach::Reconcile => "reconcile",
         Approach::Delete => "delete",
         Approach::Release(_) => "release",
@@ -137,7 +137,7 @@ fn one_resource_owns_a_principal() {
     let deleting = KafkaUser { is_deleting: true, ..owner.clone() };
     assert_eq!((approach(&deleting, &[&older]), approach(&older, &[&deleting])), ("delete", "UserTaken"));
     let deleted = KafkaUser { has_finalizer: false, ..deleting.clone() };
-    assert_eq!((approach(&deleted, &[&older]), approach(&older, &[&deleted])), ("leave", "reconcile"));
+    assert_eq!((approach(&deleted, &[&older]), approach(&older, &[&deleted])), ("skip", "reconcile"));
     let first = KafkaUser { created_at: -1, ..owner.clone() };
     assert_eq!(approach(&deleting, &[&first]), "release", "of two owners only the first deletes");
 }
@@ -147,7 +147,7 @@ fn deletion_in_every_state_of_the_cluster() {
     let World { user, grants, .. } = World::ready(SCRAM);
     let user = KafkaUser { is_deleting: true, ..user };
     for (cluster, expected) in [
-        (ClusterAvailability::Unknown, "leave"),
+        (ClusterAvailability::Unknown, "skip"),
         (ClusterAvailability::Missing, "release"),
         (ClusterAvailability::Deleting, "release"),
         (ClusterAvailability::Unreachable, "ClusterNotReady"),
