@@ -8,9 +8,23 @@ use std::time::Duration;
 
 use model::NodeId;
 
-use crate::raft::log::ControllerAddress;
-
 pub use self::security::{ListenerSecurity, QuotaWindows, SecurityConfig};
+
+/// Where a controller listens for others.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ControllerAddress {
+    /// A name or an address.
+    pub host: String,
+    /// The port.
+    pub port: u16,
+}
+
+impl std::fmt::Display for ControllerAddress {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { host, port } = self;
+        if host.contains(':') { write!(f, "[{host}]:{port}") } else { write!(f, "{host}:{port}") }
+    }
+}
 
 /// Who connects to a listener, and so which APIs it serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

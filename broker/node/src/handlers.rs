@@ -1,32 +1,41 @@
-//! One file an API, or a few small ones of a kind: decode, call what decides, encode. No rules here that a deciding
-//! crate could hold.
+//! One file for each API, or for a few small related ones: decode, authorize, call one part, encode.
+//!
+//! A handler gets a [`Call`], and from the [`Router`] the one part of the broker role that it needs, if any.
 
-pub(crate) mod api_versions;
-pub(crate) mod authorization;
-pub(crate) mod brokers;
-pub(crate) mod cluster;
-pub(crate) mod configs;
-pub(crate) mod delete_records;
-pub(crate) mod describe_topic_partitions;
-pub(crate) mod envelope;
-pub(crate) mod fetch;
-pub(crate) mod find_coordinator;
-pub(crate) mod forwarding;
-pub(crate) mod groups;
-pub(crate) mod init_producer_id;
-pub(crate) mod list_offsets;
-pub(crate) mod log_dirs;
-pub(crate) mod metadata;
-pub(crate) mod mirror_append;
-pub(crate) mod mirror_topics;
+mod api_versions;
+mod authorization;
+mod brokers;
+mod call;
+mod cluster;
+mod configs;
+mod delete_records;
+mod describe_topic_partitions;
+mod envelope;
+mod fetch;
+mod find_coordinator;
+mod forwarding;
+mod groups;
+mod init_producer_id;
+mod list_offsets;
+mod log_dirs;
+mod metadata;
+mod mirror_append;
+mod mirror_topics;
 mod mutation_quota;
-pub(crate) mod offset_commit;
-pub(crate) mod offset_fetch;
-pub(crate) mod offset_for_leader_epoch;
-pub(crate) mod produce;
-pub(crate) mod quorum;
-pub(crate) mod reassignments;
-pub(crate) mod reply;
-pub(crate) mod security;
-pub(crate) mod topics;
-pub(crate) mod voters;
+mod offset_commit;
+mod offset_fetch;
+mod offset_for_leader_epoch;
+mod produce;
+mod quorum;
+mod reassignments;
+mod reply;
+mod router;
+mod security;
+mod topics;
+mod voters;
+
+use call::Call;
+
+pub(crate) use authorization::AccessControl;
+pub(crate) use call::CommonParts;
+pub(crate) use router::{BrokerParts, Router};

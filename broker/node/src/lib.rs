@@ -1,13 +1,21 @@
-//! A broker put together: connections, handlers, partitions, coordinators, the metadata quorum, and their lifecycle.
+//! A Kafka node put together: the broker and controller roles on an [`env::Env`], which is the machine or the simulator.
 //!
-//! [`Node::start`] runs the roles broker and controller of one node on an [`env::Env`], be it the machine or the
-//! simulator. Requests come in at `connection`, are routed by `dispatch` to a handler, and what a handler decides is
-//! decided by `controller`, `coordinator` or `storage`.
+//! The folders are layers, listed here from the top. Each uses only those below it, and `context`, `config` and `metrics`.
+//!
+//! | folder | main type | job |
+//! |---|---|---|
+//! | `lifecycle` | [`Node`] | start, registration, heartbeats and shutdown; builds and connects the other parts |
+//! | `handlers` | `Router` | one handler for each API, and the rights that it requires |
+//! | `network` | `SocketServer` | listeners, connections, SASL, dispatch and throttling |
+//! | `coordinators` | `Coordinators` | the coordinator runtime, groups and producer ids |
+//! | `replicas` | `ReplicaManager` | partitions, fetchers, ISR updates, truncation, fetches and repair |
+//! | `logs` | `LogManager` | directories, recovery, checkpoints, flushing, retention, cleaning and disk failures |
+//! | `raft` | `MetadataLog` | the metadata quorum, the active controller and the published image |
 //!
 //! Invariant: this crate holds no rule that a deciding crate could hold.
 
-mod broker;
 mod config;
+mod context;
 mod coordinators;
 mod handlers;
 mod lifecycle;
@@ -18,10 +26,10 @@ mod raft;
 mod replicas;
 
 pub use config::{
-    ClusterConfig, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole, ListenerSecurity, NodeConfig,
-    QuotaWindows, REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig, SecurityProtocol,
+    ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole,
+    ListenerSecurity, NodeConfig, QuotaWindows, REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig,
+    SecurityProtocol,
 };
-pub use lifecycle::observe::{Belief, NodeView, PartitionView, QuorumPlace, QuorumRole};
-pub use lifecycle::{Node, RecordFailure, StartError};
+pub use lifecycle::{Belief, Node, NodeView, PartitionView, RecordFailure, StartError};
 pub use metrics::{ApiMetrics, Counter, Durations, Gauge, Metrics, Traffic, TrafficCounters, TrafficCounts};
-pub use raft::log::{ControllerAddress, MetadataLogError};
+pub use raft::{MetadataLogError, QuorumPlace, QuorumRole};

@@ -7,9 +7,12 @@
 //! A node that is a controller alone registers no broker, and has no logs but that of the metadata. One that is a broker
 //! alone follows the quorum without a vote, and never decides for the cluster.
 
+mod assemble;
 mod bootstrap;
-pub(crate) mod observe;
+mod observe;
+mod publisher;
 mod registration;
+mod shutdown;
 
 use std::io;
 use std::sync::Arc;
@@ -17,20 +20,22 @@ use std::time::Duration;
 
 use controller::{UnsupportedFeature, check_finalized_features};
 use env::{Env, Listener, Net};
-use model::{ErrorCode, NodeId};
+use model::{BrokerEpoch, ErrorCode, NodeId};
 use quorum::VoterEndpoint;
-use storage::{
-    FileCache, FileError, LogAccess, LogConfig, LogDirError, PartitionDirState, metadata_partition_dir,
-};
+use storage::{FileCache, FileError, LogConfig, LogDirError, metadata_partition_dir};
 
-use crate::broker::{BoundListener, Broker};
 use crate::config::{ListenerRole, NodeConfig};
-use crate::logs::boot::Boot;
-use crate::logs::directories::{self as log_dirs, Directory, LogDirs};
-use crate::network::acceptor::{ListenerOf, accept};
-use crate::raft::log::{MetadataLogError, OpenMetadataLog, RecordError};
-use crate::replicas::assignment::{publish, remove_later};
-use crate::replicas::truncation::Cut;
+use crate::context::NodeContext;
+use crate::handlers::BrokerParts;
+use crate::logs::{Boot, LogDirs, lock_directories};
+use crate::network::{BoundListener, ListenerOf, SocketServer};
+use crate::raft::{
+    ControllerChannel, MetadataCache, MetadataLog, MetadataLogError, OpenMetadataLog, RecordError,
+};
+use crate::replicas::Logs;
+use registration::Membership;
+
+pub use observe::{Belief, NodeView, PartitionView};
 
 /// Why a node did not start. Each is one line for people.
 #[derive(Debug, thiserror::Error)]
@@ -86,9 +91,20 @@ impl From<RecordError> for StartError {
     }
 }
 
-/// A node that serves.
+/// How often logs that could not be opened, and truncations that could not be checkpointed, are retried.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A running node: its parts, from the bottom up.
 pub struct Node<E: Env> {
-    pub(crate) broker: Arc<Broker<E>>,
+    context: Arc<NodeContext<E>>,
+    raft: Arc<MetadataLog<E>>,
+    metadata: Arc<MetadataCache>,
+    controller: Arc<ControllerChannel<E>>,
+    logs: Arc<Logs<E>>,
+    /// `None` on a controller-only node.
+    broker: Option<BrokerParts<E>>,
+    server: Arc<SocketServer<E>>,
+    membership: Arc<Membership<E>>,
 }
 
 impl<E: Env> Node<E> {
@@ -97,13 +113,12 @@ impl<E: Env> Node<E> {
     /// # Errors
     /// When it cannot serve; nothing that was acknowledged before is lost by that.
     pub async fn start(env: E, config: NodeConfig) -> Result<Self, StartError> {
-        let config = Arc::new(config);
         let (sockets, listeners) = bind(&env, &config).await?;
-        let log_dirs = log_dirs::open(&env, &config.log_dirs, config.node_id).await?;
+        let log_dirs = lock_directories(&env, &config.log_dirs, config.node_id).await?;
         let log_dir = &log_dirs[0];
         let bootstrap = bootstrap::Bootstrap::read(&env, &config, log_dir).await?;
         let files = FileCache::new(&env, config.log_file_count_max);
-        let metadata = OpenMetadataLog {
+        let raft = OpenMetadataLog {
             env: env.protected_as(&config.controller_listener),
             dir: metadata_partition_dir(log_dir.path()),
             files: Arc::clone(&files),
@@ -119,77 +134,100 @@ impl<E: Env> Node<E> {
             snapshot: config.metadata_snapshot,
             retention: config.metadata_retention,
         };
-        let metadata = metadata.open::<StartError>(|image| bootstrap.check(image)).await?;
+        let raft = raft.open::<StartError>(|image| bootstrap.check(image)).await?;
         let boot = Boot::take(&log_dirs).await?;
+        let context = Arc::new(NodeContext::new(env, config, log_dir.cluster_id().to_owned()));
         let log_dirs = LogDirs::new(log_dirs, &boot);
-        let broker = Arc::new(Broker::new(env, config, log_dirs, files, listeners, metadata));
-        broker.credentials.set_formatted(&bootstrap.records);
+        let (node, publisher) = Self::assemble(context, raft, log_dirs, files, listeners);
+        publisher.credentials.set_formatted(&bootstrap.records);
         let (previous_epoch, is_clean) = (boot.previous_epoch, boot.is_clean);
-        broker.follow_metadata(boot);
-        // Controllers find each other before anybody leads.
+        node.context.env.spawn("metadata", publisher.run(Arc::clone(&node.raft), boot));
+        // Controllers must reach each other before they can elect a leader.
         let of_controllers = |socket: &(_, BoundListener)| socket.1.role == ListenerRole::Controller;
         let (controllers, brokers): (Vec<_>, Vec<_>) = sockets.into_iter().partition(of_controllers);
-        broker.serve(controllers);
-        if broker.config.has_role(ListenerRole::Controller) {
-            broker.spawn("controller", Arc::clone(&broker).control(bootstrap.records));
-            broker.spawn("track-brokers", Arc::clone(&broker).track_brokers());
-            if let Some(idle_max) = broker.config.metadata_idle_max {
-                broker.spawn("no-op", Arc::clone(&broker).write_when_idle(idle_max));
-            }
+        node.server.serve(controllers);
+        if node.context.config.has_role(ListenerRole::Controller) {
+            node.controller.local.start(bootstrap.records, node.membership.controller_registration());
         }
-        let is_broker = broker.config.has_role(ListenerRole::Broker);
-        let metadata = Arc::clone(&broker.metadata);
-        let starting = async {
-            metadata.caught_up().await;
-            // Those of the cluster that is joined.
-            check_finalized_features(&broker.image())?;
-            broker.warn_about_dynamic_security_keys();
-            broker.register_controller().await?;
-            if is_broker {
-                if !is_clean {
-                    // Recovery may have cut logs, or the last process, which has not written it down.
-                    broker.checkpoint_cuts(broker.partitions.all().iter().map(Cut::begin).collect()).await;
-                }
-                for dir in &broker.log_dirs.all {
-                    broker.set_strays_aside(dir).await;
-                }
-                broker.register_broker(previous_epoch).await?;
-            }
-            Ok(())
-        };
         tokio::select! {
             biased;
-            reason = broker.failed() => return Err(StartError::Failed(reason)),
-            () = metadata.ended() => return Err(match metadata.take_failure() {
+            reason = node.context.failed() => return Err(StartError::Failed(reason)),
+            () = node.raft.ended() => return Err(match node.raft.take_failure() {
                 Some(error) => StartError::Metadata(error),
                 None => StartError::Failed("the metadata log was stopped".to_owned()),
             }),
-            registered = starting => registered.map_err(|error: StartError| error)?,
+            joined = node.join_cluster(previous_epoch, is_clean) => joined?,
         }
-        if is_broker {
-            broker.start_housekeeping();
+        if let Some(broker) = &node.broker {
+            node.start_broker_tasks(broker);
         }
-        broker.serve(brokers);
-        Ok(Self { broker })
+        node.server.serve(brokers);
+        Ok(node)
     }
 
-    /// Ends, with the reason, when the node cannot go on and must be stopped.
+    /// Catches up with the metadata, which opens the logs, and registers this node.
+    async fn join_cluster(
+        &self,
+        previous_epoch: Option<BrokerEpoch>,
+        is_clean: bool,
+    ) -> Result<(), StartError> {
+        self.raft.caught_up().await;
+        // The cluster that this node joins may have other feature levels than its own log had.
+        check_finalized_features(&self.metadata.image())?;
+        self.warn_about_dynamic_security_keys();
+        self.membership.register_controller().await?;
+        let Some(broker) = &self.broker else { return Ok(()) };
+        if !is_clean {
+            broker.replicas.truncations.checkpoint_recovered().await;
+        }
+        for dir in &self.logs.dirs.all {
+            self.logs.set_strays_aside(dir).await;
+        }
+        self.membership.register_broker(previous_epoch).await
+    }
+
+    fn start_broker_tasks(&self, broker: &BrokerParts<E>) {
+        self.logs.start(Arc::clone(&self.controller));
+        broker.replicas.start();
+        broker.coordinators.start();
+        self.context.spawn("heartbeat", Arc::clone(&self.membership).heartbeat_loop());
+        self.context.spawn_periodic(
+            "retry",
+            RETRY_INTERVAL,
+            &Arc::new(broker.clone()),
+            |broker| async move {
+                broker.replicas.retry_unopened(&*broker.coordinators).await;
+                broker.replicas.truncations.retry().await;
+            },
+        );
+    }
+
+    /// Completes, with the reason, when the node cannot continue and must be stopped.
     pub async fn failed(&self) -> String {
-        let metadata = Arc::clone(&self.broker.metadata);
         tokio::select! {
             biased;
-            reason = self.broker.failed() => reason,
-            () = metadata.ended() => match metadata.take_failure() {
+            reason = self.context.failed() => reason,
+            () = self.raft.ended() => match self.raft.take_failure() {
                 Some(error) => format!("metadata log failed: {error}"),
                 None => "the metadata log was stopped".to_owned(),
             },
         }
     }
 
-    /// Leaves the cluster in order and closes everything. `false` when something could not be closed; the next start
-    /// then recovers.
-    pub async fn stop(self) -> bool {
-        self.broker.stop().await
+    /// Apache Kafka or an earlier release may have stored them.
+    fn warn_about_dynamic_security_keys(&self) {
+        let own = image::ConfigResource::new(
+            image::ConfigResourceType::Broker,
+            self.context.config.node_id.to_string(),
+        );
+        for key in
+            self.metadata.image().config(&own).keys().filter(|key| controller::config::is_security_key(key))
+        {
+            tracing::warn!(
+                key,
+                "ignoring a dynamic TLS or SASL config; set it in server.properties, and delete the dynamic one"
+            );
+        }
     }
 }
 
@@ -237,83 +275,5 @@ fn metadata_log_config(config: &NodeConfig) -> LogConfig {
         max_message_bytes: u32::MAX,
         flush_messages: 1,
         ..LogConfig::default()
-    }
-}
-
-impl<E: Env> Broker<E> {
-    /// Accepts connections from now on.
-    fn serve(self: &Arc<Self>, sockets: Vec<(ListenerOf<E>, BoundListener)>) {
-        for (socket, listener) in sockets {
-            self.spawn("listener", accept(Arc::clone(self), socket, Arc::new(listener)));
-        }
-    }
-
-    /// Apache Kafka or an earlier release may have stored them.
-    fn warn_about_dynamic_security_keys(&self) {
-        let own =
-            image::ConfigResource::new(image::ConfigResourceType::Broker, self.config.node_id.to_string());
-        for key in self.image().config(&own).keys().filter(|key| controller::config::is_security_key(key)) {
-            tracing::warn!(
-                key,
-                "ignoring a dynamic TLS or SASL config; set it in server.properties, and delete the dynamic one"
-            );
-        }
-    }
-
-    /// Acts on each committed image from now on; the first one opens the logs that the last shutdown left.
-    fn follow_metadata(self: &Arc<Self>, boot: Boot) {
-        let broker = Arc::clone(self);
-        let metadata = Arc::clone(&self.metadata);
-        self.env.spawn("metadata", async move {
-            let mut boot = Some(Arc::new(boot));
-            metadata
-                .run(move |image| {
-                    let boot = boot.take().unwrap_or_default();
-                    let broker = Arc::clone(&broker);
-                    async move { publish(&broker, image, boot).await }
-                })
-                .await;
-        });
-    }
-
-    /// Sets aside the logs that the cluster does not assign to this node, and removes those of deleted topics. Moves to this
-    /// directory begin again.
-    async fn set_strays_aside(self: &Arc<Self>, Directory { index, log_dir, .. }: &Directory<E>) {
-        // A log that is being opened has a directory, and nobody knows it yet.
-        let _turn = self.unopened.hold().await;
-        let contents = match log_dir.list().await {
-            Ok(contents) => contents,
-            Err(error) => return tracing::warn!(%error, "list log directory"),
-        };
-        for name in contents.unknown {
-            tracing::warn!(%name, "directory in the log directory that is nobody's");
-        }
-        for dir in contents.partitions {
-            match dir.state {
-                PartitionDirState::Deleted => remove_later(self, *index, dir, Duration::ZERO),
-                PartitionDirState::Future => match self.partitions.at(&dir.partition) {
-                    Some(partition) if partition.with(|log| log.has_files()) => {
-                        self.log_dirs.wanted.lock().insert(partition.key(), *index);
-                        remove_later(self, *index, dir, Duration::ZERO);
-                    }
-                    // It may be all that is left of a partition.
-                    _ => tracing::warn!(dir = %dir.name, "part of a copy of a log that is not here"),
-                },
-                PartitionDirState::Current
-                    if self.partitions.at(&dir.partition).is_none()
-                        && !self.unopened.contains(&dir.partition) =>
-                {
-                    match log_dir.retire(&dir.partition, PartitionDirState::Stray).await {
-                        Ok(stray) => {
-                            tracing::warn!(partition = %dir.partition, dir = %stray.name, "set aside stray log");
-                        }
-                        Err(error) => {
-                            tracing::warn!(partition = %dir.partition, %error, "set aside stray log")
-                        }
-                    }
-                }
-                _ => {}
-            }
-        }
     }
 }

@@ -1,11 +1,82 @@
-pub(crate) mod boot;
-pub(crate) mod checkpoints;
-pub(crate) mod cleaner;
-pub(crate) mod directories;
-pub(crate) mod directory_report;
-pub(crate) mod failure;
-pub(crate) mod flusher;
-pub(crate) mod housekeeping;
-pub(crate) mod relocation;
-pub(crate) mod table;
-pub(crate) mod topic_config;
+//! The logs of a node on disk: directories, recovery, checkpoints, flushing, retention, cleaning and disk failures.
+//!
+//! This layer knows nothing of leaders and followers. It reaches each log through its [`LogOwner`].
+
+mod boot;
+mod checkpoints;
+mod cleaner;
+mod close;
+mod directories;
+mod directory_report;
+mod failure;
+mod flusher;
+mod housekeeping;
+mod open;
+mod relocation;
+mod remove;
+mod scrub;
+mod table;
+mod topic_config;
+mod unopened;
+
+use std::sync::Arc;
+
+use env::Env;
+use model::{TopicPartition, Uuid};
+use storage::{FileCache, Log, LogAccess};
+
+use crate::context::NodeContext;
+use crate::raft::MetadataCache;
+use flusher::Flusher;
+use table::LogTable;
+use unopened::Unopened;
+
+pub(crate) use boot::Boot;
+pub(crate) use directories::{Directory, LogDirs, Placer, lock_directories};
+pub(crate) use failure::{DamagedLog, DiskFailures};
+pub(crate) use open::{Opening, create_files};
+
+/// A topic id and a partition index. A topic that is deleted and created again has other keys.
+pub(crate) type PartitionKey = (Uuid, i32);
+
+/// Holds a log under its lock; in a broker, that is the partition.
+pub(crate) trait LogOwner<E: Env>: LogAccess<E> + 'static {
+    fn at(&self) -> &TopicPartition;
+
+    fn key(&self) -> PartitionKey;
+
+    /// Called after each successful flush.
+    fn on_flushed(&self);
+
+    fn into_log(self) -> Log<E>;
+}
+
+/// Opens, maintains and closes the logs in `log.dirs`.
+pub(crate) struct LogManager<E: Env, P> {
+    node: Arc<NodeContext<E>>,
+    metadata: Arc<MetadataCache>,
+    pub(crate) dirs: LogDirs<E>,
+    /// The logs that are open.
+    pub(crate) table: LogTable<P>,
+    pub(crate) unopened: Unopened,
+    pub(crate) failures: Arc<DiskFailures<E>>,
+    files: Arc<FileCache<E>>,
+    flusher: Flusher<P>,
+}
+
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
+    pub(crate) fn new(
+        node: Arc<NodeContext<E>>,
+        metadata: Arc<MetadataCache>,
+        dirs: LogDirs<E>,
+        files: Arc<FileCache<E>>,
+    ) -> Self {
+        let failures = Arc::new(DiskFailures::new(Arc::clone(&node)));
+        let (table, unopened, flusher) = Default::default();
+        Self { node, metadata, dirs, table, unopened, failures, files, flusher }
+    }
+
+    pub(crate) fn open_file_count(&self) -> usize {
+        self.files.open_file_count()
+    }
+}

@@ -1,16 +1,11 @@
 //! What a node counts, as plain atomics. `server` gives them names and prints them.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
-use env::Env;
 use image::{LEADER_RECOVERING, MetadataImage, PartitionRegistration};
-use model::{Instant, NodeId, PartitionIndex};
+use model::{NodeId, PartitionIndex};
 use wire::{ApiKey, MetadataRecord};
-
-use crate::network::connection::LaterAnswer;
-use crate::network::dispatch::Outcome;
 
 /// Versions of one API that are counted apart; all of Kafka's are below.
 const VERSION_COUNT_MAX: usize = 20;
@@ -253,32 +248,13 @@ impl Metrics {
         }
     }
 
-    /// Counts a request; its time when the answer is ready, which for one that waits is later.
-    pub(crate) fn request<E: Env>(
-        self: &Arc<Self>,
-        key: ApiKey,
-        version: i16,
-        env: &E,
-        started: Instant,
-        outcome: Outcome<E>,
-    ) -> Outcome<E> {
+    pub(crate) fn count_request(&self, key: ApiKey, version: i16) {
         self.api(key).requests[(version as usize).min(VERSION_COUNT_MAX - 1)].add(1);
-        let timed = |answer: LaterAnswer<E>| -> LaterAnswer<E> {
-            let (metrics, env) = (Arc::clone(self), env.clone());
-            Box::pin(async move {
-                let answer = answer.await;
-                metrics.api(key).total_time.record(env.now().saturating_since(started));
-                answer
-            })
-        };
-        match outcome {
-            Outcome::Later(answer) => Outcome::Later(timed(answer)),
-            Outcome::Blocked(answer) => Outcome::Blocked(timed(answer)),
-            outcome => {
-                self.api(key).total_time.record(env.now().saturating_since(started));
-                outcome
-            }
-        }
+    }
+
+    /// Records how long a request took until its response was ready.
+    pub(crate) fn record_request_time(&self, key: ApiKey, time: Duration) {
+        self.api(key).total_time.record(time);
     }
 }
 

@@ -1,12 +1,129 @@
-pub(crate) mod assignment;
-pub(crate) mod fetch_session;
-pub(crate) mod fetcher;
-pub(crate) mod isr;
-pub(crate) mod longest_log;
-pub(crate) mod partition;
-pub(crate) mod purgatory;
-pub(crate) mod read;
-pub(crate) mod read_positions;
-pub(crate) mod repair;
-pub(crate) mod throttle;
-pub(crate) mod truncation;
+//! The replicas on this broker: leading and following, ISR updates, truncation, fetches and repair.
+
+mod assignment;
+mod fetch_session;
+mod fetcher;
+mod isr;
+mod longest_log;
+mod partition;
+mod peers;
+mod purgatory;
+mod read;
+mod read_positions;
+mod repair;
+mod throttle;
+mod truncation;
+
+use std::sync::Arc;
+
+use env::Env;
+use model::{ErrorCode, PartitionIndex};
+
+use crate::context::NodeContext;
+use crate::logs::LogManager;
+use crate::metrics::Traffic;
+use crate::raft::{ControllerChannel, MetadataCache};
+use fetch_session::FetchSessions;
+use fetcher::FetcherManager;
+use isr::IsrUpdater;
+use longest_log::LogComparison;
+use repair::Repairer;
+use throttle::ReplicationThrottle;
+use truncation::Truncations;
+
+pub(crate) use assignment::LeadershipListener;
+pub(crate) use fetch_session::{FetchContext, PartitionAnswer, PartitionFetch, SessionRequest, TopicKey};
+pub(crate) use partition::{Partition, PartitionError, Written};
+pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST};
+pub(crate) use read::{Limits, PartitionRead, read_allowed};
+
+/// The log manager of a broker, whose logs are owned by partitions.
+pub(crate) type Logs<E> = LogManager<E, Partition<E>>;
+
+/// Makes this broker lead and follow the partitions that the metadata assigns to it, and finds them for requests.
+pub(crate) struct ReplicaManager<E: Env> {
+    pub(crate) node: Arc<NodeContext<E>>,
+    pub(crate) metadata: Arc<MetadataCache>,
+    pub(crate) logs: Arc<Logs<E>>,
+    pub(crate) fetch_sessions: FetchSessions,
+    pub(crate) leader_throttle: ReplicationThrottle<E>,
+    pub(crate) truncations: Arc<Truncations<E>>,
+    fetchers: Arc<FetcherManager<E>>,
+    isr: Arc<IsrUpdater<E>>,
+    log_comparison: Arc<LogComparison<E>>,
+}
+
+impl<E: Env> ReplicaManager<E> {
+    pub(crate) fn new(
+        node: Arc<NodeContext<E>>,
+        metadata: Arc<MetadataCache>,
+        logs: Arc<Logs<E>>,
+        controller: &Arc<ControllerChannel<E>>,
+    ) -> Self {
+        let truncations = Arc::new(Truncations::new(&logs));
+        Self {
+            fetch_sessions: FetchSessions::new(node.config.fetch_session_slots),
+            leader_throttle: ReplicationThrottle::of_leader(&node, &metadata),
+            fetchers: Arc::new(FetcherManager::new(&node, &metadata, &logs, &truncations)),
+            isr: Arc::new(IsrUpdater::new(&node, &metadata, &logs, controller)),
+            log_comparison: Arc::new(LogComparison::new(&node, &metadata, &logs, controller)),
+            truncations,
+            node,
+            metadata,
+            logs,
+        }
+    }
+
+    /// Starts the background tasks. Fetchers start when a partition first follows their leader.
+    pub(crate) fn start(&self) {
+        self.node.spawn("isr", Arc::clone(&self.isr).run());
+        self.node.spawn("longest-log", Arc::clone(&self.log_comparison).run());
+        self.node.spawn("repair", Repairer::new(&self.node, &self.metadata, &self.logs).run());
+    }
+
+    /// Stops leading and following, and drops the references to all partitions so that their logs can be closed.
+    pub(crate) fn stop(&self) {
+        self.fetchers.clear();
+        self.truncations.clear();
+        self.logs.table.all().iter().for_each(|partition| partition.resign());
+    }
+
+    /// A partition as a fetch request names it.
+    fn partition_by_key(&self, topic: &TopicKey, partition: i32) -> Option<Arc<Partition<E>>> {
+        match topic {
+            TopicKey::Name(name) => self.logs.table.by_name(name, partition),
+            TopicKey::Id(id) => self.logs.table.by_id(*id, partition),
+        }
+    }
+
+    /// Counts traffic of a partition, or of one that is not here.
+    pub(crate) fn count(&self, partition: Option<&Partition<E>>, kind: Traffic, count: u64) {
+        self.node.metrics.traffic.add(kind, count);
+        if let Some(partition) = partition {
+            partition.traffic.add(kind, count);
+        }
+    }
+
+    /// A partition by its topic's name, or what to answer where it is not here.
+    pub(crate) fn partition(&self, topic: &str, partition: i32) -> Result<Arc<Partition<E>>, ErrorCode> {
+        let found = self.logs.table.by_name(topic, partition);
+        found.ok_or_else(|| self.unknown_partition(&TopicKey::Name(topic.into()), partition))
+    }
+
+    /// What to answer for a partition that is not here.
+    pub(crate) fn unknown_partition(&self, topic: &TopicKey, partition: i32) -> ErrorCode {
+        let image = self.metadata.image();
+        let known = match topic {
+            TopicKey::Id(id) => image.topic_by_id(*id),
+            TopicKey::Name(name) => image.topic(name),
+        };
+        let registration = known.and_then(|topic| topic.partitions.get(&PartitionIndex(partition)));
+        match (registration, topic) {
+            (Some(registration), _) if registration.leader != self.node.config.node_id => {
+                ErrorCode::NotLeaderOrFollower
+            }
+            (None, TopicKey::Id(_)) if known.is_none() => ErrorCode::UnknownTopicId,
+            _ => ErrorCode::UnknownTopicOrPartition,
+        }
+    }
+}

@@ -1,27 +1,55 @@
 //! Producer ids: handed out one by one from blocks that the controller allocates, never twice.
 
 use std::ops::Range;
+use std::sync::Arc;
 
-use model::ProducerId;
+use env::Env;
+use model::{ErrorCode, ProducerId};
+use wire::AllocateProducerIdsRequest;
 
-/// The rest of the current block.
-#[derive(Debug, Default)]
-pub(crate) struct ProducerIds {
+use crate::context::NodeContext;
+use crate::raft::ControllerChannel;
+
+/// This broker's source of producer ids.
+pub(crate) struct ProducerIds<E: Env> {
+    node: Arc<NodeContext<E>>,
+    controller: Arc<ControllerChannel<E>>,
+    /// The rest of the current block.
     block: tokio::sync::Mutex<Range<i64>>,
 }
 
-impl ProducerIds {
-    /// The next id; `allocate` gets another block, which is durable before its first id is used.
-    pub(crate) async fn next<X>(
-        &self,
-        allocate: impl Future<Output = Result<Range<i64>, X>>,
-    ) -> Result<ProducerId, X> {
+impl<E: Env> ProducerIds<E> {
+    pub(super) fn new(node: &Arc<NodeContext<E>>, controller: &Arc<ControllerChannel<E>>) -> Self {
+        Self { node: Arc::clone(node), controller: Arc::clone(controller), block: Default::default() }
+    }
+
+    /// The next id. A new block is committed before its first id is used.
+    pub(crate) async fn next(&self) -> Result<ProducerId, ErrorCode> {
         let mut block = self.block.lock().await;
         if block.is_empty() {
-            *block = allocate.await?;
+            *block = self.allocate().await?;
         }
         let id = block.start;
         block.start += 1;
         Ok(ProducerId(id))
+    }
+
+    async fn allocate(&self) -> Result<Range<i64>, ErrorCode> {
+        let request = AllocateProducerIdsRequest {
+            broker_id: self.node.config.node_id.0,
+            broker_epoch: self.node.epoch().0,
+        };
+        let decided = self
+            .controller
+            .request(&request, |context| controller::decide_allocate_producer_ids(context, &request))
+            .await;
+        let response = decided.map_err(|error| error.code())?;
+        match ErrorCode::from_code(response.error_code) {
+            ErrorCode::None => {
+                let start = response.producer_id_start;
+                Ok(start..start + i64::from(response.producer_id_len))
+            }
+            error => Err(error),
+        }
     }
 }

@@ -1,275 +1,245 @@
-//! Group coordinators: one for each partition of `__consumer_offsets` that this node leads.
+//! The coordinator runtime: runs one [`StateMachine`] for each partition of an internal topic that this broker leads.
 //!
-//! A request is decided under its partition's lock, its records are appended, the decision is accepted, and the
-//! answers leave once the log is committed up to its end at that moment: also those that needed no records, and what is
-//! only read, since they tell of what others have written just before. Requests that wait for other members (JoinGroup, SyncGroup) are
-//! answered by whichever later decision names their token.
+//! A request is decided under its shard's lock, its records are appended, and the decision is applied. The responses are sent
+//! once the log is committed up to its end at that moment. That also holds for reads and for decisions without records,
+//! because they reveal what others have just written. A request that waits for other clients, such as JoinGroup, gets its
+//! response from whichever later decision names its token.
 
 mod load;
+mod state_machine;
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use bytes::Bytes;
-use coordinator::{
-    Decision, GroupCoordinator, GroupCoordinatorConfig, GroupRecord, GroupRequest, GroupResponse, Held, Now,
-    Reply, RequestContext, RequestToken, TopicInfo, TopicLookup,
-};
+use coordinator::{Now, RequestToken};
 use env::Env;
-use image::MetadataImage;
-use model::{ErrorCode, Instant, LeaderEpoch, Offset, Uuid};
+use model::{ErrorCode, Instant, LeaderEpoch, Offset, PartitionIndex};
 use parking_lot::{Mutex, RwLock};
 use records::{BatchBuilder, Compression};
 use storage::{AppendError, LogAccess, ProducedBatch};
 use tokio::sync::{Notify, oneshot};
 
-use crate::logs::failure::Failure;
-use crate::network::inbox::RequestMemoryShare;
-use crate::replicas::partition::{Partition, PartitionError};
+use crate::context::NodeContext;
+use crate::replicas::{Logs, Partition, PartitionError};
 
-/// The topic that keeps groups and offsets.
-pub(crate) const OFFSETS_TOPIC: &str = "__consumer_offsets";
-/// The newest Produce version: its rules are those of batches made here.
+pub(super) use state_machine::{EncodedRecord, StateMachine};
+
+/// The Produce version whose rules apply to the batches that are built here.
 const PRODUCE_VERSION: i16 = 13;
-/// How long in-sync replicas may take to fetch a decision (`offsets.commit.timeout.ms`).
+/// How long the in-sync replicas may take to fetch a decision (`offsets.commit.timeout.ms`).
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// All coordinators of this node.
-pub(crate) struct Groups<E: Env> {
-    env: E,
-    config: Arc<GroupCoordinatorConfig>,
-    failure: Arc<Failure>,
-    hosts: RwLock<BTreeMap<i32, Arc<Host<E>>>>,
-    parked: Mutex<HashMap<RequestToken, oneshot::Sender<GroupResponse>>>,
+/// The shards of one kind of coordinator, and the requests that wait for them.
+pub(super) struct CoordinatorRuntime<E: Env, S: StateMachine> {
+    node: Arc<NodeContext<E>>,
+    logs: Arc<Logs<E>>,
+    config: S::Config,
+    shards: RwLock<BTreeMap<PartitionIndex, Arc<Shard<E, S>>>>,
+    waiting: Mutex<HashMap<RequestToken, oneshot::Sender<S::Response>>>,
     next_token: AtomicU64,
     deadlines_changed: Notify,
 }
 
-/// One coordinator and its log.
-struct Host<E: Env> {
+/// One state machine and its partition.
+pub(super) struct Shard<E: Env, S> {
     partition: Arc<Partition<E>>,
     /// `None` while it is loading. The lock is held while a decision is made and appended.
-    coordinator: tokio::sync::Mutex<Option<GroupCoordinator>>,
+    state: tokio::sync::Mutex<Option<S>>,
 }
 
-/// How far a coordinator's log went when it decided or read something: what it says counts once that is committed.
+/// Why a request was not decided.
+pub(super) enum WriteError {
+    Loading,
+    Append(ErrorCode),
+}
+
+/// A request that waits for its response. Dropping it forgets the request.
+pub(super) struct PendingResponse<'a, E: Env, S: StateMachine> {
+    runtime: &'a CoordinatorRuntime<E, S>,
+    token: RequestToken,
+    receiver: oneshot::Receiver<S::Response>,
+}
+
+/// The log end at the time of a decision or read, whose result counts once that offset is committed in that epoch.
 #[derive(Clone, Copy)]
 struct LogEnd {
-    /// The leader's epoch in which it was.
     epoch: LeaderEpoch,
     offset: Offset,
 }
 
-/// Who sent a request, as groups remember it.
-pub(crate) struct Caller<'a> {
-    pub(crate) version: i16,
-    pub(crate) client_id: &'a str,
-    pub(crate) client_host: String,
-}
-
-impl<E: Env> Groups<E> {
-    pub(crate) fn new(env: E, config: GroupCoordinatorConfig, failure: Arc<Failure>) -> Self {
+impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
+    pub(super) fn new(node: &Arc<NodeContext<E>>, logs: &Arc<Logs<E>>, config: S::Config) -> Self {
+        let (shards, waiting, next_token, deadlines_changed) = Default::default();
         Self {
-            env,
-            config: Arc::new(config),
-            failure,
-            hosts: RwLock::default(),
-            parked: Mutex::default(),
-            next_token: AtomicU64::new(0),
-            deadlines_changed: Notify::new(),
+            node: Arc::clone(node),
+            logs: Arc::clone(logs),
+            config,
+            shards,
+            waiting,
+            next_token,
+            deadlines_changed,
         }
     }
 
-    /// Answers a request that may change the group `group_id`. Once that is decided, the request and its `memory` are
-    /// given back: the answer may have to wait for as long as a client likes.
-    pub(crate) async fn handle(
-        self: &Arc<Self>,
-        group_id: &str,
-        caller: &Caller<'_>,
-        request: GroupRequest,
-        memory: &RequestMemoryShare,
-        image: &MetadataImage,
-    ) -> GroupResponse {
-        let host = match self.host_of(group_id, image) {
-            Ok(host) => host,
-            Err(error) => return request.failed(caller.version, error),
-        };
+    /// Starts the task that runs the shards' timers.
+    pub(super) fn start(self: &Arc<Self>) {
+        self.node.spawn("coordinator-timers", Arc::clone(self).run_timers());
+    }
+
+    pub(super) fn shard(&self, partition: PartitionIndex) -> Result<Arc<Shard<E, S>>, ErrorCode> {
+        self.shards.read().get(&partition).cloned().ok_or(ErrorCode::NotCoordinator)
+    }
+
+    /// All shards, in order of partition.
+    pub(super) fn shards(&self) -> Vec<Arc<Shard<E, S>>> {
+        self.shards.read().values().cloned().collect()
+    }
+
+    /// Decides a request and appends its records. The response must name the token that `decide` is given.
+    pub(super) async fn write<'a>(
+        self: &'a Arc<Self>,
+        shard: &Shard<E, S>,
+        decide: impl FnOnce(&S, RequestToken, Now) -> S::Decision,
+    ) -> Result<PendingResponse<'a, E, S>, WriteError> {
         let token = RequestToken(self.next_token.fetch_add(1, Ordering::Relaxed));
-        let (sender, answer) = oneshot::channel();
-        self.parked.lock().insert(token, sender);
-        let _parked = Parked { groups: self, token };
-        let context = RequestContext {
-            token,
-            version: caller.version,
-            client_id: caller.client_id,
-            client_host: &caller.client_host,
-            random: u128::from(self.env.random_u64()) << 64 | u128::from(self.env.random_u64()),
-        };
-        {
-            let mut locked = host.coordinator.lock().await;
-            let Some(coordinator) = locked.as_mut() else {
-                return request.failed(caller.version, ErrorCode::CoordinatorLoadInProgress);
-            };
-            let decision = coordinator.decide(&context, &request, self.now(), &ImageTopics(image));
-            match self.carry_out(&host.partition, coordinator, decision).await {
-                Ok((held, end)) => {
-                    drop(locked);
-                    self.release(&host.partition, held, end);
-                }
-                Err(error) => return request.append_failed(caller.version, error),
-            }
+        let (sender, receiver) = oneshot::channel();
+        self.waiting.lock().insert(token, sender);
+        let pending = PendingResponse { runtime: self, token, receiver };
+        let mut locked = shard.state.lock().await;
+        let state = locked.as_mut().ok_or(WriteError::Loading)?;
+        let decision = decide(state, token, self.now());
+        let (held, end) = self.apply(&shard.partition, state, decision).await.map_err(WriteError::Append)?;
+        drop(locked);
+        self.respond_when_committed(&shard.partition, held, end);
+        Ok(pending)
+    }
+
+    /// Appends decisions that no request waits for, until `next` has none or an append fails. Requests may run between them.
+    pub(super) async fn write_each(
+        self: &Arc<Self>,
+        shard: &Shard<E, S>,
+        mut next: impl FnMut(&S, Now) -> Option<S::Decision>,
+    ) {
+        loop {
+            let mut locked = shard.state.lock().await;
+            let Some(state) = locked.as_mut() else { return };
+            let Some(decision) = next(state, self.now()) else { return };
+            let Ok((held, end)) = self.apply(&shard.partition, state, decision).await else { return };
+            drop(locked);
+            self.respond_when_committed(&shard.partition, held, end);
         }
-        let abandoned = request.failed(caller.version, ErrorCode::NotCoordinator);
-        drop(request);
-        memory.give_back();
-        answer.await.unwrap_or(abandoned)
     }
 
-    /// Reads something of the coordinator of `group_id`.
-    pub(crate) async fn with_coordinator<R>(
+    /// Reads from a shard, and returns once what was read is committed.
+    pub(super) async fn read<R>(
         &self,
-        group_id: &str,
-        image: &MetadataImage,
-        read: impl FnOnce(&GroupCoordinator) -> R,
+        shard: &Shard<E, S>,
+        read: impl FnOnce(&S) -> R,
     ) -> Result<R, ErrorCode> {
-        self.read(&*self.host_of(group_id, image)?, read).await
+        let (result, end) = {
+            let locked = shard.state.lock().await;
+            let state = locked.as_ref().ok_or(ErrorCode::CoordinatorLoadInProgress)?;
+            (read(state), log_end(&shard.partition)?)
+        };
+        mistakes::inject!(OffsetsAreReadBeforeTheirCommit => return Ok(result));
+        self.committed(&shard.partition, end).await.map_err(|_| ErrorCode::NotCoordinator)?;
+        Ok(result)
     }
 
-    /// Reads something of every coordinator here, in order of partition. One that cannot commit now is left out.
-    pub(crate) async fn each_coordinator<R>(
-        &self,
-        read: impl Fn(&GroupCoordinator) -> R,
-    ) -> Result<Vec<R>, ErrorCode> {
-        let hosts: Vec<_> = self.hosts.read().values().cloned().collect();
-        let results = futures::future::join_all(hosts.iter().map(|host| self.read(host, &read))).await;
+    /// Reads from all shards, in order of partition. A shard that cannot commit now is left out.
+    pub(super) async fn read_all<R>(&self, read: impl Fn(&S) -> R) -> Result<Vec<R>, ErrorCode> {
+        let shards = self.shards();
+        let results = futures::future::join_all(shards.iter().map(|shard| self.read(shard, &read))).await;
         results.into_iter().filter(|result| !matches!(result, Err(ErrorCode::NotCoordinator))).collect()
     }
 
-    async fn read<R>(
-        &self,
-        host: &Host<E>,
-        read: impl FnOnce(&GroupCoordinator) -> R,
-    ) -> Result<R, ErrorCode> {
-        let (result, end) = {
-            let locked = host.coordinator.lock().await;
-            let coordinator = locked.as_ref().ok_or(ErrorCode::CoordinatorLoadInProgress)?;
-            (read(coordinator), log_end(&host.partition)?)
-        };
-        mistakes::inject!(OffsetsAreReadBeforeTheirCommit => return Ok(result));
-        match self.committed(&host.partition, end).await {
-            Ok(()) => Ok(result),
-            Err(_) => Err(ErrorCode::NotCoordinator),
-        }
-    }
-
-    /// The groups in each state, of the coordinators that are not busy now; for metrics.
-    pub(crate) fn counts(&self) -> coordinator::GroupCounts {
-        let mut sum = coordinator::GroupCounts::default();
-        for host in self.hosts.read().values() {
-            if let Ok(locked) = host.coordinator.try_lock()
-                && let Some(coordinator) = locked.as_ref()
+    /// Visits the shards that are loaded and not busy, without waiting; for metrics.
+    pub(super) fn for_each_idle(&self, mut visit: impl FnMut(&S)) {
+        for shard in self.shards.read().values() {
+            if let Ok(locked) = shard.state.try_lock()
+                && let Some(state) = locked.as_ref()
             {
-                let counts = coordinator.counts();
-                sum.total += counts.total;
-                sum.empty += counts.empty;
-                sum.preparing_rebalance += counts.preparing_rebalance;
-                sum.completing_rebalance += counts.completing_rebalance;
-                sum.stable += counts.stable;
-                sum.offsets += counts.offsets;
+                visit(state);
             }
         }
-        sum
     }
 
-    /// What groups have committed, of the coordinators that are not busy now; for metrics.
-    pub(crate) fn offsets(&self) -> Vec<coordinator::GroupOffsetsView> {
-        let mut views = Vec::new();
-        for host in self.hosts.read().values() {
-            if let Ok(locked) = host.coordinator.try_lock()
-                && let Some(coordinator) = locked.as_ref()
-            {
-                views.extend(coordinator.offsets_view());
-            }
-        }
-        views
-    }
-
-    fn host_of(&self, group_id: &str, image: &MetadataImage) -> Result<Arc<Host<E>>, ErrorCode> {
-        let topic = image.topic(OFFSETS_TOPIC).ok_or(ErrorCode::NotCoordinator)?;
-        let partition = model::group_partition(group_id, topic.partitions.len() as i32);
-        self.hosts.read().get(&partition.0).cloned().ok_or(ErrorCode::NotCoordinator)
-    }
-
-    /// Appends a decision's records and accepts it; the answers may leave once the log is committed up to that end.
-    async fn carry_out(
+    /// Appends a decision's records and applies it.
+    async fn apply(
         &self,
         partition: &Arc<Partition<E>>,
-        coordinator: &mut GroupCoordinator,
-        decision: Decision,
-    ) -> Result<(Held, LogEnd), ErrorCode> {
-        let deadline_before = coordinator.next_deadline();
-        let appended = match decision.records() {
-            [] => log_end(partition).map(|end| (Offset(0), end)),
-            records => self.append(partition, records).await,
+        state: &mut S,
+        decision: S::Decision,
+    ) -> Result<(Option<S::Held>, LogEnd), ErrorCode> {
+        let deadline_before = state.deadline();
+        let appended = match S::encode(&decision) {
+            Ok(records) if records.is_empty() => log_end(partition).map(|end| (Offset(0), end)),
+            Ok(records) => self.append(partition, records).await,
+            Err(_) => Err(ErrorCode::UnknownServerError),
         };
         let result = match appended {
-            Ok((first, end)) => Ok((coordinator.accept(decision, first), end)),
+            Ok((first, end)) => Ok((state.on_appended(decision, first), end)),
             Err(error) => {
-                coordinator.refused(decision, self.now());
+                state.on_append_failed(decision, self.now());
                 Err(error)
             }
         };
-        if coordinator.next_deadline() != deadline_before {
+        if state.deadline() != deadline_before {
             self.deadlines_changed.notify_one();
         }
         result
     }
 
-    /// The offset of the first record, and the end behind the last.
+    /// Returns the offset of the first record, and the log end after the last.
     async fn append(
         &self,
         partition: &Arc<Partition<E>>,
-        records: &[GroupRecord],
+        records: Vec<EncodedRecord>,
     ) -> Result<(Offset, LogEnd), ErrorCode> {
-        let now = self.env.wall_clock();
-        let batch = batch_of(records, now).map_err(|_| ErrorCode::UnknownServerError)?;
+        let (env, now) = (&self.node.env, self.node.env.wall_clock());
+        let mut builder = BatchBuilder::new().compression(Compression::None, None);
+        for (key, value) in records {
+            builder.push(now, Some(&key), value.as_deref(), &[]);
+        }
         let config = partition.with(|log| Arc::clone(log.config()));
-        let batch = ProducedBatch::validate(&batch, PRODUCE_VERSION, &config, now);
+        let batch = ProducedBatch::validate(&builder.build(), PRODUCE_VERSION, &config, now);
         let batch = batch.map_err(|error| error.code())?;
-        let written = partition.append_waiting(&self.env, &batch, true).await.map_err(|error| {
+        let written = partition.append_waiting(env, &batch, true).await.map_err(|error| {
             match &error {
                 PartitionError::Append(AppendError::Storage(error)) => {
-                    self.failure.storage_failed(&partition.at, error);
+                    self.logs.failures.storage_failed(&partition.at, error);
                 }
-                error => tracing::warn!(partition = %partition.at, %error, "append group records"),
+                error => tracing::warn!(partition = %partition.at, %error,
+                    "failed to append coordinator records; the change is discarded, and clients get an error"),
             }
             error.code()
         })?;
-        // An inline append is paid for before anybody hears of it.
-        self.env.settle().await;
+        // In the simulator, an inline append takes its time before any client hears of it.
+        env.settle().await;
         let end = LogEnd { epoch: written.epoch, offset: written.info.last_offset.plus(1) };
         Ok((written.info.first_offset, end))
     }
 
-    /// Gives answers away once the log is committed up to `end`, and on disk if the topic asks for that. They are
-    /// answers to other members too, so what waits does so in a task of its own, whatever becomes of the caller's.
-    fn release(self: &Arc<Self>, partition: &Arc<Partition<E>>, held: Held, end: LogEnd) {
-        mistakes::inject!(GroupIsAnsweredBeforeTheCommit => return self.answer(held.release()));
-        if held.is_empty() || is_committed(partition, end) {
-            return self.answer(held.release());
+    /// Sends responses once the log is committed up to `end`, and flushed if the topic requires that. They may be for other
+    /// clients too, so the wait runs in a task of its own that outlives the caller's connection.
+    fn respond_when_committed(
+        self: &Arc<Self>,
+        partition: &Arc<Partition<E>>,
+        held: Option<S::Held>,
+        end: LogEnd,
+    ) {
+        let Some(held) = held else { return };
+        mistakes::inject!(GroupIsAnsweredBeforeTheCommit => return self.respond(S::responses(held, Ok(()))));
+        if is_committed(partition, end) {
+            return self.respond(S::responses(held, Ok(())));
         }
-        let (groups, partition) = (Arc::clone(self), Arc::clone(partition));
-        self.env.spawn("group-answers", async move {
-            let committed = groups.committed(&partition, end).await;
+        let (runtime, partition) = (Arc::clone(self), Arc::clone(partition));
+        self.node.env.spawn("coordinator-responses", async move {
+            let committed = runtime.committed(&partition, end).await;
             mistakes::inject!(FailedGroupWriteIsConfirmed => let committed = Ok(()));
-            let replies = match committed {
-                Ok(()) => held.release(),
-
-                Err(_) => held.fail(ErrorCode::NotCoordinator),
-            };
-            groups.answer(replies);
+            runtime.respond(S::responses(held, committed));
         });
     }
 
@@ -277,33 +247,32 @@ impl<E: Env> Groups<E> {
         if is_committed(partition, end) {
             return Ok(());
         }
-        let flush_wanted = partition.with(|log| {
+        let is_flush_due = partition.with(|log| {
             log.config().flush_messages <= log.unflushed_count() && log.recovery_point() < end.offset
         });
-        if flush_wanted && let Err(error) = partition.flush(&self.env, end.offset).await {
-            self.failure.log_failed(&partition.at, &error);
-            return Err(error.code());
+        if is_flush_due {
+            self.logs.flush(partition, end.offset).await.map_err(|error| error.code())?;
         }
-        partition.committed(&self.env, end.epoch, end.offset, self.env.now() + COMMIT_TIMEOUT).await
+        let env = &self.node.env;
+        partition.committed(env, end.epoch, end.offset, env.now() + COMMIT_TIMEOUT).await
     }
 
-    fn answer(&self, replies: Vec<Reply>) {
-        let mut parked = self.parked.lock();
-        for reply in replies {
-            if let Some(sender) = parked.remove(&reply.token) {
-                // A client that went away needs no answer.
-                let _ = sender.send(reply.response);
+    fn respond(&self, responses: Vec<(RequestToken, S::Response)>) {
+        let mut waiting = self.waiting.lock();
+        for (token, response) in responses {
+            if let Some(sender) = waiting.remove(&token) {
+                // The client may have disconnected.
+                let _ = sender.send(response);
             }
         }
     }
 
-    /// Runs the coordinators' deadlines until the node ends.
-    pub(crate) async fn run_deadlines(self: Arc<Self>) {
+    async fn run_timers(self: Arc<Self>) {
         loop {
             let next = self.next_deadline().await;
             let sleep = async {
                 match next {
-                    Some(deadline) => self.env.sleep_until(deadline).await,
+                    Some(deadline) => self.node.env.sleep_until(deadline).await,
                     None => std::future::pending().await,
                 }
             };
@@ -312,77 +281,37 @@ impl<E: Env> Groups<E> {
                 () = self.deadlines_changed.notified() => continue,
                 () = sleep => {}
             }
-            let hosts: Vec<_> = self.hosts.read().values().cloned().collect();
-            for host in hosts {
-                self.run_host_deadlines(&host).await;
+            for shard in self.shards() {
+                // After a failed append, the state machine sets a later deadline.
+                self.write_each(&shard, S::on_deadline).await;
             }
         }
     }
 
     async fn next_deadline(&self) -> Option<Instant> {
-        let hosts: Vec<_> = self.hosts.read().values().cloned().collect();
         let mut next = None;
-        for host in hosts {
-            let deadline = host.coordinator.lock().await.as_ref().and_then(GroupCoordinator::next_deadline);
-            next = match (next, deadline) {
-                (Some(a), Some(b)) => Some(std::cmp::min(a, b)),
-                (a, b) => a.or(b),
-            };
+        for shard in self.shards() {
+            let deadline = shard.state.lock().await.as_ref().and_then(S::deadline);
+            next = next.into_iter().chain(deadline).min();
         }
         next
     }
 
-    async fn run_host_deadlines(self: &Arc<Self>, host: &Host<E>) {
-        loop {
-            let mut locked = host.coordinator.lock().await;
-            let Some(coordinator) = locked.as_mut() else { return };
-            let Some(decision) = coordinator.on_timer(self.now()) else { return };
-            match self.carry_out(&host.partition, coordinator, decision).await {
-                Ok((held, end)) => {
-                    drop(locked);
-                    self.release(&host.partition, held, end);
-                }
-                // It is tried again at a later deadline.
-                Err(_) => return,
-            }
-        }
-    }
-
-    /// Deletes the offsets of topics that are gone.
-    pub(crate) async fn topics_deleted(self: &Arc<Self>, topics: &BTreeMap<String, Uuid>) {
-        let hosts: Vec<_> = self.hosts.read().values().cloned().collect();
-        for host in hosts {
-            loop {
-                let mut locked = host.coordinator.lock().await;
-                let Some(coordinator) = locked.as_mut() else { break };
-                let decision = coordinator.on_topics_deleted(topics);
-                let is_last = decision.records().is_empty();
-                let Ok((held, end)) = self.carry_out(&host.partition, coordinator, decision).await else {
-                    break;
-                };
-                drop(locked);
-                self.release(&host.partition, held, end);
-                if is_last {
-                    break;
-                }
-            }
-        }
-    }
-
     fn now(&self) -> Now {
-        Now { instant: self.env.now(), wall: self.env.wall_clock() }
+        Now { instant: self.node.env.now(), wall: self.node.env.wall_clock() }
     }
 }
 
-/// Forgets a parked request when whoever waits for its answer goes away.
-struct Parked<'a, E: Env> {
-    groups: &'a Groups<E>,
-    token: RequestToken,
+impl<E: Env, S: StateMachine> PendingResponse<'_, E, S> {
+    /// `None` if the request was abandoned.
+    pub(super) async fn response(mut self) -> Option<S::Response> {
+        (&mut self.receiver).await.ok()
+    }
 }
 
-impl<E: Env> Drop for Parked<'_, E> {
+impl<E: Env, S: StateMachine> Drop for PendingResponse<'_, E, S> {
     fn drop(&mut self) {
-        self.groups.parked.lock().remove(&self.token);
+        self.runtime.waiting.lock().remove(&self.token);
     }
 }
 
@@ -397,30 +326,4 @@ fn is_committed<E: Env>(partition: &Partition<E>, end: LogEnd) -> bool {
     let leads = partition.leader_epoch() == Some(end.epoch);
     mistakes::inject!(FormerCoordinatorGoesOn => let leads = true);
     leads && partition.with(|log| log.high_watermark()) >= end.offset
-}
-
-fn batch_of(records: &[GroupRecord], now: model::TimestampMs) -> Result<Bytes, wire::EncodeError> {
-    let mut builder = BatchBuilder::new().compression(Compression::None, None);
-    for record in records {
-        let (key, value) = record.encode()?;
-        builder.push(now, Some(&key), value.as_deref(), &[]);
-    }
-    Ok(builder.build())
-}
-
-/// Topics as the image knows them.
-pub(crate) struct ImageTopics<'a>(pub(crate) &'a MetadataImage);
-
-impl TopicLookup for ImageTopics<'_> {
-    fn by_name(&self, name: &str) -> Result<TopicInfo, ErrorCode> {
-        self.0.topic(name).map(|topic| info(topic)).ok_or(ErrorCode::UnknownTopicOrPartition)
-    }
-
-    fn by_id(&self, id: Uuid) -> Result<TopicInfo, ErrorCode> {
-        self.0.topic_by_id(id).map(|topic| info(topic)).ok_or(ErrorCode::UnknownTopicId)
-    }
-}
-
-fn info(topic: &image::TopicImage) -> TopicInfo {
-    TopicInfo { name: topic.name.to_string(), id: topic.id, partition_count: topic.partitions.len() as i32 }
 }

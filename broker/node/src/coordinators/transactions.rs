@@ -2,44 +2,77 @@
 //! partition that it has copied them to: nobody could end them.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use env::Env;
 use records::{DECOMPRESSED_BYTES_MAX, RecordIter};
 use storage::{LogAccess, ReadError};
 use wire::{TransactionRecordKey, TransactionRecordValue};
 
-use crate::broker::Broker;
-use crate::replicas::partition::Partition;
+use crate::context::NodeContext;
+use crate::logs::DiskFailures;
+use crate::replicas::Partition;
 
 /// The topic whose partitions' leaders coordinate transactions.
-pub(crate) const TRANSACTIONS_TOPIC: &str = "__transaction_state";
+const TRANSACTIONS_TOPIC: &str = "__transaction_state";
 
 /// Ongoing, PrepareCommit, PrepareAbort and PrepareEpochFence, by Kafka's numbers.
 const OPEN: [i8; 4] = [1, 2, 3, 7];
 
-/// Stops following a partition of [`TRANSACTIONS_TOPIC`], and says whether this node may lead it. One that may not goes on
-/// with all else: were it to stop, so would each next leader of its kind.
-pub(crate) async fn may_coordinate<E: Env>(broker: &Broker<E>, partition: &Partition<E>) -> bool {
-    partition.resign();
-    match open_transactions(partition).await {
-        Ok(None) => {}
-        Ok(Some(transactional_ids)) => {
-            tracing::error!(
-                partition = %partition.at,
-                transactional_ids,
-                "refuse to lead open transactions, which this version cannot coordinate: reassign the partition with a \
-                 node of Apache Kafka first, elect that, and end them there before this node restarts"
-            );
-            return false;
-        }
-        // Nobody would look again, and the partition would stay without a leader for nothing.
-        Err(error) => broker.failure.read_failed(partition, &error),
+/// Keeps this broker from coordinating transactions that Apache Kafka has left open.
+pub(super) struct TransactionGuard<E: Env> {
+    node: Arc<NodeContext<E>>,
+    failures: Arc<DiskFailures<E>>,
+}
+
+impl<E: Env> TransactionGuard<E> {
+    pub(super) fn new(node: &Arc<NodeContext<E>>, failures: &Arc<DiskFailures<E>>) -> Self {
+        Self { node: Arc::clone(node), failures: Arc::clone(failures) }
     }
-    true
+
+    /// Stops the node if a log that it has just opened has open transactions.
+    pub(super) async fn check_opened(&self, partition: &Partition<E>) {
+        let at = &partition.at;
+        if at.topic != TRANSACTIONS_TOPIC {
+            return;
+        }
+        match open_transactions(partition).await {
+            Ok(Some(ids)) => self.node.fail(format!(
+                "{at} has open transactions, which this version cannot coordinate: end those of {ids} before \
+                 this volume leaves Apache Kafka (kafka-transactions.sh lists and aborts them)"
+            )),
+            Ok(None) => {}
+            Err(error) => self.failures.read_failed(at, &error),
+        }
+    }
+
+    /// Stops following a partition of [`TRANSACTIONS_TOPIC`], and says whether this node may lead it. One that may not goes on
+    /// with all else: were it to stop, so would each next leader of its kind.
+    pub(super) async fn may_lead(&self, partition: &Partition<E>) -> bool {
+        if partition.at.topic != TRANSACTIONS_TOPIC {
+            return true;
+        }
+        partition.resign();
+        match open_transactions(partition).await {
+            Ok(None) => {}
+            Ok(Some(transactional_ids)) => {
+                tracing::error!(
+                    partition = %partition.at,
+                    transactional_ids,
+                    "refuse to lead open transactions, which this version cannot coordinate: reassign the partition with a \
+                     node of Apache Kafka first, elect that, and end them there before this node restarts"
+                );
+                return false;
+            }
+            // Nobody would look again, and the partition would stay without a leader for nothing.
+            Err(error) => self.failures.read_failed(&partition.at, &error),
+        }
+        true
+    }
 }
 
 /// The ids of the open transactions in a partition of [`TRANSACTIONS_TOPIC`], as one text; `None` when there are none.
-pub(crate) async fn open_transactions<E: Env>(partition: &Partition<E>) -> Result<Option<String>, ReadError> {
+async fn open_transactions<E: Env>(partition: &Partition<E>) -> Result<Option<String>, ReadError> {
     let mut open = BTreeSet::new();
     let end = partition.with(|log| log.log_end_offset());
     partition

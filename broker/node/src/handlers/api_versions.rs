@@ -6,7 +6,8 @@ use model::ErrorCode;
 use wire::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse, frame};
 
-use crate::network::dispatch::{Call, is_served};
+use super::Call;
+use crate::network::dispatch::is_served;
 
 /// The first version that carries the client's software.
 const SOFTWARE_VERSION: i16 = 3;
@@ -29,8 +30,8 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: ApiVersionsRequest) -
         let versions = frame::advertised(call.listener(), *key)?;
         Some(ApiVersion { api_key: key.key(), min_version: *versions.start(), max_version: *versions.end() })
     });
-    let image = call.broker.image();
-    let kraft_version = Some(call.broker.metadata.kraft_version()).filter(|level| *level > 0);
+    let image = call.image();
+    let kraft_version = Some(call.raft().kraft_version()).filter(|level| *level > 0);
     let finalized = image.features.levels.iter().map(|(name, level)| (name.as_str(), *level));
     let finalized = finalized.chain(kraft_version.map(|level| (KRAFT_VERSION_FEATURE, level)));
     let supported = supported_features()
@@ -45,7 +46,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: ApiVersionsRequest) -
                 max_version: range.max,
             })
             .collect(),
-        finalized_features_epoch: call.broker.metadata.committed_offset().0 - 1,
+        finalized_features_epoch: call.raft().committed_offset().0 - 1,
         finalized_features: finalized
             .map(|(name, level)| FinalizedFeatureKey {
                 name: name.to_owned(),

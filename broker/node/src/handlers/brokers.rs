@@ -15,17 +15,17 @@ use wire::{
     UnregisterBrokerResponse,
 };
 
-use crate::network::dispatch::Call;
+use super::Call;
 
 pub(crate) async fn register<E: Env>(
     call: Call<E>,
     request: BrokerRegistrationRequest,
 ) -> BrokerRegistrationResponse {
-    let broker = &call.broker;
+    let active = &call.controller().local;
     let decide = |context: &controller::Context<'_>| {
-        decide_register_broker(context, &mut broker.heartbeats.lock(), broker.cluster_id(), &request)
+        decide_register_broker(context, &mut active.heartbeats.lock(), call.node().cluster_id(), &request)
     };
-    broker.decide(decide).await.unwrap_or_else(|error| BrokerRegistrationResponse {
+    active.decide(decide).await.unwrap_or_else(|error| BrokerRegistrationResponse {
         error_code: error.code().code(),
         broker_epoch: -1,
         ..Default::default()
@@ -36,13 +36,13 @@ pub(crate) async fn heartbeat<E: Env>(
     call: Call<E>,
     request: BrokerHeartbeatRequest,
 ) -> BrokerHeartbeatResponse {
-    let broker = &call.broker;
+    let active = &call.controller().local;
     let epoch = BrokerEpoch(request.broker_epoch);
     *call.peer.broker.lock() = Some((NodeId(request.broker_id), epoch));
     let decide = |context: &controller::Context<'_>| {
-        decide_broker_heartbeat(context, &mut broker.heartbeats.lock(), &request)
+        decide_broker_heartbeat(context, &mut active.heartbeats.lock(), &request)
     };
-    broker.decide(decide).await.unwrap_or_else(|error| BrokerHeartbeatResponse {
+    active.decide(decide).await.unwrap_or_else(|error| BrokerHeartbeatResponse {
         error_code: error.code().code(),
         is_fenced: true,
         ..Default::default()
@@ -53,7 +53,8 @@ pub(crate) async fn register_controller<E: Env>(
     call: Call<E>,
     request: ControllerRegistrationRequest,
 ) -> ControllerRegistrationResponse {
-    let decided = call.broker.decide(|context| decide_register_controller(context, &request)).await;
+    let decided =
+        call.controller().local.decide(|context| decide_register_controller(context, &request)).await;
     decided.unwrap_or_else(|error| ControllerRegistrationResponse {
         error_code: error.code().code(),
         error_message: Some(error.to_string()),
@@ -65,7 +66,8 @@ pub(crate) async fn allocate_producer_ids<E: Env>(
     call: Call<E>,
     request: AllocateProducerIdsRequest,
 ) -> AllocateProducerIdsResponse {
-    let decided = call.broker.decide(|context| decide_allocate_producer_ids(context, &request)).await;
+    let decided =
+        call.controller().local.decide(|context| decide_allocate_producer_ids(context, &request)).await;
     decided.unwrap_or_else(|error| AllocateProducerIdsResponse {
         error_code: error.code().code(),
         ..Default::default()
@@ -76,7 +78,7 @@ pub(crate) async fn alter_partition<E: Env>(
     call: Call<E>,
     request: AlterPartitionRequest,
 ) -> AlterPartitionResponse {
-    let decided = call.broker.decide(|context| decide_alter_partition(context, &request)).await;
+    let decided = call.controller().local.decide(|context| decide_alter_partition(context, &request)).await;
     decided.unwrap_or_else(|error| AlterPartitionResponse {
         error_code: error.code().code(),
         ..Default::default()
@@ -87,7 +89,8 @@ pub(crate) async fn assign_replicas<E: Env>(
     call: Call<E>,
     request: AssignReplicasToDirsRequest,
 ) -> AssignReplicasToDirsResponse {
-    let decided = call.broker.decide(|context| decide_assign_replicas_to_dirs(context, &request)).await;
+    let decided =
+        call.controller().local.decide(|context| decide_assign_replicas_to_dirs(context, &request)).await;
     decided.unwrap_or_else(|error| AssignReplicasToDirsResponse {
         error_code: error.code().code(),
         ..Default::default()

@@ -12,10 +12,10 @@ use wire::{
     UpdateFeaturesRequest, UpdateFeaturesResponse,
 };
 
+use super::Call;
 use super::metadata::{CLUSTER_OPERATIONS, NO_OPERATIONS, controller_id};
 use crate::config::ListenerRole;
-use crate::network::dispatch::Call;
-use crate::raft::log::METADATA_TOPIC;
+use crate::raft::METADATA_TOPIC;
 
 /// Endpoint types (KIP-919).
 const BROKERS: i8 = 1;
@@ -49,7 +49,7 @@ pub(crate) async fn describe<E: Env>(
             ..DescribeClusterResponse::default()
         };
     }
-    let image = call.broker.image();
+    let image = call.image();
     let listener = &call.peer.listener.name;
     let node = |id: i32, endpoint: &Endpoint, rack: Option<String>, is_fenced| DescribeClusterBroker {
         broker_id: id,
@@ -65,19 +65,19 @@ pub(crate) async fn describe<E: Env>(
             let brokers = wanted.filter_map(|broker| {
                 Some(node(broker.id.0, broker.endpoint(listener)?, broker.rack.clone(), broker.fenced))
             });
-            (brokers.collect(), controller_id(&image, &call.peer.listener.name, call.broker.env.random_u64()))
+            (brokers.collect(), controller_id(&image, &call.peer.listener.name, call.node().env.random_u64()))
         }
         ListenerRole::Controller => {
             let controllers = image.cluster.controllers.values().filter_map(|controller| {
                 let endpoint = controller.listeners.iter().find(|endpoint| endpoint.listener == *listener)?;
                 Some(node(controller.id.0, endpoint, None, false))
             });
-            (controllers.collect(), call.broker.metadata.leader().borrow().node.unwrap_or(NodeId::NONE).0)
+            (controllers.collect(), call.raft().leader().borrow().node.unwrap_or(NodeId::NONE).0)
         }
     };
     DescribeClusterResponse {
         endpoint_type: offered,
-        cluster_id: call.broker.cluster_id().to_owned(),
+        cluster_id: call.node().cluster_id().to_owned(),
         controller_id: controller,
         brokers,
         cluster_authorized_operations: match request.include_cluster_authorized_operations {
@@ -93,7 +93,7 @@ pub(crate) async fn describe_quorum<E: Env>(
     request: DescribeQuorumRequest,
 ) -> DescribeQuorumResponse {
     // Its leader alone knows how far the others are.
-    if call.broker.metadata.describe().is_none()
+    if call.raft().describe().is_none()
         && call.listener() == wire::frame::Listener::Broker
         && let Ok(response) = call.forward(&request, std::time::Duration::ZERO).await
     {
@@ -118,7 +118,7 @@ pub(crate) async fn describe_quorum<E: Env>(
     let topics: Vec<TopicData> = topics.collect();
     let is_described =
         topics.iter().flat_map(|topic| &topic.partitions).any(|partition| partition.error_code == 0);
-    let image = call.broker.image();
+    let image = call.image();
     let nodes = image.cluster.controllers.values().map(|controller| Node {
         node_id: controller.id.0,
         listeners: controller
@@ -139,7 +139,7 @@ pub(crate) async fn describe_quorum<E: Env>(
 }
 
 fn quorum_partition<E: Env>(call: &Call<E>) -> PartitionData {
-    let Some(quorum) = call.broker.metadata.describe() else {
+    let Some(quorum) = call.raft().describe() else {
         return PartitionData {
             error_code: ErrorCode::NotLeaderOrFollower.code(),
             ..PartitionData::default()

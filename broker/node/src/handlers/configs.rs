@@ -16,9 +16,9 @@ use wire::{
 };
 use wire::{alter_configs_response, incremental_alter_configs_response};
 
-use crate::broker::Broker;
+use super::Call;
 use crate::config::ListenerRole;
-use crate::network::dispatch::Call;
+use crate::context::NodeContext;
 
 /// The first ListConfigResources that asks for other kinds than client metrics.
 const LIST_BY_TYPE_VERSION: i16 = 1;
@@ -35,15 +35,15 @@ pub(crate) async fn describe<E: Env>(
     call: Call<E>,
     request: DescribeConfigsRequest,
 ) -> DescribeConfigsResponse {
-    let image = call.broker.image();
+    let image = call.image();
     // One resource of a kind that has no configuration spoils the whole request.
     let stranger = request.resources.iter().map(|resource| resource.resource_type).find(|id| !is_kind(*id));
     let results = request.resources.iter().map(|resource| {
-        let entries = |broker, image, resource| match stranger {
-            None => entries(broker, image, resource),
+        let entries = |node, image, resource| match stranger {
+            None => entries(node, image, resource),
             Some(id) => Err((ErrorCode::InvalidRequest, format!("{id} is not a type of resource"))),
         };
-        let (entries, error) = match entries(&call.broker, &image, resource) {
+        let (entries, error) = match entries(call.node(), &image, resource) {
             Ok(entries) => (entries, (ErrorCode::None, String::new())),
             Err(error) => (Vec::new(), error),
         };
@@ -63,11 +63,11 @@ pub(crate) async fn describe<E: Env>(
 }
 
 fn entries<E: Env>(
-    broker: &Broker<E>,
+    node: &NodeContext<E>,
     image: &MetadataImage,
     resource: &DescribeConfigsResource,
 ) -> Result<Vec<ConfigEntry>, (ErrorCode, String)> {
-    let configs: NodeConfigs<'_> = broker.configs(image);
+    let configs: NodeConfigs<'_> = node.configs(image);
     let name = &resource.resource_name;
     let invalid = |message: String| (ErrorCode::InvalidRequest, message);
     match ConfigResourceType::from_id(resource.resource_type) {
@@ -81,7 +81,7 @@ fn entries<E: Env>(
         }
         ConfigResourceType::Broker if name.is_empty() => Ok(configs.describe_cluster_default()),
         ConfigResourceType::Broker => {
-            check_is_this_broker(broker, name)?;
+            check_is_this_broker(node, name)?;
             Ok(configs.describe_broker())
         }
         ConfigResourceType::ClientMetrics => {
@@ -98,7 +98,7 @@ fn entries<E: Env>(
         }
         // Levels of loggers are set where the process is started.
         ConfigResourceType::BrokerLogger => {
-            check_is_this_broker(broker, name)?;
+            check_is_this_broker(node, name)?;
             Ok(Vec::new())
         }
         other => Err(invalid(format!("resource type {} cannot be described", other.id()))),
@@ -110,8 +110,8 @@ fn is_kind(id: i8) -> bool {
     KINDS.contains(&ConfigResourceType::from_id(id))
 }
 
-fn check_is_this_broker<E: Env>(broker: &Broker<E>, name: &str) -> Result<(), (ErrorCode, String)> {
-    let own = broker.config.node_id;
+fn check_is_this_broker<E: Env>(node: &NodeContext<E>, name: &str) -> Result<(), (ErrorCode, String)> {
+    let own = node.config.node_id;
     match name.parse::<i32>() {
         Ok(id) if id == own.0 => Ok(()),
         Ok(id) => Err((
@@ -236,7 +236,7 @@ impl<E: Env> Call<E> {
     ) -> Option<(i16, Option<String>)> {
         match self.peer.listener.role {
             ListenerRole::Broker => {
-                controller::answer_of_broker(self.broker.config.node_id, resource_type, name, key)
+                controller::answer_of_broker(self.node().config.node_id, resource_type, name, key)
             }
             ListenerRole::Controller => None,
         }
@@ -261,7 +261,7 @@ pub(crate) async fn list_resources<E: Env>(
             ..ListConfigResourcesResponse::default()
         };
     }
-    let image = call.broker.image();
+    let image = call.image();
     let mut config_resources = Vec::new();
     for kind in wanted {
         let names: Vec<String> = match kind {

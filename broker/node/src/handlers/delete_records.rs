@@ -10,22 +10,25 @@ use wire::delete_records_request::DeleteRecordsPartition;
 use wire::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
 use wire::{DeleteRecordsRequest, DeleteRecordsResponse};
 
-use crate::broker::Broker;
-use crate::network::dispatch::Call;
-use crate::replicas::partition::Partition;
+use super::Call;
+use crate::replicas::{Partition, ReplicaManager};
 
 /// Stands for the high watermark.
 const HIGH_WATERMARK: i64 = -1;
 /// "Not known".
 const NO_LOW_WATERMARK: i64 = -1;
 
-pub(crate) async fn handle<E: Env>(call: Call<E>, request: DeleteRecordsRequest) -> DeleteRecordsResponse {
-    let broker = &call.broker;
-    let deadline = broker.env.now() + Duration::from_millis(request.timeout_ms.max(0) as u64);
+pub(crate) async fn handle<E: Env>(
+    replicas: Arc<ReplicaManager<E>>,
+    _: Call<E>,
+    request: DeleteRecordsRequest,
+) -> DeleteRecordsResponse {
+    let replicas = &*replicas;
+    let deadline = replicas.node.env.now() + Duration::from_millis(request.timeout_ms.max(0) as u64);
     // All are begun before the first is waited for.
     let begun = request.topics.into_iter().map(|topic| {
         let begin =
-            |asked: &DeleteRecordsPartition| (asked.partition_index, begin(broker, &topic.name, asked));
+            |asked: &DeleteRecordsPartition| (asked.partition_index, begin(replicas, &topic.name, asked));
         let partitions: Vec<_> = topic.partitions.iter().map(begin).collect();
         (topic.name, partitions)
     });
@@ -34,7 +37,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: DeleteRecordsRequest)
         let mut partitions = Vec::new();
         for (partition_index, begun) in begun {
             let (low_watermark, error) = match begun {
-                Ok((partition, start)) => end(broker, &partition, start, deadline).await,
+                Ok((partition, start)) => end(replicas, &partition, start, deadline).await,
                 Err(error) => (NO_LOW_WATERMARK, error),
             };
             let error_code = error.code();
@@ -47,14 +50,14 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: DeleteRecordsRequest)
 
 /// Deletes on this leader, and says from where on it has records now.
 fn begin<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     topic: &str,
     asked: &DeleteRecordsPartition,
 ) -> Result<(Arc<Partition<E>>, Offset), ErrorCode> {
     if model::is_internal_topic(topic) {
         return Err(ErrorCode::InvalidTopicException);
     }
-    let partition = broker.partition(topic, asked.partition_index)?;
+    let partition = replicas.partition(topic, asked.partition_index)?;
     partition.check_leader(-1)?;
     let start = partition.with(|log| {
         let policy = log.config().cleanup_policy;
@@ -69,13 +72,15 @@ fn begin<E: Env>(
 
 /// Waits for the other replicas, as long as the client does.
 async fn end<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     partition: &Partition<E>,
     start: Offset,
     deadline: Instant,
 ) -> (i64, ErrorCode) {
-    let runs = |node: NodeId| broker.image().cluster.brokers.get(&node).is_some_and(|other| !other.fenced);
-    match partition.deleted(&broker.env, start, deadline, runs).await {
+    let runs = |node: NodeId| {
+        replicas.metadata.image().cluster.brokers.get(&node).is_some_and(|other| !other.fenced)
+    };
+    match partition.deleted(&replicas.node.env, start, deadline, runs).await {
         Ok(low_watermark) => (low_watermark.0, ErrorCode::None),
         Err(error) => (start.0, error),
     }

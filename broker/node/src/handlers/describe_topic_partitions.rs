@@ -11,8 +11,8 @@ use wire::describe_topic_partitions_response::{
 };
 use wire::{DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
 
+use super::Call;
 use super::metadata::TOPIC_OPERATIONS;
-use crate::network::dispatch::Call;
 
 /// `max.request.partition.size.limit`: the most partitions of one answer.
 const PARTITION_COUNT_MAX: usize = 2000;
@@ -21,7 +21,7 @@ pub(crate) async fn handle<E: Env>(
     call: Call<E>,
     request: DescribeTopicPartitionsRequest,
 ) -> DescribeTopicPartitionsResponse {
-    let image = call.broker.image();
+    let image = call.image();
     let start = request.cursor.as_ref().map(|cursor| (cursor.topic_name.as_str(), cursor.partition_index));
     let asks_for_all = request.topics.is_empty();
     let mut names: BTreeSet<&str> = match asks_for_all {

@@ -1,14 +1,18 @@
 //! Envelope: a request that a broker forwards for its client (KIP-590). It is authorized and throttled as the client's.
 
+use std::sync::Arc;
+
 use bytes::{Bytes, BytesMut};
 use env::{Env, Part};
 use model::ErrorCode;
 use wire::frame::{self, SIZE_PREFIX_BYTES};
 use wire::{ApiKey, EnvelopeRequest, EnvelopeResponse};
 
-use crate::handlers::forwarding::requester_of;
-use crate::network::connection::Answer;
-use crate::network::dispatch::{Call, Outcome, is_routed, route};
+use super::forwarding::requester_of;
+use super::{Call, Router};
+use crate::network::Answer;
+
+use crate::network::dispatch::{Outcome, RequestContext};
 
 /// What may be wrapped: what brokers cannot answer themselves.
 const FORWARDABLE: &[ApiKey] = &[
@@ -33,17 +37,25 @@ const FORWARDABLE: &[ApiKey] = &[
     ApiKey::AlterMirrorTopics,
 ];
 
-pub(crate) async fn handle<E: Env>(call: Call<E>, request: EnvelopeRequest) -> EnvelopeResponse {
-    match answer(call, request).await {
+pub(crate) async fn handle<E: Env>(
+    router: Arc<Router<E>>,
+    call: Call<E>,
+    request: EnvelopeRequest,
+) -> EnvelopeResponse {
+    match answer(&router, call, request).await {
         Ok(response) => EnvelopeResponse { response_data: Some(response), ..EnvelopeResponse::default() },
         Err(error) => EnvelopeResponse { error_code: error.code(), ..EnvelopeResponse::default() },
     }
 }
 
 /// The wrapped answer, with its header.
-async fn answer<E: Env>(call: Call<E>, request: EnvelopeRequest) -> Result<Bytes, ErrorCode> {
+async fn answer<E: Env>(
+    router: &Arc<Router<E>>,
+    call: Call<E>,
+    request: EnvelopeRequest,
+) -> Result<Bytes, ErrorCode> {
     // The broker looks for another controller then, which it would not do for its client's answer.
-    if !call.broker.metadata.is_active() {
+    if !call.raft().is_active() {
         return Err(ErrorCode::NotController);
     }
     let requester = requester_of(&request)?.into();
@@ -53,11 +65,11 @@ async fn answer<E: Env>(call: Call<E>, request: EnvelopeRequest) -> Result<Bytes
     if !FORWARDABLE.contains(&head.api_key) {
         return Err(ErrorCode::InvalidRequest);
     }
-    let call = Call { head, requester, is_forwarded: true, ..call };
-    if !is_routed(&call) {
+    let context = RequestContext { head, requester, is_forwarded: true, ..call.context };
+    if !context.is_served() {
         return Err(ErrorCode::UnsupportedVersion);
     }
-    let answer = match route(call, body) {
+    let answer = match router.route(context, body) {
         Outcome::Answer(answer) => Some(answer),
         Outcome::Later(answer) | Outcome::Blocked(answer) => answer.await,
         Outcome::Close | Outcome::Malformed(_) => None,

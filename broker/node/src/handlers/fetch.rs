@@ -1,7 +1,8 @@
-//! Fetch: reads ranges of files for each partition, and waits for more when there is too little (see [`read`]).
+//! Fetch: reads ranges of files for each partition, and waits for more when there is too little (see [`read_allowed`]).
 //!
 //! The answer holds file ranges, which go from the page cache to the socket without passing through here.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -12,15 +13,16 @@ use security::quota::QuotaKind;
 use wire::fetch_response::{AbortedTransaction, FetchableTopicResponse, PartitionData};
 use wire::{FetchRequest, FetchResponse, Records};
 
-use crate::broker::Broker;
-use crate::handlers::authorization::Access;
+use super::Call;
+use super::authorization::Access;
+use super::reply::Reply;
 use crate::metrics::Traffic;
-use crate::network::connection::Answer;
-use crate::network::dispatch::{self, Call, Outcome, Reply};
-use crate::replicas::fetch_session::{
-    FetchContext, PartitionAnswer, PartitionFetch, SessionRequest, TopicKey,
+use crate::network::Answer;
+use crate::network::dispatch::{self, Outcome, RequestContext};
+use crate::replicas::{
+    FetchContext, Limits, PartitionAnswer, PartitionFetch, PartitionRead, ReplicaManager, SessionRequest,
+    TopicKey, read_allowed,
 };
-use crate::replicas::read::{Limits, PartitionRead, read_allowed};
 
 /// The first version that names topics by id.
 const TOPIC_ID_VERSION: i16 = 13;
@@ -30,19 +32,21 @@ const REPLICA_CHOICE_VERSION: i16 = 11;
 const READ_COMMITTED: i8 = 1;
 
 pub(crate) fn handle<E: Env>(
+    replicas: Arc<ReplicaManager<E>>,
     call: Call<E>,
     request: FetchRequest,
     reply: Reply<FetchRequest, E>,
 ) -> Outcome<E> {
-    dispatch::start(async move { fetch(&call, request, reply).await })
+    dispatch::start(async move { fetch(&replicas, &call, request, reply).await })
 }
 
 async fn fetch<E: Env>(
+    replicas: &ReplicaManager<E>,
     call: &Call<E>,
     request: FetchRequest,
     reply: Reply<FetchRequest, E>,
 ) -> Option<Answer<E>> {
-    let Call { broker, peer, head, memory, .. } = call;
+    let RequestContext { peer, head, memory, .. } = &call.context;
     let uses_topic_ids = head.api_version >= TOPIC_ID_VERSION;
     let replica_id =
         if head.api_version >= 15 { request.replica_state.replica_id } else { request.replica_id };
@@ -52,7 +56,10 @@ async fn fetch<E: Env>(
         && access.as_ref().is_some_and(|access| !access.check_cluster(Operation::ClusterAction));
     let follower = (replica_id >= 0 && !is_denied_replica).then_some(replica);
     let failure = |error: ErrorCode| FetchResponse { error_code: error.code(), ..FetchResponse::default() };
-    if follower.is_some() && !broker.may_replicate_by(&peer.listener) {
+    let config = &replicas.node.config;
+    let may_replicate =
+        !config.replicates_by_own_listener || peer.listener.name == config.inter_broker_listener;
+    if follower.is_some() && !may_replicate {
         tracing::warn!(peer = %peer.address, replica_id, "rejected a replica fetch on a client listener");
         return reply.encode(failure(ErrorCode::ClusterAuthorizationFailed), &[]);
     }
@@ -61,7 +68,7 @@ async fn fetch<E: Env>(
     let quota = call.remaining_quota(QuotaKind::Fetch).filter(|_| follower.is_none());
     let bytes_max = request
         .max_bytes
-        .min(broker.config.fetch_bytes_max)
+        .min(replicas.node.config.fetch_bytes_max)
         .min(quota.map_or(i32::MAX, |bytes| bytes.max(1.0) as i32));
     let may_choose = follower.is_none() && head.api_version >= REPLICA_CHOICE_VERSION;
     let limits = Limits {
@@ -72,17 +79,17 @@ async fn fetch<E: Env>(
         follower,
         reads_followers: may_choose,
         nearer_brokers: match may_choose {
-            true => nearer_brokers(broker, &request.rack_id, &peer.listener.name),
+            true => nearer_brokers(replicas, &request.rack_id, &peer.listener.name),
             false => Vec::new(),
         },
     };
     let session = session_request(request, uses_topic_ids);
     let session_epoch = session.epoch;
-    if broker.env.buggify(200) {
+    if replicas.node.env.buggify(200) {
         // As when others need the room.
-        broker.fetch_sessions.forget(session.id);
+        replicas.fetch_sessions.forget(session.id);
     }
-    let context = match broker.fetch_sessions.begin(session, broker.env.now()) {
+    let context = match replicas.fetch_sessions.begin(session, replicas.node.env.now()) {
         Ok(context) => context,
         Err(error) => {
             tracing::debug!(%error, session_epoch, "fetch session");
@@ -93,8 +100,8 @@ async fn fetch<E: Env>(
         Some(access) => denials(&access, context.partitions(), is_denied_replica),
         None => Vec::new(),
     };
-    let reads = read_allowed(broker, memory, context.partitions(), &denials, &limits).await;
-    respond(broker, reply, &context, uses_topic_ids, follower.map(|(id, _)| id), reads)
+    let reads = read_allowed(replicas, &|| memory.wanted(), context.partitions(), &denials, &limits).await;
+    respond(replicas, reply, &context, uses_topic_ids, follower.map(|(id, _)| id), reads)
 }
 
 /// For each partition, why the client may not read it.
@@ -116,12 +123,15 @@ fn denials(
 }
 
 /// Whom a client in this rack would rather read from than from this broker.
-fn nearer_brokers<E: Env>(broker: &Broker<E>, rack: &str, listener: &str) -> Vec<NodeId> {
+fn nearer_brokers<E: Env>(replicas: &ReplicaManager<E>, rack: &str, listener: &str) -> Vec<NodeId> {
     let is_in_rack = |other: &Option<String>| other.as_deref() == Some(rack);
-    if !broker.config.consumers_read_in_their_rack || rack.is_empty() || is_in_rack(&broker.config.rack) {
+    if !replicas.node.config.consumers_read_in_their_rack
+        || rack.is_empty()
+        || is_in_rack(&replicas.node.config.rack)
+    {
         return Vec::new();
     }
-    let image = broker.image();
+    let image = replicas.metadata.image();
     let brokers = image.cluster.brokers.values();
     let nearer = brokers
         .filter(|other| !other.fenced && is_in_rack(&other.rack) && other.endpoint(listener).is_some());
@@ -159,7 +169,7 @@ fn session_request(request: FetchRequest, uses_topic_ids: bool) -> SessionReques
 }
 
 fn respond<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     mut reply: Reply<FetchRequest, E>,
     context: &FetchContext,
     uses_topic_ids: bool,
@@ -170,29 +180,29 @@ fn respond<E: Env>(
         reply.charge(QuotaKind::Fetch, reads.iter().map(|read| read.size_bytes).sum());
     }
     let answers: Vec<_> = reads.iter().map(PartitionRead::for_session).collect();
-    let (session_id, named) = broker.fetch_sessions.finish(
+    let (session_id, named) = replicas.fetch_sessions.finish(
         context,
         uses_topic_ids,
         follower.is_some(),
         &answers,
-        broker.env.now(),
-        || broker.env.random_u64(),
+        replicas.node.env.now(),
+        || replicas.node.env.random_u64(),
     );
     let mut response = FetchResponse { session_id, ..FetchResponse::default() };
     let mut files = Vec::new();
     for ((fetch, read), named) in context.partitions().iter().zip(reads).zip(named) {
         let partition = read.partition.as_deref();
-        broker.count(partition, Traffic::Fetch, 1);
+        replicas.count(partition, Traffic::Fetch, 1);
         if !read.error.is_none() {
-            broker.count(partition, Traffic::FailedFetch, 1);
+            replicas.count(partition, Traffic::FailedFetch, 1);
         }
         if !named {
             continue;
         }
         let out = if follower.is_some() { Traffic::ReplicationBytesOut } else { Traffic::BytesOut };
-        broker.count(partition, out, read.size_bytes);
+        replicas.count(partition, out, read.size_bytes);
         if let (Some(follower), Some(partition), 1..) = (follower, partition, read.size_bytes) {
-            broker.leader_throttle.copied(broker, partition, follower, read.size_bytes);
+            replicas.leader_throttle.copied(partition, follower, read.size_bytes);
         }
         let data = partition_data(fetch.partition, &read, files.len() as u32);
         files.push(read.parts);

@@ -6,10 +6,10 @@ use wire::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use wire::find_coordinator_response::Coordinator;
 use wire::{FindCoordinatorRequest, FindCoordinatorResponse};
 
+use super::Call;
 use super::topics::create_implicitly;
-use crate::broker::Broker;
-use crate::coordinators::runtime::OFFSETS_TOPIC;
-use crate::network::dispatch::Call;
+use crate::config::NodeConfig;
+use crate::coordinators::OFFSETS_TOPIC;
 
 /// The first version with several keys.
 const BATCHED_VERSION: i16 = 4;
@@ -42,7 +42,6 @@ pub(crate) async fn handle<E: Env>(
 }
 
 async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator {
-    let broker = &call.broker;
     let refused = |key: String, error: ErrorCode, message: &str| Coordinator {
         key,
         node_id: NodeId::NONE.0,
@@ -70,15 +69,15 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
         }
         _ => return refused(key, ErrorCode::InvalidRequest, "unknown coordinator type"),
     }
-    if broker.image().topic(OFFSETS_TOPIC).is_none() {
-        let created = create_implicitly(broker, offsets_topic(broker)).await;
+    if call.image().topic(OFFSETS_TOPIC).is_none() {
+        let created = create_implicitly(call, offsets_topic(&call.node().config)).await;
         if !matches!(created, ErrorCode::None | ErrorCode::TopicAlreadyExists) {
-            let message = creation_failure(created, broker.config.offsets_topic_replication_factor);
+            let message = creation_failure(created, call.node().config.offsets_topic_replication_factor);
             tracing::warn!(error = %message, "failed to create {OFFSETS_TOPIC}; consumer groups are unavailable");
             return refused(key, ErrorCode::CoordinatorNotAvailable, &message);
         }
     }
-    let image = broker.image();
+    let image = call.image();
     let Some(topic) = image.topic(OFFSETS_TOPIC) else {
         return refused(key, ErrorCode::CoordinatorNotAvailable, "the offsets topic is being created");
     };
@@ -116,18 +115,18 @@ fn no_error_message(version: i16) -> &'static str {
 }
 
 /// The offsets topic as Kafka makes it.
-pub(super) fn offsets_topic<E: Env>(broker: &Broker<E>) -> CreatableTopic {
+pub(super) fn offsets_topic(node_config: &NodeConfig) -> CreatableTopic {
     let config =
         |name: &str, value: String| CreatableTopicConfig { name: name.to_owned(), value: Some(value) };
     CreatableTopic {
         name: OFFSETS_TOPIC.to_owned(),
-        num_partitions: broker.config.offsets_topic_partition_count,
-        replication_factor: broker.config.offsets_topic_replication_factor,
+        num_partitions: node_config.offsets_topic_partition_count,
+        replication_factor: node_config.offsets_topic_replication_factor,
         assignments: Vec::new(),
         configs: vec![
             config("cleanup.policy", "compact".to_owned()),
             config("compression.type", "producer".to_owned()),
-            config("segment.bytes", broker.config.offsets_topic_segment_bytes.to_string()),
+            config("segment.bytes", node_config.offsets_topic_segment_bytes.to_string()),
         ],
     }
 }

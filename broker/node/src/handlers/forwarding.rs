@@ -12,9 +12,9 @@ use wire::{
     Chunk, DecodeError, Decoder, EncodeError, Encoder, EnvelopeRequest, EnvelopeResponse, Limits, Request,
 };
 
+use super::Call;
 use crate::config::ListenerRole;
-use crate::network::dispatch::Call;
-use crate::raft::log::RecordError;
+use crate::raft::RecordError;
 
 /// The version of Kafka's `DefaultPrincipalData`.
 const PRINCIPAL_VERSION: i16 = 0;
@@ -26,8 +26,8 @@ impl<E: Env> Call<E> {
         request: &R,
         decide: impl FnOnce(&controller::Context<'_>) -> controller::Decision<R::Response>,
     ) -> Result<R::Response, RecordError> {
-        match self.peer.listener.role == ListenerRole::Controller || self.broker.metadata.is_active() {
-            true => self.broker.decide(decide).await,
+        match self.peer.listener.role == ListenerRole::Controller || self.raft().is_active() {
+            true => self.controller().local.decide(decide).await,
             false => self.forward(request, Duration::ZERO).await,
         }
     }
@@ -44,9 +44,9 @@ impl<E: Env> Call<E> {
             let frame =
                 concatenate(frame::encode_request(version, 0, self.head.client_id.as_deref(), request)?);
             let envelope = envelope(frame.slice(SIZE_PREFIX_BYTES..), &self.requester)?;
-            unwrap::<R>(connection.request(&envelope, self.broker.config.request_timeout).await?, version)
+            unwrap::<R>(connection.request(&envelope, self.node().config.request_timeout).await?, version)
         };
-        self.broker.with_controller(grace, exchange).await
+        self.controller().with_controller(grace, exchange).await
     }
 }
 

@@ -1,5 +1,7 @@
 //! The requests of classic groups: what they ask of a coordinator goes to it as it is.
 
+use std::sync::Arc;
+
 use coordinator::{GroupRequest, GroupResponse};
 use env::Env;
 use model::ErrorCode;
@@ -11,21 +13,28 @@ use wire::{
     SyncGroupRequest, SyncGroupResponse,
 };
 
+use super::Call;
 use super::metadata::NO_OPERATIONS;
-use crate::coordinators::runtime::Caller;
-use crate::network::dispatch::Call;
-use crate::network::inbox::RequestMemoryShare;
+use crate::coordinators::Caller;
+use crate::coordinators::Coordinators;
+use crate::network::RequestMemoryShare;
 
 /// The operations on a group (KIP-430), as bits: read, delete, describe, describe configs, alter configs.
 const GROUP_OPERATIONS: i32 = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 
 /// Asks the coordinator of `group_id`; the whole request is for that group.
-pub(super) async fn ask<E: Env>(call: &Call<E>, group_id: &str, request: GroupRequest) -> GroupResponse {
-    ask_holding(call, &call.memory, group_id, request).await
+pub(super) async fn ask<E: Env>(
+    coordinators: &Coordinators<E>,
+    call: &Call<E>,
+    group_id: &str,
+    request: GroupRequest,
+) -> GroupResponse {
+    ask_holding(coordinators, call, &call.memory, group_id, request).await
 }
 
 /// Asks the coordinator of `group_id`, and gives `memory` back once that has decided.
 async fn ask_holding<E: Env>(
+    coordinators: &Coordinators<E>,
     call: &Call<E>,
     memory: &RequestMemoryShare,
     group_id: &str,
@@ -37,14 +46,18 @@ async fn ask_holding<E: Env>(
         // As Java prints an address without a host name.
         client_host: format!("/{}", call.peer.address.ip()),
     };
-    call.broker.groups.handle(group_id, &caller, request, memory, &call.broker.image()).await
+    coordinators.groups.handle(group_id, &caller, request, &call.image(), || memory.give_back()).await
 }
 
 macro_rules! asked {
     ($name:ident, $request:ty, $response:ty, $variant:ident) => {
-        pub(crate) async fn $name<E: Env>(call: Call<E>, request: $request) -> $response {
+        pub(crate) async fn $name<E: Env>(
+            coordinators: Arc<Coordinators<E>>,
+            call: Call<E>,
+            request: $request,
+        ) -> $response {
             let group_id = request.group_id.clone();
-            match ask(&call, &group_id, GroupRequest::$variant(request)).await {
+            match ask(&coordinators, &call, &group_id, GroupRequest::$variant(request)).await {
                 GroupResponse::$variant(response) => response,
                 other => unreachable!("the answer to another request: {other:?}"),
             }
@@ -59,15 +72,15 @@ asked!(leave, LeaveGroupRequest, LeaveGroupResponse, LeaveGroup);
 asked!(delete_offsets, OffsetDeleteRequest, OffsetDeleteResponse, OffsetDelete);
 
 pub(crate) async fn describe<E: Env>(
+    coordinators: Arc<Coordinators<E>>,
     call: Call<E>,
     request: DescribeGroupsRequest,
 ) -> DescribeGroupsResponse {
-    let image = call.broker.image();
+    let image = call.image();
     let mut groups = Vec::with_capacity(request.groups.len());
     for group_id in request.groups {
         let version = call.version();
-        let described = call
-            .broker
+        let described = coordinators
             .groups
             .with_coordinator(&group_id, &image, |coordinator| coordinator.describe_group(&group_id, version))
             .await;
@@ -86,8 +99,12 @@ pub(crate) async fn describe<E: Env>(
     DescribeGroupsResponse { groups, ..DescribeGroupsResponse::default() }
 }
 
-pub(crate) async fn list<E: Env>(call: Call<E>, request: ListGroupsRequest) -> ListGroupsResponse {
-    let listed = call.broker.groups.each_coordinator(|coordinator| coordinator.list_groups(&request)).await;
+pub(crate) async fn list<E: Env>(
+    coordinators: Arc<Coordinators<E>>,
+    _: Call<E>,
+    request: ListGroupsRequest,
+) -> ListGroupsResponse {
+    let listed = coordinators.groups.each_coordinator(|coordinator| coordinator.list_groups(&request)).await;
     match listed {
         Ok(groups) => ListGroupsResponse {
             groups: groups.into_iter().flatten().collect(),
@@ -98,14 +115,19 @@ pub(crate) async fn list<E: Env>(call: Call<E>, request: ListGroupsRequest) -> L
 }
 
 /// Each group is deleted by its own coordinator.
-pub(crate) async fn delete<E: Env>(call: Call<E>, request: DeleteGroupsRequest) -> DeleteGroupsResponse {
+pub(crate) async fn delete<E: Env>(
+    coordinators: Arc<Coordinators<E>>,
+    call: Call<E>,
+    request: DeleteGroupsRequest,
+) -> DeleteGroupsResponse {
     let mut results = Vec::with_capacity(request.groups_names.len());
     let mut seen = std::collections::BTreeSet::new();
     for group_id in request.groups_names.into_iter().filter(|group_id| seen.insert(group_id.clone())) {
         let one = DeleteGroupsRequest { groups_names: vec![group_id.clone()] };
         // The names of the others stay, and with them the memory of the request.
         let nothing = RequestMemoryShare::default();
-        let answer = ask_holding(&call, &nothing, &group_id, GroupRequest::DeleteGroups(one)).await;
+        let answer =
+            ask_holding(&coordinators, &call, &nothing, &group_id, GroupRequest::DeleteGroups(one)).await;
         match answer {
             GroupResponse::DeleteGroups(response) => results.extend(response.results),
             _ => results.push(DeletableGroupResult {

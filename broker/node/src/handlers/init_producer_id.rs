@@ -1,15 +1,19 @@
 //! InitProducerId: an id for an idempotent producer. Transactions are not built yet.
 
-use std::ops::Range;
+use std::sync::Arc;
 
 use env::Env;
 use model::ErrorCode;
-use wire::{AllocateProducerIdsRequest, InitProducerIdRequest, InitProducerIdResponse};
+use wire::{InitProducerIdRequest, InitProducerIdResponse};
 
-use crate::broker::Broker;
-use crate::network::dispatch::Call;
+use super::Call;
+use crate::coordinators::Coordinators;
 
-pub(crate) async fn handle<E: Env>(call: Call<E>, request: InitProducerIdRequest) -> InitProducerIdResponse {
+pub(crate) async fn handle<E: Env>(
+    coordinators: Arc<Coordinators<E>>,
+    call: Call<E>,
+    request: InitProducerIdRequest,
+) -> InitProducerIdResponse {
     let refused = |error: ErrorCode| InitProducerIdResponse {
         error_code: error.code(),
         producer_id: -1,
@@ -24,8 +28,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: InitProducerIdRequest
         );
         return refused(ErrorCode::InvalidRequest);
     }
-    let broker = &call.broker;
-    match broker.producer_ids.next(allocate(broker)).await {
+    match coordinators.producer_ids.next().await {
         // Also for a producer that has an id and lost track of its sequence: it gets a new one, as in Kafka.
         Ok(id) => InitProducerIdResponse {
             producer_id: id.0,
@@ -37,23 +40,5 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: InitProducerIdRequest
             // The only reason for which Java's clients before 3.3 ask again.
             refused(ErrorCode::CoordinatorLoadInProgress)
         }
-    }
-}
-
-async fn allocate<E: Env>(broker: &Broker<E>) -> Result<Range<i64>, ErrorCode> {
-    let request =
-        AllocateProducerIdsRequest { broker_id: broker.config.node_id.0, broker_epoch: broker.epoch().0 };
-    let decided = broker
-        .ask_controller(&request, i16::MAX, |context| {
-            controller::decide_allocate_producer_ids(context, &request)
-        })
-        .await;
-    let response = decided.map_err(|error| error.code())?;
-    match ErrorCode::from_code(response.error_code) {
-        ErrorCode::None => {
-            let start = response.producer_id_start;
-            Ok(start..start + i64::from(response.producer_id_len))
-        }
-        error => Err(error),
     }
 }

@@ -10,13 +10,10 @@ use wire::list_offsets_request::ListOffsetsPartition;
 use wire::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use wire::{ListOffsetsRequest, ListOffsetsResponse};
 
-use crate::broker::Broker;
-use crate::network::dispatch::Call;
-use crate::replicas::partition::Partition;
+use super::Call;
+use crate::replicas::{ANY_REPLICA, EARLIEST, LATEST, Partition, ReplicaManager};
 
-/// Special timestamps.
-pub(crate) const LATEST: i64 = -1;
-pub(crate) const EARLIEST: i64 = -2;
+/// Special timestamps, beside `LATEST` and `EARLIEST`.
 const MAX_TIMESTAMP: i64 = -3;
 const EARLIEST_LOCAL: i64 = -4;
 const LATEST_TIERED: i64 = -5;
@@ -30,8 +27,6 @@ const LEADER_EPOCH_VERSION: i16 = 4;
 const NOT_AVAILABLE_VERSION: i16 = 5;
 /// The replica id of consumers.
 const CONSUMER: i32 = -1;
-/// That of who wants to know where a replica's log ends, be it the leader's or not; Kafka calls it the debugging one.
-pub(crate) const ANY_REPLICA: i32 = -2;
 /// Only what is committed (KIP-98).
 const READ_COMMITTED: i8 = 1;
 
@@ -42,7 +37,11 @@ const NONE: TimestampedOffset = TimestampedOffset {
     leader_epoch: LeaderEpoch::NONE,
 };
 
-pub(crate) async fn handle<E: Env>(call: Call<E>, request: ListOffsetsRequest) -> ListOffsetsResponse {
+pub(crate) async fn handle<E: Env>(
+    replicas: Arc<ReplicaManager<E>>,
+    call: Call<E>,
+    request: ListOffsetsRequest,
+) -> ListOffsetsResponse {
     let tells_epoch = call.version() >= LEADER_EPOCH_VERSION;
     let sees = match (request.replica_id, request.isolation_level) {
         (CONSUMER, READ_COMMITTED) => Sees::Committed,
@@ -57,7 +56,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: ListOffsetsRequest) -
         let mut partitions = Vec::with_capacity(topic.partitions.len());
         for asked in &topic.partitions {
             let found = match count.remove(&asked.partition_index) {
-                Some(1) => find(&call, &topic.name, asked, sees).await,
+                Some(1) => find(&replicas, &call, &topic.name, asked, sees).await,
                 // Named more than once, it is answered once.
                 Some(_) => Err(ErrorCode::InvalidRequest),
                 None => continue,
@@ -93,12 +92,13 @@ enum Sees {
 }
 
 async fn find<E: Env>(
+    replicas: &ReplicaManager<E>,
     call: &Call<E>,
     topic: &str,
     asked: &ListOffsetsPartition,
     sees: Sees,
 ) -> Result<TimestampedOffset, ErrorCode> {
-    let partition = call.broker.partition(topic, asked.partition_index)?;
+    let partition = replicas.partition(topic, asked.partition_index)?;
     let epoch = match (sees, partition.check_leader(asked.current_leader_epoch)) {
         (Sees::Anywhere, Err(ErrorCode::NotLeaderOrFollower)) => {
             partition.following().map_or(LeaderEpoch::NONE, |following| following.epoch)
@@ -134,7 +134,7 @@ async fn find<E: Env>(
         LATEST_TIERED | EARLIEST_PENDING_UPLOAD => Ok(NONE),
         timestamp => {
             let timestamp = Some(TimestampMs(timestamp)).filter(|at| at.0 != MAX_TIMESTAMP);
-            match by_time(&call.broker, &partition, timestamp).await? {
+            match by_time(replicas, &partition, timestamp).await? {
                 Some(found) if found.offset < upper_bound => Ok(found),
                 Some(_) if !has_caught_up => Err(not_available),
                 _ => Ok(NONE),
@@ -145,7 +145,7 @@ async fn find<E: Env>(
 
 /// The record with the largest timestamp, or the first one at or after a time.
 async fn by_time<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     partition: &Arc<Partition<E>>,
     timestamp: Option<TimestampMs>,
 ) -> Result<Option<TimestampedOffset>, ErrorCode> {
@@ -160,7 +160,7 @@ async fn by_time<E: Env>(
         found => found,
     };
     found.map_err(|error| {
-        broker.failure.read_failed(partition, &error);
+        replicas.logs.failures.read_failed(&partition.at, &error);
         error.code()
     })
 }

@@ -1,8 +1,10 @@
 //! DescribeLogDirs: what each log takes on disk, and how much room there is. AlterReplicaLogDirs: where logs shall be (KIP-113).
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use env::{Disk, Env};
+use image::MetadataImage;
 use model::{ErrorCode, PartitionIndex};
 use storage::LogAccess;
 use wire::alter_replica_log_dirs_response::{
@@ -15,19 +17,20 @@ use wire::{
     AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse, DescribeLogDirsRequest, DescribeLogDirsResponse,
 };
 
-use crate::broker::Broker;
-use crate::logs::directories::Directory;
-use crate::network::dispatch::Call;
-use crate::replicas::partition::Partition;
+use super::Call;
+use crate::logs::{Directory, LogOwner};
+
+use crate::replicas::{Logs, Partition};
 
 /// The logs of one directory, by topic and partition.
 type Described = BTreeMap<String, BTreeMap<i32, DescribeLogDirsPartition>>;
 
 pub(crate) async fn describe<E: Env>(
+    logs: Arc<Logs<E>>,
     call: Call<E>,
     request: DescribeLogDirsRequest,
 ) -> DescribeLogDirsResponse {
-    let (broker, log_dirs) = (&call.broker, &call.broker.log_dirs);
+    let log_dirs = &logs.dirs;
     let mut described = vec![Described::new(); log_dirs.all.len()];
     let mut describe = |partition: &Partition<E>| {
         let (topic, partition_index) = (&partition.at.topic, partition.at.partition.0);
@@ -55,27 +58,30 @@ pub(crate) async fn describe<E: Env>(
         });
     };
     match &request.topics {
-        None => broker.partitions.all().iter().for_each(|partition| describe(partition)),
+        None => logs.table.all().iter().for_each(|partition| describe(partition)),
         // As many steps as there is asked for, in whatever order and how often.
         Some(asked) => {
             for topic in asked {
-                let here = topic
-                    .partitions
-                    .iter()
-                    .filter_map(|index| broker.partitions.by_name(&topic.topic, *index));
+                let here =
+                    topic.partitions.iter().filter_map(|index| logs.table.by_name(&topic.topic, *index));
                 here.for_each(|partition| describe(&partition));
             }
         }
     }
     let mut results = Vec::new();
     for (dir, topics) in log_dirs.all.iter().zip(described) {
-        results.push(result(broker, dir, topics).await);
+        results.push(result(&call.node().env, &logs, dir, topics).await);
     }
     DescribeLogDirsResponse { results, ..DescribeLogDirsResponse::default() }
 }
 
-async fn result<E: Env>(broker: &Broker<E>, dir: &Directory<E>, topics: Described) -> DescribeLogDirsResult {
-    let (usage, error) = match broker.env.disk().usage(dir.log_dir.path()).await {
+async fn result<E: Env>(
+    env: &E,
+    logs: &Logs<E>,
+    dir: &Directory<E>,
+    topics: Described,
+) -> DescribeLogDirsResult {
+    let (usage, error) = match env.disk().usage(dir.log_dir.path()).await {
         Ok(usage) => (Some(usage), ErrorCode::None),
         Err(error) => {
             tracing::warn!(%error, "read the room on the volume");
@@ -94,24 +100,25 @@ async fn result<E: Env>(broker: &Broker<E>, dir: &Directory<E>, topics: Describe
             .collect(),
         total_bytes: usage.map_or(-1, |usage| usage.total_bytes as i64),
         usable_bytes: usage.map_or(-1, |usage| usage.usable_bytes as i64),
-        is_cordoned: broker.is_cordoned(dir),
+        is_cordoned: logs.is_cordoned(dir),
     }
 }
 
 pub(crate) async fn alter_replicas<E: Env>(
+    logs: Arc<Logs<E>>,
     call: Call<E>,
     request: AlterReplicaLogDirsRequest,
 ) -> AlterReplicaLogDirsResponse {
-    let broker = &call.broker;
     let mut topics: BTreeMap<String, BTreeMap<i32, ErrorCode>> = BTreeMap::new();
     for dir in &request.dirs {
         // By its text, as Kafka compares it: with a slash behind it, it is another.
-        let own = broker.log_dirs.all.iter().find(|own| own.log_dir.path().as_os_str() == &*dir.path);
+        let own = logs.dirs.all.iter().find(|own| own.log_dir.path().as_os_str() == &*dir.path);
         for topic in &dir.topics {
             let results = topics.entry(topic.name.clone()).or_default();
             for index in &topic.partitions {
-                let error =
-                    own.map_or(ErrorCode::LogDirNotFound, |own| want(broker, &topic.name, *index, own));
+                let error = own.map_or(ErrorCode::LogDirNotFound, |own| {
+                    want(&logs, &call.image(), &topic.name, *index, own)
+                });
                 // A partition that is sent to two places goes to the last one.
                 results.insert(*index, error);
             }
@@ -130,18 +137,23 @@ pub(crate) async fn alter_replicas<E: Env>(
 }
 
 /// Takes note of where a replica shall be: also one that is not here yet, and that a reassignment may bring.
-fn want<E: Env>(broker: &Broker<E>, topic: &str, index: i32, dir: &Directory<E>) -> ErrorCode {
-    if broker.is_cordoned(dir) {
+fn want<E: Env>(
+    logs: &Logs<E>,
+    image: &MetadataImage,
+    topic: &str,
+    index: i32,
+    dir: &Directory<E>,
+) -> ErrorCode {
+    if logs.is_cordoned(dir) {
         return ErrorCode::InvalidReplicaAssignment;
     }
-    let image = broker.image();
     let known = image.topic(topic).filter(|topic| topic.partitions.contains_key(&PartitionIndex(index)));
     let Some(topic) = known else { return ErrorCode::UnknownTopicOrPartition };
-    if broker.log_dirs.all.len() > 1 {
-        broker.log_dirs.wanted.lock().insert((topic.id, index), dir.index);
-        broker.log_dirs.move_due.notify_one();
+    if logs.dirs.all.len() > 1 {
+        logs.dirs.wanted.lock().insert((topic.id, index), dir.index);
+        logs.dirs.move_due.notify_one();
     }
-    match broker.partitions.by_id(topic.id, index) {
+    match logs.table.by_id(topic.id, index) {
         Some(_) => ErrorCode::None,
         None => ErrorCode::ReplicaNotAvailable,
     }

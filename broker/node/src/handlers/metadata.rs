@@ -9,9 +9,9 @@ use wire::metadata_request::MetadataRequestTopic;
 use wire::metadata_response::{MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic};
 use wire::{MetadataRequest, MetadataResponse};
 
+use super::Call;
 use super::topics::create_implicitly;
-use crate::broker::Broker;
-use crate::network::dispatch::Call;
+use crate::config::NodeConfig;
 
 /// From this version on a null list asks for all topics; before, an empty one does.
 const NULL_IS_ALL_VERSION: i16 = 1;
@@ -39,7 +39,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: MetadataRequest) -> M
         if request.include_topic_authorized_operations { TOPIC_OPERATIONS } else { NO_OPERATIONS };
     let mut topics = Vec::new();
     if asks_for_all {
-        let image = call.broker.image();
+        let image = call.image();
         topics.extend(
             image
                 .topics
@@ -53,15 +53,15 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: MetadataRequest) -> M
             topics.push(one_topic(&call, topic, may_create, operations).await);
         }
     }
-    let image = call.broker.image();
+    let image = call.image();
     let cluster_operations = match request.include_cluster_authorized_operations {
         true => CLUSTER_OPERATIONS,
         false => NO_OPERATIONS,
     };
     MetadataResponse {
         brokers: brokers(&image, &call.peer.listener.name),
-        cluster_id: Some(call.broker.cluster_id().to_owned()),
-        controller_id: controller_id(&image, &call.peer.listener.name, call.broker.env.random_u64()),
+        cluster_id: Some(call.node().cluster_id().to_owned()),
+        controller_id: controller_id(&image, &call.peer.listener.name, call.node().env.random_u64()),
         topics,
         cluster_authorized_operations: cluster_operations,
         ..MetadataResponse::default()
@@ -74,8 +74,7 @@ async fn one_topic<E: Env>(
     may_create: bool,
     operations: i32,
 ) -> MetadataResponseTopic {
-    let broker = &call.broker;
-    let image = broker.image();
+    let image = call.image();
     let Some(name) = topic.name.filter(|_| topic.topic_id == Uuid::ZERO) else {
         return match image.topic_by_id(topic.topic_id) {
             Some(known) => known_topic(&image, known, call, operations),
@@ -89,7 +88,7 @@ async fn one_topic<E: Env>(
     if let Some(known) = image.topic(&name) {
         return known_topic(&image, known, call, operations);
     }
-    let may_create = may_create && broker.config.auto_create_topics;
+    let may_create = may_create && call.node().config.auto_create_topics;
     if may_create && call.access().is_some_and(|access| !access.check_topic_creation(&name)) {
         return failed_topic(name, Uuid::ZERO, ErrorCode::TopicAuthorizationFailed);
     }
@@ -103,8 +102,8 @@ async fn one_topic<E: Env>(
     if !may_create {
         return missing(name, ErrorCode::UnknownTopicOrPartition);
     }
-    let created = create_implicitly(broker, implicit_topic(broker, &name)).await;
-    let image = broker.image();
+    let created = create_implicitly(call, implicit_topic(&call.node().config, &name)).await;
+    let image = call.image();
     match (created, image.topic(&name)) {
         (ErrorCode::None | ErrorCode::TopicAlreadyExists, Some(known)) => {
             known_topic(&image, known, call, operations)
@@ -123,17 +122,17 @@ async fn one_topic<E: Env>(
 }
 
 /// A topic as it is created because somebody asked about it.
-pub(super) fn implicit_topic<E: Env>(
-    broker: &Broker<E>,
+pub(super) fn implicit_topic(
+    node_config: &NodeConfig,
     name: &str,
 ) -> wire::create_topics_request::CreatableTopic {
-    if name == crate::coordinators::runtime::OFFSETS_TOPIC {
-        return super::find_coordinator::offsets_topic(broker);
+    if name == crate::coordinators::OFFSETS_TOPIC {
+        return super::find_coordinator::offsets_topic(node_config);
     }
     wire::create_topics_request::CreatableTopic {
         name: name.to_owned(),
-        num_partitions: broker.config.partition_count_default,
-        replication_factor: broker.config.replication_factor_default,
+        num_partitions: node_config.partition_count_default,
+        replication_factor: node_config.replication_factor_default,
         ..Default::default()
     }
 }

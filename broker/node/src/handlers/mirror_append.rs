@@ -15,11 +15,11 @@ use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendTopic};
 use wire::mirror_append_response::{MirrorAppendPartitionResult, MirrorAppendTopicResult};
 use wire::{MirrorAppendRequest, MirrorAppendResponse};
 
-use crate::broker::Broker;
+use super::Call;
+use super::reply::Reply;
 use crate::metrics::Traffic;
-use crate::network::dispatch::{self, Call, Outcome, Reply};
-use crate::replicas::fetch_session::TopicKey;
-use crate::replicas::partition::{Partition, PartitionError};
+use crate::network::dispatch::{self, Outcome};
+use crate::replicas::{Partition, PartitionError, ReplicaManager, TopicKey};
 
 /// An offset field that is not set.
 const UNSET: i64 = -1;
@@ -33,23 +33,23 @@ struct Pending<E: Env> {
 }
 
 pub(crate) fn handle<E: Env>(
-    call: Call<E>,
+    replicas: Arc<ReplicaManager<E>>,
+    _: Call<E>,
     request: MirrorAppendRequest,
     mut reply: Reply<MirrorAppendRequest, E>,
 ) -> Outcome<E> {
     let records = request.topics.iter().flat_map(|topic| &topic.partitions).flat_map(|data| &data.records);
     reply.charge(QuotaKind::Produce, records.map(|records| records.size_bytes() as u64).sum());
-    let broker = call.broker;
-    let deadline = broker.env.now() + Duration::from_millis(request.timeout_ms.max(0) as u64);
+    let deadline = replicas.node.env.now() + Duration::from_millis(request.timeout_ms.max(0) as u64);
     let all_appended = Arc::new(AtomicBool::new(false));
     let appended = Arc::clone(&all_appended);
     let outcome = dispatch::start(async move {
-        let (broker, link) = (&*broker, request.link.as_str());
-        create_logs(broker, &request).await;
+        let (replicas, link) = (&*replicas, request.link.as_str());
+        create_logs(replicas, &request).await;
         let mut begun = Vec::new();
         for topic in &request.topics {
             for data in &topic.partitions {
-                begun.push(begin(broker, link, topic, data).await);
+                begun.push(begin(replicas, link, topic, data).await);
             }
         }
         appended.store(true, Ordering::Relaxed);
@@ -58,7 +58,7 @@ pub(crate) fn handle<E: Env>(
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for (data, begun) in topic.partitions.iter().zip(&mut begun) {
                 partitions.push(match begun {
-                    Ok(pending) => match finish(broker, link, data, &pending, deadline).await {
+                    Ok(pending) => match finish(replicas, link, data, &pending, deadline).await {
                         Ok(()) => result(data, ErrorCode::None, pending.end.0),
                         Err(code) => result(data, code, UNSET),
                     },
@@ -81,41 +81,42 @@ pub(crate) fn is_probe(data: &MirrorAppendPartition) -> bool {
 }
 
 fn find<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     topic: &MirrorAppendTopic,
     index: i32,
 ) -> Result<Arc<Partition<E>>, ErrorCode> {
     match topic.topic_id {
-        Uuid::ZERO => broker.partition(&topic.name, index),
-        id => broker
-            .partitions
+        Uuid::ZERO => replicas.partition(&topic.name, index),
+        id => replicas
+            .logs
+            .table
             .by_id(id, index)
-            .ok_or_else(|| broker.unknown_partition(&TopicKey::Id(id), index)),
+            .ok_or_else(|| replicas.unknown_partition(&TopicKey::Id(id), index)),
     }
 }
 
 /// Creates, concurrently, the files of the link's logs that get their first records.
-async fn create_logs<E: Env>(broker: &Broker<E>, request: &MirrorAppendRequest) {
+async fn create_logs<E: Env>(replicas: &ReplicaManager<E>, request: &MirrorAppendRequest) {
     let mut new = Vec::new();
     for topic in &request.topics {
         let written = topic.partitions.iter().filter(|data| data.records.is_some());
-        new.extend(written.filter_map(|data| find(broker, topic, data.index).ok()).filter(|partition| {
+        new.extend(written.filter_map(|data| find(replicas, topic, data.index).ok()).filter(|partition| {
             partition.with(|log| !log.has_files() && log.check_mirror(&request.link, None).is_ok())
         }));
     }
     if !new.is_empty() {
-        broker.create_logs(new).await;
+        replicas.logs.create_logs(new).await;
     }
 }
 
 /// Appends a partition's records, if it has any.
 async fn begin<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     link: &str,
     topic: &MirrorAppendTopic,
     data: &MirrorAppendPartition,
 ) -> Result<Pending<E>, MirrorAppendPartitionResult> {
-    let partition = find(broker, topic, data.index).map_err(|code| result(data, code, UNSET))?;
+    let partition = find(replicas, topic, data.index).map_err(|code| result(data, code, UNSET))?;
     let failed = |error: PartitionError| MirrorAppendPartitionResult {
         error_message: Some(error.to_string()),
         ..result(data, error.code(), partition.with(|log| log.log_end_offset()).0)
@@ -127,14 +128,14 @@ async fn begin<E: Env>(
         let (epoch, end) = partition.mirror_end(link, expected_end).map_err(failed)?;
         return Ok(Pending { partition, epoch, end, is_flush_due: false });
     };
-    let count = |kind, count| broker.count(Some(&partition), kind, count);
+    let count = |kind, count| replicas.count(Some(&partition), kind, count);
     count(Traffic::Produce, 1);
     let append = async {
         // Before validation, so that a fenced or misplaced request costs no decompression.
         partition.mirror_end(link, Some(expected_end))?;
         let validated = MirroredBatches::validate(&*partition, records).await;
         let batches = validated.inspect_err(|_| count(Traffic::BytesRejected, records.len() as u64))?;
-        let appended = partition.append_mirrored(&broker.env, link, expected_end, &batches).await?;
+        let appended = partition.append_mirrored(&replicas.node.env, link, expected_end, &batches).await?;
         count(Traffic::BytesIn, batches.size_bytes() as u64);
         count(Traffic::MessagesIn, batches.record_count());
         Ok(appended)
@@ -142,29 +143,28 @@ async fn begin<E: Env>(
     let (epoch, info) = append.await.map_err(|error: PartitionError| {
         count(Traffic::FailedProduce, 1);
         if let PartitionError::Append(error) = &error {
-            broker.append_failed(&partition, error);
+            replicas.logs.failures.append_failed(&partition.at, error);
         }
         failed(error)
     })?;
     if info.has_rolled {
-        broker.flusher.flush_soon(&partition);
+        replicas.logs.flush_soon(&partition);
     }
     Ok(Pending { partition, epoch, end: info.last_offset.plus(1), is_flush_due: info.is_flush_due })
 }
 
 /// Waits until the log end is committed, and then raises the log start offset.
 async fn finish<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     link: &str,
     data: &MirrorAppendPartition,
     Pending { partition, epoch, end, is_flush_due }: &Pending<E>,
     deadline: Instant,
 ) -> Result<(), ErrorCode> {
-    if *is_flush_due && let Err(error) = partition.flush(&broker.env, *end).await {
-        broker.log_failed(&partition.at, &error);
-        return Err(error.code());
+    if *is_flush_due {
+        replicas.logs.flush(partition, *end).await.map_err(|error| error.code())?;
     }
-    match partition.committed(&broker.env, *epoch, *end, deadline).await {
+    match partition.committed(&replicas.node.env, *epoch, *end, deadline).await {
         // Nothing was written, and the high watermark has reached the log end.
         Err(ErrorCode::NotEnoughReplicasAfterAppend) if data.records.is_none() => {}
         committed => committed?,

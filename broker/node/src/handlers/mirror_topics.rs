@@ -9,22 +9,22 @@ use wire::{
     DescribeMirrorTopicsResponse,
 };
 
+use super::Call;
 use super::mutation_quota::decide_within_quota;
-use crate::network::dispatch::Call;
-use crate::raft::log::RecordError;
+use crate::raft::RecordError;
 
 pub(crate) async fn describe<E: Env>(
     call: Call<E>,
     _: DescribeMirrorTopicsRequest,
 ) -> DescribeMirrorTopicsResponse {
-    controller::describe_mirror_topics(&call.broker.image())
+    controller::describe_mirror_topics(&call.image())
 }
 
 pub(crate) async fn alter<E: Env>(
     call: Call<E>,
     request: AlterMirrorTopicsRequest,
 ) -> AlterMirrorTopicsResponse {
-    let mut random = || call.broker.env.random_u64();
+    let mut random = || call.node().env.random_u64();
     let decided = call
         .decide(&request, |context| {
             decide_within_quota(&call, context, &request, |request| {

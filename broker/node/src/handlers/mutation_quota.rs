@@ -14,7 +14,8 @@ use wire::{
     CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, Message, MetadataRecord, Request,
 };
 
-use crate::network::dispatch::{Call, set_throttle_time};
+use super::Call;
+use super::reply::set_throttle_time;
 
 const EXCEEDED: ErrorCode = ErrorCode::ThrottlingQuotaExceeded;
 const MESSAGE: &str = "the quota controller_mutation_rate is exceeded; retry after the throttle time";

@@ -1,15 +1,22 @@
 //! OffsetCommit.
 
+use std::sync::Arc;
+
 use coordinator::{GroupRequest, GroupResponse};
 use env::Env;
 use wire::{OffsetCommitRequest, OffsetCommitResponse};
 
+use super::Call;
 use super::groups::ask;
-use crate::network::dispatch::Call;
+use crate::coordinators::Coordinators;
 
-pub(crate) async fn handle<E: Env>(call: Call<E>, request: OffsetCommitRequest) -> OffsetCommitResponse {
+pub(crate) async fn handle<E: Env>(
+    coordinators: Arc<Coordinators<E>>,
+    call: Call<E>,
+    request: OffsetCommitRequest,
+) -> OffsetCommitResponse {
     let group_id = request.group_id.clone();
-    match ask(&call, &group_id, GroupRequest::OffsetCommit(request)).await {
+    match ask(&coordinators, &call, &group_id, GroupRequest::OffsetCommit(request)).await {
         GroupResponse::OffsetCommit(response) => response,
         other => unreachable!("the answer to another request: {other:?}"),
     }

@@ -1,21 +1,27 @@
 //! OffsetFetch: the offsets of one group, or from version 8 on of several.
 
+use std::sync::Arc;
+
 use coordinator::offset_fetch;
 use env::Env;
 use wire::{OffsetFetchRequest, OffsetFetchResponse};
 
-use crate::coordinators::runtime::ImageTopics;
-use crate::network::dispatch::Call;
+use super::Call;
+use crate::coordinators::Coordinators;
+use crate::coordinators::ImageTopics;
 
-pub(crate) async fn handle<E: Env>(call: Call<E>, request: OffsetFetchRequest) -> OffsetFetchResponse {
+pub(crate) async fn handle<E: Env>(
+    coordinators: Arc<Coordinators<E>>,
+    call: Call<E>,
+    request: OffsetFetchRequest,
+) -> OffsetFetchResponse {
     let version = call.version();
     let require_stable = request.require_stable;
-    let image = call.broker.image();
+    let image = call.image();
     let mut answers = Vec::new();
     for group in offset_fetch::groups_of(request, version) {
         let topics = ImageTopics(&image);
-        let answer = call
-            .broker
+        let answer = coordinators
             .groups
             .with_coordinator(&group.group_id, &image, |coordinator| {
                 coordinator.fetch_offsets(&group, version, require_stable, &topics)

@@ -1,5 +1,7 @@
 //! OffsetForLeaderEpoch: where an epoch ends (KIP-101, KIP-320).
 
+use std::sync::Arc;
+
 use env::Env;
 use model::LeaderEpoch;
 use storage::LogAccess;
@@ -7,22 +9,28 @@ use wire::offset_for_leader_epoch_request::OffsetForLeaderPartition;
 use wire::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};
 use wire::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 
-use crate::network::dispatch::Call;
+use super::Call;
+use crate::replicas::ReplicaManager;
 
 pub(crate) async fn handle<E: Env>(
-    call: Call<E>,
+    replicas: Arc<ReplicaManager<E>>,
+    _: Call<E>,
     request: OffsetForLeaderEpochRequest,
 ) -> OffsetForLeaderEpochResponse {
     let topics = request.topics.into_iter().map(|topic| OffsetForLeaderTopicResult {
-        partitions: topic.partitions.iter().map(|asked| epoch_end(&call, &topic.topic, asked)).collect(),
+        partitions: topic.partitions.iter().map(|asked| epoch_end(&replicas, &topic.topic, asked)).collect(),
         topic: topic.topic,
     });
     OffsetForLeaderEpochResponse { topics: topics.collect(), ..OffsetForLeaderEpochResponse::default() }
 }
 
-fn epoch_end<E: Env>(call: &Call<E>, topic: &str, asked: &OffsetForLeaderPartition) -> EpochEndOffset {
+fn epoch_end<E: Env>(
+    replicas: &ReplicaManager<E>,
+    topic: &str,
+    asked: &OffsetForLeaderPartition,
+) -> EpochEndOffset {
     let mut answer = EpochEndOffset { partition: asked.partition, ..EpochEndOffset::default() };
-    let checked = call.broker.partition(topic, asked.partition).and_then(|partition| {
+    let checked = replicas.partition(topic, asked.partition).and_then(|partition| {
         partition.check_leader(asked.current_leader_epoch)?;
         Ok(partition)
     });

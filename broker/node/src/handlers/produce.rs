@@ -12,17 +12,19 @@ use model::{ErrorCode, Instant, TimestampMs};
 use records::InvalidProduce;
 use security::acl::Operation;
 use security::quota::QuotaKind;
-use storage::{AppendError, LogAccess, LogError, ProducedBatch};
+use storage::{AppendError, LogAccess, ProducedBatch};
 use wire::frame::RequestHead;
 use wire::produce_response::{BatchIndexAndErrorMessage, PartitionProduceResponse, TopicProduceResponse};
 use wire::{ProduceRequest, ProduceResponse};
 
-use crate::broker::Broker;
+use super::Call;
+use super::reply::Reply;
 use crate::metrics::Traffic;
-use crate::network::dispatch::{self, Call, Outcome, Reply};
-use crate::replicas::fetch_session::TopicKey;
-use crate::replicas::partition::{Partition, PartitionError, Written};
+use crate::network::dispatch::{self, Outcome};
+use crate::replicas::{Partition, PartitionError, ReplicaManager, TopicKey, Written};
 
+/// The client id with which Kafka's own admin code may write to the coordinators' topics.
+const ADMIN_CLIENT_ID: &str = "__admin_client";
 /// The first version that says what is wrong beside the code.
 const ERROR_MESSAGE_VERSION: i16 = 8;
 /// The first version that names topics by id.
@@ -50,6 +52,7 @@ enum Appended<E: Env> {
 }
 
 pub(crate) fn handle<E: Env>(
+    replicas: Arc<ReplicaManager<E>>,
     call: Call<E>,
     request: ProduceRequest,
     mut reply: Reply<ProduceRequest, E>,
@@ -62,10 +65,10 @@ pub(crate) fn handle<E: Env>(
         .flat_map(|topic| &topic.partition_data)
         .filter_map(|data| data.records.as_ref()?.as_bytes());
     reply.charge(QuotaKind::Produce, records.map(|records| records.len() as u64).sum());
-    let Call { broker, head, .. } = call;
+    let head = call.context.head;
     let acks = request.acks;
     let timeout = Duration::from_millis(request.timeout_ms.max(0) as u64);
-    let terms = Terms { needs_all: acks == -1, deadline: broker.env.now() + timeout };
+    let terms = Terms { needs_all: acks == -1, deadline: replicas.node.env.now() + timeout };
     let mut topics = Vec::with_capacity(request.topic_data.len());
     for topic in request.topic_data {
         let mut partitions = Vec::with_capacity(topic.partition_data.len());
@@ -77,23 +80,23 @@ pub(crate) fn handle<E: Env>(
                 continue;
             }
             let partition = match head.api_version {
-                TOPIC_ID_VERSION.. => broker.partitions.by_id(topic.topic_id, data.index),
-                _ => broker.partitions.by_name(&topic.name, data.index),
+                TOPIC_ID_VERSION.. => replicas.logs.table.by_id(topic.topic_id, data.index),
+                _ => replicas.logs.table.by_name(&topic.name, data.index),
             };
             let appended = match (acks, partition) {
                 (-1..=1, Some(partition)) => {
-                    broker.count(Some(&partition), Traffic::Produce, 1);
+                    replicas.count(Some(&partition), Traffic::Produce, 1);
                     let records = data.records.as_ref().and_then(|records| records.as_bytes());
-                    append(&broker, &head, partition, data.index, records, terms)
+                    append(&replicas, &head, partition, data.index, records, terms)
                 }
                 (-1..=1, None) => {
-                    broker.count(None, Traffic::Produce, 1);
-                    broker.count(None, Traffic::FailedProduce, 1);
+                    replicas.count(None, Traffic::Produce, 1);
+                    replicas.count(None, Traffic::FailedProduce, 1);
                     let key = match head.api_version {
                         TOPIC_ID_VERSION.. => TopicKey::Id(topic.topic_id),
                         _ => TopicKey::Name(topic.name.as_str().into()),
                     };
-                    failed(data.index, broker.unknown_partition(&key, data.index))
+                    failed(data.index, replicas.unknown_partition(&key, data.index))
                 }
                 _ => failed(data.index, ErrorCode::InvalidRequiredAcks),
             };
@@ -112,17 +115,17 @@ pub(crate) fn handle<E: Env>(
                 Appended::ToAppend(partition, ..) => Some(Arc::clone(partition)),
                 _ => None,
             });
-            broker.create_logs(waiting.collect()).await;
+            replicas.logs.create_logs(waiting.collect()).await;
             // Nobody's records wait for the followers of others.
             for appended in topics.iter_mut().flat_map(|(.., partitions)| partitions) {
-                append_rest(&broker, &head, appended, terms).await;
+                append_rest(&replicas, &head, appended, terms).await;
             }
         }
         let mut responses = Vec::with_capacity(topics.len());
         for (name, topic_id, partitions) in topics {
             let mut partition_responses = Vec::with_capacity(partitions.len());
             for appended in partitions {
-                partition_responses.push(finish(&broker, appended, terms).await);
+                partition_responses.push(finish(&replicas, appended, terms).await);
             }
             responses.push(TopicProduceResponse { name, topic_id, partition_responses });
         }
@@ -139,7 +142,7 @@ fn respond<E: Env>(
     reply: Reply<ProduceRequest, E>,
     acks: i16,
     responses: Vec<TopicProduceResponse>,
-) -> Option<crate::network::connection::Answer<E>> {
+) -> Option<crate::network::Answer<E>> {
     if acks == 0 {
         let mut partitions = responses.iter().flat_map(|topic| &topic.partition_responses);
         return partitions.all(|partition| partition.error_code == 0).then(Vec::new);
@@ -148,7 +151,7 @@ fn respond<E: Env>(
 }
 
 fn append<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     head: &RequestHead,
     partition: Arc<Partition<E>>,
     index: i32,
@@ -156,28 +159,29 @@ fn append<E: Env>(
     terms: Terms,
 ) -> Appended<E> {
     let Some(records) = records else { return failed(index, ErrorCode::InvalidRecord) };
-    if broker.is_reserved_for_coordinators(&partition.at.topic, &head.client_id) {
+    if model::is_internal_topic(&partition.at.topic) && head.client_id.as_deref() != Some(ADMIN_CLIENT_ID) {
         return failed(index, ErrorCode::InvalidTopicException);
     }
     let config = partition.with(|log| Arc::clone(log.config()));
-    let validated = ProducedBatch::validate(records, head.api_version, &config, broker.env.wall_clock());
+    let validated =
+        ProducedBatch::validate(records, head.api_version, &config, replicas.node.env.wall_clock());
     let batch = match validated {
         Ok(batch) => batch,
         Err(AppendError::LargeRecords) => return Appended::ToValidate(partition, records.clone(), index),
-        Err(error) => return rejected(broker, head, &partition, index, records, error),
+        Err(error) => return rejected(replicas, head, &partition, index, records, error),
     };
-    if broker.env.buggify(50) {
+    if replicas.node.env.buggify(50) {
         return Appended::ToAppend(partition, batch, index);
     }
     match partition.append_inline(&batch, terms.needs_all) {
-        Ok(written) => appended(broker, partition, &batch, index, written, terms),
+        Ok(written) => appended(replicas, partition, &batch, index, written, terms),
         Err(PartitionError::Append(AppendError::Missing(_))) => Appended::ToAppend(partition, batch, index),
-        Err(error) => refused(broker, head, &partition, index, error),
+        Err(error) => refused(replicas, head, &partition, index, error),
     }
 }
 
 fn appended<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     partition: Arc<Partition<E>>,
     batch: &ProducedBatch,
     index: i32,
@@ -186,11 +190,11 @@ fn appended<E: Env>(
 ) -> Appended<E> {
     let info = written.info;
     if !info.is_duplicate {
-        broker.count(Some(&partition), Traffic::BytesIn, batch.size_bytes() as u64);
-        broker.count(Some(&partition), Traffic::MessagesIn, batch.record_count() as u64);
+        replicas.count(Some(&partition), Traffic::BytesIn, batch.size_bytes() as u64);
+        replicas.count(Some(&partition), Traffic::MessagesIn, batch.record_count() as u64);
     }
     if info.has_rolled {
-        broker.flusher.flush_soon(&partition);
+        replicas.logs.flush_soon(&partition);
     }
     let response = PartitionProduceResponse {
         index,
@@ -207,7 +211,7 @@ fn appended<E: Env>(
 
 /// Appends what could not be at once.
 async fn append_rest<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     head: &RequestHead,
     appended: &mut Appended<E>,
     terms: Terms,
@@ -215,24 +219,28 @@ async fn append_rest<E: Env>(
     if let Appended::ToValidate(partition, records, index) = appended {
         let (partition, index) = (Arc::clone(partition), *index);
         let config = partition.with(|log| Arc::clone(log.config()));
-        let now = broker.env.wall_clock();
+        let now = replicas.node.env.wall_clock();
         let validated = storage::validate_large(&*partition, records, head.api_version, &config, now).await;
         *appended = match validated {
             Ok(batch) => Appended::ToAppend(partition, batch, index),
-            Err(error) => rejected(broker, head, &partition, index, records, error),
+            Err(error) => rejected(replicas, head, &partition, index, records, error),
         };
     }
     if let Appended::ToAppend(partition, batch, index) = appended {
         let (partition, index) = (Arc::clone(partition), *index);
-        *appended = match partition.append_waiting(&broker.env, batch, terms.needs_all).await {
-            Ok(written) => self::appended(broker, partition, batch, index, written, terms),
-            Err(error) => refused(broker, head, &partition, index, error),
+        *appended = match partition.append_waiting(&replicas.node.env, batch, terms.needs_all).await {
+            Ok(written) => self::appended(replicas, partition, batch, index, written, terms),
+            Err(error) => refused(replicas, head, &partition, index, error),
         };
     }
 }
 
 /// Waits for what the answer needs.
-async fn finish<E: Env>(broker: &Broker<E>, appended: Appended<E>, terms: Terms) -> PartitionProduceResponse {
+async fn finish<E: Env>(
+    replicas: &ReplicaManager<E>,
+    appended: Appended<E>,
+    terms: Terms,
+) -> PartitionProduceResponse {
     let (partition, written, response) = match appended {
         Appended::Done(response) => return response,
         Appended::ToCommit(partition, written, response) => (partition, written, response),
@@ -240,7 +248,7 @@ async fn finish<E: Env>(broker: &Broker<E>, appended: Appended<E>, terms: Terms)
             return response_of(index, ErrorCode::UnknownServerError);
         }
     };
-    match commit(broker, &partition, written, terms).await {
+    match commit(replicas, &partition, written, terms).await {
         Ok(()) => response,
         Err(error) => response_of(response.index, error),
     }
@@ -248,48 +256,44 @@ async fn finish<E: Env>(broker: &Broker<E>, appended: Appended<E>, terms: Terms)
 
 /// Waits until a batch is on disk and with the followers, as far as the topic and the request ask for that.
 async fn commit<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     partition: &Arc<Partition<E>>,
     written: Written,
     terms: Terms,
 ) -> Result<(), ErrorCode> {
     let end = written.info.last_offset.plus(1);
     if written.info.is_flush_due {
-        let failed = |error: LogError| {
-            broker.log_failed(&partition.at, &error);
-            error.code()
-        };
-        partition.flush(&broker.env, end).await.map_err(failed)?;
+        replicas.logs.flush(partition, end).await.map_err(|error| error.code())?;
     }
     match terms.needs_all && written.awaits_followers {
-        true => partition.committed(&broker.env, written.epoch, end, terms.deadline).await,
+        true => partition.committed(&replicas.node.env, written.epoch, end, terms.deadline).await,
         false => Ok(()),
     }
 }
 
 /// The batch breaks a rule.
 fn rejected<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     head: &RequestHead,
     partition: &Partition<E>,
     index: i32,
     records: &Bytes,
     error: AppendError,
 ) -> Appended<E> {
-    broker.count(Some(partition), Traffic::BytesRejected, records.len() as u64);
-    refused(broker, head, partition, index, error.into())
+    replicas.count(Some(partition), Traffic::BytesRejected, records.len() as u64);
+    refused(replicas, head, partition, index, error.into())
 }
 
 fn refused<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     head: &RequestHead,
     partition: &Partition<E>,
     index: i32,
     error: PartitionError,
 ) -> Appended<E> {
-    broker.count(Some(partition), Traffic::FailedProduce, 1);
+    replicas.count(Some(partition), Traffic::FailedProduce, 1);
     if let PartitionError::Append(error) = &error {
-        broker.append_failed(partition, error);
+        replicas.logs.failures.append_failed(&partition.at, error);
     }
     let mut response = response_of(index, error.code());
     if head.api_version >= ERROR_MESSAGE_VERSION {

@@ -14,9 +14,11 @@ use wire::{
     fetch_snapshot_request, fetch_snapshot_response, vote_response,
 };
 
-use crate::network::connection::Answer;
-use crate::network::dispatch::{self, Call, Outcome};
-use crate::raft::log::{ControllerAddress, Leader, METADATA_TOPIC};
+use super::Call;
+use crate::config::ControllerAddress;
+use crate::network::Answer;
+use crate::network::dispatch::{self, Outcome};
+use crate::raft::{Leader, METADATA_TOPIC};
 
 /// The most of a snapshot that is sent at once.
 const SNAPSHOT_PART_BYTES_MAX: i32 = 1 << 20;
@@ -24,7 +26,7 @@ const SNAPSHOT_PART_BYTES_MAX: i32 = 1 << 20;
 /// The code with which a request about anything but the one quorum is refused.
 fn check<E: Env>(call: &Call<E>, cluster_id: Option<&str>, is_ours: bool) -> Result<(), ErrorCode> {
     match cluster_id {
-        Some(cluster_id) if cluster_id != call.broker.cluster_id() => Err(ErrorCode::InconsistentClusterId),
+        Some(cluster_id) if cluster_id != call.node().cluster_id() => Err(ErrorCode::InconsistentClusterId),
         _ if !is_ours => Err(ErrorCode::InvalidRequest),
         _ => Ok(()),
     }
@@ -32,7 +34,7 @@ fn check<E: Env>(call: &Call<E>, cluster_id: Option<&str>, is_ours: bool) -> Res
 
 /// What the quorum answers.
 pub(super) async fn ask<E: Env>(call: &Call<E>, request: Request) -> Result<Reply, ErrorCode> {
-    call.broker.metadata.answer(request).await.ok_or(ErrorCode::BrokerNotAvailable)
+    call.raft().answer(request).await.ok_or(ErrorCode::BrokerNotAvailable)
 }
 
 /// Where the leader listens that an answer names, in that answer's own form. The first version of each has no room for it.
@@ -42,7 +44,7 @@ fn endpoints<E: Env, T>(
     endpoint: impl Fn(i32, ControllerAddress) -> T,
 ) -> Vec<T> {
     let leader = leader.filter(|_| call.version() > 0);
-    let known = leader.and_then(|leader| Some((leader.0, call.broker.metadata.address_of(leader)?)));
+    let known = leader.and_then(|leader| Some((leader.0, call.raft().address_of(leader)?)));
     known.into_iter().map(|(leader, address)| endpoint(leader, address)).collect()
 }
 
@@ -92,7 +94,7 @@ pub(crate) async fn vote<E: Env>(call: Call<E>, mut request: VoteRequest) -> Vot
         (Ok(()), Some(asked)) => {
             // Before version 1 nobody says who is asked.
             let voter =
-                if request.voter_id < 0 { call.broker.config.node_id } else { NodeId(request.voter_id) };
+                if request.voter_id < 0 { call.node().config.node_id } else { NodeId(request.voter_id) };
             let candidate =
                 ReplicaKey { id: NodeId(asked.replica_id), directory_id: asked.replica_directory_id };
             let epoch = LeaderEpoch(asked.last_offset_epoch);
@@ -142,10 +144,10 @@ pub(crate) async fn begin_epoch<E: Env>(
                 && let Some(endpoint) = request.leader_endpoints.into_iter().next()
             {
                 let address = ControllerAddress { host: endpoint.host, port: endpoint.port };
-                call.broker.metadata.learn(leader, address);
+                call.raft().learn(leader, address);
             }
             // Who leads is good to know, whoever was to hear it.
-            let own = call.broker.metadata.own_key();
+            let own = call.raft().own_key();
             let is_for_this = [-1, own.id.0].contains(&request.voter_id)
                 && [Uuid::ZERO, own.directory_id].contains(&asked.voter_directory_id);
             replied.map(|reply| match reply.error.is_none() && !is_for_this {
@@ -181,7 +183,7 @@ pub(crate) async fn end_epoch<E: Env>(
 pub(crate) fn fetch<E: Env>(
     call: Call<E>,
     request: FetchRequest,
-    _: dispatch::Reply<FetchRequest, E>,
+    _: super::reply::Reply<FetchRequest, E>,
 ) -> Outcome<E> {
     dispatch::start(fetch_metadata(call, request))
 }
@@ -201,7 +203,7 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
         (Ok(()), Some(asked)) => {
             let id = request.replica_id.max(request.replica_state.replica_id);
             // A broker fetches from a new leader at once, and sends its first heartbeat up to an interval later.
-            if let Some(other) = call.broker.image().cluster.brokers.get(&NodeId(id)) {
+            if let Some(other) = call.image().cluster.brokers.get(&NodeId(id)) {
                 *call.peer.broker.lock() = Some((other.id, other.epoch));
             }
             let epoch = LeaderEpoch(asked.last_fetched_epoch);
@@ -278,14 +280,14 @@ async fn fetched<E: Env>(
                 fetch_response::SnapshotId { end_offset: id.end_offset.0, epoch: id.epoch.0 };
         }
         Fetched::Records => {
-            let metadata = &call.broker.metadata;
+            let metadata = call.raft();
             let request = ReadRequest {
                 offset: Offset(asked.fetch_offset),
                 bytes_max: bytes_max.min(asked.partition_max_bytes).max(0) as u64,
-                upper_bound: storage::LogAccess::with(&**metadata, |log| log.log_end_offset()),
+                upper_bound: storage::LogAccess::with(metadata, |log| log.log_end_offset()),
                 at_least_one: true,
             };
-            match storage::read(&**metadata, &request).await {
+            match storage::read(metadata, &request).await {
                 Ok(slice) if slice.size_bytes > 0 => {
                     partition.records =
                         Some(Records::External { id: 0, size_bytes: slice.size_bytes as u32 });
@@ -315,7 +317,7 @@ pub(crate) async fn fetch_snapshot<E: Env>(
         let error = checked.err().unwrap_or(ErrorCode::InvalidRequest);
         return FetchSnapshotResponse { error_code: error.code(), ..Default::default() };
     };
-    let leader = *call.broker.metadata.leader().borrow();
+    let leader = *call.raft().leader().borrow();
     let part = match name == METADATA_TOPIC && asked.partition == 0 {
         true => snapshot_part(&call, leader, &asked, (request.replica_id, request.max_bytes)).await,
         false => Err(ErrorCode::UnknownTopicOrPartition),
@@ -357,7 +359,7 @@ async fn snapshot_part<E: Env>(
     match asked.current_leader_epoch.cmp(&leader.epoch.0) {
         Ordering::Less => return Err(ErrorCode::FencedLeaderEpoch),
         Ordering::Greater => return Err(ErrorCode::UnknownLeaderEpoch),
-        Ordering::Equal if leader.node != Some(call.broker.config.node_id) => {
+        Ordering::Equal if leader.node != Some(call.node().config.node_id) => {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
         Ordering::Equal => {}
@@ -368,5 +370,5 @@ async fn snapshot_part<E: Env>(
     };
     let replica = ReplicaKey { id: NodeId(replica), directory_id: asked.replica_directory_id };
     let bytes_max = bytes_max.clamp(1, SNAPSHOT_PART_BYTES_MAX) as usize;
-    call.broker.metadata.snapshot_part(replica, id, asked.position, bytes_max).await
+    call.raft().snapshot_part(replica, id, asked.position, bytes_max).await
 }

@@ -8,7 +8,7 @@ use wire::{
     ElectLeadersResponse, ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
 };
 
-use crate::network::dispatch::Call;
+use super::Call;
 
 /// The first ElectLeaders whose answer has an error of its own.
 const ELECTION_ERROR_VERSION: i16 = 1;

@@ -6,9 +6,9 @@ use env::{Env, FileOf, Part};
 use security::quota::QuotaKind;
 use wire::{Message, Request};
 
-use crate::handlers::authorization::{Access, Amendment};
-use crate::network::connection::Answer;
-use crate::network::dispatch::Call;
+use super::Call;
+use super::authorization::{Access, Amendment};
+use crate::network::Answer;
 
 /// Encodes the response to one request.
 pub(crate) struct Reply<R: Request, E: Env> {
@@ -21,8 +21,8 @@ pub(crate) struct Reply<R: Request, E: Env> {
 }
 
 impl<R: Request, E: Env> Reply<R, E> {
-    pub(crate) fn to(call: &Call<E>) -> Self {
-        let client = call.broker.client_quotas.is_active().then(|| call.clone());
+    pub(super) fn to(call: &Call<E>) -> Self {
+        let client = call.has_quotas().then(|| call.clone());
         Self {
             version: call.version(),
             correlation_id: call.head.correlation_id,
@@ -32,7 +32,7 @@ impl<R: Request, E: Env> Reply<R, E> {
         }
     }
 
-    pub(crate) fn amend(&mut self, amendment: Amendment<R::Response>, access: Access) {
+    pub(super) fn amend(&mut self, amendment: Amendment<R::Response>, access: Access) {
         self.amendment = Some((amendment, access));
     }
 
@@ -52,7 +52,7 @@ impl<R: Request, E: Env> Reply<R, E> {
             amend(&mut response, &access);
         }
         if let Some(client) = &self.client {
-            let throttle = self.throttle.max(client.charge_request_time(Duration::ZERO));
+            let throttle = self.throttle.max(client.request_time_throttle());
             set_throttle_time(response.throttle_time_ms_mut(self.version), throttle);
         }
         crate::network::dispatch::encode::<R, E>(self.version, self.correlation_id, &response, files)

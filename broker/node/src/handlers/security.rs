@@ -10,20 +10,20 @@ use wire::{
     DescribeClientQuotasResponse, DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,
 };
 
-use crate::network::dispatch::Call;
-use crate::raft::log::RecordError;
+use super::Call;
+use crate::raft::RecordError;
 
 fn api_error(error: RecordError) -> ApiError {
     ApiError { code: error.code(), message: error.to_string() }
 }
 
 fn require_authorizer<E: Env>(call: &Call<E>) -> Result<(), ApiError> {
-    if call.broker.access_control.is_some() {
+    if call.has_authorizer() {
         return Ok(());
     }
     let message = format!(
         "node {} has no authorizer; set authorizer.class.name, or spec.authorization of the KafkaCluster",
-        call.broker.config.node_id
+        call.node().config.node_id
     );
     Err(ApiError { code: ErrorCode::SecurityDisabled, message })
 }
@@ -33,13 +33,13 @@ pub(crate) async fn describe_acls<E: Env>(
     request: DescribeAclsRequest,
 ) -> DescribeAclsResponse {
     match require_authorizer(&call) {
-        Ok(()) => controller::describe_acls(&call.broker.image(), &request),
+        Ok(()) => controller::describe_acls(&call.image(), &request),
         Err(error) => controller::failed_acl_description(error),
     }
 }
 
 pub(crate) async fn create_acls<E: Env>(call: Call<E>, request: CreateAclsRequest) -> CreateAclsResponse {
-    let mut random = || call.broker.env.random_u64();
+    let mut random = || call.node().env.random_u64();
     let created = async {
         require_authorizer(&call)?;
         call.decide(&request, |context| controller::decide_create_acls(context, &request, &mut random))
@@ -63,7 +63,7 @@ pub(crate) async fn describe_quotas<E: Env>(
     call: Call<E>,
     request: DescribeClientQuotasRequest,
 ) -> DescribeClientQuotasResponse {
-    controller::describe_client_quotas(&call.broker.image(), &request)
+    controller::describe_client_quotas(&call.image(), &request)
 }
 
 pub(crate) async fn alter_quotas<E: Env>(
@@ -79,7 +79,7 @@ pub(crate) async fn describe_credentials<E: Env>(
     call: Call<E>,
     request: DescribeUserScramCredentialsRequest,
 ) -> DescribeUserScramCredentialsResponse {
-    controller::describe_scram_credentials(&call.broker.image(), &request)
+    controller::describe_scram_credentials(&call.image(), &request)
 }
 
 pub(crate) async fn alter_credentials<E: Env>(

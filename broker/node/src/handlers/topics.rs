@@ -10,12 +10,11 @@ use wire::{
     DeleteTopicsRequest, DeleteTopicsResponse,
 };
 
+use super::Call;
 use super::mutation_quota::decide_within_quota;
-use crate::network::dispatch::Call;
 
 pub(crate) async fn create<E: Env>(call: Call<E>, request: CreateTopicsRequest) -> CreateTopicsResponse {
-    let broker = &call.broker;
-    let mut random = || broker.env.random_u64();
+    let mut random = || call.node().env.random_u64();
     let decided = call
         .decide(&request, |context| {
             decide_within_quota(&call, context, &request, |request| {
@@ -67,8 +66,7 @@ pub(crate) async fn create_partitions<E: Env>(
     call: Call<E>,
     request: CreatePartitionsRequest,
 ) -> CreatePartitionsResponse {
-    let broker = &call.broker;
-    let mut random = || broker.env.random_u64();
+    let mut random = || call.node().env.random_u64();
     let decided = call
         .decide(&request, |context| {
             decide_within_quota(&call, context, &request, |request| {
@@ -92,18 +90,18 @@ pub(crate) async fn create_partitions<E: Env>(
 
 /// Creates one topic for a client that only asked about it; what Kafka answers while that is under way.
 pub(crate) async fn create_implicitly<E: Env>(
-    broker: &crate::broker::Broker<E>,
+    call: &Call<E>,
     topic: wire::create_topics_request::CreatableTopic,
 ) -> ErrorCode {
     let request = CreateTopicsRequest {
         topics: vec![topic],
-        timeout_ms: broker.config.request_timeout.as_millis() as i32,
+        timeout_ms: call.node().config.request_timeout.as_millis() as i32,
         validate_only: false,
     };
-    let mut random = || broker.env.random_u64();
+    let mut random = || call.node().env.random_u64();
     let decide =
         |context: &controller::Context<'_>| controller::decide_create_topics(context, &request, &mut random);
-    let decided = broker.ask_controller(&request, i16::MAX, decide).await;
+    let decided = call.controller().request(&request, decide).await;
     match decided {
         Ok(response) => {
             response.topics.first().map_or(ErrorCode::None, |topic| ErrorCode::from_code(topic.error_code))

@@ -12,9 +12,9 @@ use wire::{
     UpdateRaftVoterRequest, UpdateRaftVoterResponse,
 };
 
+use super::Call;
 use super::quorum::ask;
 use crate::config::ListenerRole;
-use crate::network::dispatch::Call;
 
 /// A leader that has removed itself answers and resigns at once: how much later than the resignation its answer may arrive.
 const RESIGNATION_GRACE: Duration = Duration::from_secs(2);
@@ -25,12 +25,12 @@ fn key(id: i32, directory_id: Uuid) -> ReplicaKey {
 
 /// Whether the leader is to be asked for a client of this broker.
 fn is_forwarded<E: Env>(call: &Call<E>) -> bool {
-    call.peer.listener.role == ListenerRole::Broker && call.broker.metadata.describe().is_none()
+    call.peer.listener.role == ListenerRole::Broker && call.raft().describe().is_none()
 }
 
 fn check_cluster<E: Env>(call: &Call<E>, cluster_id: Option<&str>) -> Result<(), ErrorCode> {
     match cluster_id {
-        Some(cluster_id) if cluster_id != call.broker.cluster_id() => Err(ErrorCode::InconsistentClusterId),
+        Some(cluster_id) if cluster_id != call.node().cluster_id() => Err(ErrorCode::InconsistentClusterId),
         _ => Ok(()),
     }
 }
@@ -89,7 +89,7 @@ async fn added<E: Env>(call: &Call<E>, request: AddRaftVoterRequest) -> Result<(
     let voter = Voter::new(key(request.voter_id, request.voter_directory_id), endpoints);
     change(call, None, VoterChange::Add(voter.clone()), ChangeStage::Possible).await?;
     // One that nobody reaches must not get a vote.
-    let kraft_versions = call.broker.metadata.kraft_versions_of(&voter).await.map_err(|error| {
+    let kraft_versions = call.raft().kraft_versions_of(&voter).await.map_err(|error| {
         tracing::info!(node = request.voter_id, %error, "ask a new voter what it speaks");
         ErrorCode::RequestTimedOut
     })?;
@@ -140,8 +140,8 @@ pub(crate) async fn update<E: Env>(
         change(&call, epoch, VoterChange::Update(voter), ChangeStage::Appended).await
     };
     let error = updated.await.err().unwrap_or(ErrorCode::None);
-    let leader = *call.broker.metadata.leader().borrow();
-    let address = leader.node.and_then(|leader| call.broker.metadata.address_of(leader)).unwrap_or_default();
+    let leader = *call.raft().leader().borrow();
+    let address = leader.node.and_then(|leader| call.raft().address_of(leader)).unwrap_or_default();
     UpdateRaftVoterResponse {
         error_code: error.code(),
         current_leader: CurrentLeader {

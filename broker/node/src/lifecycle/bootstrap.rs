@@ -11,7 +11,7 @@ use wire::MetadataRecord;
 
 use super::StartError;
 use crate::config::{ListenerRole, NodeConfig};
-use crate::raft::log::Records;
+use crate::raft::Records;
 
 /// What this node writes if it becomes the leader of an empty metadata log.
 pub(super) struct Bootstrap {

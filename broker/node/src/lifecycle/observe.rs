@@ -8,9 +8,10 @@ use image::{MetadataImage, MetadataVersion};
 use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
 use storage::LogAccess;
 
-use crate::config::ListenerRole;
-use crate::lifecycle::Node;
+use super::Node;
+use crate::coordinators::Groups;
 use crate::metrics::{Metrics, TrafficCounts};
+use crate::raft::QuorumPlace;
 
 /// One log.
 #[derive(Clone, Debug)]
@@ -45,53 +46,6 @@ pub struct PartitionView {
     pub fetch_lag: i64,
     /// Records that came and went here.
     pub traffic: TrafficCounts,
-}
-
-/// What a node is in the metadata quorum, by the names that Kafka's metrics have for it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(missing_docs)] // the names are Kafka's
-pub enum QuorumRole {
-    Leader,
-    Follower,
-    /// Follows without a vote.
-    Observer,
-    /// Asks for votes, or would if it were elected.
-    Candidate,
-    /// Has voted, and knows no leader yet.
-    Voted,
-    /// Knows no leader.
-    Unattached,
-}
-
-impl QuorumRole {
-    /// Kafka's name.
-    pub fn name(self) -> &'static str {
-        match self {
-            QuorumRole::Leader => "leader",
-            QuorumRole::Follower => "follower",
-            QuorumRole::Observer => "observer",
-            QuorumRole::Candidate => "candidate",
-            QuorumRole::Voted => "voted",
-            QuorumRole::Unattached => "unattached",
-        }
-    }
-}
-
-/// The metadata quorum as one node sees it.
-#[derive(Clone, Copy, Debug)]
-pub struct QuorumPlace {
-    /// What the node is in it.
-    pub role: QuorumRole,
-    /// Who leads it, if that is known.
-    pub leader: Option<NodeId>,
-    /// The newest epoch.
-    pub epoch: LeaderEpoch,
-    /// Whom the node voted for in it.
-    pub voted: Option<NodeId>,
-    /// The offset up to which metadata is known to be committed.
-    pub high_watermark: Option<Offset>,
-    /// The end of the node's metadata log.
-    pub log_end: Offset,
 }
 
 /// Numbers about the whole node.
@@ -149,15 +103,15 @@ pub struct Belief {
 impl<E: Env> Node<E> {
     /// What the node takes for true.
     pub fn belief(&self) -> Belief {
-        let leader = *self.broker.metadata.leader().borrow();
-        let (metadata_end, metadata) = self.broker.metadata.committed_image();
-        let partitions = self.broker.partitions.all().into_iter();
+        let leader = *self.raft.leader().borrow();
+        let (metadata_end, metadata) = self.raft.committed_image();
+        let partitions = self.logs.table.all().into_iter();
         let led = partitions
             .filter_map(|led| Some((led.topic_id, led.at.partition, led.leader_epoch()?)))
             .collect();
         Belief {
             quorum_leader: (leader.epoch, leader.node),
-            broker_epoch: self.broker.epoch(),
+            broker_epoch: self.context.epoch(),
             metadata_end,
             metadata,
             led,
@@ -166,21 +120,21 @@ impl<E: Env> Node<E> {
 
     /// The ports that are bound, by listener name.
     pub fn ports(&self) -> Vec<(String, u16)> {
-        self.broker.listeners.iter().map(|listener| (listener.name.clone(), listener.port)).collect()
+        self.membership.listeners.iter().map(|listener| (listener.name.clone(), listener.port)).collect()
     }
 
     /// What is counted.
     pub fn metrics(&self) -> &Metrics {
-        &self.broker.metrics
+        &self.context.metrics
     }
 
     /// Looks at everything once.
     pub fn view(&self) -> NodeView {
-        let broker = &self.broker;
-        let image = broker.image();
-        let configs = broker.configs(&image);
+        let groups = self.broker.as_ref().map(|broker| &broker.coordinators.groups);
+        let image = self.metadata.image();
+        let configs = self.context.configs(&image);
         let mut isr_min = (Uuid::ZERO, 0);
-        let partitions = broker.partitions.all().into_iter().filter_map(|partition| {
+        let partitions = self.logs.table.all().into_iter().filter_map(|partition| {
             let at = partition.at.clone();
             // Gone from the cluster, and about to go from here.
             let registration = image.partition(partition.topic_id, at.partition)?;
@@ -229,26 +183,29 @@ impl<E: Env> Node<E> {
             imbalanced_partition_count: imbalanced,
             active_broker_count: brokers.len() - fenced_broker_count,
             fenced_broker_count,
-            fetch_session_count: broker.fetch_sessions.len(),
-            request_memory_free_bytes: broker.request_memory.free_bytes(),
-            open_file_count: broker.files.open_file_count(),
-            groups: broker.groups.counts(),
-            group_offsets: broker.groups.offsets(),
+            fetch_session_count: self
+                .broker
+                .as_ref()
+                .map_or(0, |broker| broker.replicas.fetch_sessions.len()),
+            request_memory_free_bytes: self.server.free_request_memory_bytes(),
+            open_file_count: self.logs.open_file_count(),
+            groups: groups.map(Groups::counts).unwrap_or_default(),
+            group_offsets: groups.map(Groups::offsets).unwrap_or_default(),
             metadata_version: image.features.metadata_version(),
-            place: broker.metadata.place(broker.config.node_id),
-            quorum: broker.metadata.describe(),
+            place: self.raft.place(self.context.config.node_id),
+            quorum: self.raft.describe(),
             unapplied_record_count: image.unapplied.count,
         }
     }
 
     /// Why the node cannot serve clients now, if it cannot.
     pub fn unready_because(&self) -> Option<String> {
-        if !self.broker.config.has_role(ListenerRole::Broker) {
-            let has_leader = self.broker.metadata.leader().borrow().node.is_some();
+        if self.broker.is_none() {
+            let has_leader = self.raft.leader().borrow().node.is_some();
             return (!has_leader).then(|| "the metadata quorum has no leader".to_owned());
         }
-        let image = self.broker.image();
-        match image.cluster.brokers.get(&self.broker.config.node_id) {
+        let image = self.metadata.image();
+        match image.cluster.brokers.get(&self.context.config.node_id) {
             Some(own) if own.is_active() => None,
             Some(_) => Some("the broker is fenced or stops".to_owned()),
             None => Some("the broker is not registered".to_owned()),

@@ -8,10 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use env::Env;
 use model::{Offset, TopicPartition};
-use storage::{LogDir, OffsetCheckpoint, StorageError};
+use storage::{Log, LogCheckpoint, LogDir, OffsetCheckpoint, StorageError};
 use tokio::sync::Mutex;
 
-use crate::logs::boot::Checkpointed;
+use super::boot::Checkpointed;
+use super::{Directory, LogManager, LogOwner};
 
 /// Offsets of partitions, as one file has them.
 pub(crate) type Offsets = BTreeMap<TopicPartition, Offset>;
@@ -93,4 +94,67 @@ impl Written {
         *self = Self { offsets, is_certain: true };
         Ok(())
     }
+}
+
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
+    /// Writes what the logs say now, in all directories.
+    pub(super) async fn checkpoint(&self, which: OffsetCheckpoint) {
+        for dir in &self.dirs.all {
+            // It is in the log, and the next time may be better.
+            let _ = self.try_checkpoint(dir, which).await;
+        }
+    }
+
+    /// The same in one, for who cannot do without.
+    pub(crate) async fn try_checkpoint(
+        &self,
+        dir: &Directory<E>,
+        which: OffsetCheckpoint,
+    ) -> Result<(), StorageError> {
+        let offsets = || {
+            let here = self.table.all().into_iter().filter_map(|partition| {
+                let is_here = |log: &Log<E>| self.dirs.naming(log).any(|index| index == dir.index);
+                let checkpoint = partition.with(|log| is_here(log).then(|| log.checkpoint()))?;
+                Some((partition.at().clone(), checkpoint))
+            });
+            select(which, here)
+        };
+        self.write_checkpoint(dir, which, offsets).await
+    }
+
+    pub(super) async fn write_checkpoint(
+        &self,
+        dir: &Directory<E>,
+        which: OffsetCheckpoint,
+        offsets: impl FnOnce() -> Offsets,
+    ) -> Result<(), StorageError> {
+        let with_unopened = |written: &Offsets| {
+            // Before the partitions: one that is opened in between is listed there before it is taken out here.
+            let unopened = self.unopened.all().into_iter();
+            let mut kept: Offsets =
+                unopened.filter_map(|at| written.get(&at).map(|offset| (at, *offset))).collect();
+            kept.extend(offsets());
+            kept
+        };
+        let written = dir.checkpoints.write(&dir.log_dir, which, with_unopened).await;
+        written.inspect_err(|error| tracing::warn!(file = which.file_name(), %error, "write checkpoint"))
+    }
+}
+
+pub(super) fn select(
+    which: OffsetCheckpoint,
+    logs: impl Iterator<Item = (TopicPartition, LogCheckpoint)>,
+) -> Offsets {
+    let offsets = logs.filter_map(|(at, checkpoint)| {
+        let offset = match which {
+            OffsetCheckpoint::HighWatermark => checkpoint.high_watermark,
+            OffsetCheckpoint::RecoveryPoint => checkpoint.recovery_point,
+            OffsetCheckpoint::LogStart => checkpoint.log_start_offset,
+            OffsetCheckpoint::Cleaner => checkpoint.first_dirty_offset,
+        };
+        // As Kafka: a log that starts at 0 needs no entry, nor does one that was never cleaned.
+        let is_sparse = matches!(which, OffsetCheckpoint::LogStart | OffsetCheckpoint::Cleaner);
+        (!is_sparse || offset.0 > 0).then_some((at, offset))
+    });
+    offsets.collect()
 }

@@ -9,27 +9,25 @@ use controller::config::ConfigValue;
 use env::Env;
 use model::{NodeId, TopicPartition, Uuid};
 use parking_lot::Mutex;
-use storage::{Log, LogAccess, LogDir, LogDirError, StorageError};
+use storage::{Log, LogDir, LogDirError, StorageError};
 use tokio::sync::Notify;
 
-use crate::broker::Broker;
-use crate::logs::boot::Boot;
-use crate::logs::checkpoints::Checkpoints;
-use crate::replicas::fetcher::session::Key;
+use super::checkpoints::Checkpoints;
+use super::{Boot, LogManager, LogOwner, PartitionKey};
 
 /// One of them.
 pub(crate) struct Directory<E: Env> {
     /// Which one, in the order of `log.dirs`.
     pub(crate) index: usize,
     pub(crate) log_dir: LogDir<E>,
-    pub(crate) checkpoints: Checkpoints,
+    pub(super) checkpoints: Checkpoints,
 }
 
 /// See the module.
 pub(crate) struct LogDirs<E: Env> {
     pub(crate) all: Vec<Directory<E>>,
     /// Where logs shall be that are not there yet, by topic id and partition.
-    pub(crate) wanted: Mutex<BTreeMap<Key, usize>>,
+    pub(crate) wanted: Mutex<BTreeMap<PartitionKey, usize>>,
     /// A log may have to move.
     pub(crate) move_due: Notify,
     /// A log may be elsewhere than the controller believes.
@@ -37,7 +35,7 @@ pub(crate) struct LogDirs<E: Env> {
 }
 
 /// Locks the directories of a node, and ends what a crash has left of a move between them.
-pub(crate) async fn open<E: Env>(
+pub(crate) async fn lock_directories<E: Env>(
     env: &E,
     paths: &[PathBuf],
     node_id: NodeId,
@@ -99,13 +97,13 @@ impl Placer {
 
     /// The directory that has files of a partition, or else shall have them. `believed` is where the controller thinks it is: a
     /// log without records has no files to say so.
-    pub(crate) async fn place<'a, E: Env>(
+    pub(super) async fn place<'a, E: Env, P: LogOwner<E>>(
         &self,
-        broker: &'a Broker<E>,
+        logs: &'a LogManager<E, P>,
         (at, topic_id): (&TopicPartition, Uuid),
         believed: Option<Uuid>,
     ) -> Result<&'a Directory<E>, StorageError> {
-        let all = &broker.log_dirs.all;
+        let all = &logs.dirs.all;
         if let [only] = &all[..] {
             return Ok(only);
         }
@@ -118,16 +116,16 @@ impl Placer {
         let mut counts = self.counts.lock();
         let counts = counts.get_or_insert_with(|| {
             let mut counts = vec![0; all.len()];
-            for partition in broker.partitions.all() {
-                counts[partition.with(|log| broker.log_dirs.of(log).index)] += 1;
+            for partition in logs.table.all() {
+                counts[partition.with(|log| logs.dirs.of(log).index)] += 1;
             }
             counts
         });
         let dir = found.unwrap_or_else(|| {
-            let wanted = broker.log_dirs.wanted.lock().get(&(topic_id, at.partition.0)).copied();
+            let wanted = logs.dirs.wanted.lock().get(&(topic_id, at.partition.0)).copied();
             let best = all.iter().min_by_key(|dir| {
                 let is_believed = believed == Some(dir.log_dir.directory_id());
-                (broker.is_cordoned(dir), wanted != Some(dir.index), !is_believed, counts[dir.index])
+                (logs.is_cordoned(dir), wanted != Some(dir.index), !is_believed, counts[dir.index])
             });
             best.expect("a node has a log directory")
         });
@@ -136,12 +134,12 @@ impl Placer {
     }
 }
 
-impl<E: Env> Broker<E> {
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Whether `cordoned.log.dirs` names a directory, and the metadata can say so: then no new partitions are placed in it
     /// (KIP-1066).
     pub(crate) fn is_cordoned(&self, dir: &Directory<E>) -> bool {
-        let image = self.image();
-        let named = self.configs(&image).effective_broker("cordoned.log.dirs");
+        let image = self.metadata.image();
+        let named = self.node.configs(&image).effective_broker("cordoned.log.dirs");
         let Some(ConfigValue::List(named)) = named else { return false };
         named.iter().any(|named| named == "*" || Path::new(named) == dir.log_dir.path())
             && image.features.metadata_version().is_some_and(|version| version.has_cordoned_log_dirs())

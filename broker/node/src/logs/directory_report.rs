@@ -9,79 +9,79 @@ use controller::decide_assign_replicas_to_dirs;
 use env::Env;
 use image::MetadataVersion;
 use model::{TopicPartition, Uuid};
-use storage::LogAccess;
 use wire::AssignReplicasToDirsRequest;
 use wire::assign_replicas_to_dirs_request::{DirectoryData, PartitionData, TopicData};
 
-use crate::broker::Broker;
-use crate::replicas::partition::Partition;
+use super::{LogManager, LogOwner};
+use crate::raft::ControllerChannel;
 
 /// How often it is looked for replicas that the controller believes elsewhere.
 const INTERVAL: Duration = Duration::from_secs(10);
 /// How many are in one request.
 const PARTITION_COUNT_MAX: usize = 2000;
 
-impl<E: Env> Broker<E> {
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Goes on until the node ends.
-    pub(crate) async fn report_directories(self: Arc<Self>) {
+    pub(crate) async fn report_directories(self: Arc<Self>, channel: Arc<ControllerChannel<E>>) {
         // Whoever is refused keeps nobody else waiting.
         let mut asked = None;
         loop {
             let misplaced = self.misplaced_replicas(asked.as_ref());
             asked = (misplaced.len() == PARTITION_COUNT_MAX)
-                .then(|| misplaced[PARTITION_COUNT_MAX - 1].at.clone());
+                .then(|| misplaced[PARTITION_COUNT_MAX - 1].at().clone());
             if !misplaced.is_empty() {
                 let request = self.assign_request(&misplaced);
                 let decide =
                     |context: &controller::Context<'_>| decide_assign_replicas_to_dirs(context, &request);
-                match self.ask_controller(&request, i16::MAX, decide).await {
+                match channel.request(&request, decide).await {
                     Ok(response) => tracing::debug!(?response, "told the controller where replicas are"),
                     Err(error) => tracing::debug!(%error, "tell the controller where replicas are"),
                 }
             }
             if asked.is_none() {
-                env::timeout(&self.env, INTERVAL, self.log_dirs.report_due.notified()).await;
+                env::timeout(&self.node.env, INTERVAL, self.dirs.report_due.notified()).await;
             }
         }
     }
 
     /// Replicas here that the controller believes in another directory, in order, from behind `after` on.
-    fn misplaced_replicas(&self, after: Option<&TopicPartition>) -> Vec<Arc<Partition<E>>> {
-        let image = self.image();
+    fn misplaced_replicas(&self, after: Option<&TopicPartition>) -> Vec<Arc<P>> {
+        let image = self.metadata.image();
         let versions = image.features.metadata_version().map(MetadataVersion::record_versions);
         // Before that, directories are in no record.
         if versions.is_none_or(|versions| versions.partition_change == 0) {
             return Vec::new();
         }
-        let is_misplaced = |partition: &Arc<Partition<E>>| {
+        let is_misplaced = |partition: &Arc<P>| {
             let registration = image
-                .topic_by_id(partition.topic_id)
-                .and_then(|topic| topic.partitions.get(&partition.at.partition));
-            let known = registration.and_then(|registration| registration.directory_of(self.config.node_id));
+                .topic_by_id(partition.key().0)
+                .and_then(|topic| topic.partitions.get(&partition.at().partition));
+            let known =
+                registration.and_then(|registration| registration.directory_of(self.node.config.node_id));
             known.is_some_and(|known| known != self.directory_of(partition))
         };
-        let all = self.partitions.all().into_iter();
-        let behind = all.skip_while(|partition| after.is_some_and(|after| partition.at <= *after));
+        let all = self.table.all().into_iter();
+        let behind = all.skip_while(|partition| after.is_some_and(|after| partition.at() <= after));
         behind.filter(is_misplaced).take(PARTITION_COUNT_MAX).collect()
     }
 
-    fn directory_of(&self, partition: &Partition<E>) -> Uuid {
-        partition.with(|log| self.log_dirs.of(log).log_dir.directory_id())
+    fn directory_of(&self, partition: &P) -> Uuid {
+        partition.with(|log| self.dirs.of(log).log_dir.directory_id())
     }
 
-    fn assign_request(&self, replicas: &[Arc<Partition<E>>]) -> AssignReplicasToDirsRequest {
+    fn assign_request(&self, replicas: &[Arc<P>]) -> AssignReplicasToDirsRequest {
         let mut directories: BTreeMap<Uuid, Vec<TopicData>> = BTreeMap::new();
         for partition in replicas {
             let topics = directories.entry(self.directory_of(partition)).or_default();
-            let data = PartitionData { partition_index: partition.at.partition.0 };
+            let data = PartitionData { partition_index: partition.at().partition.0 };
             match topics.last_mut() {
-                Some(topic) if topic.topic_id == partition.topic_id => topic.partitions.push(data),
-                _ => topics.push(TopicData { topic_id: partition.topic_id, partitions: vec![data] }),
+                Some(topic) if topic.topic_id == partition.key().0 => topic.partitions.push(data),
+                _ => topics.push(TopicData { topic_id: partition.key().0, partitions: vec![data] }),
             }
         }
         AssignReplicasToDirsRequest {
-            broker_id: self.config.node_id.0,
-            broker_epoch: self.epoch().0,
+            broker_id: self.node.config.node_id.0,
+            broker_epoch: self.node.epoch().0,
             directories: directories.into_iter().map(|(id, topics)| DirectoryData { id, topics }).collect(),
         }
     }

@@ -1,28 +1,24 @@
 //! Disk errors. A failed write or fsync stops the node, even if it has other log directories; a full disk or a lack of file
-//! handles is waited out. A segment that is corrupt or unreadable is queued for [repair](crate::replicas::repair).
+//! handles is waited out. A segment that is corrupt or unreadable is queued for repair.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use env::Env;
 use model::{Offset, TopicPartition};
 use parking_lot::Mutex;
-use storage::{LogAccess, LogError, ReadError, StorageError};
-use tokio::sync::{Notify, watch};
+use storage::{AppendError, LogError, ReadError, StorageError};
+use tokio::sync::Notify;
 
-use crate::metrics::Metrics;
-use crate::replicas::partition::Partition;
+use super::LogOwner;
+use crate::context::NodeContext;
 
 /// Collects the disk errors of a node, and decides which of them stop it.
-pub(crate) struct Failure {
-    log_dirs: Vec<PathBuf>,
-    metrics: Arc<Metrics>,
+pub(crate) struct DiskFailures<E: Env> {
+    node: Arc<NodeContext<E>>,
     /// How often the disk refused what it may take later.
     transient_count: AtomicU64,
-    /// The first reason why the node must stop.
-    reason: watch::Sender<Option<String>>,
     damaged: Mutex<BTreeSet<DamagedLog>>,
     /// There is another damaged log.
     pub(crate) damage: Notify,
@@ -38,19 +34,10 @@ pub(crate) struct DamagedLog {
     pub(crate) segment: Offset,
 }
 
-impl Failure {
-    pub(crate) fn new(log_dirs: Vec<PathBuf>, metrics: Arc<Metrics>) -> Self {
-        let (damaged, damage, retries_repairs) = Default::default();
-        let reason = watch::Sender::new(None);
-        Self {
-            log_dirs,
-            metrics,
-            transient_count: AtomicU64::new(0),
-            reason,
-            damaged,
-            damage,
-            retries_repairs,
-        }
+impl<E: Env> DiskFailures<E> {
+    pub(super) fn new(node: Arc<NodeContext<E>>) -> Self {
+        let (transient_count, damaged, damage, retries_repairs) = Default::default();
+        Self { node, transient_count, damaged, damage, retries_repairs }
     }
 
     /// The one place that turns a failed disk into an offline log directory.
@@ -70,9 +57,24 @@ impl Failure {
             return;
         }
         tracing::error!(partition = %at, %error, "log directory failed");
-        self.metrics.offline_log_dirs.set(1);
-        let dir = self.log_dirs.iter().find(|dir| error.path.starts_with(dir)).unwrap_or(&self.log_dirs[0]);
-        self.fail(format!("log directory {} failed: {error}", dir.display()));
+        self.node.metrics.offline_log_dirs.set(1);
+        let dir = self
+            .node
+            .config
+            .log_dirs
+            .iter()
+            .find(|dir| error.path.starts_with(dir))
+            .unwrap_or(&self.node.config.log_dirs[0]);
+        self.node.fail(format!("log directory {} failed: {error}", dir.display()));
+    }
+
+    /// Reports a failed append, if the disk caused it.
+    pub(crate) fn append_failed(&self, at: &TopicPartition, error: &AppendError) {
+        match error {
+            AppendError::Storage(error) => self.storage_failed(at, error),
+            AppendError::LogCorrupt(error) => self.read_failed(at, error),
+            _ => {}
+        }
     }
 
     /// Takes note of why a log was not flushed; one whose topic is gone failed nobody.
@@ -83,20 +85,20 @@ impl Failure {
     }
 
     /// Takes note of why a log could not be read.
-    pub(crate) fn read_failed<E: Env>(&self, partition: &Partition<E>, error: &ReadError) {
+    pub(crate) fn read_failed(&self, at: &TopicPartition, error: &ReadError) {
         match error {
-            ReadError::Storage(error) => self.storage_failed(&partition.at, error),
-            ReadError::Corrupt { segment, .. } => self.segment_failed(&partition.at, *segment, error),
+            ReadError::Storage(error) => self.storage_failed(at, error),
+            ReadError::Corrupt { segment, .. } => self.segment_failed(at, *segment, error),
             _ => {}
         }
     }
 
     /// Queues the segments in which recovery or a truncation kept corrupt batches.
-    pub(crate) fn queue_corrupt_segments<E: Env>(&self, partition: &Partition<E>) {
+    pub(crate) fn queue_corrupt_segments(&self, partition: &impl LogOwner<E>) {
         for segment in partition.with(|log| log.corrupt_segments().clone()) {
             let reason =
                 "the segment has corrupt records, and the partition rejects produce requests meanwhile";
-            self.segment_failed(&partition.at, segment, &reason);
+            self.segment_failed(partition.at(), segment, &reason);
         }
     }
 
@@ -104,7 +106,7 @@ impl Failure {
         let mut damaged = self.damaged.lock();
         // Clients retry, and one line is enough.
         if damaged.insert(DamagedLog { at: at.clone(), segment }) {
-            self.metrics.corrupt_segments.set(damaged.len() as i64);
+            self.node.metrics.corrupt_segments.set(damaged.len() as i64);
             tracing::error!(partition = %at, segment = segment.0, %error, "failed to read segment; repairing it");
             self.damage.notify_one();
         }
@@ -127,28 +129,6 @@ impl Failure {
     pub(crate) fn mended(&self, log: &DamagedLog) {
         let mut damaged = self.damaged.lock();
         damaged.remove(log);
-        self.metrics.corrupt_segments.set(damaged.len() as i64);
-    }
-
-    /// Makes the node stop.
-    pub(crate) fn fail(&self, reason: String) {
-        self.reason.send_if_modified(|known| {
-            let is_first = known.is_none();
-            if is_first {
-                *known = Some(reason);
-            }
-            is_first
-        });
-    }
-
-    /// Ends with the reason once the node must stop.
-    pub(crate) async fn failed(&self) -> String {
-        let mut reason = self.reason.subscribe();
-        // The guard must be gone before anything else is awaited: futures are to be `Send`.
-        let reason = reason.wait_for(Option::is_some).await.ok().and_then(|reason| reason.clone());
-        match reason {
-            Some(reason) => reason,
-            None => std::future::pending().await,
-        }
+        self.node.metrics.corrupt_segments.set(damaged.len() as i64);
     }
 }

@@ -1,55 +1,72 @@
-//! Flushes in the background: logs that began a new segment, so that recovery after a kill stays short.
+//! Flushing: on request, and in the background after a segment roll, which keeps recovery after a crash short.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use env::Env;
-use model::Uuid;
+use model::Offset;
 use parking_lot::Mutex;
+use storage::LogError;
 use tokio::sync::Notify;
 
-use crate::broker::Broker;
-use crate::replicas::partition::Partition;
+use super::{LogManager, LogOwner, PartitionKey};
+use crate::context::spawn_detached;
 
-/// The partitions to flush; each is listed once, so the list is no longer than there are partitions.
-pub(crate) struct Flusher<E: Env> {
-    wanted: Mutex<Wanted<E>>,
+/// The logs that wait for a background flush. Each is listed at most once.
+pub(super) struct Flusher<P> {
+    queue: Mutex<BTreeMap<PartitionKey, Arc<P>>>,
     work: Notify,
 }
 
-/// By topic id and number: a topic that comes again under its name is another one.
-type Wanted<E> = BTreeMap<(Uuid, i32), Arc<Partition<E>>>;
-
-impl<E: Env> Default for Flusher<E> {
+impl<P> Default for Flusher<P> {
     fn default() -> Self {
-        Self { wanted: Mutex::default(), work: Notify::new() }
+        Self { queue: Mutex::default(), work: Notify::new() }
     }
 }
 
-impl<E: Env> Flusher<E> {
-    /// Asks for a flush of all that is in the partition's log now.
-    pub(crate) fn flush_soon(&self, partition: &Arc<Partition<E>>) {
-        let key = (partition.topic_id, partition.at.partition.0);
-        self.wanted.lock().insert(key, Arc::clone(partition));
-        self.work.notify_one();
+impl<P> Flusher<P> {
+    pub(super) fn clear(&self) {
+        self.queue.lock().clear();
+    }
+}
+
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
+    /// Makes the records before `end` durable. A disk error is reported as well as returned.
+    pub(crate) async fn flush(&self, partition: &Arc<P>, end: Offset) -> Result<(), LogError> {
+        let owner = Arc::clone(partition);
+        self.run_flush(partition, async move { storage::flush(&*owner, end).await }).await
     }
 
-    /// Flushes what is asked for until the node ends.
-    pub(crate) async fn run(self: Arc<Self>, broker: Arc<Broker<E>>) {
+    /// As [`LogManager::flush`], for the whole log.
+    pub(crate) async fn flush_all(&self, partition: &Arc<P>) -> Result<(), LogError> {
+        let owner = Arc::clone(partition);
+        self.run_flush(partition, async move { storage::flush_all(&*owner).await }).await
+    }
+
+    async fn run_flush(
+        &self,
+        partition: &Arc<P>,
+        flush: impl Future<Output = Result<(), LogError>> + Send + 'static,
+    ) -> Result<(), LogError> {
+        let owner = Arc::clone(partition);
+        let flush = async move { flush.await.inspect(|()| owner.on_flushed()) };
+        let flushed = spawn_detached(&self.node.env, "flush", flush).await;
+        flushed.inspect_err(|error| self.failures.log_failed(partition.at(), error))
+    }
+
+    /// Queues a background flush of everything that is in the log now.
+    pub(crate) fn flush_soon(&self, partition: &Arc<P>) {
+        self.flusher.queue.lock().insert(partition.key(), Arc::clone(partition));
+        self.flusher.work.notify_one();
+    }
+
+    pub(super) async fn flush_loop(self: Arc<Self>) {
         loop {
-            let next = self.wanted.lock().pop_first();
-            let Some((_, partition)) = next else {
-                self.work.notified().await;
-                continue;
-            };
-            if let Err(error) = partition.flush_all(&broker.env).await {
-                broker.log_failed(&partition.at, &error);
+            let next = self.flusher.queue.lock().pop_first();
+            match next {
+                Some((_, partition)) => drop(self.flush_all(&partition).await),
+                None => self.flusher.work.notified().await,
             }
         }
-    }
-
-    /// Lets go of all partitions.
-    pub(crate) fn clear(&self) {
-        self.wanted.lock().clear();
     }
 }

@@ -1,11 +1,30 @@
 //! A log's settings, from the configuration that counts for its topic.
 
-use controller::config::EffectiveConfig;
+use std::sync::Arc;
+
+use controller::config::{ConfigValue, EffectiveConfig};
+use env::Env;
+use image::MetadataImage;
 use records::{Compression, TimestampType};
 use storage::{BrokerCompression, CleanupPolicy, LogConfig, ProduceValidation};
 
-/// The settings of a topic's logs.
-pub(crate) fn log_config(
+use super::{LogManager, LogOwner};
+
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
+    /// The settings of a topic's logs in `image`.
+    pub(crate) fn topic_log_config(&self, image: &MetadataImage, topic: &str) -> Arc<LogConfig> {
+        let configs = self.node.configs(image);
+        let producer_id_expiration_ms = match configs.effective_broker("producer.id.expiration.ms") {
+            Some(ConfigValue::Int(ms)) => i64::from(ms),
+            Some(ConfigValue::Long(ms)) => ms,
+            _ => LogConfig::default().producer_id_expiration_ms,
+        };
+        let (validation, link) = (self.node.config.produce_validation, image.mirror_mark(topic).link);
+        Arc::new(log_config(&configs.topic(topic), producer_id_expiration_ms, validation, link))
+    }
+}
+
+fn log_config(
     topic: &EffectiveConfig,
     producer_id_expiration_ms: i64,
     produce_validation: ProduceValidation,

@@ -5,58 +5,57 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use env::{Conn, Env, Listener, Net};
+use env::{Conn, Env, Listener};
 use parking_lot::Mutex;
 
-use crate::broker::{BoundListener, Broker};
+use super::connection::{self, Unauthenticated};
+use super::{BoundListener, ListenerOf, SocketServer};
 use crate::config::{ListenerRole, SecurityProtocol};
-use crate::network::connection::{self, Unauthenticated};
 
 /// How long to wait before accepting again when the process has no file handle left.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
-pub(crate) type ListenerOf<E> = <<E as Env>::Net as Net<env::FileOf<E>>>::Listener;
-
 /// Accepts connections until the process ends.
 pub(crate) async fn accept<E: Env>(
-    broker: Arc<Broker<E>>,
+    server: Arc<SocketServer<E>>,
     mut socket: ListenerOf<E>,
     listener: Arc<BoundListener>,
 ) {
     // Other nodes are never limited where clients have a listener of their own: without them this one serves nobody.
-    let of_brokers = broker.listeners.iter().filter(|listener| listener.role == ListenerRole::Broker);
+    let of_brokers =
+        server.node.config.listeners.iter().filter(|listener| listener.role == ListenerRole::Broker);
     let is_for_nodes = listener.role == ListenerRole::Controller
-        || listener.name == broker.config.inter_broker_listener && of_brokers.count() > 1;
+        || listener.name == server.node.config.inter_broker_listener && of_brokers.count() > 1;
     let unauthenticated = Arc::new(Unauthenticated::default());
-    let limits = &broker.config.security;
+    let limits = &server.node.config.security;
     loop {
         let conn = match socket.accept().await {
             Ok(conn) => conn,
             Err(error) => {
                 tracing::warn!(listener = %listener.name, %error, "accept connection");
-                broker.env.sleep(ACCEPT_RETRY).await;
+                server.node.env.sleep(ACCEPT_RETRY).await;
                 continue;
             }
         };
         let address = conn.peer_addr();
         if let Some(rate) = limits.connection_rate_max.filter(|_| !is_for_nodes) {
-            broker.env.sleep(broker.client_quotas.accept_delay(&broker.env, rate)).await;
+            server.node.env.sleep(server.client_quotas.accept_delay(rate)).await;
         }
-        let Some(slot) = ConnectionSlot::take(&broker, is_for_nodes, address.ip()) else {
-            broker.metrics.connections_refused.add(1);
+        let Some(slot) = ConnectionSlot::take(&server, is_for_nodes, address.ip()) else {
+            server.node.metrics.connections_refused.add(1);
             tracing::info!(peer = %address, "refuse connection: max.connections is reached");
             continue;
         };
-        broker.metrics.connections_accepted.add(1);
+        server.node.metrics.connections_accepted.add(1);
         let is_secured = listener.security_protocol != SecurityProtocol::Plaintext;
         let place = is_secured.then(|| unauthenticated.enter(limits.unauthenticated_count_max));
         let listener = Arc::clone(&listener);
-        broker.spawn("connection", async move {
-            let broker = &slot.broker;
-            if is_for_nodes || broker.client_quotas.admit_connection(&broker.env, address.ip()).await {
-                connection::serve(Arc::clone(broker), listener, conn, place).await;
+        server.node.spawn("connection", async move {
+            let server = &slot.server;
+            if is_for_nodes || server.client_quotas.admit_connection(address.ip()).await {
+                connection::serve(Arc::clone(server), listener, conn, place).await;
             } else {
-                broker.metrics.connections_refused.add(1);
+                server.node.metrics.connections_refused.add(1);
                 tracing::info!(peer = %address, "closed a new connection: its address exceeds the quota connection_creation_rate");
             }
             drop(slot);
@@ -69,30 +68,30 @@ pub(crate) type ConnectionCounts = Mutex<HashMap<IpAddr, usize>>;
 
 /// Counts one connection until dropped.
 struct ConnectionSlot<E: Env> {
-    broker: Arc<Broker<E>>,
+    server: Arc<SocketServer<E>>,
     address: IpAddr,
 }
 
 impl<E: Env> ConnectionSlot<E> {
-    fn take(broker: &Arc<Broker<E>>, is_for_nodes: bool, address: IpAddr) -> Option<Self> {
-        let mut counts = broker.connection_counts.lock();
+    fn take(server: &Arc<SocketServer<E>>, is_for_nodes: bool, address: IpAddr) -> Option<Self> {
+        let mut counts = server.connection_counts.lock();
         let of_address = counts.get(&address).copied().unwrap_or(0);
-        let all = broker.metrics.connections.get();
-        let is_full = all >= broker.config.connection_count_max as i64
-            || of_address >= broker.config.connection_count_per_ip_max;
+        let all = server.node.metrics.connections.get();
+        let is_full = all >= server.node.config.connection_count_max as i64
+            || of_address >= server.node.config.connection_count_per_ip_max;
         if is_full && !is_for_nodes {
             return None;
         }
         counts.insert(address, of_address + 1);
-        broker.metrics.connections.add(1);
-        Some(Self { broker: Arc::clone(broker), address })
+        server.node.metrics.connections.add(1);
+        Some(Self { server: Arc::clone(server), address })
     }
 }
 
 impl<E: Env> Drop for ConnectionSlot<E> {
     fn drop(&mut self) {
-        self.broker.metrics.connections.add(-1);
-        let mut counts = self.broker.connection_counts.lock();
+        self.server.node.metrics.connections.add(-1);
+        let mut counts = self.server.connection_counts.lock();
         if let Some(count) = counts.get_mut(&self.address) {
             *count -= 1;
             if *count == 0 {

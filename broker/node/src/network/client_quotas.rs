@@ -1,6 +1,7 @@
 //! Applies client quotas: charges what a request uses, and stops reading from a connection while it is throttled.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -10,11 +11,13 @@ use image::MetadataImage;
 use parking_lot::Mutex;
 use security::quota::{Quota, QuotaKind, QuotaTable, Usage};
 
-use crate::config::{ListenerRole, QuotaWindows};
-use crate::network::dispatch::Call;
+use super::dispatch::RequestContext;
+use crate::config::ListenerRole;
+use crate::context::NodeContext;
 
 /// The quotas of the cluster, and their usage on this node.
-pub(crate) struct ClientQuotas {
+pub(crate) struct ClientQuotas<E: Env> {
+    node: Arc<NodeContext<E>>,
     /// `None` while the cluster has no quota.
     table: ArcSwapOption<QuotaTable>,
     usage: Mutex<Usage>,
@@ -24,10 +27,12 @@ pub(crate) struct ClientQuotas {
     window: Duration,
 }
 
-impl ClientQuotas {
-    pub(crate) fn new(env: &impl Env, windows: &QuotaWindows, seed: u64) -> Self {
-        let usage = |burst| Mutex::new(Usage::new(burst, seed, env.now()));
+impl<E: Env> ClientQuotas<E> {
+    pub(crate) fn new(node: &Arc<NodeContext<E>>) -> Self {
+        let (windows, seed) = (&node.config.security.quota_windows, node.env.random_u64());
+        let usage = |burst| Mutex::new(Usage::new(burst, seed, node.env.now()));
         Self {
+            node: Arc::clone(node),
             table: ArcSwapOption::empty(),
             usage: usage(windows.burst),
             mutation_usage: usage(windows.mutation_burst),
@@ -52,66 +57,67 @@ impl ClientQuotas {
     }
 
     /// Whether a new connection from `address` may be served. One beyond its quota first waits, for at most one window.
-    pub(crate) async fn admit_connection(&self, env: &impl Env, address: IpAddr) -> bool {
+    pub(crate) async fn admit_connection(&self, address: IpAddr) -> bool {
         let Some(table) = self.table.load_full() else { return true };
         let address = address.to_canonical().to_string();
         let Some(quota) = table.connection_quota(&address) else { return true };
-        let delay = self.usage.lock().record(&quota, 1.0, env.now());
+        let delay = self.usage.lock().record(&quota, 1.0, self.node.env.now());
         if delay > self.window {
-            self.usage.lock().record(&quota, -1.0, env.now());
+            self.usage.lock().record(&quota, -1.0, self.node.env.now());
         }
-        env.sleep(delay.min(self.window)).await;
+        self.node.env.sleep(delay.min(self.window)).await;
         delay <= self.window
     }
 
     /// How long to wait before accepting the next connection, for a broker-wide limit of `rate` per second.
-    pub(crate) fn accept_delay(&self, env: &impl Env, rate: f64) -> Duration {
+    pub(crate) fn accept_delay(&self, rate: f64) -> Duration {
         let quota = Quota { kind: QuotaKind::Connections, rate, user: None, client: None };
-        self.usage.lock().record(&quota, 1.0, env.now()).min(self.window)
+        self.usage.lock().record(&quota, 1.0, self.node.env.now()).min(self.window)
     }
-}
 
-impl<E: Env> Call<E> {
-    fn with_quota<T>(&self, kind: QuotaKind, apply: impl FnOnce(&mut Usage, &Quota<'_>) -> T) -> Option<T> {
-        let quotas = &self.broker.client_quotas;
-        let table = quotas.table.load();
-        let principal = Some(self.requester.principal()).filter(|principal| !principal.is_node())?;
-        let quota = table.as_ref()?.client_quota(kind, principal.name(), self.client_id())?;
-        let usage =
-            if kind == QuotaKind::ControllerMutations { &quotas.mutation_usage } else { &quotas.usage };
+    fn with_quota<T>(
+        &self,
+        request: &RequestContext,
+        kind: QuotaKind,
+        apply: impl FnOnce(&mut Usage, &Quota<'_>) -> T,
+    ) -> Option<T> {
+        let table = self.table.load();
+        let principal = Some(request.requester.principal()).filter(|principal| !principal.is_node())?;
+        let quota = table.as_ref()?.client_quota(kind, principal.name(), request.client_id())?;
+        let usage = if kind == QuotaKind::ControllerMutations { &self.mutation_usage } else { &self.usage };
         Some(apply(&mut usage.lock(), &quota))
     }
 
     /// How much of a quota is left, negative if it is exceeded; `None` if the client has no such quota.
-    pub(crate) fn remaining_quota(&self, kind: QuotaKind) -> Option<f64> {
-        self.with_quota(kind, |usage, quota| usage.remaining(quota, self.broker.env.now()))
+    pub(crate) fn remaining_quota(&self, request: &RequestContext, kind: QuotaKind) -> Option<f64> {
+        self.with_quota(request, kind, |usage, quota| usage.remaining(quota, self.node.env.now()))
     }
 
     /// Charges the time for which a request occupied a thread. Requests between nodes are free, as in Kafka.
-    pub(crate) fn charge_request_time(&self, time: Duration) -> Duration {
-        let is_between_nodes = self.peer.listener.role == ListenerRole::Controller
-            || self.peer.is_replica.load(Ordering::Relaxed);
+    pub(crate) fn charge_request_time(&self, request: &RequestContext, time: Duration) -> Duration {
+        let is_between_nodes = request.peer.listener.role == ListenerRole::Controller
+            || request.peer.is_replica.load(Ordering::Relaxed);
         if is_between_nodes {
             Duration::ZERO
         } else {
-            self.charge(QuotaKind::RequestTime, time.as_secs_f64() * 100.0)
+            self.charge(request, QuotaKind::RequestTime, time.as_secs_f64() * 100.0)
         }
     }
 
     /// Charges `amount` to the client's quota and returns its throttle time, during which its connection is not read.
-    pub(crate) fn charge(&self, kind: QuotaKind, amount: f64) -> Duration {
+    pub(crate) fn charge(&self, request: &RequestContext, kind: QuotaKind, amount: f64) -> Duration {
         let charged =
-            self.with_quota(kind, |usage, quota| usage.record(quota, amount, self.broker.env.now()));
+            self.with_quota(request, kind, |usage, quota| usage.record(quota, amount, self.node.env.now()));
         let throttle = match (kind, charged) {
             (_, None | Some(Duration::ZERO)) => return Duration::ZERO,
-            (QuotaKind::RequestTime, Some(throttle)) => throttle.min(self.broker.client_quotas.window),
+            (QuotaKind::RequestTime, Some(throttle)) => throttle.min(self.window),
             (_, Some(throttle)) => throttle,
         };
-        self.broker.metrics.throttled_requests.add(u64::from(amount > 0.0));
+        self.node.metrics.throttled_requests.add(u64::from(amount > 0.0));
         // A forwarded request shares its connection with those of other clients.
-        if !self.is_forwarded {
-            let until = self.broker.env.now() + throttle;
-            let mut muted_until = self.peer.muted_until.lock();
+        if !request.is_forwarded {
+            let until = self.node.env.now() + throttle;
+            let mut muted_until = request.peer.muted_until.lock();
             *muted_until = Some(muted_until.map_or(until, |earlier| earlier.max(until)));
         }
         throttle

@@ -23,9 +23,9 @@ use model::{BrokerEpoch, Instant, NodeId};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use crate::broker::{BoundListener, Broker};
-use crate::network::dispatch::{self, Outcome};
-use crate::network::inbox::{Frame, Inbox, InboxError, RequestMemoryShare};
+use super::dispatch::{self, Outcome};
+use super::inbox::{Frame, Inbox, InboxError, RequestMemoryShare};
+use super::{BoundListener, SocketServer};
 use session::{Admission, Session};
 use unauthenticated::Place;
 pub(crate) use unauthenticated::Unauthenticated;
@@ -62,7 +62,7 @@ pub(crate) struct Peer {
 /// Serves the connection until either side closes it. On a listener with TLS or SASL, it holds `place` until it has
 /// authenticated.
 pub(crate) async fn serve<E: Env>(
-    broker: Arc<Broker<E>>,
+    server: Arc<SocketServer<E>>,
     listener: Arc<BoundListener>,
     conn: ConnOf<E>,
     place: Option<Place>,
@@ -77,10 +77,10 @@ pub(crate) async fn serve<E: Env>(
     });
     let (authenticated, has_authenticated) = oneshot::channel();
     {
-        let mut limit = pin!(limit_authentication(&broker, place, has_authenticated));
+        let mut limit = pin!(limit_authentication(&server, place, has_authenticated));
         let mut connection = None;
         let served = async {
-            let opened = Connection::open(&broker, &peer, conn, authenticated).await?;
+            let opened = Connection::open(&server, &peer, conn, authenticated).await?;
             connection.insert(opened).run().await
         };
         let ended = tokio::select! {
@@ -88,7 +88,7 @@ pub(crate) async fn serve<E: Env>(
             ended = served => ended,
             reason = &mut limit => Err(CloseReason::Authentication(reason)),
         };
-        report_end(&broker, &peer, &ended);
+        report_end(&server, &peer, &ended);
         if let (Err(CloseReason::Refused(_)), Some(connection)) = (ended, &mut connection) {
             tokio::select! {
                 biased;
@@ -99,16 +99,16 @@ pub(crate) async fn serve<E: Env>(
     }
     let other = *peer.broker.lock();
     if let Some((node, epoch)) = other {
-        broker.probe_liveness(node, epoch).await;
+        server.controller.probe_liveness(node, epoch).await;
     }
 }
 
 /// Logs why a connection ends, and counts a failed authentication.
-fn report_end<E: Env>(broker: &Broker<E>, peer: &Peer, ended: &Result<(), CloseReason>) {
+fn report_end<E: Env>(server: &SocketServer<E>, peer: &Peer, ended: &Result<(), CloseReason>) {
     let address = peer.address;
     match ended {
         Err(CloseReason::Authentication(reason) | CloseReason::Refused(reason)) => {
-            broker.metrics.failed_authentications.add(1);
+            server.node.metrics.failed_authentications.add(1);
             tracing::info!(peer = %address, listener = peer.listener.name, reason, "authentication failed; closing the connection");
         }
         Ok(()) => tracing::debug!(peer = %address, "connection closed"),
@@ -119,17 +119,17 @@ fn report_end<E: Env>(broker: &Broker<E>, peer: &Peer, ended: &Result<(), CloseR
 
 /// Ends, with the reason, if the connection takes too long to authenticate.
 async fn limit_authentication<E: Env>(
-    broker: &Broker<E>,
+    server: &SocketServer<E>,
     place: Option<Place>,
     authenticated: oneshot::Receiver<()>,
 ) -> String {
     if let Some(mut place) = place {
-        let limit = broker.config.security.authentication_timeout;
+        let limit = server.node.config.security.authentication_timeout;
         tokio::select! {
             biased;
             _ = authenticated => {}
             () = place.evicted() => return "it is the oldest of more than ottla.max.unauthenticated.connections".to_owned(),
-            () = broker.env.sleep(limit) => return format!("the client did not authenticate within {limit:?}"),
+            () = server.node.env.sleep(limit) => return format!("the client did not authenticate within {limit:?}"),
         }
     }
     std::future::pending().await
@@ -194,7 +194,7 @@ enum Waiting<E: Env> {
 }
 
 struct Connection<E: Env> {
-    broker: Arc<Broker<E>>,
+    server: Arc<SocketServer<E>>,
     peer: Arc<Peer>,
     inbox: Inbox<E, <ConnOf<E> as Conn<FileOf<E>>>::Reader>,
     writer: <ConnOf<E> as Conn<FileOf<E>>>::Writer,
@@ -207,7 +207,7 @@ struct Connection<E: Env> {
 impl<E: Env> Connection<E> {
     /// Completes the TLS handshake, if there is one.
     async fn open(
-        broker: &Arc<Broker<E>>,
+        server: &Arc<SocketServer<E>>,
         peer: &Arc<Peer>,
         conn: ConnOf<E>,
         unauthenticated: oneshot::Sender<()>,
@@ -219,12 +219,17 @@ impl<E: Env> Connection<E> {
             _ => CloseReason::Io(error),
         })?;
         let session =
-            Session::new(broker, peer, reader.peer_certificate()).map_err(CloseReason::Authentication)?;
-        let frame_bytes_max = broker.config.security.unauthenticated_bytes_max;
+            Session::new(server, peer, reader.peer_certificate()).map_err(CloseReason::Authentication)?;
+        let frame_bytes_max = server.node.config.security.unauthenticated_bytes_max;
         let mut connection = Self {
-            broker: Arc::clone(broker),
+            server: Arc::clone(server),
             peer: Arc::clone(peer),
-            inbox: Inbox::new(broker.env.clone(), reader, broker.request_memory.clone(), frame_bytes_max),
+            inbox: Inbox::new(
+                server.node.env.clone(),
+                reader,
+                server.request_memory.clone(),
+                frame_bytes_max,
+            ),
             writer,
             unanswered: VecDeque::new(),
             session,
@@ -236,13 +241,13 @@ impl<E: Env> Connection<E> {
 
     fn lift_limits_if_authenticated(&mut self) {
         if self.session.is_authenticated() && self.unauthenticated.take().is_some() {
-            self.inbox.set_frame_bytes_max(self.broker.config.request_bytes_max);
+            self.inbox.set_frame_bytes_max(self.server.node.config.request_bytes_max);
         }
     }
 
     async fn run(&mut self) -> Result<(), CloseReason> {
-        let env = self.broker.env.clone();
-        let idle_max = self.broker.config.connection_idle_max;
+        let env = self.server.node.env.clone();
+        let idle_max = self.server.node.config.connection_idle_max;
         let mut last_active = env.now();
         let mut idle = Box::pin(env.sleep_until(last_active + idle_max));
         loop {
@@ -314,12 +319,13 @@ impl<E: Env> Connection<E> {
 
     /// Discards requests until the client closes the connection or [`REFUSAL_LINGER`] has passed.
     async fn linger(&mut self) {
-        let Self { broker, inbox, .. } = self;
-        let deadline = broker.env.now() + REFUSAL_LINGER;
+        let Self { server, inbox, .. } = self;
+        let deadline = server.node.env.now() + REFUSAL_LINGER;
         // A client that keeps sending can starve the timer, so the loop reads the clock too.
-        let discard =
-            async { while broker.env.now() < deadline && matches!(inbox.next_frame().await, Ok(Some(_))) {} };
-        env::timeout(&broker.env, REFUSAL_LINGER, discard).await;
+        let discard = async {
+            while server.node.env.now() < deadline && matches!(inbox.next_frame().await, Ok(Some(_))) {}
+        };
+        env::timeout(&server.node.env, REFUSAL_LINGER, discard).await;
     }
 
     fn may_accept(&self) -> bool {
@@ -328,7 +334,7 @@ impl<E: Env> Connection<E> {
 
     fn muted_until(&self) -> Option<Instant> {
         let mut until = self.peer.muted_until.lock();
-        until.take_if(|until| *until <= self.broker.env.now());
+        until.take_if(|until| *until <= self.server.node.env.now());
         *until
     }
 
@@ -346,9 +352,9 @@ impl<E: Env> Connection<E> {
     fn accept(&mut self, frame: Result<Frame, InboxError>) -> Result<(), CloseReason> {
         let closes = |reason| (Waiting::Close(reason), true);
         let (answer, blocks) = match frame {
-            Ok(Frame { bytes, share }) => match self.session.admit(&self.broker, bytes) {
+            Ok(Frame { bytes, share }) => match self.session.admit(&self.server, bytes) {
                 Admission::Dispatch(bytes) => match dispatch::handle(
-                    &self.broker,
+                    &self.server,
                     &self.peer,
                     &self.session.requester,
                     bytes,
@@ -365,8 +371,10 @@ impl<E: Env> Connection<E> {
                     (Waiting::Ready(answer), false)
                 }
                 Admission::Fail(answer, reason) => {
-                    let (env, delay) =
-                        (self.broker.env.clone(), self.broker.config.security.failed_authentication_delay);
+                    let (env, delay) = (
+                        self.server.node.env.clone(),
+                        self.server.node.config.security.failed_authentication_delay,
+                    );
                     let close =
                         if answer.is_empty() { CloseReason::Authentication } else { CloseReason::Refused };
                     let answer = Box::pin(async move {
@@ -394,15 +402,15 @@ impl<E: Env> Connection<E> {
                 if parts.is_empty() { parts = answer } else { parts.extend(answer) }
             }
         }
-        self.broker.env.settle().await;
+        self.server.node.env.settle().await;
         if parts.is_empty() {
             return Ok(());
         }
         let size_bytes: u64 = parts.iter().map(Part::size_bytes).sum();
-        let limit =
-            self.broker.config.request_timeout + Duration::from_secs(size_bytes / WRITE_BYTES_PER_SECOND_MIN);
-        let Self { broker, inbox, writer, unanswered, .. } = self;
-        let mut sending = pin!(env::timeout(&broker.env, limit, writer.write(parts)));
+        let limit = self.server.node.config.request_timeout
+            + Duration::from_secs(size_bytes / WRITE_BYTES_PER_SECOND_MIN);
+        let Self { server, inbox, writer, unanswered, .. } = self;
+        let mut sending = pin!(env::timeout(&server.node.env, limit, writer.write(parts)));
         let mut stalled = pin!(inbox.stalled());
         let sent = poll_fn(|cx| {
             advance(unanswered, cx);

@@ -9,18 +9,19 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use env::{Env, FileOf, Part};
+use model::Instant;
 use security::Requester;
 use wire::frame::{self, API_VERSIONS_FALLBACK_VERSION, Listener, RequestHead};
 use wire::{ApiKey, Chunk, Decoder, Message, Request};
 
-use crate::broker::Broker;
+use super::SocketServer;
+use super::connection::{Answer, LaterAnswer, Peer};
+use super::inbox::RequestMemoryShare;
 use crate::config::ListenerRole;
-use crate::handlers;
-use crate::handlers::authorization::{Access, RequiredRights, Verdict};
-use crate::network::connection::{Answer, LaterAnswer, Peer};
-use crate::network::inbox::RequestMemoryShare;
+use crate::context::NodeContext;
 
-pub(crate) use crate::handlers::reply::{Reply, set_throttle_time};
+/// Handles a request whose header is decoded, and whose API and version are served.
+pub(crate) type RequestHandler<E> = Box<dyn Fn(RequestContext, Decoder) -> Outcome<E> + Send + Sync>;
 
 /// What becomes of a request.
 pub(crate) enum Outcome<E: Env> {
@@ -38,8 +39,7 @@ pub(crate) enum Outcome<E: Env> {
 
 /// The request as a handler sees it, beside its body.
 #[derive(Clone)]
-pub(crate) struct Call<E: Env> {
-    pub(crate) broker: Arc<Broker<E>>,
+pub(crate) struct RequestContext {
     pub(crate) peer: Arc<Peer>,
     pub(crate) head: RequestHead,
     /// The principal and the client's address.
@@ -50,7 +50,7 @@ pub(crate) struct Call<E: Env> {
     pub(crate) memory: RequestMemoryShare,
 }
 
-impl<E: Env> Call<E> {
+impl RequestContext {
     pub(crate) fn version(&self) -> i16 {
         self.head.api_version
     }
@@ -64,18 +64,10 @@ impl<E: Env> Call<E> {
         wire_listener(self.peer.listener.role)
     }
 
-    /// The principal's rights; `None` if it has all, as a super user or without an authorizer.
-    pub(crate) fn access(&self) -> Option<Access> {
-        let control =
-            self.broker.access_control.as_ref().filter(|control| !control.is_super_user(&self.requester))?;
-        Some(Access {
-            control: Arc::clone(control),
-            requester: Arc::clone(&self.requester),
-            image: self.broker.image(),
-            listener: self.listener(),
-            api: self.head.api_key,
-            version: self.version(),
-        })
+    /// Whether the API and its version are served on the listener that the request came in on.
+    pub(crate) fn is_served(&self) -> bool {
+        let (role, key) = (self.peer.listener.role, self.head.api_key);
+        is_served(role, key) && frame::is_accepted(wire_listener(role), key, self.version())
     }
 }
 
@@ -159,13 +151,13 @@ pub(crate) fn is_served(role: ListenerRole, api_key: ApiKey) -> bool {
 
 /// Handles a frame as far as it goes at once.
 pub(crate) fn handle<E: Env>(
-    broker: &Arc<Broker<E>>,
+    server: &SocketServer<E>,
     peer: &Arc<Peer>,
     requester: &Arc<Requester>,
     frame: Bytes,
     memory: RequestMemoryShare,
 ) -> Outcome<E> {
-    let started = broker.env.now();
+    let started = server.node.env.now();
     let (head, body) = match frame::decode_request(frame) {
         Ok(request) => request,
         Err(error) => return Outcome::Malformed(error.to_string()),
@@ -181,133 +173,45 @@ pub(crate) fn handle<E: Env>(
         );
     }
     let (peer, requester) = (Arc::clone(peer), Arc::clone(requester));
-    let call = Call { broker: Arc::clone(broker), peer, head, requester, is_forwarded: false, memory };
-    if !is_routed(&call) {
+    let request = RequestContext { peer, head, requester, is_forwarded: false, memory };
+    if !request.is_served() {
         return Outcome::Malformed(format!("{key} version {version} is not served"));
     }
-    let charged = broker.client_quotas.is_active().then(|| call.clone());
-    let outcome = route(call, body);
-    if let Some(call) = charged {
-        call.charge_request_time(broker.env.now().saturating_since(started));
+    let charged = server.client_quotas.is_active().then(|| request.clone());
+    let outcome = (server.handler)(request, body);
+    if let Some(request) = charged {
+        server.client_quotas.charge_request_time(&request, server.node.env.now().saturating_since(started));
     }
-    broker.metrics.request(key, version, &broker.env, started, outcome)
+    server.node.metrics.count_request(key, version);
+    record_time(&server.node, key, started, outcome)
 }
 
-/// Whether a request is served where it came in.
-pub(crate) fn is_routed<E: Env>(call: &Call<E>) -> bool {
-    let (role, key) = (call.peer.listener.role, call.head.api_key);
-    is_served(role, key) && frame::is_accepted(wire_listener(role), key, call.version())
-}
-
-pub(crate) fn route<E: Env>(call: Call<E>, body: Decoder) -> Outcome<E> {
-    use handlers as h;
-    match call.head.api_key {
-        ApiKey::Produce => authorize(call, body, h::produce::handle),
-        ApiKey::Fetch if call.peer.listener.role == ListenerRole::Controller => {
-            authorize(call, body, h::quorum::fetch)
-        }
-        ApiKey::Fetch => authorize(call, body, h::fetch::handle),
-        ApiKey::ListOffsets => answer(call, body, h::list_offsets::handle),
-        ApiKey::Metadata => answer(call, body, h::metadata::handle),
-        ApiKey::OffsetCommit => answer(call, body, h::offset_commit::handle),
-        ApiKey::OffsetFetch => answer(call, body, h::offset_fetch::handle),
-        ApiKey::FindCoordinator => answer(call, body, h::find_coordinator::handle),
-        ApiKey::JoinGroup => answer(call, body, h::groups::join),
-        ApiKey::Heartbeat => answer(call, body, h::groups::heartbeat),
-        ApiKey::LeaveGroup => answer(call, body, h::groups::leave),
-        ApiKey::SyncGroup => answer(call, body, h::groups::sync),
-        ApiKey::DescribeGroups => answer(call, body, h::groups::describe),
-        ApiKey::ListGroups => answer(call, body, h::groups::list),
-        ApiKey::DeleteGroups => answer(call, body, h::groups::delete),
-        ApiKey::OffsetDelete => answer(call, body, h::groups::delete_offsets),
-        ApiKey::ApiVersions => answer(call, body, h::api_versions::handle),
-        ApiKey::CreateTopics => answer(call, body, h::topics::create),
-        ApiKey::DeleteTopics => answer(call, body, h::topics::delete),
-        ApiKey::CreatePartitions => answer(call, body, h::topics::create_partitions),
-        ApiKey::DeleteRecords => answer(call, body, h::delete_records::handle),
-        ApiKey::InitProducerId => answer(call, body, h::init_producer_id::handle),
-        ApiKey::OffsetForLeaderEpoch => answer(call, body, h::offset_for_leader_epoch::handle),
-        ApiKey::DescribeConfigs => answer(call, body, h::configs::describe),
-        ApiKey::AlterConfigs => answer(call, body, h::configs::alter),
-        ApiKey::IncrementalAlterConfigs => answer(call, body, h::configs::alter_incrementally),
-        ApiKey::ListConfigResources => answer(call, body, h::configs::list_resources),
-        ApiKey::DescribeLogDirs => answer(call, body, h::log_dirs::describe),
-        ApiKey::AlterReplicaLogDirs => answer(call, body, h::log_dirs::alter_replicas),
-        ApiKey::ElectLeaders => answer(call, body, h::reassignments::elect_leaders),
-        ApiKey::AlterPartitionReassignments => answer(call, body, h::reassignments::alter),
-        ApiKey::ListPartitionReassignments => answer(call, body, h::reassignments::list),
-        ApiKey::DescribeQuorum => answer(call, body, h::cluster::describe_quorum),
-        ApiKey::UpdateFeatures => answer(call, body, h::cluster::update_features),
-        ApiKey::Vote => answer(call, body, h::quorum::vote),
-        ApiKey::BeginQuorumEpoch => answer(call, body, h::quorum::begin_epoch),
-        ApiKey::EndQuorumEpoch => answer(call, body, h::quorum::end_epoch),
-        ApiKey::FetchSnapshot => answer(call, body, h::quorum::fetch_snapshot),
-        ApiKey::BrokerRegistration => answer(call, body, h::brokers::register),
-        ApiKey::BrokerHeartbeat => answer(call, body, h::brokers::heartbeat),
-        ApiKey::AlterPartition => answer(call, body, h::brokers::alter_partition),
-        ApiKey::AssignReplicasToDirs => answer(call, body, h::brokers::assign_replicas),
-        ApiKey::UnregisterBroker => answer(call, body, h::brokers::unregister),
-        ApiKey::Envelope => answer(call, body, h::envelope::handle),
-        ApiKey::AllocateProducerIds => answer(call, body, h::brokers::allocate_producer_ids),
-        ApiKey::ControllerRegistration => answer(call, body, h::brokers::register_controller),
-        ApiKey::DescribeCluster => answer(call, body, h::cluster::describe),
-        ApiKey::DescribeTopicPartitions => answer(call, body, h::describe_topic_partitions::handle),
-        ApiKey::AddRaftVoter => answer(call, body, h::voters::add),
-        ApiKey::RemoveRaftVoter => answer(call, body, h::voters::remove),
-        ApiKey::UpdateRaftVoter => answer(call, body, h::voters::update),
-        ApiKey::SaslHandshake => answer(call, body, h::security::unexpected_handshake),
-        ApiKey::SaslAuthenticate => answer(call, body, h::security::unexpected_token),
-        ApiKey::DescribeAcls => answer(call, body, h::security::describe_acls),
-        ApiKey::CreateAcls => answer(call, body, h::security::create_acls),
-        ApiKey::DeleteAcls => answer(call, body, h::security::delete_acls),
-        ApiKey::DescribeClientQuotas => answer(call, body, h::security::describe_quotas),
-        ApiKey::AlterClientQuotas => answer(call, body, h::security::alter_quotas),
-        ApiKey::DescribeUserScramCredentials => answer(call, body, h::security::describe_credentials),
-        ApiKey::AlterUserScramCredentials => answer(call, body, h::security::alter_credentials),
-        ApiKey::DescribeMirrorTopics => answer(call, body, h::mirror_topics::describe),
-        ApiKey::AlterMirrorTopics => answer(call, body, h::mirror_topics::alter),
-        ApiKey::MirrorAppend => authorize(call, body, h::mirror_append::handle),
-        _ => Outcome::Close,
-    }
-}
-
-/// Decodes the body as `R`, checks the rights that `R` declares, and runs `handler` unless the whole request is denied.
-/// This is the only way from a frame to a handler. Bytes behind the body are ignored, as Kafka's brokers do.
-fn authorize<R: RequiredRights, E: Env>(
-    call: Call<E>,
-    mut body: Decoder,
-    handler: impl FnOnce(Call<E>, R, Reply<R, E>) -> Outcome<E>,
+/// Records a request's time when its response is ready, which may be later.
+fn record_time<E: Env>(
+    node: &Arc<NodeContext<E>>,
+    key: ApiKey,
+    started: Instant,
+    outcome: Outcome<E>,
 ) -> Outcome<E> {
-    let mut request = match R::decode(&mut body, call.version()) {
-        Ok(request) => request,
-        Err(error) => return Outcome::Malformed(error.to_string()),
+    let record = move |node: &NodeContext<E>| {
+        node.metrics.record_request_time(key, node.env.now().saturating_since(started));
     };
-    let mut reply = Reply::to(&call);
-    if let Some(access) = call.access() {
-        match request.authorize(&access) {
-            Verdict::Allow => {}
-            Verdict::Deny(response) => {
-                return reply.encode(response, &[]).map_or(Outcome::Close, Outcome::Answer);
-            }
-            Verdict::Amend(amendment) => reply.amend(amendment, access),
+    let timed = |answer: LaterAnswer<E>| -> LaterAnswer<E> {
+        let node = Arc::clone(node);
+        Box::pin(async move {
+            let answer = answer.await;
+            record(&node);
+            answer
+        })
+    };
+    match outcome {
+        Outcome::Later(answer) => Outcome::Later(timed(answer)),
+        Outcome::Blocked(answer) => Outcome::Blocked(timed(answer)),
+        outcome => {
+            record(node);
+            outcome
         }
     }
-    handler(call, request, reply)
-}
-
-/// [`authorize`] for a handler that only returns a response.
-fn answer<R: RequiredRights + 'static, E: Env, F>(
-    call: Call<E>,
-    body: Decoder,
-    handler: impl FnOnce(Call<E>, R) -> F,
-) -> Outcome<E>
-where
-    F: Future<Output = R::Response> + Send + 'static,
-{
-    authorize(call, body, |call, request, reply| {
-        let response = handler(call, request);
-        start(async move { reply.encode(response.await, &[]) })
-    })
 }
 
 /// Runs an answer as far as it goes at once.

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use security::scram::{Credential, ScramMechanism};
 use wire::MetadataRecord;
 
-use crate::raft::log::Records;
+use crate::raft::Records;
 
 /// A mechanism's code and a user.
 type Key = (i8, String);

@@ -1,121 +1,94 @@
-//! What a node does for the whole cluster while it leads the quorum: it is the active controller.
+//! The controller role: turns decisions of the `controller` crate into committed records while this node leads the quorum.
 
-pub(crate) mod liveness;
+mod duties;
+mod liveness;
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use controller::{
-    Heartbeats, Upkeep, decide_activation, decide_fence_stale_brokers, decide_register_controller,
-    no_op_record,
-};
+use controller::{Context, Decision, Heartbeats};
 use env::Env;
-use storage::LogAccess;
+use image::MetadataImage;
+use model::{Offset, PartitionIndex, TopicPartition};
+use parking_lot::Mutex;
+use storage::{AppendError, StorageError};
+use wire::ControllerRegistrationRequest;
 
-use crate::broker::Broker;
-use crate::raft::log::{RecordError, Records};
+use super::log::Recorded;
+use super::{METADATA_TOPIC, MetadataCache, MetadataLog, RecordError, Records};
+use crate::context::NodeContext;
+use liveness::ReachableBrokers;
 
-/// How often the active controller looks for what is due, at the least.
-const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+/// Reports a failed write to the log directory.
+type OnStorageError = Box<dyn Fn(&TopicPartition, &StorageError) + Send + Sync>;
 
-impl<E: Env> Broker<E> {
-    /// Takes over whenever this node comes to lead the quorum. `bootstrap` is what an empty log begins with.
-    pub(crate) async fn control(self: Arc<Self>, bootstrap: Records) {
-        let mut led = self.metadata.led();
-        loop {
-            if led.borrow_and_update().is_some() {
-                let mut upkeep = match self.take_over(&bootstrap).await {
-                    Ok(upkeep) => upkeep,
-                    Err(error) => {
-                        tracing::warn!(%error, "become the active controller");
-                        self.env.sleep(LOOK_INTERVAL).await;
-                        continue;
-                    }
-                };
-                // Some may have ended with the controller before.
-                for broker in self.image().cluster.brokers.values() {
-                    let (this, node, epoch) = (Arc::clone(&self), broker.id, broker.epoch);
-                    self.spawn("probe-liveness", async move { this.probe_liveness(node, epoch).await });
-                }
-                while env::timeout(&self.env, self.next_look(), led.changed()).await.is_none() {
-                    if let Err(error) = self.fence_silent_brokers().await {
-                        tracing::warn!(%error, "fence silent brokers");
-                    }
-                    while upkeep.is_due(self.env.now()) {
-                        if let Err(error) = self.decide(|context| upkeep.decide(context)).await {
-                            tracing::warn!(%error, "elect leaders unasked");
-                            break;
-                        }
-                    }
-                }
-            } else if led.changed().await.is_err() {
-                return;
-            }
+/// Decides for the cluster while this node leads the quorum. Otherwise decisions fail with [`RecordError::NotLeader`].
+pub(crate) struct ActiveController<E: Env> {
+    node: Arc<NodeContext<E>>,
+    raft: Arc<MetadataLog<E>>,
+    metadata: Arc<MetadataCache>,
+    /// The brokers' sessions.
+    pub(crate) heartbeats: Mutex<Heartbeats>,
+    reachable_brokers: ReachableBrokers,
+    on_storage_error: OnStorageError,
+}
+
+impl<E: Env> ActiveController<E> {
+    pub(crate) fn new(
+        node: Arc<NodeContext<E>>,
+        raft: Arc<MetadataLog<E>>,
+        metadata: Arc<MetadataCache>,
+        on_storage_error: OnStorageError,
+    ) -> Self {
+        let session_timeout = node.config.cluster.broker_session_timeout;
+        let heartbeats =
+            Heartbeats::at_leadership(&MetadataImage::default(), session_timeout, Offset(0), node.env.now());
+        let (heartbeats, reachable_brokers) = (Mutex::new(heartbeats), ReachableBrokers::default());
+        Self { node, raft, metadata, heartbeats, reachable_brokers, on_storage_error }
+    }
+
+    /// Starts the tasks of a node with the controller role. `bootstrap` is what an empty metadata log begins with.
+    pub(crate) fn start(self: &Arc<Self>, bootstrap: Records, registration: ControllerRegistrationRequest) {
+        self.node.spawn("controller", Arc::clone(self).run(bootstrap, registration));
+        self.node.spawn("track-brokers", Arc::clone(self).track_brokers());
+        if let Some(idle_max) = self.node.config.metadata_idle_max {
+            self.node.spawn("no-op", Arc::clone(self).write_when_idle(idle_max));
         }
     }
 
-    /// Writes a record that says nothing whenever nobody else has written one for this long: who follows sees that the log
-    /// can still be written. Where nobody follows, it is not worth the disk's time.
-    pub(crate) async fn write_when_idle(self: Arc<Self>, idle_max: Duration) {
-        let mut last_end = None;
-        loop {
-            self.env.sleep(idle_max).await;
-            let end = self.metadata.with(|log| log.log_end_offset());
-            let is_followed = self
-                .metadata
-                .describe()
-                .is_some_and(|quorum| quorum.voters.len() + quorum.observers.len() > 1);
-            if last_end.replace(end) != Some(end) || !is_followed {
-                continue;
-            }
-            let written = self.metadata.decide(|_, _| (vec![no_op_record()], ()));
-            if let Err(error) = written {
-                tracing::debug!(%error, "write a record that says nothing");
-            }
-            last_end = Some(self.metadata.with(|log| log.log_end_offset()));
-        }
+    /// Decides over the metadata, as the active controller, and waits until this node acts on it.
+    pub(crate) async fn decide<R>(
+        &self,
+        decide: impl FnOnce(&Context<'_>) -> Decision<R>,
+    ) -> Result<R, RecordError> {
+        self.recorded(self.raft.decide(|image, next_offset| self.decided(image, next_offset, decide))).await
     }
 
-    /// Writes what a new leader of the quorum has to before it decides anything else.
-    async fn take_over(&self, bootstrap: &Records) -> Result<Upkeep, RecordError> {
-        let decide = |context: &controller::Context<'_>| {
-            let session_timeout = self.config.cluster.broker_session_timeout;
-            *self.heartbeats.lock() =
-                Heartbeats::at_leadership(context.image, session_timeout, context.next_offset, context.now);
-            decide_activation(context, bootstrap)
-        };
-        self.activate(decide).await?;
-        let request = self.controller_registration();
-        let register = |context: &controller::Context<'_>| {
-            let decision = decide_register_controller(context, &request);
-            let response = (decision.response, Upkeep::at_leadership(context));
-            controller::Decision { records: decision.records, response }
-        };
-        let (response, upkeep) = self.decide(register).await?;
-        if response.error_code != 0 {
-            tracing::error!(reason = response.error_message, "register this controller");
-        }
-        Ok(upkeep)
+    /// As [`ActiveController::decide`], for the first decision of a new leader of the quorum.
+    async fn activate<R>(&self, decide: impl FnOnce(&Context<'_>) -> Decision<R>) -> Result<R, RecordError> {
+        self.recorded(self.raft.activate(|image, next_offset| self.decided(image, next_offset, decide))).await
     }
 
-    fn next_look(&self) -> Duration {
-        let next = self.heartbeats.lock().next_deadline();
-        next.map_or(LOOK_INTERVAL, |next| {
-            next.saturating_since(self.env.now()).clamp(LOOK_INTERVAL / 10, LOOK_INTERVAL)
-        })
+    fn decided<R>(
+        &self,
+        image: &MetadataImage,
+        next_offset: Offset,
+        decide: impl FnOnce(&Context<'_>) -> Decision<R>,
+    ) -> (Records, R) {
+        let (node, file) = (self.node.config.node_id, &self.node.config.static_config);
+        let decision = decide(&Context { node, image, file, next_offset, now: self.node.env.now() });
+        self.node.metrics.decided(image, &decision.records);
+        (decision.records, decision.response)
     }
 
-    pub(crate) async fn fence_silent_brokers(&self) -> Result<(), RecordError> {
-        let is_due =
-            self.heartbeats.lock().next_deadline().is_some_and(|deadline| deadline <= self.env.now());
-        if !is_due {
-            return Ok(());
+    async fn recorded<R>(&self, decided: Result<(R, Recorded), RecordError>) -> Result<R, RecordError> {
+        if let Err(RecordError::Append(AppendError::Storage(error))) = &decided {
+            let at = TopicPartition { topic: METADATA_TOPIC.to_owned(), partition: PartitionIndex(0) };
+            (self.on_storage_error)(&at, error);
         }
-        let fenced =
-            self.decide(|context| decide_fence_stale_brokers(context, &mut self.heartbeats.lock())).await?;
-        for node in fenced {
-            tracing::warn!(node = node.0, "fenced a broker that has exited or missed its heartbeats");
+        let (response, recorded) = decided?;
+        match self.raft.committed(recorded).await {
+            true => Ok(response),
+            false => Err(RecordError::NotLeader),
         }
-        Ok(())
     }
 }

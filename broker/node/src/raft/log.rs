@@ -30,7 +30,7 @@ use storage::{AppendError, LeaderEpochs, Log, LogAccess, Pages};
 use tokio::sync::{Notify, mpsc, watch};
 use wire::MetadataRecord;
 
-use crate::lifecycle::observe::{QuorumPlace, QuorumRole};
+use super::status::{QuorumPlace, QuorumRole};
 use crate::raft::commit_queue::CommitQueue;
 use peers::Peers;
 use run::Notice;
@@ -38,7 +38,6 @@ use run::Notice;
 pub(crate) use messages::METADATA_TOPIC;
 pub use open::MetadataLogError;
 pub(crate) use open::OpenMetadataLog;
-pub use peers::ControllerAddress;
 pub(crate) use peers::Lane;
 pub(crate) use replay::read_parts;
 

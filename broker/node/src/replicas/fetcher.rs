@@ -4,7 +4,7 @@
 //! and cuts off what the leader never had (KIP-101, by epochs alone). A partition that fails waits a while; the others go on.
 
 mod epochs;
-pub(crate) mod session;
+mod session;
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use client::{ClientError, Connection, ConnectionConfig};
+use client::{ClientError, Connection};
 use env::Env;
 use futures::FutureExt;
 use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset};
@@ -25,12 +25,16 @@ use wire::fetch_request::{FetchPartition, ReplicaState};
 use wire::fetch_response::PartitionData;
 use wire::{FetchRequest, Records};
 
-use crate::broker::Broker;
-use crate::replicas::fetcher::epochs::{epochs_in_holes, log_of_leader};
-use crate::replicas::fetcher::session::{FollowerSession, Key};
-use crate::replicas::partition::{Following, Partition};
-use crate::replicas::throttle::ReplicationThrottle;
-use crate::replicas::truncation::Cut;
+use super::Logs;
+use super::partition::{Following, Partition};
+use super::peers::connect;
+use super::throttle::ReplicationThrottle;
+use super::truncation::{Cut, Truncations};
+use crate::context::NodeContext;
+use crate::logs::{LogOwner, PartitionKey};
+use crate::raft::MetadataCache;
+use epochs::{epochs_in_holes, log_of_leader};
+use session::FollowerSession;
 
 /// How long a follower waits after a failure (`replica.fetch.backoff.ms`).
 const BACKOFF: Duration = Duration::from_secs(1);
@@ -47,16 +51,10 @@ const RESPONSE_BYTES_MAX: i32 = 10 << 20;
 const SESSION_ERRORS: [ErrorCode; 2] =
     [ErrorCode::FetchSessionIdNotFound, ErrorCode::InvalidFetchSessionEpoch];
 
-/// The brokers that this node follows.
-pub(crate) struct Followers<E: Env> {
-    sources: Mutex<BTreeMap<NodeId, Arc<Source<E>>>>,
-    throttle: ReplicationThrottle,
-}
-
 /// One broker, and what is fetched from it.
 struct Source<E: Env> {
     leader: NodeId,
-    partitions: Mutex<BTreeMap<Key, Arc<Partition<E>>>>,
+    partitions: Mutex<BTreeMap<PartitionKey, Arc<Partition<E>>>>,
     changed: Notify,
     /// The leader's process that is fetched from.
     process: AtomicI64,
@@ -65,16 +63,36 @@ struct Source<E: Env> {
     restarted: Notify,
 }
 
-impl<E: Env> Default for Followers<E> {
-    fn default() -> Self {
-        Self { sources: Mutex::default(), throttle: ReplicationThrottle::of_follower() }
-    }
+/// The fetchers of this broker, one for each leader that it follows.
+pub(super) struct FetcherManager<E: Env> {
+    node: Arc<NodeContext<E>>,
+    metadata: Arc<MetadataCache>,
+    logs: Arc<Logs<E>>,
+    truncations: Arc<Truncations<E>>,
+    throttle: ReplicationThrottle<E>,
+    sources: Mutex<BTreeMap<NodeId, Arc<Source<E>>>>,
 }
 
-impl<E: Env> Followers<E> {
+impl<E: Env> FetcherManager<E> {
+    pub(super) fn new(
+        node: &Arc<NodeContext<E>>,
+        metadata: &Arc<MetadataCache>,
+        logs: &Arc<Logs<E>>,
+        truncations: &Arc<Truncations<E>>,
+    ) -> Self {
+        Self {
+            node: Arc::clone(node),
+            metadata: Arc::clone(metadata),
+            logs: Arc::clone(logs),
+            truncations: Arc::clone(truncations),
+            throttle: ReplicationThrottle::of_follower(node, metadata),
+            sources: Mutex::default(),
+        }
+    }
+
     /// Fetches a partition from the leader that it [follows](Partition::follow) now. Whom it followed before finds out by
     /// itself.
-    pub(crate) fn fetch(&self, broker: &Arc<Broker<E>>, partition: &Arc<Partition<E>>, leader: NodeId) {
+    pub(crate) fn fetch(self: &Arc<Self>, partition: &Arc<Partition<E>>, leader: NodeId) {
         let mut sources = self.sources.lock();
         let source = sources.entry(leader).or_insert_with(|| {
             let source = Arc::new(Source {
@@ -84,10 +102,10 @@ impl<E: Env> Followers<E> {
                 process: AtomicI64::new(-1),
                 restarted: Notify::new(),
             });
-            broker.spawn("follow", Arc::clone(&source).run(Arc::clone(broker)));
+            self.node.spawn("follow", Arc::clone(&source).run(Arc::clone(self)));
             source
         });
-        let process = broker.image().cluster.brokers.get(&leader).map_or(-1, |leader| leader.epoch.0);
+        let process = self.metadata.image().cluster.brokers.get(&leader).map_or(-1, |leader| leader.epoch.0);
         if source.process.swap(process, Ordering::Relaxed) != process {
             source.restarted.notify_one();
         }
@@ -110,30 +128,30 @@ struct Asked<E: Env> {
 }
 
 impl<E: Env> Source<E> {
-    async fn run(self: Arc<Self>, broker: Arc<Broker<E>>) {
+    async fn run(self: Arc<Self>, manager: Arc<FetcherManager<E>>) {
         // The partitions that have failed lately: until when each rests, and for how long.
-        let mut resting: HashMap<Key, (Instant, Duration)> = HashMap::new();
+        let mut resting: HashMap<PartitionKey, (Instant, Duration)> = HashMap::new();
         let mut connection = None;
-        let (throttle, own_id) = (&broker.followers.throttle, broker.config.node_id);
+        let (throttle, own_id) = (&manager.throttle, manager.node.config.node_id);
         // Who got records last. The next round begins behind it, so that none starves when a response is full.
         let mut last = None;
         // A leader has to know whose records it counts: a process that ended may have lost some.
-        broker.registered().await;
+        manager.node.registered().await;
         loop {
-            let now = broker.env.now();
+            let now = manager.node.env.now();
             resting.retain(|_, (until, _)| *until + BACKOFF > now);
             let rested_at = resting.values().map(|(until, _)| *until).filter(|until| *until > now).min();
-            let spent_until = throttle.spent_until(&broker);
-            let rests = |key: &Key, partition: &Partition<E>| {
+            let spent_until = throttle.spent_until();
+            let rests = |key: &PartitionKey, partition: &Partition<E>| {
                 resting.get(key).is_some_and(|(until, _)| *until > now)
-                    || spent_until.is_some() && throttle.holds_for(&broker, partition, own_id)
+                    || spent_until.is_some() && throttle.holds_for(partition, own_id)
             };
             let asked = self.asked(rests);
             if asked.is_empty() {
                 let next = rested_at.into_iter().chain(spent_until).min();
                 let wait = async {
                     match next {
-                        Some(until) => broker.env.sleep_until(until).await,
+                        Some(until) => manager.node.env.sleep_until(until).await,
                         None => std::future::pending().await,
                     }
                 };
@@ -146,26 +164,29 @@ impl<E: Env> Source<E> {
             }
             let wait_max =
                 rested_at.map_or(WAIT_MAX, |at| at.saturating_since(now).clamp(REST_MIN, WAIT_MAX));
-            match self.round(&broker, &mut connection, &asked, wait_max, &mut last).await {
-                Ok(_) if broker.env.buggify(200) => connection = None,
-                Ok(_) if broker.env.buggify(50) => broker.env.sleep(BACKOFF / 8).await,
+            match self.round(&manager, &mut connection, &asked, wait_max, &mut last).await {
+                Ok(_) if manager.node.env.buggify(200) => connection = None,
+                Ok(_) if manager.node.env.buggify(50) => manager.node.env.sleep(BACKOFF / 8).await,
                 Ok(failed) => {
                     for key in failed {
                         let rest = resting.get(&key).map_or(REST_MIN, |(_, rest)| BACKOFF.min(*rest * 2));
-                        resting.insert(key, (broker.env.now() + rest, rest));
+                        resting.insert(key, (manager.node.env.now() + rest, rest));
                     }
                 }
                 Err(error) => {
                     tracing::debug!(leader = self.leader.0, %error, "fetch from a leader");
                     connection = None;
-                    broker.env.sleep(BACKOFF).await;
+                    manager.node.env.sleep(BACKOFF).await;
                 }
             }
         }
     }
 
     /// The partitions that still follow this leader, but for those that rest.
-    fn asked(&self, rests: impl Fn(&Key, &Partition<E>) -> bool) -> BTreeMap<Key, Asked<E>> {
+    fn asked(
+        &self,
+        rests: impl Fn(&PartitionKey, &Partition<E>) -> bool,
+    ) -> BTreeMap<PartitionKey, Asked<E>> {
         let mut asked = BTreeMap::new();
         self.partitions.lock().retain(|key, partition| {
             let following = partition.following().filter(|following| following.leader == self.leader);
@@ -180,13 +201,13 @@ impl<E: Env> Source<E> {
     /// Fetches once. Returns the partitions that have failed.
     async fn round(
         &self,
-        broker: &Arc<Broker<E>>,
+        manager: &Arc<FetcherManager<E>>,
         connection: &mut Option<(Connection<E>, FollowerSession)>,
-        asked: &BTreeMap<Key, Asked<E>>,
+        asked: &BTreeMap<PartitionKey, Asked<E>>,
         wait_max: Duration,
-        last: &mut Option<Key>,
-    ) -> Result<Vec<Key>, ClientError> {
-        let unflushed = flush_due(broker, asked).await;
+        last: &mut Option<PartitionKey>,
+    ) -> Result<Vec<PartitionKey>, ClientError> {
+        let unflushed = flush_due(manager, asked).await;
         if !unflushed.is_empty() {
             return Ok(unflushed);
         }
@@ -195,10 +216,13 @@ impl<E: Env> Source<E> {
             connection => {
                 // What was restarted before is what is connected to now.
                 self.restarted.notified().now_or_never();
-                connection.insert((broker.connect_to(self.leader).await?, FollowerSession::default()))
+                connection.insert((
+                    connect(&manager.node, &manager.metadata, self.leader).await?,
+                    FollowerSession::default(),
+                ))
             }
         };
-        let behind = |key: &Key| last.is_some_and(|last| *key > last);
+        let behind = |key: &PartitionKey| last.is_some_and(|last| *key > last);
         let turns = asked.iter().filter(|(key, _)| behind(key));
         let turns = turns.chain(asked.iter().filter(|(key, _)| !behind(key)));
         let wanted = turns.map(|(key, Asked { partition, following })| {
@@ -217,8 +241,8 @@ impl<E: Env> Source<E> {
         });
         let request = FetchRequest {
             replica_state: ReplicaState {
-                replica_id: broker.config.node_id.0,
-                replica_epoch: broker.epoch().0,
+                replica_id: manager.node.config.node_id.0,
+                replica_epoch: manager.node.epoch().0,
             },
             max_wait_ms: wait_max.as_millis() as i32,
             min_bytes: 1,
@@ -231,7 +255,7 @@ impl<E: Env> Source<E> {
             () = self.restarted.notified() => {
                 return Err(ClientError::NotAvailable(format!("broker {} was restarted", self.leader)));
             }
-            response = connection.request(&request, broker.config.request_timeout) => response?,
+            response = connection.request(&request, manager.node.config.request_timeout) => response?,
         };
         session.answered(&response);
         if SESSION_ERRORS.contains(&ErrorCode::from_code(response.error_code)) {
@@ -245,7 +269,7 @@ impl<E: Env> Source<E> {
             let asked = with_records.filter_map(|data| asked.get(&(topic.topic_id, data.partition_index)));
             appended_to.extend(asked.map(|asked| Arc::clone(&asked.partition)));
         }
-        broker.create_logs(appended_to).await;
+        manager.logs.create_logs(appended_to).await;
         let answers = response.responses.into_iter().flat_map(|topic| {
             topic.partitions.into_iter().map(move |data| ((topic.topic_id, data.partition_index), data))
         });
@@ -265,24 +289,24 @@ impl<E: Env> Source<E> {
             let Some(cut) = Cut::begin_as_follower(partition, *following) else { continue };
             let end = common_end(partition, &data);
             tracing::info!(partition = %partition.at, end = end.0, "cut off what the leader does not have");
-            if let Err(error) = cut.truncate_to(&broker.env, *following, end).await {
-                broker.log_failed(&partition.at, &error);
+            if let Err(error) = cut.truncate_to(&manager.node.env, *following, end).await {
+                manager.logs.failures.log_failed(&partition.at, &error);
                 fail(key, partition, *following, error.to_string());
             }
-            broker.failure.queue_corrupt_segments(partition);
+            manager.logs.failures.queue_corrupt_segments(&**partition);
             cuts.push(cut);
         }
-        broker.checkpoint_cuts(cuts).await;
+        manager.truncations.checkpoint(cuts).await;
         for (key, data) in others {
             let Some(Asked { partition, following }) = asked.get(&key) else { continue };
             if let Some(bytes) =
                 data.records.as_ref().filter(|records| has_bytes(records)).and_then(Records::as_bytes)
             {
                 *last = Some(key);
-                let (own_id, size_bytes) = (broker.config.node_id, bytes.len() as u64);
-                broker.followers.throttle.copied(broker, partition, own_id, size_bytes);
+                let (own_id, size_bytes) = (manager.node.config.node_id, bytes.len() as u64);
+                manager.throttle.copied(partition, own_id, size_bytes);
             }
-            if let Err(reason) = take(broker, connection, partition, *following, data).await {
+            if let Err(reason) = take(manager, connection, partition, *following, data).await {
                 fail(key, partition, *following, reason);
             }
         }
@@ -292,13 +316,15 @@ impl<E: Env> Source<E> {
 
 /// Flushes where `flush.messages` asks for it and nobody has, as after this node has led: a leader takes all that a follower
 /// tells of for flushed. Returns the partitions that have failed.
-async fn flush_due<E: Env>(broker: &Broker<E>, asked: &BTreeMap<Key, Asked<E>>) -> Vec<Key> {
+async fn flush_due<E: Env>(
+    manager: &FetcherManager<E>,
+    asked: &BTreeMap<PartitionKey, Asked<E>>,
+) -> Vec<PartitionKey> {
     let mut failed = Vec::new();
     for (key, Asked { partition, .. }) in asked {
         if partition.with(|log| log.unflushed_count() >= log.config().flush_messages)
-            && let Err(error) = partition.flush_all(&broker.env).await
+            && manager.logs.flush_all(partition).await.is_err()
         {
-            broker.log_failed(&partition.at, &error);
             failed.push(*key);
         }
     }
@@ -307,25 +333,6 @@ async fn flush_due<E: Env>(broker: &Broker<E>, asked: &BTreeMap<Key, Asked<E>>) 
 
 fn has_bytes(records: &Records) -> bool {
     records.as_bytes().is_some_and(|bytes| !bytes.is_empty())
-}
-
-impl<E: Env> Broker<E> {
-    /// Connects to another broker to fetch from it.
-    pub(crate) async fn connect_to(&self, other: NodeId) -> Result<Connection<E>, ClientError> {
-        let image = self.image();
-        let registration = image.cluster.brokers.get(&other);
-        let endpoint = registration.and_then(|other| other.endpoint(&self.config.inter_broker_listener));
-        let endpoint = endpoint.ok_or_else(|| {
-            ClientError::Invalid(format!("broker {other} has no listener for other brokers"))
-        })?;
-        let config = ConnectionConfig {
-            client_id: format!("broker-{}-fetcher-0", self.config.node_id),
-            sasl: self.config.security.broker_login.clone(),
-            ..ConnectionConfig::default()
-        };
-        let env = self.env.protected_as(&self.config.inter_broker_listener);
-        Connection::connect(&env, &endpoint.host, endpoint.port, &config).await
-    }
 }
 
 /// Up to where this log may be the same as the leader's, which has answered with a diverging epoch.
@@ -377,14 +384,14 @@ fn report_stall<E: Env>(partition: &Partition<E>, following: Following, error: &
 
 /// What the leader has answered about one partition whose epochs do not diverge.
 async fn take<E: Env>(
-    broker: &Broker<E>,
+    manager: &FetcherManager<E>,
     connection: &Connection<E>,
     partition: &Arc<Partition<E>>,
     following: Following,
     data: PartitionData,
 ) -> Result<(), String> {
     let storage_failed = |error: LogError| {
-        broker.log_failed(&partition.at, &error);
+        manager.logs.failures.log_failed(&partition.at, &error);
         error.to_string()
     };
     match ErrorCode::from_code(data.error_code) {
@@ -402,16 +409,17 @@ async fn take<E: Env>(
                 && first.header.base_offset < end
             {
                 let Some(cut) = Cut::begin_as_follower(partition, following) else { return Ok(()) };
-                let truncated =
-                    cut.truncate_fully_and_start_at(&broker.env, following, first.header.base_offset).await;
-                broker.checkpoint_cuts(vec![cut]).await;
+                let truncated = cut
+                    .truncate_fully_and_start_at(&manager.node.env, following, first.header.base_offset)
+                    .await;
+                manager.truncations.checkpoint(vec![cut]).await;
                 truncated.map_err(storage_failed)?;
             }
             if let Err(reason) = check_epochs(partition, following, &records) {
                 report_stall(partition, following, &reason);
                 return Err(reason);
             }
-            let epochs = epochs_in_holes(broker, connection, partition, following, &records).await;
+            let epochs = epochs_in_holes(&manager.node, connection, partition, following, &records).await;
             let epochs = epochs.map_err(|error| error.to_string())?;
             let replicated =
                 partition.replicate(following, &records, &epochs, high_watermark, log_start).await;
@@ -419,34 +427,38 @@ async fn take<E: Env>(
                 if matches!(error, AppendError::Invalid(_) | AppendError::UnexpectedOffset { .. }) {
                     report_stall(partition, following, &error);
                 }
-                broker.append_failed(partition, &error);
+                manager.logs.failures.append_failed(&partition.at, &error);
                 error.to_string()
             })?;
             let Some(info) = info else { return Ok(()) };
             partition.stalled_fetch_count.store(0, Ordering::Relaxed);
             if info.has_rolled {
-                broker.flusher.flush_soon(partition);
+                manager.logs.flush_soon(partition);
             }
             // The batches do not say again what the leader has said of epochs.
             match info.is_flush_due || epochs.latest().is_some() {
-                true => partition.flush(&broker.env, info.last_offset.plus(1)).await.map_err(storage_failed),
+                true => manager
+                    .logs
+                    .flush(partition, info.last_offset.plus(1))
+                    .await
+                    .map_err(|error| error.to_string()),
                 false => Ok(()),
             }
         }
         ErrorCode::OffsetOutOfRange => {
-            let leaders = log_of_leader(broker, connection, partition, following).await;
+            let leaders = log_of_leader(&manager.node, connection, partition, following).await;
             let leaders = leaders.map_err(|error| error.to_string())?;
             let end = partition.with(|log| log.log_end_offset());
             let Some(cut) = Cut::begin_as_follower(partition, following) else { return Ok(()) };
             let truncated = match replication::out_of_range(end, leaders) {
-                OutOfRange::TruncateTo(offset) => cut.truncate_to(&broker.env, following, offset).await,
+                OutOfRange::TruncateTo(offset) => cut.truncate_to(&manager.node.env, following, offset).await,
                 OutOfRange::RestartAt(offset) => {
-                    cut.truncate_fully_and_start_at(&broker.env, following, offset).await
+                    cut.truncate_fully_and_start_at(&manager.node.env, following, offset).await
                 }
                 OutOfRange::Retry => return Ok(()),
             };
-            broker.failure.queue_corrupt_segments(partition);
-            broker.checkpoint_cuts(vec![cut]).await;
+            manager.logs.failures.queue_corrupt_segments(&**partition);
+            manager.truncations.checkpoint(vec![cut]).await;
             truncated.map_err(storage_failed)
         }
         error @ (ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) => {

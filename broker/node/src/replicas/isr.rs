@@ -9,21 +9,47 @@ use env::Env;
 use image::MetadataImage;
 use model::{BrokerEpoch, ErrorCode, NodeId, Uuid};
 use replication::LeaderView;
+use tokio::sync::Notify;
 use wire::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use wire::{AlterPartitionRequest, AlterPartitionResponse, alter_partition_response};
 
-use crate::broker::Broker;
-use crate::raft::log::RecordError;
-use crate::replicas::partition::Partition;
+use super::{Logs, Partition};
+use crate::context::NodeContext;
+use crate::raft::{ControllerChannel, MetadataCache, RecordError};
 
 /// How often ISRs are looked at.
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
 
-impl<E: Env> Broker<E> {
+/// Sends the ISR changes of all partitions that this broker leads.
+pub(super) struct IsrUpdater<E: Env> {
+    node: Arc<NodeContext<E>>,
+    metadata: Arc<MetadataCache>,
+    logs: Arc<Logs<E>>,
+    controller: Arc<ControllerChannel<E>>,
+    /// Notified when a follower has caught up, so that it joins without delay.
+    pub(super) due: Notify,
+}
+
+impl<E: Env> IsrUpdater<E> {
+    pub(super) fn new(
+        node: &Arc<NodeContext<E>>,
+        metadata: &Arc<MetadataCache>,
+        logs: &Arc<Logs<E>>,
+        controller: &Arc<ControllerChannel<E>>,
+    ) -> Self {
+        Self {
+            node: Arc::clone(node),
+            metadata: Arc::clone(metadata),
+            logs: Arc::clone(logs),
+            controller: Arc::clone(controller),
+            due: Notify::new(),
+        }
+    }
+
     /// Goes on until the node ends.
-    pub(crate) async fn keep_in_sync(self: Arc<Self>) {
+    pub(super) async fn run(self: Arc<Self>) {
         loop {
-            env::timeout(&self.env, LOOK_INTERVAL, self.isr_due.notified()).await;
+            env::timeout(&self.node.env, LOOK_INTERVAL, self.due.notified()).await;
             let changes = self.isr_changes();
             if changes.is_empty() {
                 continue;
@@ -50,7 +76,7 @@ impl<E: Env> Broker<E> {
                     Some((ErrorCode::None, _)) => continue,
                     answer => answer.map(|(error, _)| error),
                 };
-                self.metrics.isr_updates_failed.add(1);
+                self.node.metrics.isr_updates_failed.add(1);
                 tracing::debug!(partition = %partition.at, ?answer, "the controller did not change the ISR");
                 // Other errors come from a controller that knows more, or less, than this leader.
                 partition.isr_not_changed(match answer {
@@ -65,36 +91,37 @@ impl<E: Env> Broker<E> {
         self: &Arc<Self>,
         request: AlterPartitionRequest,
     ) -> Result<AlterPartitionResponse, RecordError> {
-        if self.env.buggify(8) {
+        if self.node.env.buggify(8) {
             // It is given up, and arrives all the same: at once, or behind later ones.
-            self.alter_partition_late(request, 1 << (self.env.random_u64() % 12));
+            self.alter_partition_late(request, 1 << (self.node.env.random_u64() % 12));
             return Err(RecordError::NotLeader);
         }
-        let response = self
-            .ask_controller(&request, i16::MAX, |context| decide_alter_partition(context, &request))
-            .await?;
+        let response =
+            self.controller.request(&request, |context| decide_alter_partition(context, &request)).await?;
         let mut answers = response.topics.iter().flat_map(|topic| &topic.partitions);
-        if self.env.buggify(2) && response.error_code == 0 && answers.all(|answer| answer.error_code == 0) {
+        if self.node.env.buggify(2)
+            && response.error_code == 0
+            && answers.all(|answer| answer.error_code == 0)
+        {
             // What was granted arrives once more.
-            self.alter_partition_late(request, self.env.random_u64() % 16_000);
+            self.alter_partition_late(request, self.node.env.random_u64() % 16_000);
         }
         Ok(response)
     }
 
     fn alter_partition_late(self: &Arc<Self>, request: AlterPartitionRequest, delay_ms: u64) {
-        let broker = Arc::clone(self);
-        self.spawn("alter-partition", async move {
-            broker.env.sleep(Duration::from_millis(delay_ms)).await;
-            let _ = broker
-                .ask_controller(&request, i16::MAX, |context| decide_alter_partition(context, &request))
-                .await;
+        let this = Arc::clone(self);
+        self.node.spawn("alter-partition", async move {
+            this.node.env.sleep(Duration::from_millis(delay_ms)).await;
+            let _ =
+                this.controller.request(&request, |context| decide_alter_partition(context, &request)).await;
         });
     }
 
     fn isr_changes(&self) -> Vec<Change<E>> {
-        let (lag_max, now) = (self.config.cluster.replica_lag_max, self.env.now());
-        let image = self.image();
-        let all = self.partitions.all().into_iter();
+        let (lag_max, now) = (self.node.config.cluster.replica_lag_max, self.node.env.now());
+        let image = self.metadata.image();
+        let all = self.logs.table.all().into_iter();
         let changes = all.filter_map(|partition| {
             let epoch = partition.leader_epoch()?;
             let (isr, partition_epoch) =
@@ -123,12 +150,16 @@ impl<E: Env> Broker<E> {
                 _ => topics.push(TopicData { topic_id, partitions: vec![data] }),
             }
         }
-        AlterPartitionRequest { broker_id: self.config.node_id.0, broker_epoch: self.epoch().0, topics }
+        AlterPartitionRequest {
+            broker_id: self.node.config.node_id.0,
+            broker_epoch: self.node.epoch().0,
+            topics,
+        }
     }
 }
 
 /// Whether the controller would take a broker's process into an ISR.
-pub(crate) fn may_join(image: &MetadataImage, node: NodeId, epoch: BrokerEpoch) -> bool {
+pub(super) fn may_join(image: &MetadataImage, node: NodeId, epoch: BrokerEpoch) -> bool {
     let broker = image.cluster.brokers.get(&node);
     broker.is_some_and(|broker| broker.is_active() && [broker.epoch, BrokerEpoch(-1)].contains(&epoch))
 }

@@ -13,12 +13,15 @@ use futures::future::join_all;
 use image::{LEADER_RECOVERED, LEADER_RECOVERING, MetadataImage, PartitionRegistration, TopicImage};
 use model::{NodeId, Offset, PartitionIndex, TopicPartition};
 use storage::LogAccess;
+use tokio::sync::Notify;
 use wire::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use wire::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use wire::{AlterPartitionRequest, ListOffsetsRequest};
 
-use crate::broker::Broker;
-use crate::handlers::list_offsets::{ANY_REPLICA, LATEST};
+use super::peers::connect;
+use super::{ANY_REPLICA, LATEST, Logs};
+use crate::context::NodeContext;
+use crate::raft::{ControllerChannel, MetadataCache};
 
 /// How long another broker may take to say where its logs end, and the pause before it is asked again.
 const ANSWER_LIMIT: Duration = Duration::from_secs(2);
@@ -29,24 +32,49 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// Where the logs of one broker end.
 type Ends = BTreeMap<TopicPartition, Offset>;
 
-impl<E: Env> Broker<E> {
+/// Compares the log ends of the partitions for which the controller has chosen this broker.
+pub(super) struct LogComparison<E: Env> {
+    node: Arc<NodeContext<E>>,
+    metadata: Arc<MetadataCache>,
+    logs: Arc<Logs<E>>,
+    controller: Arc<ControllerChannel<E>>,
+    /// Notified when a partition waits for a comparison.
+    pub(super) due: Notify,
+}
+
+impl<E: Env> LogComparison<E> {
+    pub(super) fn new(
+        node: &Arc<NodeContext<E>>,
+        metadata: &Arc<MetadataCache>,
+        logs: &Arc<Logs<E>>,
+        controller: &Arc<ControllerChannel<E>>,
+    ) -> Self {
+        Self {
+            node: Arc::clone(node),
+            metadata: Arc::clone(metadata),
+            logs: Arc::clone(logs),
+            controller: Arc::clone(controller),
+            due: Notify::new(),
+        }
+    }
+
     /// Goes on until the node ends.
-    pub(crate) async fn find_longest_logs(self: Arc<Self>) {
+    pub(super) async fn run(self: Arc<Self>) {
         loop {
-            self.comparison_due.notified().await;
-            let mut warn_at = self.env.now() + WARNING_INTERVAL;
+            self.due.notified().await;
+            let mut warn_at = self.node.env.now() + WARNING_INTERVAL;
             loop {
                 let others = self.compare_logs().await;
                 if others.is_empty() {
                     break;
                 }
-                if self.env.now() >= warn_at {
-                    warn_at = self.env.now() + WARNING_INTERVAL;
+                if self.node.env.now() >= warn_at {
+                    warn_at = self.node.env.now() + WARNING_INTERVAL;
                     tracing::warn!(brokers = ?others,
                         "partitions whose replicas have all crashed wait for these brokers to say where their logs end, or \
                          for the controller. An unclean election ends that, and may lose records");
                 }
-                self.env.sleep(RETRY).await;
+                self.node.env.sleep(RETRY).await;
             }
         }
     }
@@ -54,7 +82,7 @@ impl<E: Env> Broker<E> {
     /// Tells the controller who has the longest log, of each partition where all have answered; what becomes of it comes with
     /// the metadata. Returns who was asked.
     async fn compare_logs(self: &Arc<Self>) -> BTreeSet<NodeId> {
-        let (image, own_id) = (self.image(), self.config.node_id);
+        let (image, own_id) = (self.metadata.image(), self.node.config.node_id);
         let others: BTreeSet<NodeId> = (image.topics.partitions())
             .filter(|(.., partition)| self.compares(partition))
             .flat_map(|(.., partition)| partition.last_known_elr.iter().copied())
@@ -68,7 +96,7 @@ impl<E: Env> Broker<E> {
             }
         }
         let verdict = |topic: &TopicImage, index: PartitionIndex, partition: &PartitionRegistration| {
-            let own = self.partitions.by_id(topic.id, index.0)?;
+            let own = self.logs.table.by_id(topic.id, index.0)?;
             let end_of =
                 |other: &NodeId| (*other, ends.get(other).and_then(|ends| ends.get(&own.at)).copied());
             let own_end = own.with(|log| log.log_end_offset());
@@ -93,9 +121,10 @@ impl<E: Env> Broker<E> {
         });
         let topics: Vec<TopicData> = topics.filter(|topic| !topic.partitions.is_empty()).collect();
         if !topics.is_empty() {
-            let request = AlterPartitionRequest { broker_id: own_id.0, broker_epoch: self.epoch().0, topics };
+            let request =
+                AlterPartitionRequest { broker_id: own_id.0, broker_epoch: self.node.epoch().0, topics };
             let asked =
-                self.ask_controller(&request, i16::MAX, |context| decide_alter_partition(context, &request));
+                self.controller.request(&request, |context| decide_alter_partition(context, &request));
             if let Err(error) = asked.await {
                 tracing::debug!(%error, "tell the controller of the longest logs");
             }
@@ -104,7 +133,7 @@ impl<E: Env> Broker<E> {
     }
 
     fn compares(&self, partition: &PartitionRegistration) -> bool {
-        partition.leader == self.config.node_id && partition.is_comparing_logs()
+        partition.leader == self.node.config.node_id && partition.is_comparing_logs()
     }
 
     /// Those that are to be compared, as far as another broker has them open.
@@ -123,8 +152,9 @@ impl<E: Env> Broker<E> {
         });
         let topics = topics.filter(|topic| !topic.partitions.is_empty()).collect();
         let request = ListOffsetsRequest { replica_id: ANY_REPLICA, topics, ..ListOffsetsRequest::default() };
-        let ask = async { self.connect_to(other).await?.request(&request, ANSWER_LIMIT).await };
-        let response = env::timeout(&self.env, ANSWER_LIMIT, ask).await;
+        let ask =
+            async { connect(&self.node, &self.metadata, other).await?.request(&request, ANSWER_LIMIT).await };
+        let response = env::timeout(&self.node.env, ANSWER_LIMIT, ask).await;
         let response = response.ok_or_else(|| ClientError::NotAvailable("no answer".to_owned()))??;
         let ends = response.topics.iter().flat_map(|topic| {
             let answers = topic.partitions.iter().filter(|answer| answer.error_code == 0);

@@ -8,12 +8,11 @@ use model::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, Offset};
 use replication::EpochEnd;
 use storage::{AbortedTransaction, LogAccess, ReadError, ReadRequest};
 
-use crate::broker::Broker;
-use crate::network::inbox::RequestMemoryShare;
-use crate::replicas::fetch_session::PartitionFetch;
-use crate::replicas::isr::may_join;
-use crate::replicas::partition::Partition;
-use crate::replicas::purgatory::FetchWaiter;
+use super::isr::may_join;
+use super::peers::others_in_sync;
+use super::purgatory::FetchWaiter;
+use super::{Partition, PartitionFetch, ReplicaManager};
+use crate::metrics::Metrics;
 
 /// How much a fetch wants, and how long it waits for it.
 pub(crate) struct Limits {
@@ -74,42 +73,43 @@ impl<E: Env> PartitionRead<E> {
     }
 }
 
-/// Reads the partitions without a denial. `denials` may be empty.
-pub(crate) async fn read_allowed<E: Env>(
-    broker: &Arc<Broker<E>>,
-    memory: &RequestMemoryShare,
+/// Reads the partitions without a denial. `denials` may be empty. A wait for records ends early when the future of
+/// `memory_wanted` completes.
+pub(crate) async fn read_allowed<E: Env, F: Future<Output = ()>>(
+    replicas: &ReplicaManager<E>,
+    memory_wanted: &impl Fn() -> F,
     partitions: &[PartitionFetch],
     denials: &[Option<ErrorCode>],
     limits: &Limits,
 ) -> Vec<PartitionRead<E>> {
     if denials.iter().all(Option::is_none) {
-        return read_enough(broker, memory, partitions, limits).await;
+        return read_enough(replicas, memory_wanted, partitions, limits).await;
     }
     let allowed = partitions.iter().zip(denials).filter(|(_, denial)| denial.is_none());
     let allowed: Vec<_> = allowed.map(|(partition, _)| partition.clone()).collect();
-    let mut reads = read_enough(broker, memory, &allowed, limits).await.into_iter();
+    let mut reads = read_enough(replicas, memory_wanted, &allowed, limits).await.into_iter();
     let denied = |error| PartitionRead { aborted: Some(Vec::new()), ..PartitionRead::failed(error) };
     denials.iter().filter_map(|denial| denial.map(denied).or_else(|| reads.next())).collect()
 }
 
 /// Reads all partitions, and [verifies](crate::replicas::read_positions) the batches for clients that seek or retry.
-async fn read_enough<E: Env>(
-    broker: &Arc<Broker<E>>,
-    memory: &RequestMemoryShare,
+async fn read_enough<E: Env, F: Future<Output = ()>>(
+    replicas: &ReplicaManager<E>,
+    memory_wanted: &impl Fn() -> F,
     partitions: &[PartitionFetch],
     limits: &Limits,
 ) -> Vec<PartitionRead<E>> {
-    let mut reads = wait_for_enough(broker, memory, partitions, limits).await;
+    let mut reads = wait_for_enough(replicas, memory_wanted, partitions, limits).await;
     for (fetch, read) in partitions.iter().zip(&mut reads) {
         let (Some(partition), Some(end)) = (&read.partition, read.end_offset) else { continue };
         let offset = Offset(fetch.fetch_offset);
         let must_verify =
-            partition.read_positions.lock().record(offset, end, read.size_bytes, broker.env.now());
+            partition.read_positions.lock().record(offset, end, read.size_bytes, replicas.node.env.now());
         if must_verify && let Err(error) = storage::verify_again(&**partition, offset, read.size_bytes).await
         {
             *read = PartitionRead {
                 partition: Some(Arc::clone(partition)),
-                ..failed_read(broker, partition, &error)
+                ..failed_read(replicas, partition, &error)
             };
         }
     }
@@ -118,24 +118,24 @@ async fn read_enough<E: Env>(
 
 /// Reads all partitions, again and again until there is enough, an error, or no time left. A fetch that holds memory
 /// has no time left when others wait for it: how long it waits is its client's choice, and what they wait is not.
-async fn wait_for_enough<E: Env>(
-    broker: &Arc<Broker<E>>,
-    memory: &RequestMemoryShare,
+async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
+    replicas: &ReplicaManager<E>,
+    memory_wanted: &impl Fn() -> F,
     partitions: &[PartitionFetch],
     limits: &Limits,
 ) -> Vec<PartitionRead<E>> {
-    let reads = read_all(broker, partitions, limits).await;
+    let reads = read_all(replicas, partitions, limits).await;
     if limits.wait_max.is_zero() || is_enough(&reads, limits) {
         return reads;
     }
     drop(reads);
-    let mut deadline = broker.env.now() + limits.wait_max;
-    let _waiting = WaitingFetch::count(broker);
+    let mut deadline = replicas.node.env.now() + limits.wait_max;
+    let _waiting = WaitingFetch::count(&replicas.node.metrics);
     loop {
         // Listed before the next look, so that nothing that comes after it is missed.
         let waiter = FetchWaiter::new(limits.bytes_min);
         for partition in partitions {
-            if let Some(partition) = broker.partitions.by_key(&partition.topic, partition.partition) {
+            if let Some(partition) = replicas.partition_by_key(&partition.topic, partition.partition) {
                 let waiters = match limits.follower {
                     Some(_) => &partition.followers,
                     None => &partition.waiters,
@@ -143,18 +143,18 @@ async fn wait_for_enough<E: Env>(
                 waiters.add(&waiter);
             }
         }
-        let reads = read_all(broker, partitions, limits).await;
-        if broker.env.now() >= deadline || is_enough(&reads, limits) {
+        let reads = read_all(replicas, partitions, limits).await;
+        if replicas.node.env.now() >= deadline || is_enough(&reads, limits) {
             return reads;
         }
         // What came between listing and reading counts twice: better one look too many than bytes that wait.
         waiter.add(size_of_all(&reads));
         drop(reads);
-        let left = deadline.saturating_since(broker.env.now());
+        let left = deadline.saturating_since(replicas.node.env.now());
         tokio::select! {
             biased;
-            _ = env::timeout(&broker.env, left, waiter.woken()) => {}
-            () = memory.wanted() => deadline = broker.env.now(),
+            _ = env::timeout(&replicas.node.env, left, waiter.woken()) => {}
+            () = memory_wanted() => deadline = replicas.node.env.now(),
         }
     }
 }
@@ -169,7 +169,7 @@ fn is_enough<E: Env>(reads: &[PartitionRead<E>], limits: &Limits) -> bool {
 }
 
 async fn read_all<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     partitions: &[PartitionFetch],
     limits: &Limits,
 ) -> Vec<PartitionRead<E>> {
@@ -177,7 +177,7 @@ async fn read_all<E: Env>(
     let mut bytes_left = limits.bytes_max;
     let mut has_records = false;
     for fetch in partitions {
-        let read = read_one(broker, fetch, limits, bytes_left, !has_records).await;
+        let read = read_one(replicas, fetch, limits, bytes_left, !has_records).await;
         bytes_left = bytes_left.saturating_sub(read.size_bytes);
         has_records |= read.size_bytes > 0;
         reads.push(read);
@@ -186,22 +186,22 @@ async fn read_all<E: Env>(
 }
 
 async fn read_one<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     fetch: &PartitionFetch,
     limits: &Limits,
     bytes_left: u64,
     at_least_one: bool,
 ) -> PartitionRead<E> {
-    let Some(partition) = broker.partitions.by_key(&fetch.topic, fetch.partition) else {
-        let unknown = PartitionRead::failed(broker.unknown_partition(&fetch.topic, fetch.partition));
+    let Some(partition) = replicas.partition_by_key(&fetch.topic, fetch.partition) else {
+        let unknown = PartitionRead::failed(replicas.unknown_partition(&fetch.topic, fetch.partition));
         return PartitionRead { aborted: Some(Vec::new()), ..unknown };
     };
-    let read = read_partition(broker, &partition, fetch, limits, bytes_left, at_least_one).await;
+    let read = read_partition(replicas, &partition, fetch, limits, bytes_left, at_least_one).await;
     PartitionRead { partition: Some(partition), ..read }
 }
 
 async fn read_partition<E: Env>(
-    broker: &Broker<E>,
+    replicas: &ReplicaManager<E>,
     partition: &Partition<E>,
     fetch: &PartitionFetch,
     limits: &Limits,
@@ -255,14 +255,14 @@ async fn read_partition<E: Env>(
         && (log_start_offset..=upper_bound).contains(&Offset(fetch.fetch_offset))
     {
         let log = Offset(fetch.log_start_offset)..Offset(fetch.fetch_offset);
-        let may_join = || may_join(&broker.image(), follower.0, follower.1);
-        match partition.fetched(follower, log, broker.env.now(), may_join) {
-            Some(true) => broker.isr_due.notify_one(),
+        let may_join = || may_join(&replicas.metadata.image(), follower.0, follower.1);
+        match partition.fetched(follower, log, replicas.node.env.now(), may_join) {
+            Some(true) => replicas.isr.due.notify_one(),
             Some(false) => {}
             None => return PartitionRead::failed(ErrorCode::NotLeaderOrFollower),
         }
-        let throttle = &broker.leader_throttle;
-        if throttle.spent_until(broker).is_some() && throttle.holds_for(broker, partition, follower.0) {
+        let throttle = &replicas.leader_throttle;
+        if throttle.spent_until().is_some() && throttle.holds_for(partition, follower.0) {
             return PartitionRead { ends_wait: false, ..nothing() };
         }
     }
@@ -298,15 +298,21 @@ async fn read_partition<E: Env>(
             end_offset: (slice.size_bytes > 0 || at_least_one && request.offset < upper_bound)
                 .then_some(slice.end_offset),
         },
-        Err(error) => failed_read(broker, partition, &error),
+        Err(error) => failed_read(replicas, partition, &error),
     }
 }
 
-fn failed_read<E: Env>(broker: &Broker<E>, partition: &Partition<E>, error: &ReadError) -> PartitionRead<E> {
-    broker.failure.read_failed(partition, error);
+fn failed_read<E: Env>(
+    replicas: &ReplicaManager<E>,
+    partition: &Partition<E>,
+    error: &ReadError,
+) -> PartitionRead<E> {
+    replicas.logs.failures.read_failed(&partition.at, error);
     PartitionRead::failed(match error {
         // Clients retry this error, and the segment may be repaired soon.
-        ReadError::Corrupt { .. } if !broker.others_in_sync(partition).is_empty() => {
+        ReadError::Corrupt { .. }
+            if !others_in_sync(&replicas.node, &replicas.metadata.image(), partition).is_empty() =>
+        {
             ErrorCode::KafkaStorageError
         }
         error => error.code(),
@@ -314,17 +320,17 @@ fn failed_read<E: Env>(broker: &Broker<E>, partition: &Partition<E>, error: &Rea
 }
 
 /// Counts a fetch as waiting until dropped.
-struct WaitingFetch<E: Env>(Arc<Broker<E>>);
+struct WaitingFetch<'a>(&'a Metrics);
 
-impl<E: Env> WaitingFetch<E> {
-    fn count(broker: &Arc<Broker<E>>) -> Self {
-        broker.metrics.waiting_fetches.add(1);
-        Self(Arc::clone(broker))
+impl<'a> WaitingFetch<'a> {
+    fn count(metrics: &'a Metrics) -> Self {
+        metrics.waiting_fetches.add(1);
+        Self(metrics)
     }
 }
 
-impl<E: Env> Drop for WaitingFetch<E> {
+impl Drop for WaitingFetch<'_> {
     fn drop(&mut self) {
-        self.0.metrics.waiting_fetches.add(-1);
+        self.0.waiting_fetches.add(-1);
     }
 }

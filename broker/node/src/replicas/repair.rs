@@ -1,4 +1,4 @@
-//! The scrub, which finds corrupt segments, and their repair from other replicas.
+//! The repair of corrupt segments from other replicas.
 //!
 //! If no replica has the records, the segment stays as it is and the repair is retried. Corrupt records are removed only if the
 //! topic allows data loss (`docs/decisions/0010`).
@@ -13,91 +13,73 @@ use client::ClientError;
 use controller::config::ConfigValue;
 use env::Env;
 use model::{Instant, NodeId, Offset};
-use storage::{LogAccess, MendError, ReadError, Unrecoverable};
+use storage::{LogAccess, MendError, Unrecoverable};
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::{FetchRequest, Records};
 
-use crate::broker::Broker;
-use crate::logs::failure::DamagedLog;
-use crate::replicas::partition::Partition;
+use super::peers::{connect, others_in_sync};
+use super::{Logs, Partition};
+use crate::context::NodeContext;
+use crate::logs::DamagedLog;
+use crate::raft::MetadataCache;
 
 /// How long a log is left alone that could not be mended, twice as long each time, since each attempt reads a segment: who
 /// comes back with the records is asked before long.
 const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(60);
-/// How often the scrub starts over, which includes the records that this process has written.
-const SCRUB_PERIOD: Duration = Duration::from_secs(7 * 24 * 3600);
 /// The topic setting with which an operator accepts the loss of records.
 const ACCEPTS_DATA_LOSS: &str = "unclean.leader.election.enable";
-/// How much of a log is checked at once.
-const CHECK_BYTES: u64 = 1 << 20;
 /// How much is copied at once, and how long another replica may take to commit it.
 const COPY_BYTES_MAX: i32 = 1 << 20;
 const COPY_WAIT_MAX: Duration = Duration::from_millis(500);
 const COPY_COUNT_MAX: usize = 10;
 
-impl<E: Env> Broker<E> {
-    /// Scrubs the logs, so that corruption is found while other replicas still have the records.
-    pub(crate) async fn check_logs(self: Arc<Self>) {
-        let bytes_per_second = self.config.log_check_bytes_per_second as f64;
-        let mut started_at = self.env.now();
-        loop {
-            self.env.sleep(self.config.retention_check_interval).await;
-            if self.env.now() >= started_at + SCRUB_PERIOD {
-                started_at = self.env.now();
-                self.partitions.all().iter().for_each(|partition| partition.with(|log| log.forget_checked()));
-            }
-            for partition in self.partitions.all() {
-                let mut from = Offset(0);
-                while let Some(segment) = partition.with(|log| log.unchecked_segment_from(from)) {
-                    match storage::check_segment(&*partition, segment, CHECK_BYTES).await {
-                        Ok(size_bytes) => {
-                            let pause = Duration::from_secs_f64(size_bytes as f64 / bytes_per_second);
-                            self.env.sleep(pause).await;
-                        }
-                        Err(error) => {
-                            self.failure.read_failed(&partition, &error);
-                            if !matches!(error, ReadError::Corrupt { .. }) {
-                                break;
-                            }
-                            from = segment.plus(1);
-                        }
-                    }
-                }
-            }
-        }
+/// Repairs the segments that were reported as damaged.
+pub(super) struct Repairer<E: Env> {
+    node: Arc<NodeContext<E>>,
+    metadata: Arc<MetadataCache>,
+    logs: Arc<Logs<E>>,
+}
+
+impl<E: Env> Repairer<E> {
+    pub(super) fn new(
+        node: &Arc<NodeContext<E>>,
+        metadata: &Arc<MetadataCache>,
+        logs: &Arc<Logs<E>>,
+    ) -> Self {
+        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), logs: Arc::clone(logs) }
     }
 
     /// Mends the logs that turn out to be damaged, one after the other.
-    pub(crate) async fn mend_logs(self: Arc<Self>) {
+    pub(super) async fn run(self) {
         // Until when, and for how long.
         let mut resting: BTreeMap<DamagedLog, (Instant, Duration)> = BTreeMap::new();
         loop {
-            let now = self.env.now();
-            if self.failure.retries_repairs.swap(false, Ordering::Relaxed) {
+            let now = self.node.env.now();
+            if self.logs.failures.retries_repairs.swap(false, Ordering::Relaxed) {
                 resting.values_mut().for_each(|(until, _)| *until = now);
             }
             let is_due = |log: &DamagedLog| resting.get(log).is_none_or(|(until, _)| *until <= now);
-            if let Some(damaged) = self.failure.damaged_log(is_due) {
+            if let Some(damaged) = self.logs.failures.damaged_log(is_due) {
                 let has_waited = resting.get(&damaged).is_some_and(|(_, rest)| *rest == RETRY_MAX);
                 if self.mend(&damaged, has_waited).await {
-                    self.failure.mended(&damaged);
+                    self.logs.failures.mended(&damaged);
                     resting.remove(&damaged);
                 } else {
                     let rest = resting.get(&damaged).map_or(RETRY_MIN, |(_, rest)| RETRY_MAX.min(*rest * 2));
-                    resting.insert(damaged, (self.env.now() + rest, rest));
+                    resting.insert(damaged, (self.node.env.now() + rest, rest));
                 }
                 continue;
             }
             let rested = async {
                 match resting.values().map(|(until, _)| until).filter(|until| **until > now).min() {
-                    Some(until) => self.env.sleep_until(*until).await,
+                    Some(until) => self.node.env.sleep_until(*until).await,
                     None => std::future::pending().await,
                 }
             };
             tokio::select! {
                 biased;
-                () = self.failure.damage.notified() => {}
+                () = self.logs.failures.damage.notified() => {}
                 () = rested => {}
             }
         }
@@ -106,12 +88,12 @@ impl<E: Env> Broker<E> {
     /// Returns whether there is nothing more to do. `has_waited` says that other replicas have had time to provide the records.
     async fn mend(&self, DamagedLog { at, segment }: &DamagedLog, has_waited: bool) -> bool {
         // It may have been deleted, or moved away.
-        let Some(partition) = self.partitions.at(at) else { return true };
+        let Some(partition) = self.logs.table.at(at) else { return true };
         if partition.with(|log| log.future().is_some()) {
             return false;
         }
         let accepts_loss = matches!(
-            self.configs(&self.image()).topic_value(&at.topic, ACCEPTS_DATA_LOSS),
+            self.node.configs(&self.metadata.image()).topic_value(&at.topic, ACCEPTS_DATA_LOSS),
             Some(ConfigValue::Boolean(true))
         );
         let unrecoverable = match accepts_loss && (has_waited || self.other_replicas(&partition).is_empty()) {
@@ -122,14 +104,14 @@ impl<E: Env> Broker<E> {
         match storage::mend_segment(&*partition, *segment, unrecoverable, copy).await {
             Ok(is_rewritten) => {
                 if is_rewritten {
-                    self.metrics.repaired_segments.add(1);
+                    self.node.metrics.repaired_segments.add(1);
                     tracing::info!(partition = %at, segment = segment.0, "repaired a corrupt segment");
                 }
                 !partition.with(|log| log.corrupt_segments().contains(segment))
             }
             Err(MendError::Log(error)) => {
                 tracing::warn!(partition = %at, segment = segment.0, %error, "failed to repair a corrupt segment; retrying");
-                self.failure.read_failed(&partition, &error);
+                self.logs.failures.read_failed(&partition.at, &error);
                 false
             }
             Err(error @ MendError::NoCopy { .. }) => {
@@ -145,28 +127,19 @@ impl<E: Env> Broker<E> {
 
     /// All other replicas, whether their brokers run or not.
     fn other_replicas(&self, partition: &Partition<E>) -> Vec<NodeId> {
-        let image = self.image();
+        let image = self.metadata.image();
         let topic = image.topic_by_id(partition.topic_id);
         let registration = topic.and_then(|topic| topic.partitions.get(&partition.at.partition));
         let replicas = registration.into_iter().flat_map(|registration| &registration.replicas);
-        replicas.filter(|id| **id != self.config.node_id).copied().collect()
-    }
-
-    /// The other replicas that run and have all that is committed.
-    pub(crate) fn others_in_sync(&self, partition: &Partition<E>) -> Vec<NodeId> {
-        let image = self.image();
-        let topic = image.topic_by_id(partition.topic_id);
-        let registration = topic.and_then(|topic| topic.partitions.get(&partition.at.partition));
-        let in_sync = registration.into_iter().flat_map(|registration| &registration.isr);
-        let runs = |id: &&NodeId| image.cluster.brokers.get(*id).is_some_and(|broker| broker.is_active());
-        in_sync.filter(|id| **id != self.config.node_id).filter(runs).copied().collect()
+        replicas.filter(|id| **id != self.node.config.node_id).copied().collect()
     }
 
     /// Whole batches from `offset` on, from any replica that has them.
     async fn copy(&self, partition: &Partition<E>, offset: Offset) -> Result<Bytes, String> {
         let mut reason = "no other replica is online".to_owned();
         // A replica outside the ISR serves what it knows to be committed, which is enough for older records.
-        let (image, in_sync) = (self.image(), self.others_in_sync(partition));
+        let image = self.metadata.image();
+        let in_sync = others_in_sync(&self.node, &image, partition);
         let mut sources = self.other_replicas(partition);
         sources.retain(|id| image.cluster.brokers.get(id).is_some_and(|broker| broker.is_active()));
         sources.sort_by_key(|id| !in_sync.contains(id));
@@ -203,9 +176,9 @@ impl<E: Env> Broker<E> {
             topics: vec![topic],
             ..FetchRequest::default()
         };
-        let connection = self.connect_to(source).await?;
+        let connection = connect(&self.node, &self.metadata, source).await?;
         for _ in 0..COPY_COUNT_MAX {
-            let response = connection.request(&request, self.config.request_timeout).await?;
+            let response = connection.request(&request, self.node.config.request_timeout).await?;
             for answer in response.responses.into_iter().flat_map(|topic| topic.partitions) {
                 ClientError::check(|| format!("fetch {}", partition.at), answer.error_code, None)?;
                 if let Some(Records::Bytes(bytes)) = answer.records

@@ -1,6 +1,7 @@
 //! How fast this node gives or takes copies for replicas that are not in sync yet, so that a reassignment leaves room for
 //! clients (KIP-73).
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use controller::config::ConfigValue;
@@ -8,14 +9,17 @@ use env::Env;
 use model::{Instant, NodeId};
 use parking_lot::Mutex;
 
-use crate::broker::Broker;
-use crate::replicas::partition::Partition;
+use super::Partition;
+use crate::context::NodeContext;
+use crate::raft::MetadataCache;
 
 /// How often it is looked whether the rate has changed.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// One direction.
-pub(crate) struct ReplicationThrottle {
+pub(crate) struct ReplicationThrottle<E: Env> {
+    node: Arc<NodeContext<E>>,
+    metadata: Arc<MetadataCache>,
     /// The broker's key with the bytes a second.
     rate: &'static str,
     /// The topic's key that names replicas of this node for which the rate holds, as `partition:node`.
@@ -24,63 +28,73 @@ pub(crate) struct ReplicationThrottle {
     debt: Mutex<(Instant, f64)>,
 }
 
-impl ReplicationThrottle {
+impl<E: Env> ReplicationThrottle<E> {
     /// For what this node's followers are sent.
-    pub(crate) fn of_leader() -> Self {
-        Self::new("leader.replication.throttled.rate", "leader.replication.throttled.replicas")
+    pub(super) fn of_leader(node: &Arc<NodeContext<E>>, metadata: &Arc<MetadataCache>) -> Self {
+        Self::new(
+            node,
+            metadata,
+            "leader.replication.throttled.rate",
+            "leader.replication.throttled.replicas",
+        )
     }
 
     /// For what this node fetches.
-    pub(crate) fn of_follower() -> Self {
-        Self::new("follower.replication.throttled.rate", "follower.replication.throttled.replicas")
+    pub(super) fn of_follower(node: &Arc<NodeContext<E>>, metadata: &Arc<MetadataCache>) -> Self {
+        Self::new(
+            node,
+            metadata,
+            "follower.replication.throttled.rate",
+            "follower.replication.throttled.replicas",
+        )
     }
 
-    fn new(rate: &'static str, replicas: &'static str) -> Self {
-        Self { rate, replicas, debt: Mutex::new((Instant::from_origin(Duration::ZERO), 0.0)) }
+    fn new(
+        node: &Arc<NodeContext<E>>,
+        metadata: &Arc<MetadataCache>,
+        rate: &'static str,
+        replicas: &'static str,
+    ) -> Self {
+        let debt = Mutex::new((Instant::from_origin(Duration::ZERO), 0.0));
+        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), rate, replicas, debt }
     }
 
     /// Until when nothing of throttled replicas may be copied, at least; `None` when something may.
-    pub(crate) fn spent_until<E: Env>(&self, broker: &Broker<E>) -> Option<Instant> {
+    pub(crate) fn spent_until(&self) -> Option<Instant> {
         let mut debt = self.debt.lock();
         if debt.1 == 0.0 {
             return None;
         }
-        let rate = self.bytes_per_second_max(broker);
-        *debt = left(*debt, rate, broker.env.now());
+        let rate = self.bytes_per_second_max();
+        *debt = left(*debt, rate, self.node.env.now());
         wait(debt.1, rate).map(|wait| debt.0 + wait)
     }
 
     /// `size_bytes` were copied to the replica on node `to`, whether it is throttled or not.
-    pub(crate) fn copied<E: Env>(
-        &self,
-        broker: &Broker<E>,
-        partition: &Partition<E>,
-        to: NodeId,
-        size_bytes: u64,
-    ) {
-        if self.holds_for(broker, partition, to) {
+    pub(crate) fn copied(&self, partition: &Partition<E>, to: NodeId, size_bytes: u64) {
+        if self.holds_for(partition, to) {
             let mut debt = self.debt.lock();
-            let (now, bytes) = left(*debt, self.bytes_per_second_max(broker), broker.env.now());
+            let (now, bytes) = left(*debt, self.bytes_per_second_max(), self.node.env.now());
             *debt = (now, bytes + size_bytes as f64);
         }
     }
 
     /// Whether the rate holds for copies to the replica on node `to`.
-    pub(crate) fn holds_for<E: Env>(&self, broker: &Broker<E>, partition: &Partition<E>, to: NodeId) -> bool {
-        let (image, at) = (broker.image(), &partition.at);
+    pub(crate) fn holds_for(&self, partition: &Partition<E>, to: NodeId) -> bool {
+        let (image, at) = (self.metadata.image(), &partition.at);
         let registration = image.partition(partition.topic_id, at.partition);
         if registration.is_none_or(|registration| registration.isr.contains(&to)) {
             return false;
         }
-        let named = broker.configs(&image).topic_value(&at.topic, self.replicas);
+        let named = self.node.configs(&image).topic_value(&at.topic, self.replicas);
         let Some(ConfigValue::List(named)) = named else { return false };
-        let own = format!("{}:{}", at.partition, broker.config.node_id);
+        let own = format!("{}:{}", at.partition, self.node.config.node_id);
         named.iter().any(|replica| *replica == own || replica == "*")
     }
 
-    fn bytes_per_second_max<E: Env>(&self, broker: &Broker<E>) -> f64 {
-        let image = broker.image();
-        match broker.configs(&image).effective_broker(self.rate) {
+    fn bytes_per_second_max(&self) -> f64 {
+        let image = self.metadata.image();
+        match self.node.configs(&image).effective_broker(self.rate) {
             Some(ConfigValue::Long(rate)) => rate.max(1) as f64,
             _ => f64::MAX,
         }

@@ -12,11 +12,12 @@ use model::Offset;
 use parking_lot::Mutex;
 use storage::{LogAccess, LogError, OffsetCheckpoint};
 
-use crate::broker::Broker;
-use crate::replicas::partition::{Following, Partition, to_its_end};
+use super::partition::Following;
+use super::{Logs, Partition};
+use crate::context::spawn_detached;
 
 /// The right to cut a partition's log, which refuses appends while this is there. Who has used it gives it to
-/// [`Broker::checkpoint_cuts`].
+/// [`Truncations::checkpoint`].
 #[must_use]
 pub(crate) struct Cut<E: Env>(Arc<Partition<E>>);
 
@@ -39,7 +40,7 @@ impl<E: Env> Cut<E> {
         offset: Offset,
     ) -> Result<(), LogError> {
         let partition = Arc::clone(&self.0);
-        to_its_end(env, "truncate", async move {
+        spawn_detached(env, "truncate", async move {
             storage::truncate_to(&*partition, offset, || partition.follows(following)).await
         })
         .await
@@ -53,7 +54,7 @@ impl<E: Env> Cut<E> {
         offset: Offset,
     ) -> Result<(), LogError> {
         let partition = Arc::clone(&self.0);
-        to_its_end(env, "truncate", async move {
+        spawn_detached(env, "truncate", async move {
             storage::truncate_fully_and_start_at(&*partition, offset, || partition.follows(following)).await
         })
         .await
@@ -66,51 +67,58 @@ impl<E: Env> Drop for Cut<E> {
     }
 }
 
-/// The cuts that wait for [`Broker::checkpoint_waiting_cuts`], one a log, by the address of its partition.
-pub(crate) struct WaitingCuts<E: Env>(Mutex<BTreeMap<usize, Cut<E>>>);
-
-impl<E: Env> Default for WaitingCuts<E> {
-    fn default() -> Self {
-        Self(Mutex::default())
-    }
+/// Writes the checkpoints after truncations, and keeps those whose checkpoint has to wait for free disk space.
+pub(crate) struct Truncations<E: Env> {
+    logs: Arc<Logs<E>>,
+    /// One for each log, by the address of its partition.
+    waiting: Mutex<BTreeMap<usize, Cut<E>>>,
 }
 
-impl<E: Env> WaitingCuts<E> {
-    pub(crate) fn add(&self, cut: Cut<E>) {
-        self.0.lock().insert(Arc::as_ptr(&cut.0).addr(), cut);
+impl<E: Env> Truncations<E> {
+    pub(super) fn new(logs: &Arc<Logs<E>>) -> Self {
+        Self { logs: Arc::clone(logs), waiting: Mutex::default() }
     }
 
-    pub(crate) fn take(&self) -> Vec<Cut<E>> {
-        std::mem::take(&mut *self.0.lock()).into_values().collect()
+    /// Leaves the checkpoint to [`Truncations::retry`].
+    pub(super) fn defer(&self, cut: Cut<E>) {
+        self.waiting.lock().insert(Arc::as_ptr(&cut.0).addr(), cut);
     }
-}
 
-impl<E: Env> Broker<E> {
+    pub(super) fn clear(&self) {
+        self.waiting.lock().clear();
+    }
+
+    /// Checkpoints all logs after an unclean shutdown: recovery or the previous process may have truncated any of them.
+    pub(crate) async fn checkpoint_recovered(&self) {
+        self.checkpoint(self.logs.table.all().iter().map(Cut::begin).collect()).await;
+    }
+
     /// Writes down that logs were cut, and lets them take appends again. On a full disk they wait for a later attempt, and the
     /// caller goes on; a disk that does not work fails the node.
-    pub(crate) async fn checkpoint_cuts(&self, cuts: Vec<Cut<E>>) {
+    pub(super) async fn checkpoint(&self, cuts: Vec<Cut<E>>) {
         let mut failed = BTreeSet::new();
-        let dirs_of = |Cut(partition): &Cut<E>| partition.with(|log| self.log_dirs.naming(log));
+        let dirs_of = |Cut(partition): &Cut<E>| partition.with(|log| self.logs.dirs.naming(log));
         let dirs: BTreeMap<usize, &Cut<E>> =
             cuts.iter().rev().flat_map(|cut| dirs_of(cut).map(move |dir| (dir, cut))).collect();
         for (dir, Cut(first)) in dirs {
             for which in
                 [OffsetCheckpoint::RecoveryPoint, OffsetCheckpoint::Cleaner, OffsetCheckpoint::LogStart]
             {
-                if let Err(error) = self.try_checkpoint(&self.log_dirs.all[dir], which).await {
-                    self.storage_failed(&first.at, &error);
+                if let Err(error) = self.logs.try_checkpoint(&self.logs.dirs.all[dir], which).await {
+                    self.logs.failures.storage_failed(&first.at, &error);
                     failed.insert(dir);
                     break;
                 }
             }
         }
         for cut in cuts.into_iter().filter(|cut| dirs_of(cut).any(|dir| failed.contains(&dir))) {
-            self.waiting_cuts.add(cut);
+            self.defer(cut);
         }
     }
 
-    /// That later attempt.
-    pub(crate) async fn checkpoint_waiting_cuts(&self) {
-        self.checkpoint_cuts(self.waiting_cuts.take()).await;
+    /// Retries the checkpoints that are waiting.
+    pub(crate) async fn retry(&self) {
+        let waiting = std::mem::take(&mut *self.waiting.lock());
+        self.checkpoint(waiting.into_values().collect()).await;
     }
 }

@@ -1,88 +1,90 @@
-//! Loading a coordinator from its partition, and giving it up.
+//! Loading a shard from its partition when this broker becomes the leader, and unloading it.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use coordinator::{GroupCoordinator, LogRecord, RecordPosition};
+use coordinator::RecordPosition;
 use env::Env;
-use model::{Offset, PartitionIndex};
+use model::Offset;
 use records::{ControlRecordType, DECOMPRESSED_BYTES_MAX, RecordIter};
 use storage::{LogAccess, ReadError};
 
-use super::{Groups, Host};
-use crate::replicas::partition::Partition;
+use super::{CoordinatorRuntime, Shard, StateMachine};
+use crate::replicas::Partition;
 
 /// How long to wait before reading the log again when there was no file handle for it, or it is damaged.
 const LOAD_RETRY: Duration = Duration::from_millis(100);
 
-impl<E: Env> Groups<E> {
-    /// Begins to coordinate the groups of a partition: answers that it is loading until its log has been read, which
-    /// is what the future does.
-    pub(crate) fn lead(self: &Arc<Self>, partition: Arc<Partition<E>>) -> impl Future<Output = ()> + use<E> {
-        let host =
-            Arc::new(Host { partition: Arc::clone(&partition), coordinator: tokio::sync::Mutex::new(None) });
-        self.hosts.write().insert(partition.at.partition.0, Arc::clone(&host));
-        Arc::clone(self).load(host)
+impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
+    /// Starts to load a partition of this runtime's topic. Until that is done, requests get `COORDINATOR_LOAD_IN_PROGRESS`.
+    pub(crate) fn on_elected(self: &Arc<Self>, partition: &Arc<Partition<E>>) {
+        if partition.at.topic != S::TOPIC {
+            return;
+        }
+        let shard =
+            Arc::new(Shard { partition: Arc::clone(partition), state: tokio::sync::Mutex::new(None) });
+        self.shards.write().insert(partition.at.partition, Arc::clone(&shard));
+        self.node.spawn("load-coordinator", Arc::clone(self).load(shard));
     }
 
-    /// Stops to coordinate all groups, and tells those who wait.
-    pub(crate) async fn resign(&self) {
-        let hosts = std::mem::take(&mut *self.hosts.write());
-        for host in hosts.into_values() {
-            self.stop(&host).await;
+    /// Unloads a partition of this runtime's topic.
+    pub(crate) async fn on_resigned(&self, partition: &Partition<E>) {
+        if partition.at.topic != S::TOPIC {
+            return;
+        }
+        let shard = self.shards.write().remove(&partition.at.partition);
+        if let Some(shard) = shard {
+            self.unload(&shard).await;
         }
     }
 
-    /// Stops to coordinate the groups of one partition.
-    pub(crate) async fn resign_one(&self, partition: PartitionIndex) {
-        let host = self.hosts.write().remove(&partition.0);
-        if let Some(host) = host {
-            self.stop(&host).await;
+    pub(crate) async fn unload_all(&self) {
+        let shards = std::mem::take(&mut *self.shards.write());
+        for shard in shards.into_values() {
+            self.unload(&shard).await;
         }
     }
 
-    async fn stop(&self, host: &Host<E>) {
-        if let Some(coordinator) = host.coordinator.lock().await.take() {
-            self.answer(coordinator.stop());
+    async fn unload(&self, shard: &Shard<E, S>) {
+        if let Some(state) = shard.state.lock().await.take() {
+            self.respond(state.on_unloaded());
         }
     }
 
-    async fn load(self: Arc<Self>, host: Arc<Host<E>>) {
-        let started = self.env.now();
-        let (mut coordinator, record_count) = loop {
-            let mut coordinator = GroupCoordinator::new(Arc::clone(&self.config));
-            match apply_log(&host.partition, &mut coordinator).await {
-                Ok(record_count) => break (coordinator, record_count),
+    async fn load(self: Arc<Self>, shard: Arc<Shard<E, S>>) {
+        let started = self.node.env.now();
+        let (mut state, record_count) = loop {
+            let mut state = S::empty(&self.config);
+            match apply_log(&shard.partition, &mut state).await {
+                Ok(record_count) => break (state, record_count),
                 Err(ReadError::NotLeader) => return,
-                // Its groups go on to answer that they are loading, which clients take as a reason to wait.
+                // Requests keep getting COORDINATOR_LOAD_IN_PROGRESS, so clients wait.
                 Err(error) => {
-                    self.failure.read_failed(&host.partition, &error);
+                    self.logs.failures.read_failed(&shard.partition.at, &error);
                     match &error {
                         ReadError::Storage(error) if !error.is_transient() => return,
-                        _ if host.partition.leader_epoch().is_none() => return,
-                        _ => self.env.sleep(LOAD_RETRY).await,
+                        _ if shard.partition.leader_epoch().is_none() => return,
+                        _ => self.node.env.sleep(LOAD_RETRY).await,
                     }
                 }
             }
         };
         if record_count > 0 {
-            let load_ms = self.env.now().saturating_since(started).as_millis() as u64;
-            tracing::info!(partition = %host.partition.at, record_count, load_ms, "loaded groups");
+            let load_ms = self.node.env.now().saturating_since(started).as_millis() as u64;
+            tracing::info!(partition = %shard.partition.at, record_count, load_ms, "loaded the coordinator's state");
         }
         // Nothing is said of what other replicas may still not have.
-        let end = host.partition.with(|log| log.log_end_offset());
-        while !host.partition.is_committed(end) {
-            if host.partition.leader_epoch().is_none() {
+        let end = shard.partition.with(|log| log.log_end_offset());
+        while !shard.partition.is_committed(end) {
+            if shard.partition.leader_epoch().is_none() {
                 return;
             }
             // Where flushes are asked for, this log counts as far as it is on disk.
-            if let Err(error) = host.partition.flush(&self.env, end).await {
-                self.failure.log_failed(&host.partition.at, &error);
-            }
-            self.env.sleep(LOAD_RETRY).await;
+            let _ = self.logs.flush(&shard.partition, end).await;
+            self.node.env.sleep(LOAD_RETRY).await;
         }
-        coordinator.start(self.now());
-        *host.coordinator.lock().await = Some(coordinator);
+        state.on_loaded(self.now());
+        *shard.state.lock().await = Some(state);
         self.deadlines_changed.notify_one();
     }
 }
@@ -90,23 +92,19 @@ impl<E: Env> Groups<E> {
 /// How many records there were.
 async fn apply_log<E: Env>(
     partition: &Partition<E>,
-    coordinator: &mut GroupCoordinator,
+    state: &mut impl StateMachine,
 ) -> Result<u64, ReadError> {
     let end = partition.with(|log| log.log_end_offset());
     mistakes::inject!(NewestCommitsAreNotLoaded => let end = partition.with(|log| log.high_watermark()));
     let mut record_count = 0;
-    partition.visit(end, |batch| record_count += apply_batch(partition, batch, coordinator)).await?;
+    partition.visit(end, |batch| record_count += apply_batch(partition, batch, state)).await?;
     Ok(record_count)
 }
 
 /// How many records it has.
-fn apply_batch<E: Env>(
-    partition: &Partition<E>,
-    batch: &bytes::Bytes,
-    coordinator: &mut GroupCoordinator,
-) -> u64 {
+fn apply_batch<E: Env>(partition: &Partition<E>, batch: &bytes::Bytes, state: &mut impl StateMachine) -> u64 {
     let skip = |offset: Offset, error: &dyn std::fmt::Display| {
-        tracing::warn!(partition = %partition.at, offset = offset.0, %error, "skip group record");
+        tracing::warn!(partition = %partition.at, offset = offset.0, %error, "skipping a coordinator record that cannot be decoded");
     };
     let records = match RecordIter::new(batch, DECOMPRESSED_BYTES_MAX) {
         Ok(records) => records,
@@ -134,16 +132,15 @@ fn apply_batch<E: Env>(
             if let Ok(kind @ (ControlRecordType::Commit | ControlRecordType::Abort)) =
                 ControlRecordType::from_key(&key)
             {
-                coordinator.apply_end_transaction(header.producer_id, kind == ControlRecordType::Commit);
+                state.replay_marker(header.producer_id, kind == ControlRecordType::Commit);
             }
             continue;
         }
         mistakes::inject!(DeletedOffsetsAreLoaded if record.value.is_none() => continue);
-        match LogRecord::decode(key, record.value) {
-            Ok(decoded) => {
-                coordinator.apply(&decoded, RecordPosition { offset: record.offset, producer_id });
-            }
-            Err(error) => skip(record.offset, &error),
+        if let Err(error) =
+            state.replay(key, record.value, RecordPosition { offset: record.offset, producer_id })
+        {
+            skip(record.offset, &error);
         }
     }
     record_count

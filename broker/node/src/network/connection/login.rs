@@ -16,9 +16,8 @@ use wire::{
 
 use super::Answer;
 use super::session::{ActiveLogin, Admission, Session};
-use crate::broker::Broker;
 use crate::config::ListenerSecurity;
-use crate::network::dispatch;
+use crate::network::{SocketServer, dispatch};
 
 /// How far a login has come.
 pub(super) enum Stage {
@@ -44,27 +43,27 @@ fn encode<R: Request, E: Env>(head: &RequestHead, response: &R::Response) -> Ans
 impl Session {
     pub(super) fn advance_login<E: Env>(
         &mut self,
-        broker: &Broker<E>,
+        server: &SocketServer<E>,
         stage: Stage,
         frame: Bytes,
     ) -> Admission<E> {
         // Every step that succeeds replaces it.
         self.stage = Some(Stage::Failed);
         if matches!(stage, Stage::AwaitsHandshake { .. }) {
-            self.credentials_version = broker.credentials.version();
+            self.credentials_version = server.credentials.version();
         }
-        self.next_step(broker, stage, frame).unwrap_or_else(Admission::Close)
+        self.next_step(server, stage, frame).unwrap_or_else(Admission::Close)
     }
 
     fn next_step<E: Env>(
         &mut self,
-        broker: &Broker<E>,
+        server: &SocketServer<E>,
         stage: Stage,
         frame: Bytes,
     ) -> Result<Admission<E>, String> {
         let security = self.security.clone().unwrap_or_default();
         if let Stage::AwaitsToken { exchange, is_bare: true } = stage {
-            return Ok(match self.evaluate(broker, &security, exchange, true, &frame) {
+            return Ok(match self.evaluate(server, &security, exchange, true, &frame) {
                 Ok((token, _)) => Admission::Respond(vec![Part::Bytes(
                     [&(token.len() as u32).to_be_bytes(), &token[..]].concat().into(),
                 )]),
@@ -86,7 +85,7 @@ impl Session {
             (Stage::AwaitsToken { exchange, .. }, ApiKey::SaslAuthenticate) => {
                 let request: SaslAuthenticateRequest = decode(&head, body)?;
                 let respond = |response| encode::<SaslAuthenticateRequest, E>(&head, &response);
-                Ok(match self.evaluate(broker, &security, exchange, false, &request.auth_bytes) {
+                Ok(match self.evaluate(server, &security, exchange, false, &request.auth_bytes) {
                     Ok((token, lifetime)) => {
                         let lifetime = lifetime
                             .filter(|_| head.api_version > *SaslAuthenticateRequest::VERSIONS.start());
@@ -158,7 +157,7 @@ impl Session {
     /// Returns the next token and, after the last one, the session's lifetime if it has one.
     fn evaluate<E: Env>(
         &mut self,
-        broker: &Broker<E>,
+        server: &SocketServer<E>,
         security: &ListenerSecurity,
         mut exchange: ServerExchange,
         is_bare: bool,
@@ -168,11 +167,11 @@ impl Session {
             token,
             &mut ServerContext {
                 config: &security.sasl,
-                credential: &|mechanism, user| broker.credentials.get(mechanism, user),
+                credential: &|mechanism, user| server.credentials.get(mechanism, user),
                 keys: &security.signing_keys.borrow(),
-                now: broker.env.wall_clock(),
-                random: &mut || broker.env.random_u64(),
-                nearest_credential: &|mechanism, user| broker.credentials.nearest(mechanism, user),
+                now: server.node.env.wall_clock(),
+                random: &mut || server.node.env.random_u64(),
+                nearest_credential: &|mechanism, user| server.credentials.nearest(mechanism, user),
             },
         );
         if matches!(step, ServerStep::UnknownKey(_)) {
@@ -184,7 +183,7 @@ impl Session {
                 Ok((token, None))
             }
             ServerStep::Success(token, login) => {
-                Ok((token, self.start(broker, security, exchange.mechanism(), login)?))
+                Ok((token, self.start(server, security, exchange.mechanism(), login)?))
             }
             ServerStep::Failure(failure) => Err(failure),
         }
@@ -192,7 +191,7 @@ impl Session {
 
     fn start<E: Env>(
         &mut self,
-        broker: &Broker<E>,
+        server: &SocketServer<E>,
         security: &ListenerSecurity,
         mechanism: Mechanism,
         login: Login,
@@ -209,13 +208,14 @@ impl Session {
             return Err(Failure { reason: message.clone(), message });
         }
         // 0 would tell the client that the session never expires.
-        let remaining_ms = login.expires_at.map(|at| at.0.saturating_sub(broker.env.wall_clock().0).max(1));
+        let remaining_ms =
+            login.expires_at.map(|at| at.0.saturating_sub(server.node.env.wall_clock().0).max(1));
         let limits = [
             remaining_ms.map(|ms| Duration::from_millis(ms as u64)),
             security.session_lifetimes.get(&mechanism).copied(),
         ];
         let lifetime = limits.into_iter().flatten().min();
-        let now = broker.env.now();
+        let now = server.node.env.now();
         self.login = Some(ActiveLogin {
             mechanism,
             expires_at: lifetime.map(|lifetime| now + lifetime),
@@ -224,7 +224,7 @@ impl Session {
         });
         self.requester = Arc::new(Requester::new(principal, self.requester.address()));
         self.stage = None;
-        broker.metrics.successful_authentications.add(1);
+        server.node.metrics.successful_authentications.add(1);
         Ok(lifetime)
     }
 }

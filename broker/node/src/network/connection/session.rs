@@ -19,8 +19,8 @@ use wire::ApiKey;
 
 use super::login::Stage;
 use super::{Answer, Peer};
-use crate::broker::Broker;
 use crate::config::ListenerSecurity;
+use crate::network::SocketServer;
 
 /// What happens to a frame.
 pub(super) enum Admission<E: Env> {
@@ -61,11 +61,11 @@ const RENEWAL_INTERVAL_MIN: Duration = Duration::from_secs(1);
 impl Session {
     /// The session of a connection whose TLS handshake, if any, is complete.
     pub(super) fn new<E: Env>(
-        broker: &Broker<E>,
+        server: &SocketServer<E>,
         peer: &Peer,
         certificate: Option<&[u8]>,
     ) -> Result<Self, String> {
-        let security = broker.config.security.listeners.get(&peer.listener.name).cloned();
+        let security = server.node.config.security.listeners.get(&peer.listener.name).cloned();
         let has_sasl = peer.listener.security_protocol.has_sasl();
         let is_internal = security.as_ref().is_some_and(|security| security.is_internal);
         let mut principal = if is_internal { Principal::node() } else { Principal::anonymous() };
@@ -97,14 +97,14 @@ impl Session {
         self.stage.is_none() || self.login.is_some()
     }
 
-    pub(super) fn admit<E: Env>(&mut self, broker: &Broker<E>, frame: Bytes) -> Admission<E> {
-        if let Err(reason) = self.check_certificate().and_then(|()| self.check_credential(broker)) {
+    pub(super) fn admit<E: Env>(&mut self, server: &SocketServer<E>, frame: Bytes) -> Admission<E> {
+        if let Err(reason) = self.check_certificate().and_then(|()| self.check_credential(server)) {
             return Admission::Close(reason);
         }
         if let (None, Some(ActiveLogin { expires_at: Some(expires_at), renewed_at, .. })) =
             (&self.stage, &self.login)
         {
-            let now = broker.env.now();
+            let now = server.node.env.now();
             let is_handshake = frame.starts_with(&ApiKey::SaslHandshake.key().to_be_bytes());
             if is_handshake && renewed_at.is_none_or(|at| now.saturating_since(at) >= RENEWAL_INTERVAL_MIN) {
                 self.stage = Some(Stage::AwaitsHandshake { has_api_versions: true });
@@ -117,7 +117,7 @@ impl Session {
         }
         match self.stage.take() {
             None => Admission::Dispatch(frame),
-            Some(stage) => self.advance_login(broker, stage, frame),
+            Some(stage) => self.advance_login(server, stage, frame),
         }
     }
 
@@ -132,13 +132,13 @@ impl Session {
         }
     }
 
-    fn check_credential<E: Env>(&mut self, broker: &Broker<E>) -> Result<(), String> {
+    fn check_credential<E: Env>(&mut self, server: &SocketServer<E>) -> Result<(), String> {
         let Some((mechanism, seen)) = self.login.as_mut().and_then(|login| login.credential.as_mut()) else {
             return Ok(());
         };
-        let (version, principal) = (broker.credentials.version(), self.requester.principal());
+        let (version, principal) = (server.credentials.version(), self.requester.principal());
         let seen = std::mem::replace(seen, version);
-        if seen == version || broker.credentials.exists_since(*mechanism, principal.name(), seen) {
+        if seen == version || server.credentials.exists_since(*mechanism, principal.name(), seen) {
             return Ok(());
         }
         Err(format!("the {mechanism} credential of {principal} was deleted"))

@@ -18,7 +18,7 @@ use image::Endpoint;
 use model::{BrokerEpoch, Instant, NodeId};
 use parking_lot::Mutex;
 
-use crate::broker::Broker;
+use super::ActiveController;
 
 /// How often a controller checks which listeners of a broker accept its connections.
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
@@ -34,7 +34,7 @@ const EXIT_PROBE_DELAYS: [Duration; 3] =
 
 /// The addresses at which this controller has reached each registered broker, and when it last did.
 #[derive(Default)]
-pub(crate) struct ReachableBrokers(Mutex<BTreeMap<(NodeId, BrokerEpoch), BTreeMap<SocketAddr, Instant>>>);
+pub(super) struct ReachableBrokers(Mutex<BTreeMap<(NodeId, BrokerEpoch), BTreeMap<SocketAddr, Instant>>>);
 
 impl ReachableBrokers {
     /// Starts to track a registration. Returns `false` if it is tracked already.
@@ -64,17 +64,17 @@ impl ReachableBrokers {
     }
 }
 
-impl<E: Env> Broker<E> {
+impl<E: Env> ActiveController<E> {
     /// Probes every other broker from its registration on. Runs on every controller.
-    pub(crate) async fn track_brokers(self: Arc<Self>) {
-        let mut commits = self.metadata.commits();
+    pub(super) async fn track_brokers(self: Arc<Self>) {
+        let mut commits = self.raft.commits();
         // The first image may have been published before this task started.
         commits.mark_changed();
         while commits.changed().await.is_ok() {
-            for other in self.image().cluster.brokers.values() {
+            for other in self.metadata.image().cluster.brokers.values() {
                 let (node, epoch) = (other.id, other.epoch);
-                if node != self.config.node_id && self.reachable_brokers.track((node, epoch)) {
-                    self.spawn("probe-broker", Arc::clone(&self).probe_listeners(node, epoch));
+                if node != self.node.config.node_id && self.reachable_brokers.track((node, epoch)) {
+                    self.node.spawn("probe-broker", Arc::clone(&self).probe_listeners(node, epoch));
                 }
             }
         }
@@ -84,19 +84,20 @@ impl<E: Env> Broker<E> {
     async fn probe_listeners(self: Arc<Self>, node: NodeId, epoch: BrokerEpoch) {
         let mut is_first = true;
         while let Some((endpoints, is_fenced)) = self.probe_targets(node, epoch) {
-            let was_reachable = !self.reachable_brokers.addresses((node, epoch), self.env.now()).is_empty();
+            let was_reachable =
+                !self.reachable_brokers.addresses((node, epoch), self.node.env.now()).is_empty();
             // A fenced broker may be recovering its logs, or be gone for good.
             if std::mem::take(&mut is_first) || was_reachable || !is_fenced {
                 let this = &*self;
                 let probes = endpoints.into_iter().map(|endpoint| async move {
-                    let connecting = this.env.net().connect(&endpoint.host, endpoint.port);
-                    if let Some(Ok(conn)) = env::timeout(&this.env, CONNECT_LIMIT, connecting).await {
-                        this.reachable_brokers.accepted((node, epoch), conn.peer_addr(), this.env.now());
+                    let connecting = this.node.env.net().connect(&endpoint.host, endpoint.port);
+                    if let Some(Ok(conn)) = env::timeout(&this.node.env, CONNECT_LIMIT, connecting).await {
+                        this.reachable_brokers.accepted((node, epoch), conn.peer_addr(), this.node.env.now());
                     }
                 });
                 futures::future::join_all(probes).await;
             }
-            self.env.sleep(PROBE_INTERVAL).await;
+            self.node.env.sleep(PROBE_INTERVAL).await;
         }
         self.reachable_brokers.forget((node, epoch));
     }
@@ -104,9 +105,9 @@ impl<E: Env> Broker<E> {
     /// The listeners to probe and whether the broker is fenced; `None` if it is not registered with this epoch. A dedicated
     /// controller does not know the name of the inter-broker listener, and probes all listeners.
     fn probe_targets(&self, node: NodeId, epoch: BrokerEpoch) -> Option<(Vec<Endpoint>, bool)> {
-        let image = self.image();
+        let image = self.metadata.image();
         let other = image.cluster.brokers.get(&node)?;
-        let endpoints = match other.endpoint(&self.config.inter_broker_listener) {
+        let endpoints = match other.endpoint(&self.node.config.inter_broker_listener) {
             Some(endpoint) => vec![endpoint.clone()],
             None => other.listeners.clone(),
         };
@@ -117,9 +118,9 @@ impl<E: Env> Broker<E> {
     /// this controller becomes active.
     pub(crate) async fn probe_liveness(&self, node: NodeId, epoch: BrokerEpoch) {
         for delay in EXIT_PROBE_DELAYS {
-            self.env.sleep(delay).await;
-            let addresses = self.reachable_brokers.addresses((node, epoch), self.env.now());
-            if addresses.is_empty() || !self.metadata.is_active() {
+            self.node.env.sleep(delay).await;
+            let addresses = self.reachable_brokers.addresses((node, epoch), self.node.env.now());
+            if addresses.is_empty() || !self.raft.is_active() {
                 return;
             }
             if let Some(address) = self.first_refusing(addresses).await {
@@ -137,8 +138,8 @@ impl<E: Env> Broker<E> {
     async fn first_refusing(&self, addresses: Vec<SocketAddr>) -> Option<SocketAddr> {
         let probe = |address: SocketAddr| async move {
             let host = address.ip().to_string();
-            let connecting = self.env.net().connect(&host, address.port());
-            let connected = env::timeout(&self.env, EXIT_CONNECT_LIMIT, connecting).await;
+            let connecting = self.node.env.net().connect(&host, address.port());
+            let connected = env::timeout(&self.node.env, EXIT_CONNECT_LIMIT, connecting).await;
             matches!(connected, Some(Err(error)) if error.kind() == ErrorKind::ConnectionRefused)
                 .then_some(address)
         };

@@ -13,8 +13,8 @@ use model::{ErrorCode, NodeId};
 use quorum::Event;
 
 use super::MetadataLog;
-use super::peers::ControllerAddress;
 use super::run::Notice;
+use crate::config::ControllerAddress;
 
 /// The pause before the first search. It doubles after each search, up to [`BACKOFF_MAX`].
 const BACKOFF_MIN: Duration = Duration::from_millis(250);

@@ -10,7 +10,7 @@ use quorum::{LogEnd, ReplicaKey, Reply, Request};
 use wire::VoteRequest;
 
 use super::messages;
-use super::peers::ControllerAddress;
+use crate::config::ControllerAddress;
 
 /// The first version of Vote that has pre-votes.
 const PRE_VOTE_VERSION: i16 = 2;

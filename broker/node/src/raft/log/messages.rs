@@ -14,7 +14,8 @@ use wire::{
     vote_request,
 };
 
-use super::peers::{ControllerAddress, REQUEST_LIMIT};
+use super::peers::REQUEST_LIMIT;
+use crate::config::ControllerAddress;
 
 /// The topic of the metadata log.
 pub(crate) const METADATA_TOPIC: &str = "__cluster_metadata";

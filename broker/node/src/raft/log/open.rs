@@ -19,10 +19,11 @@ use storage::{
 use tokio::sync::{Notify, mpsc, watch};
 
 use super::identity::Identity;
-use super::peers::{ControllerAddress, Peers};
+use super::peers::Peers;
 use super::replay::Replayed;
 use super::{Leader, MetadataLog, State};
 use crate::config::ClusterConfig;
+use crate::config::ControllerAddress;
 use crate::raft::commit_queue::CommitQueue;
 
 /// How many notices may wait for the quorum's task: each node asks for one thing at a time.

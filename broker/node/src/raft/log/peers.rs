@@ -7,7 +7,6 @@
 //! cluster ID, so they are sent only to a verified address.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::time::Duration;
 
 use client::{ClientError, Connection, ConnectionConfig};
@@ -18,25 +17,10 @@ use model::{ErrorCode, NodeId};
 use parking_lot::Mutex;
 
 use super::identity::Identity;
+use crate::config::ControllerAddress;
 
 /// `controller.quorum.request.timeout.ms`: how long another controller may take to answer.
 pub(super) const REQUEST_LIMIT: Duration = Duration::from_secs(2);
-
-/// Where a controller listens for others.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ControllerAddress {
-    /// A name or an address.
-    pub host: String,
-    /// The port.
-    pub port: u16,
-}
-
-impl fmt::Display for ControllerAddress {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { host, port } = self;
-        if host.contains(':') { write!(f, "[{host}]:{port}") } else { write!(f, "{host}:{port}") }
-    }
-}
 
 /// What a connection is for. Answers come in order, and those of the quorum may wait for news.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -20,9 +20,10 @@ use storage::{AppendError, LeaderEpochs, LogAccess, LogError, StorageError, writ
 use tokio::sync::{mpsc, oneshot, watch};
 use wire::ApiVersionsRequest;
 
-use super::peers::{ControllerAddress, Lane, REQUEST_LIMIT};
+use super::peers::{Lane, REQUEST_LIMIT};
 use super::replay::{Replayed, read_batch};
 use super::{Appended, Leader, MetadataLog, MetadataLogError, messages};
+use crate::config::ControllerAddress;
 
 /// How long to wait before writing again when there was no room or no file handle for it.
 const WRITE_RETRY: Duration = Duration::from_millis(100);

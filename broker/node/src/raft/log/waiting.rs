@@ -6,7 +6,8 @@ use env::Env;
 use model::{ErrorCode, NodeId};
 
 use super::MetadataLog;
-use super::peers::{ControllerAddress, Outcome};
+use super::peers::Outcome;
+use crate::config::ControllerAddress;
 
 /// How long a node is without a leader before the first warning: longer than an ordinary election.
 const FIRST_WARNING_AFTER: Duration = Duration::from_secs(4);

@@ -15,13 +15,13 @@ use wire::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use wire::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use wire::{ListOffsetsRequest, OffsetForLeaderEpochRequest};
 
-use crate::broker::Broker;
-use crate::handlers::list_offsets::{EARLIEST, LATEST};
+use crate::context::NodeContext;
 use crate::replicas::partition::{Following, Partition};
+use crate::replicas::{EARLIEST, LATEST};
 
 /// The epochs that begin in holes before some of these batches, which the leader has sent; as a rule there are none.
 pub(crate) async fn epochs_in_holes<E: Env>(
-    broker: &Broker<E>,
+    node: &NodeContext<E>,
     connection: &Connection<E>,
     partition: &Partition<E>,
     following: Following,
@@ -38,7 +38,7 @@ pub(crate) async fn epochs_in_holes<E: Env>(
             // From the newest to the oldest: where one ends the next begins.
             let (mut begun, mut next) = (Vec::new(), header.leader_epoch);
             loop {
-                let before = ask(broker, connection, partition, following, LeaderEpoch(next.0 - 1)).await?;
+                let before = ask(node, connection, partition, following, LeaderEpoch(next.0 - 1)).await?;
                 let start = before.end.max(end);
                 let is_empty = begun.last().is_some_and(|(_, later)| *later <= start);
                 if !is_empty {
@@ -60,7 +60,7 @@ pub(crate) async fn epochs_in_holes<E: Env>(
 
 /// The newest epoch that is not after `epoch`, and where it ends at the leader; its log's start when there is none.
 async fn ask<E: Env>(
-    broker: &Broker<E>,
+    node: &NodeContext<E>,
     connection: &Connection<E>,
     partition: &Partition<E>,
     following: Following,
@@ -72,10 +72,10 @@ async fn ask<E: Env>(
         leader_epoch: epoch.0,
     };
     let request = OffsetForLeaderEpochRequest {
-        replica_id: broker.config.node_id.0,
+        replica_id: node.config.node_id.0,
         topics: vec![OffsetForLeaderTopic { topic: partition.at.topic.clone(), partitions: vec![asked] }],
     };
-    let answer = connection.request(&request, broker.config.request_timeout).await?;
+    let answer = connection.request(&request, node.config.request_timeout).await?;
     let answer = answer.topics.iter().flat_map(|topic| &topic.partitions).next();
     let answer = answer.ok_or_else(|| ClientError::NotAvailable(format!("no epochs of {}", partition.at)))?;
     ClientError::check(|| format!("epochs of {}", partition.at), answer.error_code, None)?;
@@ -84,7 +84,7 @@ async fn ask<E: Env>(
 
 /// Where the leader's log begins and ends.
 pub(crate) async fn log_of_leader<E: Env>(
-    broker: &Broker<E>,
+    node: &NodeContext<E>,
     connection: &Connection<E>,
     partition: &Partition<E>,
     following: Following,
@@ -96,11 +96,11 @@ pub(crate) async fn log_of_leader<E: Env>(
             timestamp,
         };
         let request = ListOffsetsRequest {
-            replica_id: broker.config.node_id.0,
+            replica_id: node.config.node_id.0,
             topics: vec![ListOffsetsTopic { name: partition.at.topic.clone(), partitions: vec![asked] }],
             ..ListOffsetsRequest::default()
         };
-        let answer = connection.request(&request, broker.config.request_timeout).await?;
+        let answer = connection.request(&request, node.config.request_timeout).await?;
         let answer = answer.topics.iter().flat_map(|topic| &topic.partitions).next();
         let answer =
             answer.ok_or_else(|| ClientError::NotAvailable(format!("no offsets of {}", partition.at)))?;

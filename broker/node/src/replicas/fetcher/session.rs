@@ -3,12 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use model::{ErrorCode, Uuid};
+use model::ErrorCode;
 use wire::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
 use wire::{FetchRequest, FetchResponse};
 
-/// A partition by its topic's id and its number.
-pub(crate) type Key = (Uuid, i32);
+use crate::logs::PartitionKey;
 
 /// What one leader remembers, over one connection.
 #[derive(Debug, Default)]
@@ -16,7 +15,7 @@ pub(crate) struct FollowerSession {
     /// 0 where there is none: everything is said each time.
     id: i32,
     epoch: i32,
-    told: BTreeMap<Key, FetchPartition>,
+    told: BTreeMap<PartitionKey, FetchPartition>,
 }
 
 impl FollowerSession {
@@ -25,8 +24,8 @@ impl FollowerSession {
     pub(crate) fn ask(
         &mut self,
         request: FetchRequest,
-        partitions: impl Iterator<Item = (Key, FetchPartition)>,
-        is_wanted: impl Fn(&Key) -> bool,
+        partitions: impl Iterator<Item = (PartitionKey, FetchPartition)>,
+        is_wanted: impl Fn(&PartitionKey) -> bool,
     ) -> FetchRequest {
         let mut request = FetchRequest { session_id: self.id, session_epoch: self.epoch, ..request };
         self.told.retain(|key, _| {
@@ -64,7 +63,7 @@ impl FollowerSession {
     }
 }
 
-fn forget(forgotten: &mut Vec<ForgottenTopic>, (topic_id, partition): &Key) {
+fn forget(forgotten: &mut Vec<ForgottenTopic>, (topic_id, partition): &PartitionKey) {
     match forgotten.last_mut().filter(|topic| topic.topic_id == *topic_id) {
         Some(topic) => topic.partitions.push(*partition),
         None => forgotten.push(ForgottenTopic {
@@ -77,10 +76,12 @@ fn forget(forgotten: &mut Vec<ForgottenTopic>, (topic_id, partition): &Key) {
 
 #[cfg(test)]
 mod tests {
+    use model::Uuid;
+
     use super::*;
 
     fn ask(session: &mut FollowerSession, offsets: &[(i32, i64)]) -> (Vec<(i32, i64)>, Vec<i32>, i32) {
-        let wanted: BTreeMap<Key, FetchPartition> = offsets
+        let wanted: BTreeMap<PartitionKey, FetchPartition> = offsets
             .iter()
             .map(|(partition, fetch_offset)| {
                 let wanted = FetchPartition {

@@ -7,6 +7,7 @@ use model::{ErrorCode, LeaderEpoch, Offset};
 use storage::{AppendError, AppendInfo, Log, LogAccess, MirroredBatches};
 
 use super::{Partition, PartitionError};
+use crate::logs::create_files;
 
 impl<E: Env> Partition<E> {
     /// The leader epoch and log end offset, if the partition belongs to `link` and ends at `expected_end`.
@@ -35,7 +36,7 @@ impl<E: Env> Partition<E> {
         if !self.kept.lock().has_enough_in_sync() {
             return Err(PartitionError::NotEnoughReplicas);
         }
-        self.create(env).await.map_err(AppendError::from)?;
+        create_files(env, self).await.map_err(AppendError::from)?;
         let admit = |log: &Log<E>| {
             let epoch = self.leader_epoch().filter(|now| *now == epoch).ok_or(AppendError::NotLeader)?;
             log.check_mirror(link, Some(expected_end)).map(|()| epoch)

@@ -1,0 +1,162 @@
+//! What every part of a node is given: the environment, the configuration, the node's identity and its tasks.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::time::Duration;
+
+use controller::config::NodeConfigs;
+use env::Env;
+use image::MetadataImage;
+use model::{BrokerEpoch, Uuid};
+use tokio::sync::{Notify, oneshot, watch};
+
+use crate::config::NodeConfig;
+use crate::metrics::Metrics;
+
+/// The state of a node that belongs to no single part. It refers to none of them.
+pub(crate) struct NodeContext<E: Env> {
+    pub(crate) env: E,
+    pub(crate) config: NodeConfig,
+    pub(crate) metrics: Arc<Metrics>,
+    /// Distinguishes this process from earlier ones with the same node id.
+    pub(crate) incarnation_id: Uuid,
+    cluster_id: String,
+    /// The broker epoch; -1 until this incarnation is registered.
+    epoch: AtomicI64,
+    registered: Notify,
+    stopping: watch::Sender<bool>,
+    /// The first reason why the node must stop.
+    failure: watch::Sender<Option<String>>,
+}
+
+impl<E: Env> NodeContext<E> {
+    pub(crate) fn new(env: E, config: NodeConfig, cluster_id: String) -> Self {
+        Self {
+            incarnation_id: Uuid::from_random(|| env.random_u64()),
+            env,
+            config,
+            metrics: Arc::default(),
+            cluster_id,
+            epoch: AtomicI64::new(-1),
+            registered: Notify::new(),
+            stopping: watch::Sender::new(false),
+            failure: watch::Sender::new(None),
+        }
+    }
+
+    pub(crate) fn cluster_id(&self) -> &str {
+        &self.cluster_id
+    }
+
+    /// This node's static configuration, combined with the dynamic configs of `image`.
+    pub(crate) fn configs<'a>(&'a self, image: &'a MetadataImage) -> NodeConfigs<'a> {
+        NodeConfigs { node: self.config.node_id, file: &self.config.static_config, image }
+    }
+
+    /// Whether `image` has the broker registration of this process, and not that of an earlier one.
+    pub(crate) fn is_registered_in(&self, image: &MetadataImage) -> bool {
+        let registration = image.cluster.brokers.get(&self.config.node_id);
+        registration.is_some_and(|registration| registration.incarnation_id == self.incarnation_id)
+    }
+
+    /// The epoch of this incarnation's registration; -1 before it is registered.
+    pub(crate) fn epoch(&self) -> BrokerEpoch {
+        BrokerEpoch(self.epoch.load(Ordering::Acquire))
+    }
+
+    pub(crate) fn set_epoch(&self, epoch: BrokerEpoch) {
+        self.epoch.store(epoch.0, Ordering::Release);
+        self.registered.notify_waiters();
+    }
+
+    /// Ends once this incarnation is registered.
+    pub(crate) async fn registered(&self) {
+        loop {
+            let registered = self.registered.notified();
+            if self.epoch().0 >= 0 {
+                return;
+            }
+            registered.await;
+        }
+    }
+
+    /// Runs `action` on `part` after each `interval`, until the node stops.
+    pub(crate) fn spawn_periodic<T: Send + Sync + 'static, F: Future<Output = ()> + Send + 'static>(
+        &self,
+        name: &'static str,
+        interval: Duration,
+        part: &Arc<T>,
+        action: impl Fn(Arc<T>) -> F + Send + 'static,
+    ) {
+        let (env, part) = (self.env.clone(), Arc::clone(part));
+        self.spawn(name, async move {
+            loop {
+                env.sleep(interval).await;
+                action(Arc::clone(&part)).await;
+            }
+        });
+    }
+
+    /// Runs a task that ends with the node.
+    pub(crate) fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
+        let mut stopping = self.stopping.subscribe();
+        self.env.spawn(name, async move {
+            tokio::select! {
+                biased;
+                _ = stopping.wait_for(|stopping| *stopping) => {}
+                () = task => {}
+            }
+        });
+    }
+
+    /// Ends all tasks of [`NodeContext::spawn`] where they stand.
+    pub(crate) fn end_tasks(&self) {
+        self.stopping.send_replace(true);
+    }
+
+    /// Whether the node's logs are being closed, or are so already.
+    pub(crate) fn is_stopping(&self) -> bool {
+        *self.stopping.borrow()
+    }
+
+    /// Makes the node stop.
+    pub(crate) fn fail(&self, reason: String) {
+        self.failure.send_if_modified(|known| {
+            let is_first = known.is_none();
+            if is_first {
+                *known = Some(reason);
+            }
+            is_first
+        });
+    }
+
+    /// Ends with the reason once the node must stop.
+    pub(crate) async fn failed(&self) -> String {
+        let mut reason = self.failure.subscribe();
+        // The guard must be gone before anything else is awaited: futures are to be `Send`.
+        let reason = reason.wait_for(Option::is_some).await.ok().and_then(|reason| reason.clone());
+        match reason {
+            Some(reason) => reason,
+            None => std::future::pending().await,
+        }
+    }
+}
+
+/// Does something to a log in a task of its own, which goes on when whoever asked for it goes away in the middle: an fsync that
+/// nobody waits for may fail unheard, and half a truncation leaves in the file what is cut off.
+pub(crate) async fn spawn_detached<E: Env, T: Send + 'static>(
+    env: &E,
+    name: &'static str,
+    work: impl Future<Output = T> + Send + 'static,
+) -> T {
+    let (sender, ended) = oneshot::channel();
+    env.spawn(name, async move {
+        // Whoever asked may have gone.
+        let _ = sender.send(work.await);
+    });
+    match ended.await {
+        Ok(output) => output,
+        // The process ends.
+        Err(_) => std::future::pending().await,
+    }
+}

@@ -1,0 +1,219 @@
+//! The group coordinator on the shared runtime: one state machine for each partition of `__consumer_offsets`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use coordinator::{
+    Decision, GroupCoordinator, GroupCoordinatorConfig, GroupCounts, GroupOffsetsView, GroupRequest,
+    GroupResponse, Held, LogRecord, Now, RecordPosition, Reply, RequestContext, RequestToken, TopicInfo,
+    TopicLookup,
+};
+use env::Env;
+use image::MetadataImage;
+use model::{ErrorCode, Instant, Offset, ProducerId, Uuid};
+use wire::{DecodeError, EncodeError};
+
+use super::runtime::{CoordinatorRuntime, EncodedRecord, Shard, StateMachine, WriteError};
+use crate::context::NodeContext;
+use crate::replicas::Logs;
+
+/// The topic that stores groups and offsets.
+pub(crate) const OFFSETS_TOPIC: &str = "__consumer_offsets";
+
+/// The groups whose partitions this broker leads.
+pub(crate) struct Groups<E: Env> {
+    env: E,
+    pub(super) runtime: Arc<CoordinatorRuntime<E, GroupCoordinator>>,
+}
+
+/// Who sent a request, as groups remember it.
+pub(crate) struct Caller<'a> {
+    pub(crate) version: i16,
+    pub(crate) client_id: &'a str,
+    pub(crate) client_host: String,
+}
+
+impl<E: Env> Groups<E> {
+    pub(super) fn new(node: &Arc<NodeContext<E>>, logs: &Arc<Logs<E>>) -> Self {
+        let config = Arc::new(node.config.groups.clone());
+        Self { env: node.env.clone(), runtime: Arc::new(CoordinatorRuntime::new(node, logs, config)) }
+    }
+
+    /// Handles a request that may change the group `group_id`. Once it is decided, the request is dropped and `on_decided` is
+    /// called, because the response may wait for as long as a client likes.
+    pub(crate) async fn handle(
+        &self,
+        group_id: &str,
+        caller: &Caller<'_>,
+        request: GroupRequest,
+        image: &MetadataImage,
+        on_decided: impl FnOnce(),
+    ) -> GroupResponse {
+        let shard = match self.shard_of(group_id, image) {
+            Ok(shard) => shard,
+            Err(error) => return request.failed(caller.version, error),
+        };
+        let random = u128::from(self.env.random_u64()) << 64 | u128::from(self.env.random_u64());
+        let written = self.runtime.write(&shard, |coordinator, token, now| {
+            let Caller { version, client_id, client_host } = caller;
+            let context = RequestContext { token, version: *version, client_id, client_host, random };
+            coordinator.decide(&context, &request, now, &ImageTopics(image))
+        });
+        let pending = match written.await {
+            Ok(pending) => pending,
+            Err(WriteError::Loading) => {
+                return request.failed(caller.version, ErrorCode::CoordinatorLoadInProgress);
+            }
+            Err(WriteError::Append(error)) => return request.append_failed(caller.version, error),
+        };
+        let abandoned = request.failed(caller.version, ErrorCode::NotCoordinator);
+        drop(request);
+        on_decided();
+        pending.response().await.unwrap_or(abandoned)
+    }
+
+    /// Reads from the coordinator of `group_id`.
+    pub(crate) async fn with_coordinator<R>(
+        &self,
+        group_id: &str,
+        image: &MetadataImage,
+        read: impl FnOnce(&GroupCoordinator) -> R,
+    ) -> Result<R, ErrorCode> {
+        self.runtime.read(&*self.shard_of(group_id, image)?, read).await
+    }
+
+    /// Reads from all coordinators, in order of partition.
+    pub(crate) async fn each_coordinator<R>(
+        &self,
+        read: impl Fn(&GroupCoordinator) -> R,
+    ) -> Result<Vec<R>, ErrorCode> {
+        self.runtime.read_all(read).await
+    }
+
+    /// The number of groups in each state, for metrics.
+    pub(crate) fn counts(&self) -> GroupCounts {
+        let mut sum = GroupCounts::default();
+        self.runtime.for_each_idle(|coordinator| {
+            let counts = coordinator.counts();
+            sum.total += counts.total;
+            sum.empty += counts.empty;
+            sum.preparing_rebalance += counts.preparing_rebalance;
+            sum.completing_rebalance += counts.completing_rebalance;
+            sum.stable += counts.stable;
+            sum.offsets += counts.offsets;
+        });
+        sum
+    }
+
+    /// The committed offsets, for metrics.
+    pub(crate) fn offsets(&self) -> Vec<GroupOffsetsView> {
+        let mut views = Vec::new();
+        self.runtime.for_each_idle(|coordinator| views.extend(coordinator.offsets_view()));
+        views
+    }
+
+    /// Deletes the offsets of deleted topics.
+    pub(crate) async fn topics_deleted(&self, topics: &BTreeMap<String, Uuid>) {
+        for shard in self.runtime.shards() {
+            let mut is_done = false;
+            let next = |coordinator: &GroupCoordinator, _| {
+                let decision = (!is_done).then(|| coordinator.on_topics_deleted(topics))?;
+                is_done = decision.records().is_empty();
+                Some(decision)
+            };
+            self.runtime.write_each(&shard, next).await;
+        }
+    }
+
+    fn shard_of(
+        &self,
+        group_id: &str,
+        image: &MetadataImage,
+    ) -> Result<Arc<Shard<E, GroupCoordinator>>, ErrorCode> {
+        let topic = image.topic(OFFSETS_TOPIC).ok_or(ErrorCode::NotCoordinator)?;
+        self.runtime.shard(model::group_partition(group_id, topic.partitions.len() as i32))
+    }
+}
+
+impl StateMachine for GroupCoordinator {
+    const TOPIC: &'static str = OFFSETS_TOPIC;
+
+    type Config = Arc<GroupCoordinatorConfig>;
+    type Decision = Decision;
+    type Held = Held;
+    type Response = GroupResponse;
+
+    fn empty(config: &Self::Config) -> Self {
+        Self::new(Arc::clone(config))
+    }
+
+    fn replay(
+        &mut self,
+        key: Bytes,
+        value: Option<Bytes>,
+        position: RecordPosition,
+    ) -> Result<(), DecodeError> {
+        LogRecord::decode(key, value).map(|record| self.apply(&record, position))
+    }
+
+    fn replay_marker(&mut self, producer_id: ProducerId, is_commit: bool) {
+        self.apply_end_transaction(producer_id, is_commit);
+    }
+
+    fn on_loaded(&mut self, now: Now) {
+        self.start(now);
+    }
+
+    fn on_unloaded(self) -> Vec<(RequestToken, GroupResponse)> {
+        by_token(self.stop())
+    }
+
+    fn encode(decision: &Decision) -> Result<Vec<EncodedRecord>, EncodeError> {
+        decision.records().iter().map(|record| record.encode()).collect()
+    }
+
+    fn on_appended(&mut self, decision: Decision, first_offset: Offset) -> Option<Held> {
+        Some(self.accept(decision, first_offset)).filter(|held| !held.is_empty())
+    }
+
+    fn on_append_failed(&mut self, decision: Decision, now: Now) {
+        self.refused(decision, now);
+    }
+
+    fn responses(held: Held, committed: Result<(), ErrorCode>) -> Vec<(RequestToken, GroupResponse)> {
+        by_token(match committed {
+            Ok(()) => held.release(),
+            Err(_) => held.fail(ErrorCode::NotCoordinator),
+        })
+    }
+
+    fn deadline(&self) -> Option<Instant> {
+        self.next_deadline()
+    }
+
+    fn on_deadline(&self, now: Now) -> Option<Decision> {
+        self.on_timer(now)
+    }
+}
+
+fn by_token(replies: Vec<Reply>) -> Vec<(RequestToken, GroupResponse)> {
+    replies.into_iter().map(|reply| (reply.token, reply.response)).collect()
+}
+
+/// Topics as the image knows them.
+pub(crate) struct ImageTopics<'a>(pub(crate) &'a MetadataImage);
+
+impl TopicLookup for ImageTopics<'_> {
+    fn by_name(&self, name: &str) -> Result<TopicInfo, ErrorCode> {
+        self.0.topic(name).map(|topic| info(topic)).ok_or(ErrorCode::UnknownTopicOrPartition)
+    }
+
+    fn by_id(&self, id: Uuid) -> Result<TopicInfo, ErrorCode> {
+        self.0.topic_by_id(id).map(|topic| info(topic)).ok_or(ErrorCode::UnknownTopicId)
+    }
+}
+
+fn info(topic: &image::TopicImage) -> TopicInfo {
+    TopicInfo { name: topic.name.to_string(), id: topic.id, partition_count: topic.partitions.len() as i32 }
+}

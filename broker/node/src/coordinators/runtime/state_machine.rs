@@ -1,0 +1,60 @@
+//! What a coordinator implements to run on the shared runtime.
+
+use bytes::Bytes;
+use coordinator::{Now, RecordPosition, RequestToken};
+use model::{ErrorCode, Instant, Offset, ProducerId};
+use wire::{DecodeError, EncodeError};
+
+/// A record's key and value; no value is a tombstone.
+pub(crate) type EncodedRecord = (Bytes, Option<Bytes>);
+
+/// The state of one partition of an internal topic. It does no I/O and reads no clock.
+pub(crate) trait StateMachine: Send + Sync + 'static {
+    /// The internal topic.
+    const TOPIC: &'static str;
+
+    type Config: Send + Sync;
+    /// The records and responses that a request or timer leads to. It changes nothing until its records are appended.
+    type Decision: Send;
+    /// Responses that wait until their records are committed.
+    type Held: Send;
+    type Response: Send;
+
+    /// The state of an empty partition.
+    fn empty(config: &Self::Config) -> Self;
+
+    /// Applies a record while loading.
+    fn replay(
+        &mut self,
+        key: Bytes,
+        value: Option<Bytes>,
+        position: RecordPosition,
+    ) -> Result<(), DecodeError>;
+
+    /// Applies a transaction marker while loading.
+    fn replay_marker(&mut self, producer_id: ProducerId, is_commit: bool);
+
+    /// The whole log is applied and committed.
+    fn on_loaded(&mut self, now: Now);
+
+    /// This broker has stopped leading. Returns the responses for the requests that still wait.
+    fn on_unloaded(self) -> Vec<(RequestToken, Self::Response)>;
+
+    /// The records to append as one batch; there may be none.
+    fn encode(decision: &Self::Decision) -> Result<Vec<EncodedRecord>, EncodeError>;
+
+    /// Applies a decision whose records start at `first_offset`. Returns `None` if it has no responses.
+    fn on_appended(&mut self, decision: Self::Decision, first_offset: Offset) -> Option<Self::Held>;
+
+    /// Discards a decision whose records were not appended.
+    fn on_append_failed(&mut self, decision: Self::Decision, now: Now);
+
+    /// The responses to send, now that the wait for the commit has ended.
+    fn responses(held: Self::Held, committed: Result<(), ErrorCode>) -> Vec<(RequestToken, Self::Response)>;
+
+    /// When the next timer expires.
+    fn deadline(&self) -> Option<Instant>;
+
+    /// The decision for one expired timer, if there is one.
+    fn on_deadline(&self, now: Now) -> Option<Self::Decision>;
+}

@@ -1,0 +1,102 @@
+//! A request as its handler sees it.
+
+use std::ops::Deref;
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::Env;
+use image::MetadataImage;
+use security::quota::QuotaKind;
+
+use super::authorization::{Access, AccessControl};
+use crate::context::NodeContext;
+use crate::network::ClientQuotas;
+use crate::network::dispatch::RequestContext;
+use crate::raft::{ControllerChannel, MetadataCache, MetadataLog};
+
+/// The parts that every node has, whatever its roles.
+pub(crate) struct CommonParts<E: Env> {
+    pub(crate) node: Arc<NodeContext<E>>,
+    pub(crate) raft: Arc<MetadataLog<E>>,
+    pub(crate) metadata: Arc<MetadataCache>,
+    pub(crate) controller: Arc<ControllerChannel<E>>,
+    /// `None` without an authorizer.
+    pub(crate) access_control: Option<Arc<AccessControl>>,
+    pub(crate) client_quotas: Arc<ClientQuotas<E>>,
+}
+
+/// Everything about a request but its body: its header, its client, and that client's rights and quotas.
+#[derive(Clone)]
+pub(crate) struct Call<E: Env> {
+    pub(super) context: RequestContext,
+    parts: Arc<CommonParts<E>>,
+}
+
+impl<E: Env> Deref for Call<E> {
+    type Target = RequestContext;
+
+    fn deref(&self) -> &RequestContext {
+        &self.context
+    }
+}
+
+impl<E: Env> Call<E> {
+    pub(super) fn new(parts: &Arc<CommonParts<E>>, context: RequestContext) -> Self {
+        Self { context, parts: Arc::clone(parts) }
+    }
+
+    pub(super) fn node(&self) -> &NodeContext<E> {
+        &self.parts.node
+    }
+
+    pub(super) fn raft(&self) -> &MetadataLog<E> {
+        &self.parts.raft
+    }
+
+    pub(super) fn controller(&self) -> &ControllerChannel<E> {
+        &self.parts.controller
+    }
+
+    /// The latest published metadata.
+    pub(super) fn image(&self) -> Arc<MetadataImage> {
+        self.parts.metadata.image()
+    }
+
+    pub(super) fn has_authorizer(&self) -> bool {
+        self.parts.access_control.is_some()
+    }
+
+    /// The principal's rights; `None` if it has all, as a super user or without an authorizer.
+    pub(super) fn access(&self) -> Option<Access> {
+        let control =
+            self.parts.access_control.as_ref().filter(|control| !control.is_super_user(&self.requester))?;
+        Some(Access {
+            control: Arc::clone(control),
+            requester: Arc::clone(&self.requester),
+            image: self.image(),
+            listener: self.listener(),
+            api: self.head.api_key,
+            version: self.version(),
+        })
+    }
+
+    /// Whether the cluster has any client quota.
+    pub(super) fn has_quotas(&self) -> bool {
+        self.parts.client_quotas.is_active()
+    }
+
+    /// See [`ClientQuotas::remaining_quota`].
+    pub(super) fn remaining_quota(&self, kind: QuotaKind) -> Option<f64> {
+        self.parts.client_quotas.remaining_quota(self, kind)
+    }
+
+    /// See [`ClientQuotas::charge`].
+    pub(super) fn charge(&self, kind: QuotaKind, amount: f64) -> Duration {
+        self.parts.client_quotas.charge(self, kind, amount)
+    }
+
+    /// The throttle time that the client has incurred by its request time.
+    pub(super) fn request_time_throttle(&self) -> Duration {
+        self.parts.client_quotas.charge_request_time(self, Duration::ZERO)
+    }
+}

@@ -1,0 +1,178 @@
+//! From an API key to its handler, by way of the authorization that the request declares.
+
+use std::sync::Arc;
+
+use env::Env;
+use wire::{ApiKey, Decoder};
+
+use super::authorization::{RequiredRights, Verdict};
+use super::reply::Reply;
+use super::{Call, CommonParts};
+use crate::config::ListenerRole;
+use crate::coordinators::Coordinators;
+use crate::handlers as h;
+use crate::network::dispatch::{Outcome, RequestContext, start};
+use crate::replicas::ReplicaManager;
+
+/// The parts of a node with the broker role.
+#[derive(Clone)]
+pub(crate) struct BrokerParts<E: Env> {
+    pub(crate) replicas: Arc<ReplicaManager<E>>,
+    pub(crate) coordinators: Arc<Coordinators<E>>,
+}
+
+/// Gives each request to its handler, with the part that the handler needs.
+pub(crate) struct Router<E: Env> {
+    common: Arc<CommonParts<E>>,
+    /// `None` on a controller-only node, whose listeners serve no API that needs them.
+    broker: Option<BrokerParts<E>>,
+}
+
+impl<E: Env> Router<E> {
+    pub(crate) fn new(common: CommonParts<E>, broker: Option<BrokerParts<E>>) -> Self {
+        Self { common: Arc::new(common), broker }
+    }
+
+    pub(crate) fn route(self: &Arc<Self>, context: RequestContext, body: Decoder) -> Outcome<E> {
+        let call = Call::new(&self.common, context);
+        match call.head.api_key {
+            ApiKey::Fetch if call.peer.listener.role == ListenerRole::Controller => {
+                authorize(call, body, h::quorum::fetch)
+            }
+            ApiKey::Envelope => respond_with(self, call, body, h::envelope::handle),
+            ApiKey::Metadata => respond(call, body, h::metadata::handle),
+            ApiKey::FindCoordinator => respond(call, body, h::find_coordinator::handle),
+            ApiKey::ApiVersions => respond(call, body, h::api_versions::handle),
+            ApiKey::CreateTopics => respond(call, body, h::topics::create),
+            ApiKey::DeleteTopics => respond(call, body, h::topics::delete),
+            ApiKey::CreatePartitions => respond(call, body, h::topics::create_partitions),
+            ApiKey::DescribeConfigs => respond(call, body, h::configs::describe),
+            ApiKey::AlterConfigs => respond(call, body, h::configs::alter),
+            ApiKey::IncrementalAlterConfigs => respond(call, body, h::configs::alter_incrementally),
+            ApiKey::ListConfigResources => respond(call, body, h::configs::list_resources),
+            ApiKey::ElectLeaders => respond(call, body, h::reassignments::elect_leaders),
+            ApiKey::AlterPartitionReassignments => respond(call, body, h::reassignments::alter),
+            ApiKey::ListPartitionReassignments => respond(call, body, h::reassignments::list),
+            ApiKey::DescribeQuorum => respond(call, body, h::cluster::describe_quorum),
+            ApiKey::UpdateFeatures => respond(call, body, h::cluster::update_features),
+            ApiKey::Vote => respond(call, body, h::quorum::vote),
+            ApiKey::BeginQuorumEpoch => respond(call, body, h::quorum::begin_epoch),
+            ApiKey::EndQuorumEpoch => respond(call, body, h::quorum::end_epoch),
+            ApiKey::FetchSnapshot => respond(call, body, h::quorum::fetch_snapshot),
+            ApiKey::BrokerRegistration => respond(call, body, h::brokers::register),
+            ApiKey::BrokerHeartbeat => respond(call, body, h::brokers::heartbeat),
+            ApiKey::AlterPartition => respond(call, body, h::brokers::alter_partition),
+            ApiKey::AssignReplicasToDirs => respond(call, body, h::brokers::assign_replicas),
+            ApiKey::UnregisterBroker => respond(call, body, h::brokers::unregister),
+            ApiKey::AllocateProducerIds => respond(call, body, h::brokers::allocate_producer_ids),
+            ApiKey::ControllerRegistration => respond(call, body, h::brokers::register_controller),
+            ApiKey::DescribeCluster => respond(call, body, h::cluster::describe),
+            ApiKey::DescribeTopicPartitions => respond(call, body, h::describe_topic_partitions::handle),
+            ApiKey::AddRaftVoter => respond(call, body, h::voters::add),
+            ApiKey::RemoveRaftVoter => respond(call, body, h::voters::remove),
+            ApiKey::UpdateRaftVoter => respond(call, body, h::voters::update),
+            ApiKey::SaslHandshake => respond(call, body, h::security::unexpected_handshake),
+            ApiKey::SaslAuthenticate => respond(call, body, h::security::unexpected_token),
+            ApiKey::DescribeAcls => respond(call, body, h::security::describe_acls),
+            ApiKey::CreateAcls => respond(call, body, h::security::create_acls),
+            ApiKey::DeleteAcls => respond(call, body, h::security::delete_acls),
+            ApiKey::DescribeClientQuotas => respond(call, body, h::security::describe_quotas),
+            ApiKey::AlterClientQuotas => respond(call, body, h::security::alter_quotas),
+            ApiKey::DescribeUserScramCredentials => respond(call, body, h::security::describe_credentials),
+            ApiKey::AlterUserScramCredentials => respond(call, body, h::security::alter_credentials),
+            ApiKey::DescribeMirrorTopics => respond(call, body, h::mirror_topics::describe),
+            ApiKey::AlterMirrorTopics => respond(call, body, h::mirror_topics::alter),
+            _ => self.broker.as_ref().map_or(Outcome::Close, |broker| broker.route(call, body)),
+        }
+    }
+}
+
+impl<E: Env> BrokerParts<E> {
+    fn route(&self, call: Call<E>, body: Decoder) -> Outcome<E> {
+        let Self { replicas, coordinators } = self;
+        match call.head.api_key {
+            ApiKey::Produce => authorize(call, body, |call, request, reply| {
+                h::produce::handle(Arc::clone(replicas), call, request, reply)
+            }),
+            ApiKey::Fetch => authorize(call, body, |call, request, reply| {
+                h::fetch::handle(Arc::clone(replicas), call, request, reply)
+            }),
+            ApiKey::ListOffsets => respond_with(replicas, call, body, h::list_offsets::handle),
+            ApiKey::OffsetCommit => respond_with(coordinators, call, body, h::offset_commit::handle),
+            ApiKey::OffsetFetch => respond_with(coordinators, call, body, h::offset_fetch::handle),
+            ApiKey::JoinGroup => respond_with(coordinators, call, body, h::groups::join),
+            ApiKey::Heartbeat => respond_with(coordinators, call, body, h::groups::heartbeat),
+            ApiKey::LeaveGroup => respond_with(coordinators, call, body, h::groups::leave),
+            ApiKey::SyncGroup => respond_with(coordinators, call, body, h::groups::sync),
+            ApiKey::DescribeGroups => respond_with(coordinators, call, body, h::groups::describe),
+            ApiKey::ListGroups => respond_with(coordinators, call, body, h::groups::list),
+            ApiKey::DeleteGroups => respond_with(coordinators, call, body, h::groups::delete),
+            ApiKey::OffsetDelete => respond_with(coordinators, call, body, h::groups::delete_offsets),
+            ApiKey::DeleteRecords => respond_with(replicas, call, body, h::delete_records::handle),
+            ApiKey::InitProducerId => respond_with(coordinators, call, body, h::init_producer_id::handle),
+            ApiKey::OffsetForLeaderEpoch => {
+                respond_with(replicas, call, body, h::offset_for_leader_epoch::handle)
+            }
+            ApiKey::DescribeLogDirs => respond_with(&replicas.logs, call, body, h::log_dirs::describe),
+            ApiKey::AlterReplicaLogDirs => {
+                respond_with(&replicas.logs, call, body, h::log_dirs::alter_replicas)
+            }
+            ApiKey::MirrorAppend => authorize(call, body, |call, request, reply| {
+                h::mirror_append::handle(Arc::clone(replicas), call, request, reply)
+            }),
+            _ => Outcome::Close,
+        }
+    }
+}
+
+/// Decodes the body as `R`, checks the rights that `R` declares, and runs `handler` unless the whole request is denied.
+/// This is the only way from a frame to a handler. Bytes behind the body are ignored, as Kafka's brokers do.
+fn authorize<R: RequiredRights, E: Env>(
+    call: Call<E>,
+    mut body: Decoder,
+    handler: impl FnOnce(Call<E>, R, Reply<R, E>) -> Outcome<E>,
+) -> Outcome<E> {
+    let mut request = match R::decode(&mut body, call.version()) {
+        Ok(request) => request,
+        Err(error) => return Outcome::Malformed(error.to_string()),
+    };
+    let mut reply = Reply::to(&call);
+    if let Some(access) = call.access() {
+        match request.authorize(&access) {
+            Verdict::Allow => {}
+            Verdict::Deny(response) => {
+                return reply.encode(response, &[]).map_or(Outcome::Close, Outcome::Answer);
+            }
+            Verdict::Amend(amendment) => reply.amend(amendment, access),
+        }
+    }
+    handler(call, request, reply)
+}
+
+/// [`authorize`] for a handler that only returns a response.
+fn respond<R: RequiredRights + 'static, E: Env, F>(
+    call: Call<E>,
+    body: Decoder,
+    handler: impl FnOnce(Call<E>, R) -> F,
+) -> Outcome<E>
+where
+    F: Future<Output = R::Response> + Send + 'static,
+{
+    authorize(call, body, |call, request, reply| {
+        let response = handler(call, request);
+        start(async move { reply.encode(response.await, &[]) })
+    })
+}
+
+/// [`respond`] for a handler that needs a part.
+fn respond_with<P, R: RequiredRights + 'static, E: Env, F>(
+    part: &Arc<P>,
+    call: Call<E>,
+    body: Decoder,
+    handler: impl FnOnce(Arc<P>, Call<E>, R) -> F,
+) -> Outcome<E>
+where
+    F: Future<Output = R::Response> + Send + 'static,
+{
+    respond(call, body, |call, request| handler(Arc::clone(part), call, request))
+}

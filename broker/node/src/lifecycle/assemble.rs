@@ -1,0 +1,89 @@
+//! Builds the parts of a node from the bottom up, and hands each the parts that it needs.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use env::Env;
+use storage::FileCache;
+
+use super::Node;
+use super::publisher::Publisher;
+use super::registration::Membership;
+use crate::config::ListenerRole;
+use crate::context::NodeContext;
+use crate::coordinators::Coordinators;
+use crate::handlers::{AccessControl, BrokerParts, CommonParts, Router};
+use crate::logs::{LogDirs, LogManager};
+use crate::network::{BoundListener, ClientQuotas, ScramCredentials, SocketServer};
+use crate::raft::{ActiveController, ControllerChannel, MetadataCache, MetadataLog};
+use crate::replicas::ReplicaManager;
+
+impl<E: Env> Node<E> {
+    /// Starts no task.
+    pub(super) fn assemble(
+        node: Arc<NodeContext<E>>,
+        raft: Arc<MetadataLog<E>>,
+        log_dirs: LogDirs<E>,
+        files: Arc<FileCache<E>>,
+        listeners: Vec<BoundListener>,
+    ) -> (Self, Publisher<E>) {
+        let metadata = Arc::new(MetadataCache::default());
+        let logs = Arc::new(LogManager::new(node.clone(), metadata.clone(), log_dirs, files));
+        let failures = logs.failures.clone();
+        let on_storage_error = Box::new(move |at: &_, error: &_| failures.storage_failed(at, error));
+        let active =
+            Arc::new(ActiveController::new(node.clone(), raft.clone(), metadata.clone(), on_storage_error));
+        let controller = Arc::new(ControllerChannel::new(node.clone(), raft.clone(), active.clone()));
+        let broker = node.config.has_role(ListenerRole::Broker).then(|| BrokerParts {
+            replicas: Arc::new(ReplicaManager::new(
+                node.clone(),
+                metadata.clone(),
+                logs.clone(),
+                &controller,
+            )),
+            coordinators: Arc::new(Coordinators::new(&node, &logs, &controller)),
+        });
+
+        let authorizer = node.config.security.authorizer.clone();
+        let access_control =
+            authorizer.map(|config| Arc::new(AccessControl::new(config, node.metrics.clone())));
+        let client_quotas = Arc::new(ClientQuotas::new(&node));
+        let credentials = Arc::new(ScramCredentials::default());
+        let common = CommonParts {
+            node: node.clone(),
+            raft: raft.clone(),
+            metadata: metadata.clone(),
+            controller: controller.clone(),
+            access_control: access_control.clone(),
+            client_quotas: client_quotas.clone(),
+        };
+        let router = Arc::new(Router::new(common, broker.clone()));
+        let handler = Box::new(move |request, body| router.route(request, body));
+        let server = Arc::new(SocketServer::new(
+            node.clone(),
+            active,
+            client_quotas.clone(),
+            credentials.clone(),
+            handler,
+        ));
+
+        let membership = Arc::new(Membership {
+            node: node.clone(),
+            raft: raft.clone(),
+            metadata: metadata.clone(),
+            controller: controller.clone(),
+            logs: logs.clone(),
+            listeners,
+            is_leaving: AtomicBool::new(false),
+        });
+        let publisher = Publisher {
+            node: node.clone(),
+            metadata: metadata.clone(),
+            access_control,
+            client_quotas,
+            credentials,
+            broker: broker.clone(),
+        };
+        (Self { context: node, raft, metadata, controller, logs, broker, server, membership }, publisher)
+    }
+}

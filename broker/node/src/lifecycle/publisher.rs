@@ -1,0 +1,71 @@
+//! Hands each committed metadata image to the parts of the node, in the order that keeps them consistent.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use env::Env;
+use image::{MetadataDelta, MetadataImage, TopicChange};
+
+use crate::context::NodeContext;
+use crate::handlers::{AccessControl, BrokerParts};
+use crate::logs::Boot;
+use crate::network::{ClientQuotas, ScramCredentials};
+use crate::raft::{MetadataCache, MetadataLog};
+
+/// The parts that follow the metadata.
+pub(super) struct Publisher<E: Env> {
+    pub(super) node: Arc<NodeContext<E>>,
+    pub(super) metadata: Arc<MetadataCache>,
+    pub(super) access_control: Option<Arc<AccessControl>>,
+    pub(super) client_quotas: Arc<ClientQuotas<E>>,
+    pub(super) credentials: Arc<ScramCredentials>,
+    pub(super) broker: Option<BrokerParts<E>>,
+}
+
+impl<E: Env> Publisher<E> {
+    /// Runs the metadata log, and publishes each committed image. The first one opens the logs that `boot` describes.
+    pub(super) async fn run(self, raft: Arc<MetadataLog<E>>, boot: Boot) {
+        let (publisher, mut boot) = (Arc::new(self), Some(Arc::new(boot)));
+        raft.run(move |image| {
+            let (publisher, boot) = (Arc::clone(&publisher), boot.take().unwrap_or_default());
+            async move { publisher.publish(image, boot).await }
+        })
+        .await;
+    }
+
+    /// When this returns, the node acts on `image`, and clients may be told about it.
+    async fn publish(&self, image: Arc<MetadataImage>, boot: Arc<Boot>) {
+        let Some(BrokerParts { replicas, coordinators }) = &self.broker else {
+            return self.set_image(&image);
+        };
+        let _exclusive = replicas.logs.unopened.hold().await;
+        if self.node.is_stopping() {
+            // The logs are being closed, so none may be opened.
+            return;
+        }
+        let delta = MetadataDelta::between(&self.metadata.image(), &image);
+        replicas.apply_deletions(&delta, &**coordinators).await;
+        // Readers see the new image before its partitions lead, so that an acknowledged append belongs to a known topic.
+        self.set_image(&image);
+        replicas.apply_changes(&image, &delta, boot, &**coordinators).await;
+        let deleted = delta.topics.iter().filter(|topic| matches!(topic.change, TopicChange::Deleted));
+        let deleted: BTreeMap<_, _> =
+            deleted.map(|topic| (topic.topic.name.to_string(), topic.topic.id)).collect();
+        mistakes::inject!(OffsetsOutliveTheirTopic => return);
+        if !deleted.is_empty() {
+            coordinators.groups.topics_deleted(&deleted).await;
+        }
+    }
+
+    fn set_image(&self, image: &Arc<MetadataImage>) {
+        let before = self.metadata.image();
+        // An image without a metadata version precedes the first record.
+        if image.features.metadata_version().is_some() {
+            // First, so that no new topic is served under old ACLs.
+            self.access_control.iter().for_each(|control| control.update(&before, image));
+            self.client_quotas.update(&before, image);
+            self.credentials.update(image);
+        }
+        self.metadata.set_image(Arc::clone(image));
+    }
+}

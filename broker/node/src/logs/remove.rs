@@ -1,0 +1,100 @@
+//! Removing logs: those of deleted topics and reassigned replicas, and strays that a start finds.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use env::Env;
+use model::TopicPartition;
+use storage::{PartitionDir, PartitionDirState, RetireError};
+
+use super::{Directory, LogManager, LogOwner};
+
+impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
+    /// Renames the directories of logs that were taken out of the table, and deletes their files later.
+    pub(crate) async fn remove(self: &Arc<Self>, opened: Vec<Arc<P>>, unopened: Vec<TopicPartition>) {
+        let mut retiring = Vec::new();
+        for partition in opened {
+            storage::retire(&*partition).await;
+            self.dirs.wanted.lock().remove(&partition.key());
+            let (dir, delay_ms) =
+                partition.with(|log| (self.dirs.of(log), log.config().file_delete_delay_ms));
+            retiring.push((partition.at().clone(), dir, delay_ms));
+        }
+        for at in unopened {
+            retiring.extend(self.dirs.all.iter().map(|dir| (at.clone(), dir, 0)));
+        }
+        for (at, home, delay_ms) in &retiring {
+            let renamed = match home.log_dir.retire(at, PartitionDirState::Deleted).await {
+                Ok(retired) => Some(retired),
+                // One that was never opened, or never had a record.
+                Err(RetireError { source, .. }) if source.source.kind() == io::ErrorKind::NotFound => None,
+                Err(RetireError { source, renamed }) => {
+                    self.failures.storage_failed(at, &source);
+                    renamed
+                }
+            };
+            if let Some(dir) = renamed {
+                self.remove_later(home.index, dir, Duration::from_millis(*delay_ms.max(&0) as u64));
+            }
+        }
+        let gone: BTreeSet<TopicPartition> = retiring.into_iter().map(|(at, ..)| at).collect();
+        for dir in &self.dirs.all {
+            if let Err(error) = dir.checkpoints.forget(&dir.log_dir, &gone).await {
+                tracing::warn!(%error, "take deleted partitions out of the checkpoints; tried again before their names are used");
+            }
+        }
+    }
+
+    /// Deletes a renamed partition directory from the log directory with this index, after `delay`.
+    pub(super) fn remove_later(self: &Arc<Self>, index: usize, dir: PartitionDir, delay: Duration) {
+        let logs = Arc::clone(self);
+        self.node.spawn("remove-partition", async move {
+            logs.node.env.sleep(delay).await;
+            if let Err(error) = logs.dirs.all[index].log_dir.remove(&dir).await {
+                tracing::warn!(dir = %dir.name, %error, "failed to delete a partition directory; retrying at the next start");
+            }
+        });
+    }
+
+    /// Sets aside the logs that the cluster does not assign to this node, and removes those of deleted topics. Moves to this
+    /// directory begin again.
+    pub(crate) async fn set_strays_aside(self: &Arc<Self>, Directory { index, log_dir, .. }: &Directory<E>) {
+        // A log that is being opened has a directory, and nobody knows it yet.
+        let _turn = self.unopened.hold().await;
+        let contents = match log_dir.list().await {
+            Ok(contents) => contents,
+            Err(error) => return tracing::warn!(%error, "list log directory"),
+        };
+        for name in contents.unknown {
+            tracing::warn!(%name, "directory in the log directory that is nobody's");
+        }
+        for dir in contents.partitions {
+            match dir.state {
+                PartitionDirState::Deleted => self.remove_later(*index, dir, Duration::ZERO),
+                PartitionDirState::Future => match self.table.at(&dir.partition) {
+                    Some(partition) if partition.with(|log| log.has_files()) => {
+                        self.dirs.wanted.lock().insert(partition.key(), *index);
+                        self.remove_later(*index, dir, Duration::ZERO);
+                    }
+                    // It may be all that is left of a partition.
+                    _ => tracing::warn!(dir = %dir.name, "part of a copy of a log that is not here"),
+                },
+                PartitionDirState::Current
+                    if self.table.at(&dir.partition).is_none() && !self.unopened.contains(&dir.partition) =>
+                {
+                    match log_dir.retire(&dir.partition, PartitionDirState::Stray).await {
+                        Ok(stray) => {
+                            tracing::warn!(partition = %dir.partition, dir = %stray.name, "set aside stray log");
+                        }
+                        Err(error) => {
+                            tracing::warn!(partition = %dir.partition, %error, "set aside stray log")
+                        }
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+}

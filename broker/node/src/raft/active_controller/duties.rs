@@ -1,0 +1,125 @@
+//! What a node does for the whole cluster while it leads the quorum: it is the active controller.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use controller::{
+    Heartbeats, Upkeep, decide_activation, decide_fence_stale_brokers, decide_register_controller,
+    no_op_record,
+};
+use env::Env;
+use storage::LogAccess;
+use wire::ControllerRegistrationRequest;
+
+use super::ActiveController;
+use crate::raft::{RecordError, Records};
+
+/// How often the active controller looks for what is due, at the least.
+const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+
+impl<E: Env> ActiveController<E> {
+    /// Takes over whenever this node comes to lead the quorum. `bootstrap` is what an empty log begins with.
+    pub(super) async fn run(
+        self: Arc<Self>,
+        bootstrap: Records,
+        registration: ControllerRegistrationRequest,
+    ) {
+        let mut led = self.raft.led();
+        loop {
+            if led.borrow_and_update().is_some() {
+                let mut upkeep = match self.take_over(&bootstrap, &registration).await {
+                    Ok(upkeep) => upkeep,
+                    Err(error) => {
+                        tracing::warn!(%error, "become the active controller");
+                        self.node.env.sleep(LOOK_INTERVAL).await;
+                        continue;
+                    }
+                };
+                // Some may have ended with the controller before.
+                for broker in self.metadata.image().cluster.brokers.values() {
+                    let (this, node, epoch) = (Arc::clone(&self), broker.id, broker.epoch);
+                    self.node.spawn("probe-liveness", async move { this.probe_liveness(node, epoch).await });
+                }
+                while env::timeout(&self.node.env, self.next_look(), led.changed()).await.is_none() {
+                    if let Err(error) = self.fence_silent_brokers().await {
+                        tracing::warn!(%error, "fence silent brokers");
+                    }
+                    while upkeep.is_due(self.node.env.now()) {
+                        if let Err(error) = self.decide(|context| upkeep.decide(context)).await {
+                            tracing::warn!(%error, "elect leaders unasked");
+                            break;
+                        }
+                    }
+                }
+            } else if led.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Writes a record that says nothing whenever nobody else has written one for this long: who follows sees that the log
+    /// can still be written. Where nobody follows, it is not worth the disk's time.
+    pub(super) async fn write_when_idle(self: Arc<Self>, idle_max: Duration) {
+        let mut last_end = None;
+        loop {
+            self.node.env.sleep(idle_max).await;
+            let end = self.raft.with(|log| log.log_end_offset());
+            let is_followed =
+                self.raft.describe().is_some_and(|quorum| quorum.voters.len() + quorum.observers.len() > 1);
+            if last_end.replace(end) != Some(end) || !is_followed {
+                continue;
+            }
+            let written = self.raft.decide(|_, _| (vec![no_op_record()], ()));
+            if let Err(error) = written {
+                tracing::debug!(%error, "write a record that says nothing");
+            }
+            last_end = Some(self.raft.with(|log| log.log_end_offset()));
+        }
+    }
+
+    /// Writes what a new leader of the quorum has to before it decides anything else.
+    async fn take_over(
+        &self,
+        bootstrap: &Records,
+        registration: &ControllerRegistrationRequest,
+    ) -> Result<Upkeep, RecordError> {
+        let decide = |context: &controller::Context<'_>| {
+            let session_timeout = self.node.config.cluster.broker_session_timeout;
+            *self.heartbeats.lock() =
+                Heartbeats::at_leadership(context.image, session_timeout, context.next_offset, context.now);
+            decide_activation(context, bootstrap)
+        };
+        self.activate(decide).await?;
+        let register = |context: &controller::Context<'_>| {
+            let decision = decide_register_controller(context, registration);
+            let response = (decision.response, Upkeep::at_leadership(context));
+            controller::Decision { records: decision.records, response }
+        };
+        let (response, upkeep) = self.decide(register).await?;
+        if response.error_code != 0 {
+            tracing::error!(reason = response.error_message, "register this controller");
+        }
+        Ok(upkeep)
+    }
+
+    fn next_look(&self) -> Duration {
+        let next = self.heartbeats.lock().next_deadline();
+        next.map_or(LOOK_INTERVAL, |next| {
+            next.saturating_since(self.node.env.now()).clamp(LOOK_INTERVAL / 10, LOOK_INTERVAL)
+        })
+    }
+
+    pub(super) async fn fence_silent_brokers(&self) -> Result<(), RecordError> {
+        let is_due =
+            self.heartbeats.lock().next_deadline().is_some_and(|deadline| deadline <= self.node.env.now());
+        if !is_due {
+            return Ok(());
+        }
+        let fenced =
+            self.decide(|context| decide_fence_stale_brokers(context, &mut self.heartbeats.lock())).await?;
+        for node in fenced {
+            tracing::warn!(node = node.0, "fenced a broker that has exited or missed its heartbeats");
+        }
+        Ok(())
+    }
+}

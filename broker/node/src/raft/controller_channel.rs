@@ -1,0 +1,73 @@
+//! Requests to the active controller, whether it is this node or another one.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use controller::{Context, Decision};
+use env::Env;
+
+use super::log::Lane;
+use super::{ActiveController, MetadataLog, RecordError};
+use crate::context::NodeContext;
+
+/// Sends requests to the current leader of the quorum.
+pub(crate) struct ControllerChannel<E: Env> {
+    node: Arc<NodeContext<E>>,
+    raft: Arc<MetadataLog<E>>,
+    /// Decides instead while this node is the leader.
+    pub(crate) local: Arc<ActiveController<E>>,
+}
+
+impl<E: Env> ControllerChannel<E> {
+    pub(crate) fn new(
+        node: Arc<NodeContext<E>>,
+        raft: Arc<MetadataLog<E>>,
+        local: Arc<ActiveController<E>>,
+    ) -> Self {
+        Self { node, raft, local }
+    }
+
+    /// What the active controller answers, which is this node or another that is asked.
+    pub(crate) async fn request<R: wire::Request>(
+        &self,
+        request: &R,
+        decide: impl FnOnce(&Context<'_>) -> Decision<R::Response>,
+    ) -> Result<R::Response, RecordError> {
+        match self.raft.is_active() {
+            true => self.local.decide(decide).await,
+            false => self.forward(request).await,
+        }
+    }
+
+    /// Asks the active controller, which is another node, in this node's own name.
+    async fn forward<R: wire::Request>(&self, request: &R) -> Result<R::Response, RecordError> {
+        self.with_controller(Duration::ZERO, |connection| async move {
+            let version = connection.version_of::<R>(i16::MAX)?;
+            Ok(connection.request_at(request, version, self.node.config.request_timeout).await?)
+        })
+        .await
+    }
+
+    /// Runs `exchange` with the active controller, which may respond for `grace` after it is known to be active no more.
+    pub(crate) async fn with_controller<T, F: Future<Output = Result<T, RecordError>>>(
+        &self,
+        grace: Duration,
+        exchange: impl FnOnce(client::Connection<E>) -> F,
+    ) -> Result<T, RecordError> {
+        let mut leader = self.raft.leader();
+        let asked = *leader.borrow_and_update();
+        let other =
+            asked.node.filter(|node| *node != self.node.config.node_id).ok_or(RecordError::NotLeader)?;
+        let answer = async { exchange(self.raft.connection(other, Lane::Controller).await?).await };
+        let replaced = async {
+            let _ = leader.wait_for(|leader| *leader != asked).await;
+            self.node.env.sleep(grace).await;
+        };
+        tokio::select! {
+            biased;
+            answer = answer => answer,
+            // Who leads no more may never answer.
+            () = replaced => Err(RecordError::NotLeader),
+        }
+    }
+}

@@ -1,0 +1,165 @@
+use bytes::Bytes;
+use futures::FutureExt;
+use model::{PartitionIndex, TimestampMs};
+use records::BatchBuilder;
+use sim::{SimEnv, World};
+use storage::{FileCache, OpenLog};
+
+use super::*;
+use crate::replicas::truncation::Cut;
+
+fn batch(config: &LogConfig) -> ProducedBatch {
+    let mut builder = BatchBuilder::new();
+    builder.push(TimestampMs(1), None, Some(b"value"), &[]);
+    let records: Bytes = builder.build();
+    ProducedBatch::validate(&records, 9, config, TimestampMs(1)).unwrap()
+}
+
+async fn partition(env: &SimEnv, config: &Arc<LogConfig>) -> Partition<SimEnv> {
+    let log = OpenLog {
+        env: env.clone(),
+        files: FileCache::new(env, 8),
+        dir: "/data/t-0".into(),
+        config: Arc::clone(config),
+        is_clean: true,
+        recovery_point: Offset(0),
+        log_start_offset: Offset(0),
+        high_watermark: Offset(0),
+        first_dirty_offset: Offset(0),
+    };
+    let at = TopicPartition::new("t", PartitionIndex(0));
+    let partition = Partition::new(at, Uuid::default(), log.open().await.unwrap());
+    storage::create(&partition).await.unwrap();
+    partition
+}
+
+/// All replicas are in sync; the first one leads.
+fn registration(replicas: &[i32], epoch: i32) -> PartitionRegistration {
+    let replicas: Vec<NodeId> = replicas.iter().copied().map(NodeId).collect();
+    PartitionRegistration {
+        isr: replicas.clone(),
+        leader: replicas[0],
+        replicas,
+        leader_epoch: LeaderEpoch(epoch),
+        partition_epoch: epoch,
+        directories: Vec::new(),
+        removing_replicas: Vec::new(),
+        adding_replicas: Vec::new(),
+        leader_recovery_state: image::LEADER_RECOVERED,
+        elr: Vec::new(),
+        last_known_elr: Vec::new(),
+    }
+}
+
+/// The end of a reassignment begins another epoch, with the same leader: who has written before is answered all the same.
+#[test]
+fn a_write_outlives_its_epoch_with_its_leader() {
+    let world = World::new(1);
+    let host = world.host("node");
+    world.block_on(async {
+        let env = host.boot();
+        let config = Arc::new(LogConfig::default());
+        let partition = partition(&env, &config).await;
+        partition.lead(NodeId(1), &registration(&[1, 2], 5), 1, env.now());
+        let written = partition.append_inline(&batch(&config), true).unwrap();
+        partition.lead(NodeId(1), &registration(&[1, 2], 6), 1, env.now());
+        partition.fetched((NodeId(2), BrokerEpoch(1)), Offset(0)..Offset(1), env.now(), || true).unwrap();
+        let committed = || partition.committed(&env, written.epoch, Offset(1), env.now());
+        assert_eq!(committed().await, Ok(()));
+        partition.follow(NodeId(2), LeaderEpoch(7));
+        partition.lead(NodeId(1), &registration(&[1, 2], 8), 1, env.now());
+        assert_eq!(committed().await, Err(ErrorCode::NotLeaderOrFollower), "it may have been cut off");
+    });
+}
+
+/// Another thread made the leader a follower right after an append, which then seemed to have nobody to wait for.
+#[test]
+fn who_leads_no_more_after_an_append_does_not_acknowledge_it() {
+    let world = World::new(1);
+    let host = world.host("node");
+    world.block_on(async {
+        let env = host.boot();
+        let config = Arc::new(LogConfig::default());
+        let (partition, batch) = (partition(&env, &config).await, batch(&config));
+        partition.lead(NodeId(1), &registration(&[1, 2], 5), 2, env.now());
+        let info = storage::append_as_leader(&partition, &batch, || partition.leader_epoch()).await.unwrap();
+        partition.follow(NodeId(2), LeaderEpoch(6));
+        assert!(partition.appended(partition.kept.lock(), &batch, info, LeaderEpoch(5)).awaits_followers);
+    });
+}
+
+/// The leader changes in the middle of a cut. Recovery would take what is appended for flushed, by the old recovery point.
+#[test]
+fn nothing_is_appended_before_a_cut_is_checkpointed() {
+    let world = World::new(1);
+    let host = world.host("node");
+    world.block_on(async {
+        let env = host.boot();
+        let config = Arc::new(LogConfig::default());
+        let (partition, batch) = (Arc::new(partition(&env, &config).await), batch(&config));
+        partition.lead(NodeId(1), &registration(&[1, 2], 5), 1, env.now());
+        partition.append_inline(&batch, true).unwrap();
+        partition.follow(NodeId(2), LeaderEpoch(6));
+        let cut = Cut::begin(&partition);
+        cut.truncate_to(&env, partition.following().unwrap(), Offset(0)).await.unwrap();
+
+        partition.follow(NodeId(3), LeaderEpoch(7));
+        let mut fetched = BatchBuilder::new();
+        fetched.push(TimestampMs(1), None, None, &[]);
+        let (fetched, epochs) = (fetched.build(), LeaderEpochs::default());
+        let following = partition.following().unwrap();
+        assert!(partition.replicate(following, &fetched, &epochs, Offset(0), Offset(0)).await.is_err());
+
+        partition.lead(NodeId(1), &registration(&[1, 2], 8), 1, env.now());
+        for refused in
+            [partition.append_inline(&batch, true), partition.append_waiting(&env, &batch, true).await]
+        {
+            assert_eq!(refused.unwrap_err().code(), ErrorCode::NotLeaderOrFollower);
+        }
+        drop(cut);
+        assert_eq!(partition.append_inline(&batch, true).unwrap().info.first_offset, Offset(0));
+    });
+}
+
+/// The batch is there and all in-sync replicas have it, but they are too few by now.
+#[test]
+fn who_waits_for_all_hears_that_too_few_are_left() {
+    let world = World::new(1);
+    let host = world.host("node");
+    world.block_on(async {
+        let env = host.boot();
+        let config = Arc::new(LogConfig::default());
+        let partition = partition(&env, &config).await;
+        partition.lead(NodeId(1), &registration(&[1, 2], 5), 2, env.now());
+        let written = partition.append_inline(&batch(&config), true).unwrap();
+        partition.fetched((NodeId(2), BrokerEpoch(1)), Offset(0)..Offset(1), env.now(), || true).unwrap();
+        let shrunk =
+            PartitionRegistration { isr: vec![NodeId(1)], partition_epoch: 6, ..registration(&[1, 2], 5) };
+        partition.lead(NodeId(1), &shrunk, 2, env.now());
+        let committed = partition.committed(&env, written.epoch, Offset(1), env.now()).await;
+        assert_eq!(committed, Err(ErrorCode::NotEnoughReplicasAfterAppend));
+    });
+}
+
+/// Between a flush and what shows it, a batch comes that need not wait for one. With it consumers see what was flushed
+/// too, and a fetch that waits for as many bytes is told.
+#[test]
+fn a_batch_that_shows_others_wakes_who_waits_for_them() {
+    let world = World::new(1);
+    let host = world.host("node");
+    world.block_on(async {
+        let env = host.boot();
+        let config = Arc::new(LogConfig { flush_messages: 2, ..LogConfig::default() });
+        let partition = partition(&env, &config).await;
+        partition.lead(NodeId(1), &registration(&[1], 0), 1, env.now());
+        partition.append_inline(&batch(&config), true).unwrap();
+        partition.append_inline(&batch(&config), true).unwrap();
+        assert_eq!(partition.with(|log| log.high_watermark()), Offset(1), "the second waits for a flush");
+        let waiter = FetchWaiter::new(2 * batch(&config).size_bytes() as i64);
+        partition.waiters.add(&waiter);
+        storage::flush_all(&partition).await.unwrap();
+        partition.append_inline(&batch(&config), true).unwrap();
+        assert_eq!(partition.with(|log| log.high_watermark()), Offset(3));
+        assert!(waiter.woken().now_or_never().is_some());
+    });
+}

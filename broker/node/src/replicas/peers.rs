@@ -1,0 +1,49 @@
+//! The other brokers that have replicas of this broker's partitions.
+
+use client::{ClientError, Connection, ConnectionConfig};
+use env::Env;
+use image::MetadataImage;
+use model::NodeId;
+
+use super::Partition;
+use crate::context::NodeContext;
+use crate::raft::MetadataCache;
+
+/// The ListOffsets timestamps for the end and the start of a log.
+pub(crate) const LATEST: i64 = -1;
+pub(crate) const EARLIEST: i64 = -2;
+/// The ListOffsets replica id that any replica responds to, not only the leader (Kafka's debugging replica id).
+pub(crate) const ANY_REPLICA: i32 = -2;
+
+/// Connects to another broker's inter-broker listener.
+pub(super) async fn connect<E: Env>(
+    node: &NodeContext<E>,
+    metadata: &MetadataCache,
+    other: NodeId,
+) -> Result<Connection<E>, ClientError> {
+    let image = metadata.image();
+    let registration = image.cluster.brokers.get(&other);
+    let endpoint = registration.and_then(|other| other.endpoint(&node.config.inter_broker_listener));
+    let endpoint = endpoint
+        .ok_or_else(|| ClientError::Invalid(format!("broker {other} has no listener for other brokers")))?;
+    let config = ConnectionConfig {
+        client_id: format!("broker-{}-fetcher-0", node.config.node_id),
+        sasl: node.config.security.broker_login.clone(),
+        ..ConnectionConfig::default()
+    };
+    let env = node.env.protected_as(&node.config.inter_broker_listener);
+    Connection::connect(&env, &endpoint.host, endpoint.port, &config).await
+}
+
+/// The other in-sync replicas whose brokers are active.
+pub(super) fn others_in_sync<E: Env>(
+    node: &NodeContext<E>,
+    image: &MetadataImage,
+    partition: &Partition<E>,
+) -> Vec<NodeId> {
+    let topic = image.topic_by_id(partition.topic_id);
+    let registration = topic.and_then(|topic| topic.partitions.get(&partition.at.partition));
+    let in_sync = registration.into_iter().flat_map(|registration| &registration.isr);
+    let runs = |id: &&NodeId| image.cluster.brokers.get(*id).is_some_and(|broker| broker.is_active());
+    in_sync.filter(|id| **id != node.config.node_id).filter(runs).copied().collect()
+}
