@@ -21,7 +21,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::{ClientConfig, ServerConfig};
-use tokio_rustls::{Accept, TlsAcceptor, TlsConnector, TlsStream};
+use tokio_rustls::{FallibleAccept, TlsAcceptor, TlsConnector, TlsStream};
 
 use explain::explain;
 use socket::Socket;
@@ -121,7 +121,7 @@ impl Tls {
             .server
             .clone()
             .ok_or_else(|| io::Error::other("a TLS listener needs a private key"))?;
-        let accept = TlsAcceptor::from(config).accept(Socket::new(stream));
+        let accept = TlsAcceptor::from(config).accept(Socket::new(stream)).into_fallible();
         let (sender, receiver) = oneshot::channel();
         let deadline = Instant::now() + HANDSHAKE_LIMIT;
         let handshake = Handshake { accept: Box::new(accept), deadline, writer: sender };
@@ -212,7 +212,7 @@ enum Reading {
 }
 
 struct Handshake {
-    accept: Box<Accept<Socket>>,
+    accept: Box<FallibleAccept<Socket>>,
     deadline: Instant,
     writer: oneshot::Sender<WriteHalf<TlsStream<Socket>>>,
 }
@@ -250,7 +250,13 @@ impl TlsReader {
         let outcome = timeout_at(handshake.deadline, &mut handshake.accept).await;
         let handshake = slot.take().ok_or_else(failed)?;
         let too_slow = |_| io::Error::new(io::ErrorKind::TimedOut, "the TLS handshake takes too long");
-        let stream = outcome.map_err(too_slow)?.map_err(explain)?;
+        let stream = match outcome.map_err(too_slow)? {
+            Ok(stream) => stream,
+            Err((error, socket)) => {
+                socket.close_gracefully(handshake.deadline).await;
+                return Err(explain(error));
+            }
+        };
         let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first).cloned();
         let (reader, writer) = tokio::io::split(TlsStream::from(stream));
         // Whoever would write may have gone.

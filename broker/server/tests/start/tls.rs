@@ -68,9 +68,11 @@ fn certificates_give_principals_until_their_serial_numbers_are_refused() {
         assert_eq!(rights(apps, &impostor.1).await, Ok(false));
         assert!(rights(nodes, &admin.1).await.is_err(), "the clients' certificates are not trusted there");
         assert!(rights(apps, &unmapped.1).await.is_err());
-        assert!(rights(apps, "").await.unwrap_err().to_string().contains("requires a client certificate"));
+        let error = rights(apps, "").await.unwrap_err().to_string();
+        assert!(error.contains("requires a client certificate"), "{error}");
         let plaintext = Connection::connect(&env, "127.0.0.1", apps, &ConnectionConfig::default()).await;
-        assert!(plaintext.err().unwrap().to_string().contains("the listener uses TLS"));
+        let error = plaintext.err().unwrap().to_string();
+        assert!(error.contains("the listener uses TLS"), "{error}");
 
         let open = connect(&env, apps, &admin.1, &node.0).await.unwrap();
         assert_eq!(is_super_user(&open).await, Ok(true));

@@ -5,8 +5,9 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use bytes::{Buf, BytesMut};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::net::TcpStream;
+use tokio::time::{Instant, timeout_at};
 
 const READ_AHEAD_BYTES: usize = 64 << 10;
 
@@ -22,6 +23,14 @@ pub(super) struct Socket {
 impl Socket {
     pub(super) fn new(stream: TcpStream) -> Self {
         Self { stream, buffer: BytesMut::new(), is_busy: false }
+    }
+
+    /// Sends the end of the stream, and discards what arrives until the peer closes or `deadline` passes. A TLS 1.3 client
+    /// writes before it learns that its certificate was rejected; a reset would fail that write and hide the alert.
+    pub(super) async fn close_gracefully(mut self, deadline: Instant) {
+        if self.stream.shutdown().await.is_ok() {
+            let _ = timeout_at(deadline, tokio::io::copy(&mut self.stream, &mut tokio::io::sink())).await;
+        }
     }
 
     fn read_ahead(&mut self) -> io::Result<()> {

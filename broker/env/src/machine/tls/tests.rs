@@ -267,3 +267,22 @@ fn a_self_signed_certificate_in_the_trust_store_is_trusted_until_it_expires() {
         }
     });
 }
+
+/// A client may write before it reads the alert. If that write failed, it would report a broken pipe instead of the cause.
+#[test]
+fn a_rejected_client_can_still_write_until_it_closes() {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    check(|machine| async move {
+        let port = echo(&machine.with_tls(Pem::new().tls(MUTUAL))).await;
+        let mut client = tokio::net::TcpStream::connect(("127.0.0.1", port)).await.unwrap();
+        client.write_all(b"\0\0\0\x10 not a TLS record").await.unwrap();
+        let mut alert = Vec::new();
+        client.read_to_end(&mut alert).await.unwrap();
+        assert_eq!(alert[..2], [21, 3]);
+        for _ in 0..100 {
+            client.write_all(b"a request").await.unwrap();
+            tokio::task::yield_now().await;
+        }
+    });
+}
