@@ -1,6 +1,7 @@
 //! The replicas on this broker: leading and following, ISR updates, truncation, fetches and repair.
 
 mod assignment;
+mod changes;
 mod fetch_session;
 mod fetcher;
 mod isr;

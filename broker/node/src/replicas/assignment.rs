@@ -11,6 +11,7 @@ use image::{
 use model::{NodeId, PartitionIndex, TopicPartition, Uuid};
 use storage::{LogAccess, LogConfig};
 
+use super::changes::log_changes;
 use super::truncation::Cut;
 use super::{Partition, ReplicaManager};
 use crate::logs::{Boot, Opening, Placer};
@@ -74,10 +75,8 @@ impl<E: Env> ReplicaManager<E> {
                 TopicChange::Partitions(partitions) => {
                     for (index, before, now) in partitions {
                         changed.push((Arc::clone(&topic.topic), *index));
-                        if let Some(before) =
-                            before.as_ref().filter(|_| now.leader == self.node.config.node_id)
-                        {
-                            self.node.metrics.isr_changed(before, now);
+                        if let Some(before) = before {
+                            self.report_change(&topic.topic, *index, before, now);
                         }
                     }
                 }
@@ -89,6 +88,22 @@ impl<E: Env> ReplicaManager<E> {
         if !delta.configs.is_empty() {
             // A topic may accept data loss now.
             self.logs.failures.retry_repairs();
+        }
+    }
+
+    fn report_change(
+        &self,
+        topic: &TopicImage,
+        index: PartitionIndex,
+        before: &PartitionRegistration,
+        now: &PartitionRegistration,
+    ) {
+        let own_id = self.node.config.node_id;
+        if now.leader == own_id {
+            self.node.metrics.isr_changed(before, now);
+        }
+        if before.replicas.contains(&own_id) || now.replicas.contains(&own_id) {
+            log_changes(own_id, &TopicPartition::new(&*topic.name, index), before, now);
         }
     }
 

@@ -288,7 +288,6 @@ impl<E: Env> Source<E> {
             let Some(Asked { partition, following }) = asked.get(&key) else { continue };
             let Some(cut) = Cut::begin_as_follower(partition, *following) else { continue };
             let end = common_end(partition, &data);
-            tracing::info!(partition = %partition.at, end = end.0, "cut off what the leader does not have");
             if let Err(error) = cut.truncate_to(&manager.node.env, *following, end).await {
                 manager.logs.failures.log_failed(&partition.at, &error);
                 fail(key, partition, *following, error.to_string());

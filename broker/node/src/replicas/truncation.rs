@@ -39,7 +39,7 @@ impl<E: Env> Cut<E> {
         following: Following,
         offset: Offset,
     ) -> Result<(), LogError> {
-        let partition = Arc::clone(&self.0);
+        let partition = self.announce(following, offset, "truncating the log to match the leader's");
         spawn_detached(env, "truncate", async move {
             storage::truncate_to(&*partition, offset, || partition.follows(following)).await
         })
@@ -53,11 +53,22 @@ impl<E: Env> Cut<E> {
         following: Following,
         offset: Offset,
     ) -> Result<(), LogError> {
-        let partition = Arc::clone(&self.0);
+        let partition = self.announce(
+            following,
+            offset,
+            "truncating the whole log to start at the leader's first offset",
+        );
         spawn_detached(env, "truncate", async move {
             storage::truncate_fully_and_start_at(&*partition, offset, || partition.follows(following)).await
         })
         .await
+    }
+
+    /// Logs a truncation, and returns its partition.
+    fn announce(&self, following: Following, offset: Offset, message: &str) -> Arc<Partition<E>> {
+        let (from, to) = (self.0.with(|log| log.log_end_offset()).0, offset.0);
+        tracing::info!(partition = %self.0.at, leader = following.leader.0, from, to, "{message}");
+        Arc::clone(&self.0)
     }
 }
 

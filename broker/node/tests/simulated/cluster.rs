@@ -6,6 +6,7 @@ mod crashes;
 mod damage;
 mod disks;
 mod liveness;
+mod log_lines;
 mod mirror;
 mod nearest_replica;
 mod offsets;
@@ -191,6 +192,33 @@ async fn write(client: &Client<SimEnv>, topic: &str, numbers: Range<u32>) {
     for delivery in deliveries {
         delivery.wait().await.unwrap();
     }
+}
+
+/// Isolates a leader from the other nodes, and writes records that only it has. Returns its host.
+async fn write_to_isolated_leader<'a>(
+    world: &World,
+    hosts: &'a [Host; 3],
+    leader: i32,
+    at: &TopicPartition,
+) -> &'a Host {
+    let host = &hosts[leader as usize - 1];
+    for other in hosts.iter().filter(|other| other.name() != host.name()) {
+        world.partition(host, other);
+    }
+    let alone = client_of(world, &[leader]);
+    let producer =
+        Producer::new(alone, ProducerConfig { acks: client::Acks::Leader, ..ProducerConfig::default() });
+    for _ in 0..100 {
+        let record = ProducerRecord {
+            topic: TOPIC.to_owned(),
+            partition: Some(at.partition),
+            value: Some("only here".into()),
+            ..ProducerRecord::default()
+        };
+        producer.send(record).await.unwrap();
+    }
+    producer.flush().await;
+    host
 }
 
 /// Reads a topic until it has seen all of `numbers`.

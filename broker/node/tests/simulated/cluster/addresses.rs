@@ -1,11 +1,10 @@
 //! A quorum whose nodes restart at other addresses. All nodes share one host and differ in their ports, as with `ottla up`.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 
 use ottla_node::ControllerAddress;
-use tracing::{Dispatch, Event, Metadata, Subscriber, field::Field, span};
 
+use super::log_lines::LogLines;
 use super::*;
 
 const HOST: &str = "machine";
@@ -189,42 +188,10 @@ fn another_cluster_at_the_old_addresses_is_not_joined() {
     }
 }
 
-/// Collects the log lines about the metadata quorum's leader.
-#[derive(Clone, Default)]
-struct QuorumLog(Arc<Mutex<Vec<String>>>);
-
-impl Subscriber for QuorumLog {
-    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        metadata.target().ends_with("metadata_log::waiting")
-    }
-
-    fn event(&self, event: &Event<'_>) {
-        let mut line = event.metadata().level().to_string();
-        event.record(&mut |field: &Field, value: &dyn std::fmt::Debug| {
-            write!(line, " {field}={value:?}").unwrap();
-        });
-        self.0.lock().unwrap().push(line);
-    }
-
-    fn new_span(&self, _: &span::Attributes<'_>) -> span::Id {
-        span::Id::from_u64(1)
-    }
-
-    fn record(&self, _: &span::Id, _: &span::Record<'_>) {}
-
-    fn record_follows_from(&self, _: &span::Id, _: &span::Id) {}
-
-    fn enter(&self, _: &span::Id) {}
-
-    fn exit(&self, _: &span::Id) {}
-}
-
 /// Goal: a voter and a broker that wait for a quorum name each address and what is wrong with it, repeat that at a low rate,
 /// and log the end of the wait.
 #[test]
 fn a_node_logs_what_it_waits_for() {
-    // With a single subscriber, `tracing` lets the thread of another test disable a call site for all threads.
-    let _second = Dispatch::new(QuorumLog::default());
     for (node, voters) in [
         (
             1,
@@ -232,8 +199,7 @@ fn a_node_logs_what_it_waits_for() {
         ),
         (4, "not known yet"),
     ] {
-        let log = QuorumLog::default();
-        let _guard = tracing::subscriber::set_default(log.clone());
+        let (log, _guard) = LogLines::of("ottla_node::raft::log::waiting");
         let (world, _) = new_world(1, 120);
         world.block_on(async {
             let (ours, other) = (Cluster::new(&world, 1), Cluster::new(&world, 2));
@@ -244,7 +210,7 @@ fn a_node_logs_what_it_waits_for() {
             }
             start_with(&ours.host, ours.config(node, &FIRST_PORTS, 8000));
             world.sleep(Duration::from_secs(30)).await;
-            let warnings = std::mem::take(&mut *log.0.lock().unwrap());
+            let warnings = log.take();
             assert_eq!(warnings.len(), 3, "{warnings:#?}");
             for warning in warnings {
                 assert!(
@@ -260,7 +226,7 @@ fn a_node_logs_what_it_waits_for() {
             let missing: Vec<i32> = [1, 3].into_iter().filter(|other| *other != node).collect();
             ours.start(&world, &missing, &FIRST_PORTS, 8000).await;
             world.sleep(Duration::from_secs(1)).await;
-            let lines = log.0.lock().unwrap().clone();
+            let lines = log.take();
             let is_end = |line: &String| line.starts_with("INFO message=the metadata quorum has a leader");
             assert!(lines.iter().any(is_end), "{lines:#?}");
         });

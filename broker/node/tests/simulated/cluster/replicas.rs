@@ -74,23 +74,7 @@ fn truncation_lowers_the_recovery_point() {
             write(&client, TOPIC, 0..60).await;
             let at = TopicPartition::new(TOPIC, PartitionIndex(0));
             let leader = partitions(&client).await[0].leader.0;
-            let host = &hosts[leader as usize - 1];
-            for other in hosts.iter().filter(|other| other.name() != host.name()) {
-                world.partition(host, other);
-            }
-            let alone = client_of(&world, &[leader]);
-            let producer =
-                Producer::new(alone, ProducerConfig { acks: Acks::Leader, ..ProducerConfig::default() });
-            for _ in 0..100 {
-                let record = ProducerRecord {
-                    topic: TOPIC.to_owned(),
-                    partition: Some(at.partition),
-                    value: Some("only here".into()),
-                    ..ProducerRecord::default()
-                };
-                producer.send(record).await.unwrap();
-            }
-            producer.flush().await;
+            let host = write_to_isolated_leader(&world, &hosts, leader, &at).await;
             // The recovery point is checkpointed once a minute.
             world.sleep(Duration::from_secs(70)).await;
             let flushed = async || {
