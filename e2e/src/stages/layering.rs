@@ -1,4 +1,7 @@
-//! The direction of dependencies: `cargo metadata` against the table of crates in `docs/ARCHITECTURE.md`, both ways.
+//! Stage `layering`: dependencies between crates match the table in `docs/ARCHITECTURE.md`, and the rules within crates hold.
+
+mod injected_bugs;
+mod node;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -11,13 +14,12 @@ use crate::harness::tally::{Checks, Tally};
 const PREFIX: &str = "ottla-";
 /// The crates that may name `wire::frame`, besides `wire` itself.
 const FRAME_USERS: [&str; 3] = ["wire", "client", "node"];
-/// The crates that may have the real world, `env`'s feature `machine`: the tops, which make it, and what they share. Others get
-/// an `Env`.
+/// The crates that may use `env`'s feature `machine`: the programs and their shared code. The others are given an `Env`.
 const MACHINE_USERS: [&str; 9] =
     ["process", "credentials", "server", "cli", "local", "reconciler", "agent", "mirror", "e2e"];
-/// The calls that take something away from a cluster, and the only files of the operator that make them, once each: there
-/// they need a proof of `gate`, but for the operator's own lease and Services.
-const ACTS: [(&str, &[&str]); 5] = [
+/// The calls that remove something from a cluster, and the only files of the operator that make them, once each. There they
+/// need a proof from `gate`, except for the operator's own Lease and Services.
+const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [
     (".evict(", &["reconciler/src/cluster/roll.rs"]),
     (
         ".delete(",
@@ -28,31 +30,30 @@ const ACTS: [(&str, &[&str]); 5] = [
             "reconciler/src/links/objects.rs",
         ],
     ),
-    (".delete_opt(", &["reconciler/src/cluster/pass.rs"]),
-    // Fewer pods; the one in `pass.rs` refuses an object that would end any.
-    ("applied.apply(", &["reconciler/src/cluster/pass.rs", "reconciler/src/cluster/scale.rs"]),
+    (".delete_opt(", &["reconciler/src/cluster/write.rs"]),
+    // Scaling down; the call in `write.rs` refuses an object that would terminate a pod.
+    ("applied.apply(", &["reconciler/src/cluster/write.rs", "reconciler/src/cluster/scale.rs"]),
     (".unregister_broker(", &["gate/src/leave.rs"]),
 ];
 
 /// One row of the table.
 #[derive(Debug, PartialEq, Eq)]
 struct Row {
-    place: String,
+    folder: String,
     may_use: BTreeSet<String>,
 }
 
 /// One crate of the workspace.
 #[derive(Debug)]
 struct Crate {
-    place: String,
+    folder: String,
     /// Our crates that it depends on, tests aside.
     uses: BTreeSet<String>,
     /// Whether it has `env`'s feature `machine`, tests aside.
     has_machine: bool,
 }
 
-/// Checks every crate against its row and every row against its crate, who names `wire::frame`, and who has the real
-/// world.
+/// Checks the crates against the table and the table against the crates, then the rules within crates.
 pub fn run(context: &Context) -> Result<Tally> {
     let text = std::fs::read_to_string(context.root().join("docs/ARCHITECTURE.md"))?;
     let rows = rows(&text);
@@ -65,39 +66,47 @@ pub fn run(context: &Context) -> Result<Tally> {
         };
         checks.that(
             format_args!("{name} is where the table says"),
-            row.place == krate.place,
-            format_args!("it is in {}, not in {}", krate.place, row.place),
+            row.folder == krate.folder,
+            format_args!("it is in {}, not in {}", krate.folder, row.folder),
         );
-        let too_many: Vec<&String> = krate.uses.difference(&row.may_use).collect();
+        let forbidden: Vec<&String> = krate.uses.difference(&row.may_use).collect();
         checks.that(
-            format_args!("{name} uses what it may"),
-            too_many.is_empty(),
-            format_args!("it also uses {too_many:?}"),
+            format_args!("{name} uses only the crates of its row"),
+            forbidden.is_empty(),
+            format_args!("it also uses {forbidden:?}"),
         );
     }
     for name in rows.keys() {
         checks.that(format_args!("row {name}"), crates.contains_key(name), "there is no such crate");
     }
     checks.check("the table has no cycle", acyclic(&rows));
-    for (call, homes) in ACTS {
-        checks.check(format_args!("who calls {call}"), acts(&context.root().join("operator"), call, homes));
+    checks.check("no folder of node uses one above it", node::check(&context.root().join("broker/node/src")));
+    checks.check(
+        "injected bugs stand on lines of their own",
+        injected_bugs::check(&context.root().join("broker")),
+    );
+    for (call, files) in DESTRUCTIVE_CALLS {
+        checks.check(
+            format_args!("the callers of {call}"),
+            is_called_only_in(&context.root().join("operator"), call, files),
+        );
     }
     for (name, krate) in &crates {
         checks.that(
-            format_args!("{name} leaves the real world to the tops"),
+            format_args!("{name} uses env's feature machine only if it is a program"),
             !krate.has_machine || MACHINE_USERS.contains(&name.as_str()),
             "it has env's feature machine",
         );
         if FRAME_USERS.contains(&name.as_str()) {
             continue;
         }
-        let dir = context.root().join(&krate.place).join(if krate.place == *name { "" } else { name });
+        let dir = context.root().join(&krate.folder).join(if krate.folder == *name { "" } else { name });
         let mut users = Vec::new();
         for part in ["src", "tests"].map(|part| dir.join(part)).iter().filter(|part| part.exists()) {
-            users.extend(files_naming(part, &names_frame)?);
+            users.extend(files_matching(part, &names_frame)?);
         }
         checks.that(
-            format_args!("{name} leaves frames to client and node"),
+            format_args!("{name} does not use wire::frame"),
             users.is_empty(),
             format_args!("{users:?} name wire::frame"),
         );
@@ -114,10 +123,10 @@ fn rows(text: &str) -> BTreeMap<String, Row> {
         .lines()
         .filter_map(|line| {
             let cells: Vec<&str> = line.strip_prefix("| `")?.split('|').map(str::trim).collect();
-            let [name, place, may_use, ..] = cells[..] else { return None };
+            let [name, folder, may_use, ..] = cells[..] else { return None };
             Some((
                 name.trim_end_matches('`').to_owned(),
-                Row { place: place.to_owned(), may_use: names(may_use) },
+                Row { folder: folder.to_owned(), may_use: names(may_use) },
             ))
         })
         .collect()
@@ -131,7 +140,7 @@ fn crates(context: &Context) -> Result<BTreeMap<String, Crate>> {
         .map(|package| {
             let name = package["name"].as_str().context("no name")?;
             let manifest = Path::new(package["manifest_path"].as_str().context("no manifest")?);
-            let place = manifest
+            let folder = manifest
                 .strip_prefix(context.root())?
                 .components()
                 .next()
@@ -150,12 +159,12 @@ fn crates(context: &Context) -> Result<BTreeMap<String, Crate>> {
                 dependency["name"] == "ottla-env" && features.is_some_and(|f| f.contains(&"machine".into()))
             });
             let name = name.strip_prefix(PREFIX).unwrap_or(name).to_owned();
-            Ok((name, Crate { place, uses, has_machine }))
+            Ok((name, Crate { folder, uses, has_machine }))
         })
         .collect()
 }
 
-/// What a crate may use must lie wholly below it: following the rows never leads back.
+/// Fails if the rows allow a dependency cycle.
 fn acyclic(rows: &BTreeMap<String, Row>) -> Result<()> {
     let mut left: BTreeMap<&String, &Row> = rows.iter().collect();
     while !left.is_empty() {
@@ -171,31 +180,31 @@ fn acyclic(rows: &BTreeMap<String, Row>) -> Result<()> {
 }
 
 /// Whether a call is made in these files alone, once in each.
-fn acts(operator: &Path, call: &str, homes: &[&str]) -> Result<()> {
+fn is_called_only_in(operator: &Path, call: &str, files: &[&str]) -> Result<()> {
     let mut found = Vec::new();
     for krate in std::fs::read_dir(operator)? {
         let sources = krate?.path().join("src");
-        found.extend(files_naming(&sources, &|text| text.contains(call))?);
+        found.extend(files_matching(&sources, &|text| text.contains(call))?);
     }
     found.sort();
-    let homes: Vec<String> = homes.iter().map(|home| operator.join(home).display().to_string()).collect();
-    ensure!(found == homes, "it is in {found:?}");
-    for home in homes {
-        let count = std::fs::read_to_string(&home)?.matches(call).count();
-        ensure!(count == 1, "{home} has it {count} times");
+    let files: Vec<String> = files.iter().map(|file| operator.join(file).display().to_string()).collect();
+    ensure!(found == files, "it is in {found:?}");
+    for file in files {
+        let count = std::fs::read_to_string(&file)?.matches(call).count();
+        ensure!(count == 1, "{file} has it {count} times");
     }
     Ok(())
 }
 
-fn files_naming(dir: &Path, names: &dyn Fn(&str) -> bool) -> Result<Vec<String>> {
+fn files_matching(dir: &Path, matches: &dyn Fn(&str) -> bool) -> Result<Vec<String>> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(dir).with_context(|| dir.display().to_string())? {
         let path = entry?.path();
         if path.is_dir() {
-            found.extend(files_naming(&path, names)?);
+            found.extend(files_matching(&path, matches)?);
         } else if path.extension().is_some_and(|extension| extension == "rs")
             && !path.ends_with("layering.rs")
-            && names(&std::fs::read_to_string(&path)?)
+            && matches(&std::fs::read_to_string(&path)?)
         {
             found.push(path.display().to_string());
         }
@@ -205,19 +214,27 @@ fn files_naming(dir: &Path, names: &dyn Fn(&str) -> bool) -> Result<Vec<String>>
 
 /// Whether a file names `wire::frame`, also as `use wire::{…, frame}`.
 fn names_frame(text: &str) -> bool {
-    let is_word = |c: char| c.is_alphanumeric() || c == '_';
-    text.split("wire::").skip(1).any(|rest| match rest.strip_prefix('{') {
-        Some(list) => {
-            // Braces within braces name what is in a module, which may be `frame` too.
-            let mut depth = 1;
-            let end = list.find(|c| {
-                depth += i32::from(c == '{') - i32::from(c == '}');
-                depth == 0
-            });
-            list[..end.unwrap_or(0)].split(|c| !is_word(c)).any(|word| word == "frame")
-        }
-        None => rest.split(|c| !is_word(c)).next() == Some("frame"),
-    })
+    names_after(text, "wire::").contains(&"frame")
+}
+
+/// The name after each `prefix`, or all names of the list in braces that follows it.
+fn names_after<'a>(text: &'a str, prefix: &str) -> Vec<&'a str> {
+    let words = |text: &'a str| text.split(|c: char| !c.is_alphanumeric() && c != '_');
+    let mut names = Vec::new();
+    for rest in text.split(prefix).skip(1) {
+        let Some(list) = rest.strip_prefix('{') else {
+            names.extend(words(rest).next());
+            continue;
+        };
+        let mut depth = 1;
+        let end = list.find(|c| {
+            depth += i32::from(c == '{') - i32::from(c == '}');
+            depth == 0
+        });
+        names.extend(words(&list[..end.unwrap_or(0)]));
+    }
+    names.retain(|name| !name.is_empty());
+    names
 }
 
 #[cfg(test)]
@@ -261,6 +278,6 @@ mod tests {
             "# t\n\n## Crates\n\n| crate | where |\n|---|---|\n| `a` | x | `b` `c` | text `d` |\n\n## More\n| `z` | x | | |\n",
         );
         let may_use = ["b".to_owned(), "c".to_owned()].into();
-        assert_eq!(rows, [("a".to_owned(), Row { place: "x".to_owned(), may_use })].into());
+        assert_eq!(rows, [("a".to_owned(), Row { folder: "x".to_owned(), may_use })].into());
     }
 }
