@@ -1,7 +1,7 @@
-//! What an administrator asks of a cluster: methods of [`crate::Client`], one file a noun.
+//! The admin API: methods of [`crate::Client`], one file per kind of resource.
 //!
-//! Calls about many things answer for each of them, in the order asked; what failed for a passing reason is retried
-//! alone, so that a retry never meets its own success.
+//! A call on several resources returns a result for each, in the order given. Only the resources that failed with a
+//! retriable error are retried, so a retry does not repeat a change that was reported as successful.
 
 mod acls;
 mod cluster;
@@ -37,7 +37,7 @@ use std::time::Duration;
 
 use model::NodeId;
 
-/// A limit as the `timeout_ms` of a request.
+/// Converts a timeout to the `timeout_ms` of a request.
 fn timeout_ms(limit: Duration) -> i32 {
     i32::try_from(limit.as_millis()).unwrap_or(i32::MAX)
 }

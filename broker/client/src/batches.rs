@@ -1,4 +1,4 @@
-//! Fetching and producing whole record batches, without opening them.
+//! Fetching and producing whole record batches, without decoding them.
 
 mod fetcher;
 mod producer;

@@ -1,8 +1,8 @@
-//! The cluster as one thing to call: finds nodes, keeps connections and metadata, and tries again.
+//! The client of a whole cluster: discovers brokers, pools connections, caches metadata and retries.
 //!
-//! A call is routed to any broker, to a named one, to a partition's leader, to a group's coordinator or to the
-//! controller. An error is retried by its class (see [`ClientError::retry_class`]) until the deadline of
-//! [`crate::ClientConfig`]; calls about many things (topics, groups, partitions) retry only those that failed.
+//! A call is routed to any broker, a specific broker, a partition's leader, a group's coordinator or the controller. An
+//! error is retried according to its class (see [`ClientError::retry_class`]) until the deadline of
+//! [`crate::ClientConfig`]. A call on several topics, groups or partitions retries only those that failed.
 
 mod address;
 mod calls;
@@ -28,7 +28,7 @@ use crate::retry::{Attempts, LastRetried};
 use crate::{ClientConfig, ClientError, Connection};
 use pool::Pool;
 
-/// A cluster's client; clones share it.
+/// A client of one cluster. Clones share connections and metadata.
 pub struct Client<E: Env> {
     inner: Arc<Inner<E>>,
 }
@@ -45,7 +45,7 @@ struct Inner<E: Env> {
     bootstrap: Vec<(String, u16)>,
     pool: Pool<E>,
     metadata: Mutex<Cached>,
-    /// Held while metadata is fetched, so that many that miss it ask once.
+    /// Held while metadata is fetched, so that concurrent cache misses can share one request.
     refreshing: tokio::sync::Mutex<()>,
     coordinators: Mutex<BTreeMap<String, NodeId>>,
     last_retried: LastRetried,
@@ -54,11 +54,11 @@ struct Inner<E: Env> {
 #[derive(Default)]
 struct Cached {
     metadata: Arc<Metadata>,
-    /// Counts the answers merged in.
+    /// The number of responses merged so far.
     version: u64,
 }
 
-/// Which topics to ask about.
+/// Which topics to request metadata for.
 pub(crate) enum Topics<'a> {
     /// Brokers only.
     None,
@@ -96,7 +96,7 @@ impl<E: Env> Client<E> {
         &self.inner.config
     }
 
-    /// The cluster as last heard; empty before the first answer.
+    /// The cached metadata; empty before the first response.
     pub fn metadata(&self) -> Arc<Metadata> {
         Arc::clone(&self.inner.metadata.lock().metadata)
     }
@@ -106,31 +106,30 @@ impl<E: Env> Client<E> {
         self.inner.last_retried.lock().clone()
     }
 
-    /// Asks for the brokers again, with retries.
+    /// Refreshes the list of brokers, with retries.
     pub async fn refresh(&self) -> Result<Arc<Metadata>, ClientError> {
         let mut attempts = self.attempts("Metadata");
         loop {
             match attempts.run(self.env(), Route::Any, pin!(self.fetch_metadata(&Topics::None))).await {
                 Ok(_) => return Ok(self.metadata()),
-                Err(error) => attempts.pause(self.env(), error).await?,
+                Err(error) => attempts.back_off(self.env(), error).await?,
             }
         }
     }
 
-    /// Asks for all topics, with retries; the answer replaces what the cache knows.
+    /// Fetches the metadata of all topics, with retries, and replaces the cached topics.
     pub async fn all_topics(&self) -> Result<Arc<Metadata>, ClientError> {
         let mut attempts = self.attempts("Metadata");
         loop {
             match attempts.run(self.env(), Route::Any, pin!(self.fetch_metadata(&Topics::All))).await {
                 Ok(_) => return Ok(self.metadata()),
-                Err(error) => attempts.pause(self.env(), error).await?,
+                Err(error) => attempts.back_off(self.env(), error).await?,
             }
         }
     }
 
-    /// A topic, from the cache when it is there and young enough, else from a broker, with retries. A topic that no
-    /// broker knows is an error with the code `UNKNOWN_TOPIC_OR_PARTITION` once
-    /// [`ClientConfig::unknown_topic_patience`] has passed.
+    /// Returns a topic from the cache if it is fresh, or else fetches it with retries. An unknown topic fails with
+    /// `UNKNOWN_TOPIC_OR_PARTITION` once [`ClientConfig::unknown_topic_patience`] has passed.
     pub async fn topic(&self, name: &str) -> Result<Arc<Topic>, ClientError> {
         let now = self.env().now();
         if let Some(topic) = self.metadata().topics.get(name)
@@ -142,18 +141,18 @@ impl<E: Env> Client<E> {
         loop {
             match attempts.run(self.env(), Route::Any, pin!(self.fetch_topic(name))).await {
                 Ok(topic) => return Ok(topic),
-                Err(error) => attempts.pause(self.env(), error).await?,
+                Err(error) => attempts.back_off(self.env(), error).await?,
             }
         }
     }
 
-    /// Asks about topics now and once; those that no broker knows leave the cache.
+    /// Fetches the metadata of topics without retries. Unknown topics are removed from the cache.
     pub(crate) async fn fetch_topics(&self, names: &[String]) -> Result<(), ClientError> {
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         self.fetch_metadata(&Topics::Named(&names)).await.map(|_| ())
     }
 
-    /// One topic, asked now and once.
+    /// Fetches the metadata of one topic without retries.
     pub(crate) async fn fetch_topic(&self, name: &str) -> Result<Arc<Topic>, ClientError> {
         let errors = self.fetch_metadata(&Topics::Named(&[name])).await?;
         if let Some(error) = errors.into_iter().next() {
@@ -164,7 +163,7 @@ impl<E: Env> Client<E> {
         self.metadata().topics.get(name).cloned().ok_or_else(unknown)
     }
 
-    /// One question to one broker, merged into the cache. The errors are those of single topics.
+    /// Sends one Metadata request and merges the response into the cache. Returns the errors of individual topics.
     pub(crate) async fn fetch_metadata(&self, topics: &Topics<'_>) -> Result<Vec<ClientError>, ClientError> {
         let seen = self.inner.metadata.lock().version;
         let _one_at_a_time = self.inner.refreshing.lock().await;
@@ -175,7 +174,7 @@ impl<E: Env> Client<E> {
         let version = connection.version_of::<MetadataRequest>(i16::MAX)?;
         let request = MetadataRequest {
             topics: match topics {
-                // Before version 1 an empty list means all topics; there is no way to ask for none.
+                // Before version 1 an empty list means all topics; there is no way to request none.
                 Topics::None => Some(Vec::new()),
                 Topics::All if version == 0 => Some(Vec::new()),
                 Topics::All => None,
@@ -216,20 +215,20 @@ impl<E: Env> Client<E> {
         cached.version += 1;
         let alive: BTreeSet<NodeId> = cached.metadata.brokers.keys().copied().collect();
         drop(cached);
-        self.inner.pool.keep_only(&alive);
+        self.inner.pool.retain_nodes(&alive);
         Ok(errors)
     }
 
-    /// Drops what is known of a partition's leader, so that it is asked for again.
-    pub(crate) fn forget_leader(&self, partition: &TopicPartition) {
+    /// Invalidates a partition's cached leader, so that it is looked up again.
+    pub(crate) fn invalidate_leader(&self, partition: &TopicPartition) {
         let mut cached = self.inner.metadata.lock();
         if let Some(metadata) = cached.metadata.without_leader(&partition.topic, partition.partition) {
             cached.metadata = Arc::new(metadata);
         }
     }
 
-    /// Notes a newer leader that a broker told about.
-    pub(crate) fn learn_leader(
+    /// Caches a newer leader that a broker reported.
+    pub(crate) fn update_leader(
         &self,
         topic: &str,
         partition: PartitionIndex,
@@ -242,7 +241,7 @@ impl<E: Env> Client<E> {
         }
     }
 
-    /// A connection to a broker that answers: a known one, starting at a random one, else a bootstrap server.
+    /// A connection to any reachable broker. Tries the known brokers from a random start, then the bootstrap servers.
     pub async fn any_broker(&self) -> Result<Connection<E>, ClientError> {
         let metadata = self.metadata();
         let known: Vec<_> = metadata.brokers.values().collect();
@@ -259,7 +258,7 @@ impl<E: Env> Client<E> {
             let broker = known[(start + offset) % known.len()];
             match self.inner.pool.node(broker, Lane::Shared).await {
                 Ok(connection) => return Ok(connection),
-                Err(error) => tracing::debug!(%error, "broker not reachable"),
+                Err(error) => tracing::debug!(%error, "failed to connect to a broker; trying the next one"),
             }
         }
         let mut last = None;
@@ -272,7 +271,7 @@ impl<E: Env> Client<E> {
         Err(last.unwrap_or_else(|| ClientError::NotAvailable("no broker is known".to_owned())))
     }
 
-    /// A connection to one broker; asks for the brokers once when it is not known.
+    /// A connection to a specific broker. Refreshes the metadata once if the broker is unknown.
     pub async fn broker(&self, id: NodeId, lane: Lane) -> Result<Connection<E>, ClientError> {
         if !self.metadata().brokers.contains_key(&id) {
             self.fetch_metadata(&Topics::None).await?;
@@ -285,7 +284,7 @@ impl<E: Env> Client<E> {
         self.inner.pool.node(broker, lane).await
     }
 
-    /// A connection to the broker that takes what the controller decides.
+    /// A connection to the broker that controller requests are sent to.
     pub(crate) async fn controller(&self) -> Result<Connection<E>, ClientError> {
         if self.metadata().controller_id.is_none() {
             self.fetch_metadata(&Topics::None).await?;
@@ -300,13 +299,13 @@ impl<E: Env> Client<E> {
         self.attempts_within(what, self.config().deadline)
     }
 
-    /// The attempts of a call that has a limit of its own.
+    /// The attempts of a call that has its own deadline.
     pub(crate) fn attempts_within(&self, what: &'static str, limit: Duration) -> Attempts {
         Attempts::new(self.env(), self.config(), what, limit, Arc::clone(&self.inner.last_retried))
     }
 
-    /// How long one request may take when a call has `attempts` left.
+    /// The timeout of the next request of a call.
     pub(crate) fn request_limit(&self, attempts: &Attempts) -> Duration {
-        attempts.left(self.env(), self.config().request_timeout)
+        attempts.remaining(self.env(), self.config().request_timeout)
     }
 }

@@ -4,19 +4,19 @@ use std::time::Duration;
 
 use crate::connection::ConnectionConfig;
 
-/// How a [`crate::Client`] behaves.
+/// The settings of a [`crate::Client`].
 #[derive(Clone, Debug)]
 pub struct ClientConfig {
     /// Where to find the cluster: `host:port` or `PLAINTEXT://host:port`, tried in turn. An entry may be a list.
     pub bootstrap: Vec<String>,
     /// Every connection's settings.
     pub connection: ConnectionConfig,
-    /// How long one request may take, the wait for a connection not counted.
+    /// The timeout of one request, excluding the time to connect.
     pub request_timeout: Duration,
     /// How long a call with all its retries may take.
     pub deadline: Duration,
-    /// How long after the deadline an attempt that is still running is abandoned. With `None` it runs into the limits of
-    /// its own connections and requests, which also close a connection that hangs: right for a long-lived client.
+    /// How long after the deadline a running attempt is abandoned. With `None` it runs until its own connection and
+    /// request timeouts, which also close a hanging connection; use that for a long-lived client.
     pub deadline_grace: Option<Duration>,
     /// How long connecting to any broker waits for one address before it also tries the next. With `None` it tries one
     /// at a time.
@@ -27,13 +27,13 @@ pub struct ClientConfig {
     pub retry_backoff_max: Duration,
     /// Metadata older than this is fetched again before use.
     pub metadata_age_max: Duration,
-    /// How long "unknown topic" is taken for "not known yet" (metadata is eventually consistent).
+    /// How long an unknown topic is retried, because metadata is eventually consistent.
     pub unknown_topic_patience: Duration,
-    /// Whether asking about a topic may create it, where the broker's `auto.create.topics.enable` allows it too.
+    /// Whether a Metadata request may create a topic, if the broker's `auto.create.topics.enable` also allows it.
     pub auto_create_topics: bool,
-    /// Topics kept in the metadata cache; the longest not refreshed go first.
+    /// The most topics in the metadata cache. The least recently refreshed are evicted first.
     pub metadata_topics_max: usize,
-    /// Coordinators kept in the cache.
+    /// The most coordinators in the cache.
     pub coordinators_max: usize,
 }
 

@@ -1,12 +1,12 @@
-//! One connection to one node: pipelined requests, answers in order, versions negotiated at the start.
+//! One connection to one node, with pipelined requests, in-order responses and negotiated API versions.
 //!
-//! Promises: at most [`ConnectionConfig::in_flight_max`] requests are unanswered at a time; each request is sent in
-//! the highest version that both sides know; requests leave in the order of the calls of [`Connection::send`]; an
-//! answer that is late closes the connection (answers come in order, so all behind it are late too), and a closed
-//! connection fails everything in flight with the same typed error. It ends when the last clone is dropped.
+//! At most [`ConnectionConfig::in_flight_max`] requests are in flight. Each request uses the highest version that both
+//! sides support, and requests are sent in the order of the calls to [`Connection::send`]. A request timeout closes the
+//! connection, because responses arrive in order and all later ones would be late too. Closing fails every in-flight
+//! request with the same typed error. The connection closes when its last clone is dropped.
 //!
-//! It knows no topics, no retries and no other node. Consumers, producers, followers and the controller channel all
-//! build on it.
+//! This layer has no topics, retries or routing. Consumers, producers, followers and the controller channel all build on
+//! it.
 
 mod sasl;
 mod versions;
@@ -36,7 +36,7 @@ use crate::ClientError;
 
 /// The most that is reserved ahead of the bytes that have arrived.
 const READ_AHEAD_BYTES_MAX: usize = 1 << 20;
-/// What is reserved for a read when nothing is known of what comes.
+/// The buffer space reserved for a read when the size of the next frame is unknown.
 const READ_BYTES_MIN: usize = 8 << 10;
 
 /// How a TLS alert starts.
@@ -45,16 +45,16 @@ const TLS_ALERT: [u8; 2] = [21, 3];
 type Writer<E> = <ConnOf<E> as Conn<FileOf<E>>>::Writer;
 type Reader<E> = <ConnOf<E> as Conn<FileOf<E>>>::Reader;
 
-/// How connections behave.
+/// The settings of a connection.
 #[derive(Clone, Debug)]
 pub struct ConnectionConfig {
     /// The `client.id` of every request: in the broker's logs, metrics and quotas.
     pub client_id: String,
-    /// How long connecting and agreeing on versions may take.
+    /// The timeout for connecting and negotiating versions.
     pub connect_timeout: Duration,
-    /// Requests sent and not yet answered.
+    /// The most requests that await a response.
     pub in_flight_max: usize,
-    /// The longest answer that is accepted.
+    /// The largest response that is accepted.
     pub response_bytes_max: usize,
     /// How to log in. The connection re-authenticates before its session expires (KIP-368).
     pub sasl: Option<Sasl>,
@@ -83,7 +83,7 @@ impl<E: Env> Clone for Connection<E> {
     }
 }
 
-/// What the clones share; closes the connection when the last is gone, since the tasks hold only `Shared`.
+/// The state shared by the clones. Dropping it closes the connection, because the tasks hold only `Shared`.
 struct Handle<E: Env> {
     env: E,
     shared: Arc<Shared>,
@@ -115,20 +115,20 @@ struct State {
     response_count: u64,
 }
 
-/// A request that waits for its answer; answers come in the order of requests.
+/// A request that awaits its response. Responses arrive in request order.
 struct Pending {
     correlation_id: i32,
-    answer: oneshot::Sender<Result<Bytes, ClientError>>,
+    reply: oneshot::Sender<Result<Bytes, ClientError>>,
     _slot: OwnedSemaphorePermit,
 }
 
-/// A frame on its way out; one without an answer holds its slot until it is written.
+/// A frame queued for writing. A request that gets no response holds its slot until it is written.
 struct Outgoing {
     chunks: Vec<Chunk>,
     _slot: Option<OwnedSemaphorePermit>,
 }
 
-/// The answer to one request, to be awaited.
+/// The pending response to one request.
 pub struct Response<R: wire::Request> {
     address: Arc<str>,
     version: i16,
@@ -137,12 +137,12 @@ pub struct Response<R: wire::Request> {
 }
 
 impl<R: wire::Request> Response<R> {
-    /// The version that was agreed on.
+    /// The version of the request.
     pub fn version(&self) -> i16 {
         self.version
     }
 
-    /// Waits for the answer for as long as the connection lives; [`Connection::wait`] sets a limit.
+    /// Waits for the response for as long as the connection is open. [`Connection::wait`] adds a timeout.
     pub async fn wait(self) -> Result<R::Response, ClientError> {
         let shut_down = || Err(ClientError::ShutDown);
         let frame = self.frame.await.unwrap_or_else(|_| shut_down())?;
@@ -151,7 +151,7 @@ impl<R: wire::Request> Response<R> {
 }
 
 impl<E: Env> Connection<E> {
-    /// Connects to `host:port` and agrees on versions.
+    /// Connects to `host:port` and negotiates versions.
     pub async fn connect(
         env: &E,
         host: &str,
@@ -163,7 +163,7 @@ impl<E: Env> Connection<E> {
         let is_accepted = AtomicBool::new(false);
         let limit = config.connect_timeout;
         let awaited = if config.sasl.is_some() { "ApiVersions or the SASL login" } else { "ApiVersions" };
-        let late = || ClientError::Connect {
+        let timed_out = || ClientError::Connect {
             address: address.to_string(),
             reason: match is_accepted.load(Ordering::Relaxed) {
                 true => {
@@ -175,7 +175,7 @@ impl<E: Env> Connection<E> {
         };
         env::timeout(env, limit, Self::open(env, host, port, &address, config, &is_accepted))
             .await
-            .unwrap_or_else(|| Err(late()))
+            .unwrap_or_else(|| Err(timed_out()))
     }
 
     async fn open(
@@ -226,7 +226,7 @@ impl<E: Env> Connection<E> {
         Ok(Connection { handle })
     }
 
-    /// Whether the other side closed the connection at the first request after ApiVersions, as a SASL listener does.
+    /// Whether the peer closed the connection at the first request after ApiVersions, as a SASL listener does.
     pub(crate) fn was_closed_at_first_request(&self) -> bool {
         let state = self.handle.shared.state.lock();
         matches!(state.closed, Some(ClientError::Closed { .. }))
@@ -239,22 +239,22 @@ impl<E: Env> Connection<E> {
         &self.handle.shared.address
     }
 
-    /// What the other side serves.
+    /// The API versions that the peer supports.
     pub fn versions(&self) -> &ApiVersions {
         &self.handle.versions
     }
 
-    /// Whether the connection has ended.
+    /// Whether the connection is closed.
     pub fn is_closed(&self) -> bool {
         self.handle.shared.state.lock().closed.is_some()
     }
 
-    /// Ends the connection; what is in flight fails with [`ClientError::Closed`].
+    /// Closes the connection. In-flight requests fail with [`ClientError::Closed`].
     pub fn close(&self) {
         self.handle.shared.close("closed by this client");
     }
 
-    /// The highest version of `R` that both sides know, no higher than `limit`.
+    /// The highest version of `R` that both sides support, at most `limit`.
     pub fn version_of<R: wire::Request>(&self, limit: i16) -> Result<i16, ClientError> {
         self.handle.versions.highest_common::<R>(limit).map_err(|reason| self.unsupported::<R>(reason))
     }
@@ -263,8 +263,8 @@ impl<E: Env> Connection<E> {
         ClientError::Unsupported { address: self.address().to_owned(), api: R::API_KEY.name(), reason }
     }
 
-    /// Sends a request in the highest common version and waits for its answer, `limit` in all, the wait for a free
-    /// slot included.
+    /// Sends a request in the highest common version and waits for its response. `limit` includes the wait for a free
+    /// in-flight slot.
     pub async fn request<R: wire::Request>(
         &self,
         request: &R,
@@ -273,7 +273,7 @@ impl<E: Env> Connection<E> {
         self.request_at(request, self.version_of::<R>(i16::MAX)?, limit).await
     }
 
-    /// As [`Connection::request`], in the version that [`Connection::version_of`] gave.
+    /// Like [`Connection::request`], in a version returned by [`Connection::version_of`].
     pub async fn request_at<R: wire::Request>(
         &self,
         request: &R,
@@ -284,40 +284,40 @@ impl<E: Env> Connection<E> {
         let started = env.now();
         let Some(slot) = env::timeout(env, limit, self.handle.slot()).await else {
             return Err(ClientError::LimitReached(format!(
-                "requests in flight to {} at their limit",
+                "too many requests in flight to {}",
                 self.address()
             )));
         };
         let response = self.handle.send_in(slot, request, version)?;
-        let left = limit.saturating_sub(env.now().saturating_since(started));
-        self.wait(response, left).await
+        let remaining = limit.saturating_sub(env.now().saturating_since(started));
+        self.wait(response, remaining).await
     }
 
-    /// Sends a request without waiting: requests leave in the order of these calls. [`ClientError::LimitReached`]
-    /// when too many are in flight.
+    /// Sends a request without waiting. Requests are written in the order of these calls. Fails with
+    /// [`ClientError::LimitReached`] if too many are in flight.
     pub fn send<R: wire::Request>(&self, request: &R, version: i16) -> Result<Response<R>, ClientError> {
-        self.handle.send_in(self.handle.slot_now()?, request, version)
+        self.handle.send_in(self.handle.try_slot()?, request, version)
     }
 
-    /// Sends a request that gets no answer (produce with `acks=0`).
+    /// Sends a request that gets no response (Produce with `acks=0`).
     pub fn send_unanswered<R: wire::Request>(&self, request: &R, version: i16) -> Result<(), ClientError> {
-        let slot = self.handle.slot_now()?;
+        let slot = self.handle.try_slot()?;
         let mut state = self.handle.shared.state.lock();
         let chunks = self.handle.encode(request, version, state.next_correlation_id)?;
         state.push(chunks, Some(slot))
     }
 
-    /// Waits for an answer; when `limit` passes first the connection is closed.
+    /// Waits for a response. If `limit` passes first, the connection is closed.
     pub async fn wait<R: wire::Request>(
         &self,
         response: Response<R>,
         limit: Duration,
     ) -> Result<R::Response, ClientError> {
         match env::timeout(&self.handle.env, limit, response.wait()).await {
-            Some(answer) => answer,
+            Some(result) => result,
             None => {
                 let api = R::API_KEY.name();
-                self.handle.shared.close(&format!("no answer to {api} within {limit:.1?}"));
+                self.handle.shared.close(&format!("no response to {api} within {limit:.1?}"));
                 Err(ClientError::RequestTimeout { address: self.address().to_owned(), api, limit })
             }
         }
@@ -329,9 +329,9 @@ impl<E: Env> Handle<E> {
         Arc::clone(&self.slots).acquire_owned().await.expect("the semaphore is never closed")
     }
 
-    fn slot_now(&self) -> Result<OwnedSemaphorePermit, ClientError> {
+    fn try_slot(&self) -> Result<OwnedSemaphorePermit, ClientError> {
         Arc::clone(&self.slots).try_acquire_owned().map_err(|_| {
-            ClientError::LimitReached(format!("requests in flight to {} at their limit", self.shared.address))
+            ClientError::LimitReached(format!("too many requests in flight to {}", self.shared.address))
         })
     }
 
@@ -356,24 +356,24 @@ impl<E: Env> Handle<E> {
         request: &R,
         version: i16,
     ) -> Result<Response<R>, ClientError> {
-        let (answer, frame) = oneshot::channel();
+        let (reply, frame) = oneshot::channel();
         let mut state = self.shared.state.lock();
         let correlation_id = state.next_correlation_id;
         let chunks = self.encode(request, version, correlation_id)?;
         state.push(chunks, None)?;
-        state.pending.push_back(Pending { correlation_id, answer, _slot: slot });
+        state.pending.push_back(Pending { correlation_id, reply, _slot: slot });
         Ok(Response { address: Arc::clone(&self.shared.address), version, frame, request: PhantomData })
     }
 }
 
 impl State {
-    /// Hands a frame to the writer and counts it.
+    /// Queues a frame for the writer and advances the correlation id.
     fn push(&mut self, chunks: Vec<Chunk>, slot: Option<OwnedSemaphorePermit>) -> Result<(), ClientError> {
         let Some(outgoing) = &self.outgoing else {
             return Err(self.closed.clone().unwrap_or(ClientError::ShutDown));
         };
-        // Each frame in the channel holds one of as many slots as the channel has places, so it is never full; it is
-        // closed only when the environment dropped the writer's task.
+        // Each queued frame holds an in-flight slot, and the channel has the same capacity, so it is never full. It is
+        // closed only if the environment dropped the writer task.
         outgoing.try_send(Outgoing { chunks, _slot: slot }).map_err(|_| ClientError::ShutDown)?;
         self.next_correlation_id = self.next_correlation_id.wrapping_add(1) & i32::MAX;
         Ok(())
@@ -381,12 +381,12 @@ impl State {
 }
 
 impl Shared {
-    /// Ends the connection once; later reasons are dropped.
+    /// Closes the connection. Only the first reason is kept.
     fn close(&self, reason: &str) {
         self.fail(ClientError::Closed { address: self.address.to_string(), reason: reason.to_owned() });
     }
 
-    /// As [`Shared::close`], with an error of another kind.
+    /// Like [`Shared::close`], with any kind of error.
     fn fail(&self, error: ClientError) {
         let pending = {
             let mut state = self.state.lock();
@@ -400,12 +400,12 @@ impl Shared {
         self.ended.send_replace(true);
         for request in pending {
             // The caller may have stopped waiting.
-            let _ = request.answer.send(Err(error.clone()));
+            let _ = request.reply.send(Err(error.clone()));
         }
     }
 
-    /// Hands an answer to the request that waits for it.
-    fn answer(&self, frame: Bytes) -> Result<(), String> {
+    /// Completes the oldest pending request with a response frame.
+    fn complete(&self, frame: Bytes) -> Result<(), String> {
         let correlation_id = frame::correlation_id(&frame).map_err(|error| error.to_string())?;
         let pending = {
             let mut state = self.state.lock();
@@ -414,24 +414,25 @@ impl Shared {
         };
         match pending {
             Some(pending) if pending.correlation_id == correlation_id => {
-                let _ = pending.answer.send(Ok(frame));
+                let _ = pending.reply.send(Ok(frame));
                 Ok(())
             }
             Some(pending) => {
                 let expected = pending.correlation_id;
-                let reason = format!("answer {correlation_id} where {expected} was due");
-                let _ = pending.answer.send(Err(ClientError::Closed {
+                let reason =
+                    format!("expected a response with correlation id {expected}, but got {correlation_id}");
+                let _ = pending.reply.send(Err(ClientError::Closed {
                     address: self.address.to_string(),
                     reason: reason.clone(),
                 }));
                 Err(reason)
             }
-            None => Err(format!("answer {correlation_id} that nobody asked for")),
+            None => Err(format!("unexpected response with correlation id {correlation_id}")),
         }
     }
 }
 
-/// The task that writes: frame after frame, until the connection is closed or breaks.
+/// The writer task. It writes frames until the connection is closed or fails.
 async fn write_frames<E: Env>(
     shared: Arc<Shared>,
     mut writer: Writer<E>,
@@ -453,11 +454,10 @@ async fn write_frames<E: Env>(
     }
 }
 
-/// The task that reads: hands frame after frame to whoever waits, until the connection is closed or breaks.
+/// The reader task. It completes pending requests until the connection is closed or fails.
 async fn read_frames<E: Env>(shared: Arc<Shared>, mut reader: Reader<E>, frame_bytes_max: usize) {
     let error = {
-        let mut reading =
-            std::pin::pin!(read_until_broken::<E>(&shared, &mut reader, frame_bytes_max).fuse());
+        let mut reading = std::pin::pin!(read_until_error::<E>(&shared, &mut reader, frame_bytes_max).fuse());
         let mut ended = shared.ended.subscribe();
         let mut closing = std::pin::pin!(ended.wait_for(|ended| *ended).map(drop).fuse());
         futures::select_biased! {
@@ -468,37 +468,37 @@ async fn read_frames<E: Env>(shared: Arc<Shared>, mut reader: Reader<E>, frame_b
     shared.fail(error);
 }
 
-async fn read_until_broken<E: Env>(
+async fn read_until_error<E: Env>(
     shared: &Shared,
     reader: &mut Reader<E>,
     frame_bytes_max: usize,
 ) -> ClientError {
     let closed = |reason| ClientError::Closed { address: shared.address.to_string(), reason };
     let mut buffer = BytesMut::new();
-    let mut has_answered = false;
+    let mut has_responded = false;
     loop {
         let missing_bytes = match buffer.first_chunk() {
-            // Small answers share a buffer.
+            // Small responses share a buffer.
             None => READ_BYTES_MIN / 8,
             Some(prefix) => match frame::frame_size(*prefix, frame_bytes_max) {
                 Ok(size) if SIZE_PREFIX_BYTES + size <= buffer.len() => {
                     buffer.advance(SIZE_PREFIX_BYTES);
-                    if let Err(reason) = shared.answer(buffer.split_to(size).freeze()) {
+                    if let Err(reason) = shared.complete(buffer.split_to(size).freeze()) {
                         return closed(reason);
                     }
-                    has_answered = true;
+                    has_responded = true;
                     continue;
                 }
                 Ok(size) => SIZE_PREFIX_BYTES + size - buffer.len(),
-                Err(_) if !has_answered && prefix.starts_with(&TLS_ALERT) => {
+                Err(_) if !has_responded && prefix.starts_with(&TLS_ALERT) => {
                     let reason = "the listener uses TLS, but this client sent plaintext; set security.protocol to SSL or SASL_SSL";
                     return ClientError::Authentication {
                         address: shared.address.to_string(),
                         reason: reason.to_owned(),
                     };
                 }
-                // It has never spoken Kafka's protocol, and will not the next time either.
-                Err(error) if !has_answered => {
+                // The peer does not speak the Kafka protocol, so a retry would fail too.
+                Err(error) if !has_responded => {
                     return ClientError::Malformed {
                         address: shared.address.to_string(),
                         api: wire::ApiKey::ApiVersions.name(),
@@ -512,14 +512,14 @@ async fn read_until_broken<E: Env>(
             buffer.reserve(missing_bytes.clamp(READ_BYTES_MIN, READ_AHEAD_BYTES_MAX));
         }
         match reader.read(&mut buffer).await {
-            Ok(0) if !has_answered => {
-                let reason = "closed by the other side before its first response; a broker logs why, such as a connection limit or a refused certificate";
+            Ok(0) if !has_responded => {
+                let reason = "closed by the peer before its first response; the broker's log has the reason, such as a connection limit or a rejected certificate";
                 return closed(reason.to_owned());
             }
-            Ok(0) => return closed("closed by the other side".to_owned()),
+            Ok(0) => return closed("closed by the peer".to_owned()),
             Ok(_) => {}
-            // With TLS 1.3, the client learns only here that its certificate was refused.
-            Err(error) if !has_answered && error.kind() == io::ErrorKind::InvalidData => {
+            // With TLS 1.3, the client learns only here that its certificate was rejected.
+            Err(error) if !has_responded && error.kind() == io::ErrorKind::InvalidData => {
                 return tls_failure(&shared.address, &error);
             }
             Err(error) => return closed(format!("read failed: {error}")),
@@ -534,7 +534,7 @@ fn tls_failure(address: &str, error: &io::Error) -> ClientError {
     }
 }
 
-/// Reads the header and body of an answer.
+/// Decodes the header and body of a response.
 fn decode<R: wire::Request>(address: &str, frame: Bytes, version: i16) -> Result<R::Response, ClientError> {
     let decoded = frame::decode_response::<R>(frame, version);
     decoded.map(|(_, response)| response).map_err(|error| ClientError::Malformed {

@@ -1,8 +1,9 @@
-//! A consumer: partitions given by hand or by a group, positions from commits, time or either end.
+//! A consumer. Its partitions are assigned manually or by a group, and start at a committed offset, a timestamp or either
+//! end of the log.
 //!
-//! The caller says what it has worked off by [`Consumer::store`]; stored positions are committed every
-//! [`ConsumerConfig::commit_interval`], before a rebalance takes partitions away, and by [`Consumer::close`]. So each
-//! record is seen at least once by a group, and nothing is committed that nobody looked at.
+//! The caller marks records as processed with [`Consumer::store`]. Stored offsets are committed every
+//! [`ConsumerConfig::commit_interval`], before a rebalance revokes partitions, and by [`Consumer::close`]. A group
+//! therefore processes each record at least once, and never commits a record that was not processed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,18 +21,18 @@ use crate::{
 pub enum StartAt {
     /// At an offset.
     Offset(Offset),
-    /// At one that is looked up.
+    /// At an offset that is looked up with ListOffsets.
     Spec(OffsetSpec),
 }
 
-/// How a consumer behaves.
+/// The settings of a consumer.
 #[derive(Clone, Debug)]
 pub struct ConsumerConfig {
-    /// How it fetches.
+    /// The fetch settings.
     pub fetcher: FetcherConfig,
     /// Where members start without a committed offset.
     pub start: OffsetSpec,
-    /// How often stored positions are committed; `None` for only at a rebalance and at the end.
+    /// How often stored offsets are committed. With `None`, they are committed only at a rebalance and on close.
     pub commit_interval: Option<Duration>,
 }
 
@@ -45,20 +46,20 @@ impl Default for ConsumerConfig {
     }
 }
 
-/// Reads partitions of its own or a group's share.
+/// Reads manually assigned partitions, or those that a group assigns to it.
 pub struct Consumer<E: Env> {
     client: Client<E>,
     config: ConsumerConfig,
     fetcher: Fetcher<E>,
     member: Option<GroupMember<E>>,
     group_id: String,
-    /// Worked off and not committed yet.
+    /// Offsets that are processed but not yet committed.
     stored: BTreeMap<TopicPartition, OffsetCommit>,
     commit_at: Option<Instant>,
 }
 
 impl<E: Env> Consumer<E> {
-    /// A consumer of partitions given by hand.
+    /// A consumer of manually assigned partitions.
     pub fn of_partitions(
         client: Client<E>,
         config: ConsumerConfig,
@@ -82,7 +83,7 @@ impl<E: Env> Consumer<E> {
         }
     }
 
-    /// A consumer that reads its share of a group's topics. Joins when first polled.
+    /// A consumer that is a member of a group. It joins when first polled.
     pub fn of_group(client: Client<E>, config: ConsumerConfig, group: GroupConfig) -> Self {
         let mut consumer = Self::of_partitions(client.clone(), config, []);
         consumer.group_id = group.group_id.clone();
@@ -90,7 +91,7 @@ impl<E: Env> Consumer<E> {
         consumer
     }
 
-    /// What it reads.
+    /// The assigned partitions.
     pub fn assigned(&self) -> impl Iterator<Item = &TopicPartition> {
         self.fetcher.assigned()
     }
@@ -100,7 +101,7 @@ impl<E: Env> Consumer<E> {
         self.fetcher.position(partition)
     }
 
-    /// The end of what consumers may see, as of the last answer.
+    /// The partition's high watermark in the last fetch response.
     pub fn high_watermark(&self, partition: &TopicPartition) -> Option<Offset> {
         self.fetcher.high_watermark(partition)
     }
@@ -110,10 +111,10 @@ impl<E: Env> Consumer<E> {
         self.fetcher.retried_error()
     }
 
-    /// Waits for records, at most `limit` (joining a group may take longer, as long as its members need). Errors are
-    /// those of the group; partitions' errors are in the answer.
+    /// Waits for records, at most `limit`. Joining a group may take longer, until the other members have rejoined. Errors
+    /// of the group are returned as `Err`, and those of partitions in [`Fetched::errors`].
     pub async fn poll(&mut self, limit: Duration) -> Result<Fetched, ClientError> {
-        self.stay_in_group().await?;
+        self.ensure_active_group().await?;
         if self.commit_at.is_some_and(|at| at <= self.client.env().now()) {
             self.commit().await?;
         }
@@ -130,7 +131,7 @@ impl<E: Env> Consumer<E> {
         .await)
     }
 
-    /// Notes that everything before `next` in a partition is worked off.
+    /// Marks the records before `next` in a partition as processed.
     pub fn store(&mut self, partition: &TopicPartition, next: Offset) {
         let metadata = self.client.metadata();
         let topic_id = metadata.topics.get(&partition.topic).map_or(Uuid::ZERO, |topic| topic.id);
@@ -140,8 +141,8 @@ impl<E: Env> Consumer<E> {
         }
     }
 
-    /// Commits what is stored; nothing without a group. An error that says that the group moved on is none: the
-    /// next member starts from the last commit.
+    /// Commits the stored offsets; does nothing without a group. A commit that is rejected because of a rebalance is not
+    /// an error: the partition's next owner starts from the last commit.
     pub async fn commit(&mut self) -> Result<(), ClientError> {
         self.commit_at = None;
         let outcomes = match &self.member {
@@ -160,7 +161,7 @@ impl<E: Env> Consumer<E> {
                         Some(IllegalGeneration | RebalanceInProgress | UnknownMemberId)
                     ) =>
                 {
-                    tracing::warn!(%partition, %error, "offset not committed: the group has moved on");
+                    tracing::warn!(%partition, %error, "failed to commit an offset because the group rebalanced; records since the last commit may be consumed again");
                 }
                 Err(error) => return Err(error),
             }
@@ -168,7 +169,7 @@ impl<E: Env> Consumer<E> {
         Ok(())
     }
 
-    /// Commits what is stored and leaves the group.
+    /// Commits the stored offsets and leaves the group.
     pub async fn close(mut self) -> Result<(), ClientError> {
         if matches!(
             self.member.as_ref().map(GroupMember::status),
@@ -182,8 +183,8 @@ impl<E: Env> Consumer<E> {
         }
     }
 
-    /// Joins or joins again when that is due, and takes up what the group assigns.
-    async fn stay_in_group(&mut self) -> Result<(), ClientError> {
+    /// Joins or rejoins the group if needed, and starts fetching the new assignment.
+    async fn ensure_active_group(&mut self) -> Result<(), ClientError> {
         match self.member.as_ref().map(GroupMember::status) {
             None | Some(GroupStatus::Stable) => return Ok(()),
             Some(GroupStatus::Rebalancing) => self.commit().await?,
@@ -195,7 +196,7 @@ impl<E: Env> Consumer<E> {
         }
         let Some(member) = &mut self.member else { return Ok(()) };
         let assignment = member.join().await?;
-        tracing::debug!(group = self.group_id, generation = assignment.generation, "joined");
+        tracing::debug!(group = self.group_id, generation = assignment.generation, "joined the group");
         if assignment.partitions.is_empty() {
             return Ok(());
         }

@@ -1,18 +1,17 @@
-//! What can go wrong between a client and a cluster, and what to do about each: give up, try again, or look around
-//! first. Errors are values that can be cloned, since one closed connection fails many requests.
+//! Client errors and their retry classes. Errors can be cloned, because one closed connection fails many requests.
 
 use std::time::Duration;
 
 use model::ErrorCode;
 
-/// An error code that a broker answered with, about one thing.
+/// An error code that a broker returned for one resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerError {
-    /// What the answer is about, such as `topic orders` or `partition orders-3`.
+    /// The resource, such as `topic orders` or `partition orders-3`.
     pub subject: String,
     /// The code.
     pub code: ErrorCode,
-    /// The broker's own words, where the API has room for them.
+    /// The broker's error message, if the API has a field for it.
     pub message: Option<String>,
 }
 
@@ -34,12 +33,12 @@ pub enum ClientError {
     Connect {
         /// Host and port.
         address: String,
-        /// What the network said.
+        /// The network error.
         reason: String,
-        /// Whether nobody listens there, though the host is there: the process has ended, or has not begun.
+        /// Whether the connection was refused: the host is reachable, but no process listens on the port.
         is_refused: bool,
     },
-    /// The connection ended before the answer came; the request may or may not have been carried out.
+    /// The connection closed before the response arrived. The request may or may not have been applied.
     #[error("connection to {address} closed: {reason}")]
     Closed {
         /// Host and port.
@@ -47,18 +46,18 @@ pub enum ClientError {
         /// Who closed it and why.
         reason: String,
     },
-    /// The answer did not come in time; the request may or may not have been carried out.
+    /// The response did not arrive in time. The request may or may not have been applied.
     #[error("{address} did not respond to {api} within {limit:.1?}")]
     RequestTimeout {
         /// Host and port.
         address: String,
         /// The request's name.
         api: &'static str,
-        /// How long was waited.
+        /// The timeout.
         limit: Duration,
     },
-    /// The answer does not follow the protocol.
-    #[error("{address} sent an answer to {api} that is not Kafka's protocol: {reason}")]
+    /// The response violates the protocol.
+    #[error("{address} sent a response to {api} that is not valid in the Kafka protocol: {reason}")]
     Malformed {
         /// Host and port.
         address: String,
@@ -75,20 +74,20 @@ pub enum ClientError {
         /// The cause, and what to check.
         reason: String,
     },
-    /// The node serves no version of this API that can say what is asked.
-    #[error("{address} does not serve {api} in a version that this client needs ({reason})")]
+    /// The node supports no version of this API that can express the request.
+    #[error("{address} does not support {api} in a version that this client needs ({reason})")]
     Unsupported {
         /// Host and port.
         address: String,
         /// The request's name.
         api: &'static str,
-        /// Both sides' ranges, or the field that has no place in the version.
+        /// The version ranges of both sides, or the field that the version lacks.
         reason: String,
     },
-    /// The broker answered with an error code.
+    /// The broker returned an error code.
     #[error("{0}")]
     Broker(BrokerError),
-    /// Retries did not help before the deadline.
+    /// The call was retried until its deadline.
     #[error("{what} did not succeed within {limit:?}; last error: {last}")]
     Deadline {
         /// The call.
@@ -101,28 +100,28 @@ pub enum ClientError {
     /// The cluster's metadata lacks what is needed: a leader, a node, a partition.
     #[error("{0}")]
     NotAvailable(String),
-    /// A bound of this client's own is reached: requests in flight, buffered bytes, a record larger than a batch.
+    /// A client-side limit was reached, such as the number of in-flight requests.
     #[error("{0}")]
     LimitReached(String),
-    /// The caller asked for something impossible.
+    /// The caller's arguments are invalid.
     #[error("{0}")]
     Invalid(String),
-    /// Fetched records are damaged.
+    /// Fetched records are corrupt.
     #[error("corrupt records in {partition}: {reason}")]
     Corrupt {
         /// The topic and partition.
         partition: String,
-        /// What the decoder said.
+        /// The decoder's error.
         reason: String,
     },
-    /// A record's fate is not known: its batch may have been written, but no answer said so before its deadline.
+    /// A record was not acknowledged within the delivery timeout. It may have been written.
     #[error(
         "partition {partition} did not acknowledge within {limit:?} ({reason}); the record may have been written"
     )]
     DeliveryTimeout {
         /// The topic and partition.
         partition: String,
-        /// How long was waited.
+        /// The delivery timeout.
         limit: Duration,
         /// What the producer was waiting for.
         reason: String,
@@ -165,7 +164,7 @@ impl ClientError {
         ClientError::Broker(BrokerError { subject, code: ErrorCode::from_code(code), message: None })
     }
 
-    /// The code that a broker answered with, also as the last error before a deadline.
+    /// The error code that a broker returned, including as the last error before a deadline.
     pub fn code(&self) -> Option<ErrorCode> {
         match self {
             ClientError::Broker(error) => Some(error.code),
@@ -174,7 +173,7 @@ impl ClientError {
         }
     }
 
-    /// Whether trying again makes sense.
+    /// Whether and how the call can be retried.
     pub fn retry_class(&self) -> RetryClass {
         match self {
             ClientError::Broker(error) if error.code == ErrorCode::NotController => RetryClass::AfterRefresh,
@@ -189,7 +188,7 @@ impl ClientError {
         }
     }
 
-    /// Whether this says that time ran out.
+    /// Whether this is a timeout.
     pub fn is_timeout(&self) -> bool {
         matches!(
             self,

@@ -1,14 +1,15 @@
-//! Reads assigned partitions: one Fetch a leader at a time, the next on its way while the caller works on the last.
+//! Fetches assigned partitions with one Fetch in flight per leader, prefetching while the caller processes the last
+//! response.
 //!
-//! Promises: records of a partition come in order, each offset at most once between two changes of position, and
-//! never from before the position; batches arrive as stored, CRC checked, and are decompressed by whoever iterates.
-//! What fails for a passing reason is tried again inside; what does not is handed out as that partition's error and
-//! tried again later. At most [`FetcherConfig::fetch_bytes_max`] a leader are on their way or waiting to be taken.
+//! The records of a partition are returned in order, never from before the position, and each at most once between two
+//! changes of position. Batches are returned as stored, with their CRC checked, and are decompressed during iteration.
+//! Retriable errors are retried internally. Other errors are returned as that partition's error, and the partition is
+//! retried later. At most [`FetcherConfig::fetch_bytes_max`] bytes per leader are in flight or buffered.
 //!
-//! Fetches carry no session: each names all its partitions.
+//! Fetch sessions are not used: each request lists all its partitions.
 
-mod reading;
 mod records;
+mod state;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -32,9 +33,9 @@ pub use self::records::{FetchedPartition, FetchedRecords};
 use crate::admin::OffsetSpec;
 use crate::client::Lane;
 use crate::{Client, ClientError, RetryClass};
-use reading::{Position, Reading};
+use state::{FetchState, Position};
 
-/// The highest version of Fetch that names topics.
+/// The last version of Fetch that uses topic names.
 const NAMED_VERSION_MAX: i16 = 12;
 
 /// Which records a reader sees.
@@ -44,28 +45,28 @@ pub enum IsolationLevel {
     /// All of them.
     #[default]
     ReadUncommitted = 0,
-    /// Those outside transactions and of committed ones.
+    /// Non-transactional records and those of committed transactions.
     ReadCommitted = 1,
 }
 
-/// How a fetcher behaves; the defaults are those of Kafka's Java consumer.
+/// The settings of a fetcher. The defaults are those of Kafka's Java consumer.
 #[derive(Clone, Debug)]
 pub struct FetcherConfig {
     /// How long a broker waits for [`FetcherConfig::fetch_bytes_min`].
     pub wait_max: Duration,
-    /// How much a broker waits for.
+    /// The amount of data that a broker waits for.
     pub fetch_bytes_min: i32,
-    /// How much one answer carries, unless its first batch is larger.
+    /// The most bytes in a response, unless its first batch is larger.
     pub fetch_bytes_max: i32,
-    /// How much of one partition an answer carries, unless its first batch is larger.
+    /// The most bytes of one partition in a response, unless its first batch is larger.
     pub partition_bytes_max: i32,
     /// Which records are read.
     pub isolation: IsolationLevel,
     /// Whether batches' checksums are checked.
     pub check_crcs: bool,
-    /// Where to go on when the position is outside the log; `None` makes it an error.
+    /// Where to reset a position that is out of range; `None` makes it an error.
     pub reset: Option<OffsetSpec>,
-    /// What a batch may decompress to.
+    /// The largest decompressed size of a batch.
     pub decompressed_bytes_max: usize,
     /// How long a partition may fail with retriable errors, such as having no leader, before that is reported as
     /// [`ClientError::Deadline`]. `None` retries for ever.
@@ -88,7 +89,7 @@ impl Default for FetcherConfig {
     }
 }
 
-/// What one poll got.
+/// The result of one poll.
 #[derive(Debug, Default)]
 pub struct Fetched {
     /// Partitions with new records (or with a gap that was skipped).
@@ -107,19 +108,19 @@ impl Fetched {
 pub struct Fetcher<E: Env> {
     client: Client<E>,
     config: FetcherConfig,
-    partitions: BTreeMap<TopicPartition, Reading>,
-    /// The order of partitions in requests; who got data goes to the end, so that none starves.
-    turns: VecDeque<TopicPartition>,
-    /// One a leader.
-    in_flight: FuturesUnordered<BoxFuture<'static, Answer>>,
+    partitions: BTreeMap<TopicPartition, FetchState>,
+    /// The order of partitions in requests. A partition that returned data moves to the end, so that none starves.
+    fetch_order: VecDeque<TopicPartition>,
+    /// At most one per leader.
+    in_flight: FuturesUnordered<BoxFuture<'static, CompletedFetch>>,
     busy: BTreeSet<NodeId>,
-    ready: VecDeque<Answer>,
+    ready: VecDeque<CompletedFetch>,
 }
 
-struct Answer {
+struct CompletedFetch {
     node: NodeId,
-    /// What was asked for: the name behind each topic id, and each partition's position.
-    asked: BTreeMap<TopicPartition, Offset>,
+    /// The offset that was requested for each partition.
+    requested: BTreeMap<TopicPartition, Offset>,
     names: BTreeMap<Uuid, String>,
     response: Result<FetchResponse, ClientError>,
     /// How long the request took.
@@ -133,42 +134,42 @@ impl<E: Env> Fetcher<E> {
             client,
             config,
             partitions: BTreeMap::new(),
-            turns: VecDeque::new(),
+            fetch_order: VecDeque::new(),
             in_flight: FuturesUnordered::new(),
             busy: BTreeSet::new(),
             ready: VecDeque::new(),
         }
     }
 
-    /// Reads `partition` too, or from elsewhere: from an offset.
+    /// Assigns `partition`, or seeks it, to an offset.
     pub fn assign(&mut self, partition: TopicPartition, offset: Offset) {
         self.set(partition, Position::At(offset));
     }
 
-    /// Reads `partition` too, or from elsewhere: from an offset that is looked up first.
+    /// Assigns `partition`, or seeks it, to an offset that is looked up first.
     pub fn assign_spec(&mut self, partition: TopicPartition, from: OffsetSpec) {
         self.set(partition, Position::Unresolved(from));
     }
 
     fn set(&mut self, partition: TopicPartition, position: Position) {
         let now = self.client.env().now();
-        let reading =
-            Reading { position, is_paused: false, not_before: now, high_watermark: None, failing: None };
-        if self.partitions.insert(partition.clone(), reading).is_none() {
-            self.turns.push_back(partition);
+        let state =
+            FetchState { position, is_paused: false, not_before: now, high_watermark: None, failing: None };
+        if self.partitions.insert(partition.clone(), state).is_none() {
+            self.fetch_order.push_back(partition);
         }
     }
 
-    /// Reads `partition` no more.
+    /// Stops fetching `partition`.
     pub fn unassign(&mut self, partition: &TopicPartition) {
         self.partitions.remove(partition);
-        self.turns.retain(|other| other != partition);
+        self.fetch_order.retain(|other| other != partition);
     }
 
-    /// Stops or goes on reading a partition without losing its position.
+    /// Pauses or resumes a partition; it keeps its position.
     pub fn pause(&mut self, partition: &TopicPartition, is_paused: bool) {
-        if let Some(reading) = self.partitions.get_mut(partition) {
-            reading.is_paused = is_paused;
+        if let Some(state) = self.partitions.get_mut(partition) {
+            state.is_paused = is_paused;
         }
     }
 
@@ -180,25 +181,25 @@ impl<E: Env> Fetcher<E> {
         }
     }
 
-    /// The end of what consumers may see, as of the last answer.
+    /// The partition's high watermark in the last fetch response.
     pub fn high_watermark(&self, partition: &TopicPartition) -> Option<Offset> {
         self.partitions.get(partition)?.high_watermark
     }
 
     /// The most recent error of a partition that is being retried.
     pub fn retried_error(&self) -> Option<&ClientError> {
-        self.partitions.values().find_map(|reading| reading.failing.as_ref().map(|(_, error)| error))
+        self.partitions.values().find_map(|state| state.failing.as_ref().map(|(_, error)| error))
     }
 
-    /// What is assigned.
+    /// The assigned partitions.
     pub fn assigned(&self) -> impl Iterator<Item = &TopicPartition> {
         self.partitions.keys()
     }
 
-    /// Waits for records, at most `limit`; then the answer may be empty. Cancel-safe.
+    /// Waits for records, at most `limit`, after which the result may be empty. Cancel-safe.
     pub async fn poll(&mut self, limit: Duration) -> Fetched {
         let env = self.client.env().clone();
-        let ends_at = env.now() + limit;
+        let deadline = env.now() + limit;
         loop {
             let mut fetched = Fetched::default();
             self.resolve(&mut fetched).await;
@@ -208,35 +209,35 @@ impl<E: Env> Fetcher<E> {
                 self.send_fetches();
             }
             if fetched.is_empty() {
-                let answer = match self.ready.pop_front() {
-                    Some(answer) => Some(answer),
-                    None => self.next_answer(ends_at).await,
+                let completed = match self.ready.pop_front() {
+                    Some(completed) => Some(completed),
+                    None => self.next_completed(deadline).await,
                 };
-                if let Some(answer) = answer {
-                    self.take(answer, &mut fetched);
+                if let Some(completed) = completed {
+                    self.on_completed(completed, &mut fetched);
                 }
             }
             if !fetched.is_empty() {
-                // The next fetches go out while the caller works. Nothing waits from here on: positions have moved, so
-                // a dropped poll would lose records.
+                // Prefetch while the caller processes the records. Nothing may wait from here on: the positions have
+                // advanced, so a cancelled poll would lose records.
                 self.send_fetches();
-                while let Some(Some(answer)) = self.in_flight.next().now_or_never() {
-                    self.ready.push_back(answer);
+                while let Some(Some(completed)) = self.in_flight.next().now_or_never() {
+                    self.ready.push_back(completed);
                 }
                 return fetched;
             }
-            if env.now() >= ends_at {
+            if env.now() >= deadline {
                 return fetched;
             }
         }
     }
 
-    /// The next answer, or `None` when it is time to look after partitions that waited, or `ends_at`.
-    async fn next_answer(&mut self, ends_at: Instant) -> Option<Answer> {
+    /// The next completed fetch, or `None` when a partition's backoff ends or `deadline` passes.
+    async fn next_completed(&mut self, deadline: Instant) -> Option<CompletedFetch> {
         let env = self.client.env().clone();
         let now = env.now();
-        let waiting = self.partitions.values().map(|reading| reading.not_before).filter(|at| *at > now);
-        let until = waiting.min().unwrap_or(ends_at).min(ends_at);
+        let waiting = self.partitions.values().map(|state| state.not_before).filter(|at| *at > now);
+        let until = waiting.min().unwrap_or(deadline).min(deadline);
         let wait = until.saturating_since(now);
         if self.in_flight.is_empty() {
             env.sleep(wait).await;
@@ -251,8 +252,8 @@ impl<E: Env> Fetcher<E> {
         let wanted: BTreeMap<TopicPartition, OffsetSpec> = self
             .partitions
             .iter()
-            .filter(|(_, reading)| reading.not_before <= now)
-            .filter_map(|(partition, reading)| match reading.position {
+            .filter(|(_, state)| state.not_before <= now)
+            .filter_map(|(partition, state)| match state.position {
                 Position::Unresolved(spec) => Some((partition.clone(), spec)),
                 Position::At(_) => None,
             })
@@ -262,30 +263,30 @@ impl<E: Env> Fetcher<E> {
         }
         for (partition, outcome) in self.client.list_offsets(&wanted, self.config.isolation).await {
             let backoff = now + self.client.config().retry_backoff_max;
-            let Some(reading) = self.partitions.get_mut(&partition) else { continue };
+            let Some(state) = self.partitions.get_mut(&partition) else { continue };
             match outcome {
                 Ok(listed) => match listed.offset {
-                    Some(offset) => reading.position = Position::At(offset),
-                    // No record is that young: what comes next is.
-                    None => reading.position = Position::Unresolved(OffsetSpec::Latest),
+                    Some(offset) => state.position = Position::At(offset),
+                    // No record has that timestamp or a later one, so start at the end.
+                    None => state.position = Position::Unresolved(OffsetSpec::Latest),
                 },
                 Err(error) => {
-                    reading.not_before = backoff;
+                    state.not_before = backoff;
                     fetched.errors.push((partition, error));
                 }
             }
         }
     }
 
-    /// Sends a fetch to each leader that has none in flight; answers the partitions whose leader is not known.
+    /// Sends a fetch to each leader that has none in flight. Returns the partitions without a known leader.
     fn send_fetches(&mut self) -> Vec<TopicPartition> {
         let now = self.client.env().now();
         let mut by_leader: BTreeMap<NodeId, Vec<(TopicPartition, Offset, LeaderEpoch)>> = BTreeMap::new();
         let mut leaderless = Vec::new();
-        for partition in &self.turns {
-            let Some(reading) = self.partitions.get(partition) else { continue };
-            let Position::At(offset) = reading.position else { continue };
-            if reading.is_paused || reading.not_before > now {
+        for partition in &self.fetch_order {
+            let Some(state) = self.partitions.get(partition) else { continue };
+            let Position::At(offset) = state.position else { continue };
+            if state.is_paused || state.not_before > now {
                 continue;
             }
             match self.client.metadata().leader(&partition.topic, partition.partition) {
@@ -303,29 +304,29 @@ impl<E: Env> Fetcher<E> {
         leaderless
     }
 
-    /// Asks for the topics of partitions whose leader is not known.
+    /// Refreshes the metadata of partitions without a known leader.
     async fn find_leaders(&mut self, leaderless: Vec<TopicPartition>, fetched: &mut Fetched) {
         let began = self.client.env().now();
         let not_before = began + self.client.config().retry_backoff_min;
         let mut topics: Vec<String> = leaderless.iter().map(|partition| partition.topic.clone()).collect();
         topics.dedup();
-        let asked = self.client.fetch_topics(&topics).await;
+        let refreshed = self.client.fetch_topics(&topics).await;
         let metadata = self.client.metadata();
         for partition in leaderless {
             let known = metadata.topics.get(&partition.topic).and_then(|t| t.partition(partition.partition));
-            let Some(reading) = self.partitions.get_mut(&partition) else { continue };
+            let Some(state) = self.partitions.get_mut(&partition) else { continue };
             if known.is_some_and(|known| known.leader != NodeId::NONE) {
                 continue;
             }
-            reading.not_before = not_before;
+            state.not_before = not_before;
             let (times, limit) = ((began, self.client.env().now()), self.config.retry_timeout);
             let coded = |code: ErrorCode| ClientError::broker(format!("partition {partition}"), code.code());
-            let error = match (&asked, known) {
+            let error = match (&refreshed, known) {
                 (Err(error), _) if limit.is_some() && error.retry_class() != RetryClass::Never => {
-                    reading.retry(error.clone(), times, limit)
+                    state.retry(error.clone(), times, limit)
                 }
                 (Err(error), _) => Some(error.clone()),
-                (Ok(()), Some(_)) => reading.retry(coded(ErrorCode::LeaderNotAvailable), times, limit),
+                (Ok(()), Some(_)) => state.retry(coded(ErrorCode::LeaderNotAvailable), times, limit),
                 (Ok(()), None) => Some(coded(ErrorCode::UnknownTopicOrPartition)),
             };
             fetched.errors.extend(error.map(|error| (partition, error)));
@@ -336,9 +337,10 @@ impl<E: Env> Fetcher<E> {
         &self,
         node: NodeId,
         partitions: Vec<(TopicPartition, Offset, LeaderEpoch)>,
-    ) -> BoxFuture<'static, Answer> {
+    ) -> BoxFuture<'static, CompletedFetch> {
         let (client, config) = (self.client.clone(), self.config.clone());
-        let asked = partitions.iter().map(|(partition, offset, _)| (partition.clone(), *offset)).collect();
+        let requested =
+            partitions.iter().map(|(partition, offset, _)| (partition.clone(), *offset)).collect();
         let metadata = self.client.metadata();
         let mut topics: Vec<FetchTopic> = Vec::new();
         let mut names = BTreeMap::new();
@@ -364,7 +366,7 @@ impl<E: Env> Fetcher<E> {
             }
         }
         let version_max = if names.contains_key(&Uuid::ZERO) { NAMED_VERSION_MAX } else { i16::MAX };
-        let answer = async move {
+        let completed = async move {
             let fetch = async {
                 let connection = client.broker(node, Lane::Fetch).await?;
                 let version = connection.version_of::<FetchRequest>(version_max)?;
@@ -383,69 +385,75 @@ impl<E: Env> Fetcher<E> {
             };
             let began = client.env().now();
             let response = fetch.await;
-            Answer { node, asked, names, response, elapsed: client.env().now().saturating_since(began) }
+            CompletedFetch {
+                node,
+                requested,
+                names,
+                response,
+                elapsed: client.env().now().saturating_since(began),
+            }
         };
-        // A task of its own, which goes on while nobody polls: it may hold what others wait for, such as the turn to ask for
-        // metadata.
+        // Run the fetch in its own task, so that it progresses between polls. It may hold something that other calls wait
+        // for, such as the metadata refresh lock.
         let (sender, receiver) = oneshot::channel();
         self.client.env().spawn("client-fetch", async move {
-            // Whoever asked may have gone.
-            let _ = sender.send(answer.await);
+            // The fetcher may have been dropped.
+            let _ = sender.send(completed.await);
         });
         async move {
             match receiver.await {
-                Ok(answer) => answer,
-                // The process ends.
+                Ok(completed) => completed,
+                // The runtime is shutting down.
                 Err(_) => std::future::pending().await,
             }
         }
         .boxed()
     }
 
-    /// Moves positions by an answer and hands its records out.
-    fn take(&mut self, answer: Answer, fetched: &mut Fetched) {
-        self.busy.remove(&answer.node);
-        let response = match answer.response {
+    /// Advances the positions by a completed fetch, and adds its records to `fetched`.
+    fn on_completed(&mut self, completed: CompletedFetch, fetched: &mut Fetched) {
+        self.busy.remove(&completed.node);
+        let response = match completed.response {
             Ok(response) => response,
             Err(error) => {
-                for partition in answer.asked.into_keys() {
-                    self.failed_after(answer.elapsed, partition, error.clone(), fetched);
+                for partition in completed.requested.into_keys() {
+                    self.on_error_after(completed.elapsed, partition, error.clone(), fetched);
                 }
                 return;
             }
         };
         for topic in response.responses {
-            let by_id = answer.names.get(&topic.topic_id).filter(|_| topic.topic_id != Uuid::ZERO);
+            let by_id = completed.names.get(&topic.topic_id).filter(|_| topic.topic_id != Uuid::ZERO);
             let name = by_id.cloned().unwrap_or(topic.topic);
             for data in topic.partitions {
                 let partition = TopicPartition::new(name.clone(), PartitionIndex(data.partition_index));
-                let Some(asked) = answer.asked.get(&partition) else { continue };
-                // The caller may have moved the position meanwhile, or given the partition away.
-                if self.position(&partition) == Some(*asked) {
-                    self.take_partition(partition, *asked, data, fetched);
+                let Some(requested) = completed.requested.get(&partition) else { continue };
+                // The caller may have moved the position or unassigned the partition in the meantime.
+                if self.position(&partition) == Some(*requested) {
+                    self.on_partition(partition, *requested, data, fetched);
                 }
             }
         }
     }
 
-    fn take_partition(
+    fn on_partition(
         &mut self,
         partition: TopicPartition,
-        asked: Offset,
+        requested: Offset,
         data: PartitionData,
         fetched: &mut Fetched,
     ) {
         if data.current_leader.leader_id >= 0 {
             let (leader, epoch) = (NodeId(data.current_leader.leader_id), data.current_leader.leader_epoch);
-            self.client.learn_leader(&partition.topic, partition.partition, leader, LeaderEpoch(epoch));
+            self.client.update_leader(&partition.topic, partition.partition, leader, LeaderEpoch(epoch));
         }
         if data.error_code != 0 {
             let error = ClientError::broker(format!("partition {partition}"), data.error_code);
-            return self.failed(partition, error, fetched);
+            return self.on_error(partition, error, fetched);
         }
-        let Some(reading) = self.partitions.get_mut(&partition) else { return };
-        reading.high_watermark = Some(Offset(data.high_watermark));
-        reading.failing = None;
+        let Some(state) = self.partitions.get_mut(&partition) else { return };
+        state.high_watermark = Some(Offset(data.high_watermark));
+        state.failing = None;
         let bytes = data.records.as_ref().and_then(|records| records.as_bytes()).cloned().unwrap_or_default();
         if bytes.is_empty() {
             return;
@@ -455,15 +463,15 @@ impl<E: Env> Fetcher<E> {
             Ok(None) => {
                 let reason = format!("a batch larger than the {} bytes that were sent", bytes.len());
                 let error = ClientError::Corrupt { partition: partition.to_string(), reason };
-                return self.failed(partition, error, fetched);
+                return self.on_error(partition, error, fetched);
             }
             Err(error) => {
                 let error =
                     ClientError::Corrupt { partition: partition.to_string(), reason: error.to_string() };
-                return self.failed(partition, error, fetched);
+                return self.on_error(partition, error, fetched);
             }
         };
-        reading.position = Position::At(next.max(asked));
+        state.position = Position::At(next.max(requested));
         let aborted = match self.config.isolation {
             IsolationLevel::ReadUncommitted => Vec::new(),
             IsolationLevel::ReadCommitted => {
@@ -473,12 +481,12 @@ impl<E: Env> Fetcher<E> {
                     .collect()
             }
         };
-        self.turns.retain(|other| *other != partition);
-        self.turns.push_back(partition.clone());
+        self.fetch_order.retain(|other| *other != partition);
+        self.fetch_order.push_back(partition.clone());
         fetched.partitions.push(FetchedPartition {
             partition,
-            first_offset: asked,
-            next_offset: next.max(asked),
+            first_offset: requested,
+            next_offset: next.max(requested),
             high_watermark: Offset(data.high_watermark),
             last_stable_offset: Offset(data.last_stable_offset),
             log_start_offset: Offset(data.log_start_offset),
@@ -488,13 +496,13 @@ impl<E: Env> Fetcher<E> {
         });
     }
 
-    /// Decides about a partition's error: look again, go elsewhere, or tell.
-    fn failed(&mut self, partition: TopicPartition, error: ClientError, fetched: &mut Fetched) {
-        self.failed_after(Duration::ZERO, partition, error, fetched);
+    /// Handles a partition's error: resets its position, retries after a backoff, or reports the error.
+    fn on_error(&mut self, partition: TopicPartition, error: ClientError, fetched: &mut Fetched) {
+        self.on_error_after(Duration::ZERO, partition, error, fetched);
     }
 
-    /// As [`Fetcher::failed`], for a request that took `elapsed` to fail.
-    fn failed_after(
+    /// Like [`Fetcher::on_error`], for a request that took `elapsed` to fail.
+    fn on_error_after(
         &mut self,
         elapsed: Duration,
         partition: TopicPartition,
@@ -504,27 +512,27 @@ impl<E: Env> Fetcher<E> {
         let config = self.client.config();
         let (min, max) = (config.retry_backoff_min, config.retry_backoff_max);
         let now = self.client.env().now();
-        let Some(reading) = self.partitions.get_mut(&partition) else { return };
+        let Some(state) = self.partitions.get_mut(&partition) else { return };
         let class = error.retry_class();
         if let (Some(ErrorCode::OffsetOutOfRange), Some(reset)) = (error.code(), self.config.reset) {
-            reading.position = Position::Unresolved(reset);
+            state.position = Position::Unresolved(reset);
             return;
         }
-        reading.not_before = now + if class == RetryClass::Never { max } else { min };
+        state.not_before = now + if class == RetryClass::Never { max } else { min };
         if class == RetryClass::AfterRefresh {
-            self.client.forget_leader(&partition);
+            self.client.invalidate_leader(&partition);
         }
-        // Not the time of sending: the caller may have left the response waiting for long.
+        // Not the send time, because the response may have waited long for the caller to poll.
         let began = Instant::from_origin(now.since_origin().saturating_sub(elapsed));
         let error = match class {
             RetryClass::Never => Some(error),
-            _ => reading.retry(error, (began, now), self.config.retry_timeout),
+            _ => state.retry(error, (began, now), self.config.retry_timeout),
         };
         fetched.errors.extend(error.map(|error| (partition, error)));
     }
 }
 
-/// The offset behind the last whole batch; `None` when there is none.
+/// The offset after the last complete batch, if there is one.
 fn next_offset(bytes: &Bytes, check_crcs: bool) -> Result<Option<Offset>, ::records::BatchError> {
     let mut next = None;
     for batch in Batches::new(bytes) {

@@ -1,8 +1,8 @@
 //! A member of a classic consumer group: joins, syncs, heartbeats, commits, leaves.
 //!
-//! Promises: after [`GroupMember::join`] the member owns its partitions until its status is no longer
-//! [`GroupStatus::Stable`]; a task heartbeats meanwhile and ends with the generation. The protocol is the eager one:
-//! whoever must join again gives up all its partitions first. The encoding is that of Java's consumers.
+//! After [`GroupMember::join`], the member owns its partitions while its status is [`GroupStatus::Stable`]. A task sends
+//! heartbeats until the generation ends. Rebalancing is eager: a member revokes all its partitions before it rejoins. The
+//! encoding is that of the Java consumer.
 //!
 //! It does not fetch ([`crate::Consumer`] does both), and the leader does not watch topics for new partitions: they are
 //! assigned when the group next rebalances.
@@ -34,22 +34,22 @@ use crate::client::{Lane, Outcomes, Route};
 use crate::{Client, ClientError, OffsetCommit};
 use assignor::Subscriber;
 
-/// How a member behaves; the defaults are those of Kafka's Java consumer.
+/// The settings of a group member. The defaults are those of Kafka's Java consumer.
 #[derive(Clone, Debug)]
 pub struct GroupConfig {
     /// The group.
     pub group_id: String,
-    /// A static name, which survives restarts.
+    /// The `group.instance.id` of a static member, which survives restarts.
     pub instance_id: Option<String>,
-    /// What it wants to read.
+    /// The subscribed topics.
     pub topics: Vec<String>,
-    /// Without a heartbeat for so long it is dropped.
+    /// The coordinator removes the member after this long without a heartbeat.
     pub session_timeout: Duration,
-    /// How long others wait for it in a rebalance.
+    /// How long the coordinator waits for the member to rejoin in a rebalance.
     pub rebalance_timeout: Duration,
     /// How often it heartbeats.
     pub heartbeat_interval: Duration,
-    /// Ways of assigning, the best first.
+    /// The supported assignors, in order of preference.
     pub assignors: Vec<Assignor>,
 }
 
@@ -68,27 +68,27 @@ impl GroupConfig {
     }
 }
 
-/// What a member got.
+/// A member's assignment in one generation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assignment {
     /// The group's generation.
     pub generation: i32,
     /// This member's id.
     pub member_id: String,
-    /// What it reads now, sorted.
+    /// The assigned partitions, sorted.
     pub partitions: Vec<TopicPartition>,
 }
 
-/// Where a member stands.
+/// The status of a group member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GroupStatus {
     /// Not joined yet.
     Outside,
-    /// Its partitions are its own.
+    /// It owns its assigned partitions.
     Stable,
-    /// The group rebalances: commit, then join again.
+    /// The group is rebalancing: commit, then rejoin.
     Rebalancing,
-    /// It was dropped: its partitions may be another's already. Join again, without committing.
+    /// It was removed from the group, and another member may own its partitions. Rejoin without committing.
     Lost(ClientError),
 }
 
@@ -99,7 +99,7 @@ pub struct GroupMember<E: Env> {
     member_id: String,
     generation: i32,
     status: watch::Sender<GroupStatus>,
-    /// Ends the heartbeats of the current generation.
+    /// Stops the heartbeats of the current generation.
     stop: Arc<Notify>,
 }
 
@@ -123,19 +123,19 @@ impl<E: Env> GroupMember<E> {
         }
     }
 
-    /// Where it stands.
+    /// The member's status.
     pub fn status(&self) -> GroupStatus {
         self.status.borrow().clone()
     }
 
-    /// Ends when the status is no longer [`GroupStatus::Stable`]. Cancel-safe.
+    /// Returns when the status is no longer [`GroupStatus::Stable`]. Cancel-safe.
     pub async fn unstable(&self) {
         let mut status = self.status.subscribe();
         // The sender lives as long as `self`.
         let _ = status.wait_for(|status| *status != GroupStatus::Stable).await;
     }
 
-    /// Joins, or joins again, and waits for an assignment.
+    /// Joins or rejoins the group, and waits for an assignment.
     pub async fn join(&mut self) -> Result<Assignment, ClientError> {
         self.stop_heartbeats();
         if matches!(self.status(), GroupStatus::Lost(_)) {
@@ -154,19 +154,19 @@ impl<E: Env> GroupMember<E> {
                 Err(error) => error,
             };
             match error.code() {
-                // Says the id to join with.
+                // The response had the member id to join with.
                 Some(ErrorCode::MemberIdRequired) => {}
                 Some(ErrorCode::UnknownMemberId) => {
                     self.member_id.clear();
                     self.generation = -1;
                 }
                 Some(ErrorCode::IllegalGeneration | ErrorCode::RebalanceInProgress) => {
-                    let late = ClientError::NotAvailable(error.to_string());
-                    attempts.pause(self.client.env(), late).await?;
+                    let retriable = ClientError::NotAvailable(error.to_string());
+                    attempts.back_off(self.client.env(), retriable).await?;
                 }
                 _ => {
-                    attempts.pause(self.client.env(), error).await?;
-                    self.client.forget_coordinator(&self.config.group_id);
+                    attempts.back_off(self.client.env(), error).await?;
+                    self.client.invalidate_coordinator(&self.config.group_id);
                 }
             }
         }
@@ -189,7 +189,7 @@ impl<E: Env> GroupMember<E> {
             protocols: protocols.clone(),
             reason: None,
         };
-        // The broker answers when all have joined.
+        // The coordinator responds only when all members have joined.
         let limit = self.config.rebalance_timeout + self.client.config().request_timeout;
         let joined = self.client.call_once(self.route(), i16::MAX, build, limit).await?;
         if joined.error_code == ErrorCode::MemberIdRequired.code() {
@@ -205,7 +205,7 @@ impl<E: Env> GroupMember<E> {
         self.sync(joined.protocol_name.unwrap_or_default(), assignments).await
     }
 
-    /// The leader's part: everybody's partitions.
+    /// Computes the assignments of all members, as the group's leader.
     async fn assign(
         &self,
         joined: &JoinGroupResponse,
@@ -256,7 +256,7 @@ impl<E: Env> GroupMember<E> {
         protocol::decode_assignment(synced.assignment)
     }
 
-    /// Commits offsets in the name of this member and its generation.
+    /// Commits offsets with this member's id and generation.
     pub async fn commit(
         &self,
         offsets: &BTreeMap<TopicPartition, OffsetCommit>,
@@ -270,8 +270,8 @@ impl<E: Env> GroupMember<E> {
         self.client.commit_offsets_as(&committer, offsets).await
     }
 
-    /// Leaves the group, so that the others take over at once. A static member stays a member until its session
-    /// ends, which is what its name is for.
+    /// Leaves the group, so that it rebalances immediately. A static member sends no LeaveGroup and stays in the group
+    /// until its session times out, so that it can restart without a rebalance.
     pub async fn leave(mut self) -> Result<(), ClientError> {
         self.stop_heartbeats();
         if self.member_id.is_empty() || self.config.instance_id.is_some() {
@@ -290,10 +290,10 @@ impl<E: Env> GroupMember<E> {
             },
         };
         let limit = self.client.config().request_timeout;
-        let left = self.client.call_once(self.route(), i16::MAX, build, limit).await?;
-        let code = left.members.first().map_or(left.error_code, |member| member.error_code);
+        let response = self.client.call_once(self.route(), i16::MAX, build, limit).await?;
+        let code = response.members.first().map_or(response.error_code, |member| member.error_code);
         match ErrorCode::from_code(code) {
-            // Dropped before it could leave.
+            // The coordinator had already removed the member.
             ErrorCode::UnknownMemberId => Ok(()),
             _ => ClientError::check(|| self.subject(), code, None),
         }
@@ -345,14 +345,14 @@ struct Heartbeats<E: Env> {
 }
 
 impl<E: Env> Heartbeats<E> {
-    /// Beats until the generation is over, and then says so.
+    /// Sends heartbeats until the generation ends, then updates the status.
     async fn run(self) {
         let env = self.client.env().clone();
-        let mut last_answer = env.now();
+        let mut last_success = env.now();
         loop {
             env.sleep(self.config.heartbeat_interval).await;
-            let Err(error) = self.beat().await else {
-                last_answer = env.now();
+            let Err(error) = self.send_heartbeat().await else {
+                last_success = env.now();
                 continue;
             };
             let ended = match error.code() {
@@ -360,7 +360,7 @@ impl<E: Env> Heartbeats<E> {
                 Some(
                     ErrorCode::IllegalGeneration | ErrorCode::UnknownMemberId | ErrorCode::FencedInstanceId,
                 ) => Some(GroupStatus::Lost(error.clone())),
-                _ if env.now().saturating_since(last_answer) >= self.config.session_timeout => {
+                _ if env.now().saturating_since(last_success) >= self.config.session_timeout => {
                     Some(GroupStatus::Lost(error.clone()))
                 }
                 _ => None,
@@ -369,20 +369,20 @@ impl<E: Env> Heartbeats<E> {
                 self.status.send_replace(ended);
                 return;
             }
-            tracing::debug!(group = self.config.group_id, %error, "heartbeat failed");
-            self.client.forget_coordinator(&self.config.group_id);
+            tracing::debug!(group = self.config.group_id, %error, "heartbeat failed; retrying");
+            self.client.invalidate_coordinator(&self.config.group_id);
         }
     }
 
-    async fn beat(&self) -> Result<(), ClientError> {
+    async fn send_heartbeat(&self) -> Result<(), ClientError> {
         let build = |version: i16| HeartbeatRequest {
             group_instance_id: self.request.group_instance_id.clone().filter(|_| version >= 3),
             ..self.request.clone()
         };
         let route = Route::Coordinator(&self.config.group_id, Lane::Group);
         let limit = self.config.session_timeout.min(self.client.config().request_timeout);
-        let answer = self.client.call_once(route, i16::MAX, build, limit).await?;
-        ClientError::check(|| format!("group {}", self.config.group_id), answer.error_code, None)
+        let response = self.client.call_once(route, i16::MAX, build, limit).await?;
+        ClientError::check(|| format!("group {}", self.config.group_id), response.error_code, None)
     }
 }
 

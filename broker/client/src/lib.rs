@@ -1,15 +1,15 @@
 //! A Kafka client on `Env`: connections, metadata, admin calls, produce, fetch and groups.
 //!
-//! The layers, each usable without the next: [`Connection`] is one pipelined connection to one node and knows no
-//! topics; [`Client`] knows the cluster and routes to leaders, coordinators and the controller, with retries by error
-//! class under an overall deadline; the admin calls are methods of [`Client`]; [`Producer`], [`Fetcher`],
-//! [`GroupMember`] and [`Consumer`] stand on it, as do [`BatchFetcher`] and [`BatchProducer`], which move whole batches.
+//! The client has layers, and each can be used without those above it. [`Connection`] is one pipelined connection to one
+//! node. [`Client`] caches cluster metadata and routes to leaders, coordinators and the controller, with retries by error
+//! class under an overall deadline; the admin calls are its methods. [`Producer`], [`Fetcher`], [`GroupMember`] and
+//! [`Consumer`] build on it, as do [`BatchFetcher`] and [`BatchProducer`], which move whole batches.
 //!
-//! It needs no runtime beyond `Env` and the channels of `tokio::sync`, so it runs in the simulator too. Every queue,
-//! cache and wait has a bound that its configuration names.
+//! It needs no runtime beyond `Env` and the channels of `tokio::sync`, so it also runs in the simulator. Every queue,
+//! cache and wait has a configured bound.
 //!
-//! Not there yet: transactions, the consumer group protocol of KIP-848. TLS belongs to the `Env`; SASL is
-//! [`ConnectionConfig::sasl`].
+//! Transactions and the consumer group protocol of KIP-848 are not supported yet. TLS is provided by the `Env`; SASL is
+//! configured with [`ConnectionConfig::sasl`].
 
 mod admin;
 mod batches;

@@ -1,5 +1,5 @@
-//! What a client knows of the cluster: brokers, topics, partitions and their leaders. An immutable value, replaced as
-//! a whole; it may be out of date at any time.
+//! The client's cached cluster metadata: brokers, topics, partitions and their leaders. It is immutable and replaced as a
+//! whole, and may be stale at any time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,9 +12,9 @@ use wire::metadata_response::{MetadataResponse, MetadataResponseTopic};
 pub struct Broker {
     /// Its id.
     pub id: NodeId,
-    /// Where it listens.
+    /// Its advertised host.
     pub host: String,
-    /// Where it listens.
+    /// Its advertised port.
     pub port: u16,
     /// Its rack, if it has one.
     pub rack: Option<String>,
@@ -25,20 +25,20 @@ pub struct Broker {
 pub struct Topic {
     /// Its name.
     pub name: String,
-    /// Its id; zero when the broker is too old to say.
+    /// Its id; zero if the broker is too old to report it.
     pub id: Uuid,
-    /// Whether it belongs to a coordinator.
+    /// Whether it is an internal topic, such as `__consumer_offsets`.
     pub is_internal: bool,
-    /// By number, without gaps.
+    /// Its partitions in index order, without gaps.
     pub partitions: Vec<Partition>,
-    /// When this was asked for.
+    /// When this metadata was requested.
     pub fetched_at: Instant,
 }
 
 /// A partition of a topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Partition {
-    /// Its number.
+    /// Its index.
     pub index: PartitionIndex,
     /// Its leader; [`NodeId::NONE`] when it has none.
     pub leader: NodeId,
@@ -46,22 +46,22 @@ pub struct Partition {
     pub leader_epoch: LeaderEpoch,
     /// Assigned replicas, the preferred leader first.
     pub replicas: Vec<NodeId>,
-    /// Replicas in sync.
+    /// The in-sync replicas.
     pub isr: Vec<NodeId>,
     /// Replicas that are offline.
     pub offline: Vec<NodeId>,
 }
 
-/// The cluster as last heard.
+/// A snapshot of the cluster's metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Metadata {
     /// The cluster's id.
     pub cluster_id: Option<String>,
-    /// Where to send what the controller decides; in KRaft any live broker, which forwards it.
+    /// The broker that controller requests are sent to; with KRaft, any live broker, which forwards them.
     pub controller_id: Option<NodeId>,
     /// The brokers that are alive.
     pub brokers: BTreeMap<NodeId, Broker>,
-    /// The topics asked for so far.
+    /// The topics fetched so far.
     pub topics: BTreeMap<String, Arc<Topic>>,
 }
 
@@ -72,9 +72,9 @@ impl Metadata {
         (partition.leader != NodeId::NONE).then_some((partition.leader, partition.leader_epoch))
     }
 
-    /// This metadata with an answer merged in: brokers are replaced, the topics in it updated or, when the answer
-    /// says that they do not exist, removed. `complete` means that the answer has all topics. At most `topics_max`
-    /// are kept, those fetched last.
+    /// This metadata with a response merged in. The brokers are replaced, and the response's topics are updated, or
+    /// removed if they have an error. `complete` means that the response has all topics. Only the `topics_max` most
+    /// recently fetched topics are kept.
     pub(crate) fn merged(
         &self,
         response: MetadataResponse,
@@ -118,7 +118,7 @@ impl Metadata {
         }
     }
 
-    /// This metadata with another leader for a partition, unless it knows one of the same or a newer epoch.
+    /// This metadata with a new leader for a partition; `None` if the epoch is not newer or the leader is unknown.
     pub(crate) fn with_leader(
         &self,
         topic: &str,
@@ -127,12 +127,12 @@ impl Metadata {
         epoch: LeaderEpoch,
     ) -> Option<Metadata> {
         let known = self.topics.get(topic)?.partition(partition)?;
-        let is_news = known.leader_epoch < epoch && self.brokers.contains_key(&leader);
-        is_news
+        let is_newer = known.leader_epoch < epoch && self.brokers.contains_key(&leader);
+        is_newer
             .then(|| self.with_partition(topic, Partition { leader, leader_epoch: epoch, ..known.clone() }))
     }
 
-    /// This metadata without a leader for a partition; `None` when it has none anyway.
+    /// This metadata without a leader for a partition; `None` if it already has none.
     pub(crate) fn without_leader(&self, topic: &str, partition: PartitionIndex) -> Option<Metadata> {
         let known = self.topics.get(topic)?.partition(partition)?;
         let is_known = known.leader != NodeId::NONE;
@@ -156,8 +156,9 @@ impl Topic {
         self.partitions.get(usize::try_from(index.0).ok()?)
     }
 
-    /// Keeps what is known of partitions whose leader has a newer epoch than this says: a broker that was cut off for a
-    /// while may still take itself for the leader, and has not all that consumers have read (KIP-320).
+    /// Keeps the cached state of partitions that have a newer leader epoch than this response. A broker that was
+    /// partitioned from the cluster may still report itself as leader, and lack records that consumers have read
+    /// (KIP-320).
     fn keep_newer_leaders(&mut self, known: &Topic) {
         if known.id != self.id {
             return;
@@ -184,10 +185,10 @@ impl Topic {
             })
             .collect();
         partitions.sort_by_key(|partition| partition.index);
-        // A gap would shift what comes after it; what is behind one is not usable.
-        let whole =
+        // Partitions are looked up by position, so those after a gap in the indexes cannot be used.
+        let contiguous =
             partitions.iter().enumerate().take_while(|(index, p)| p.index.0 as usize == *index).count();
-        partitions.truncate(whole);
+        partitions.truncate(contiguous);
         Topic { name, id: topic.topic_id, is_internal: topic.is_internal, partitions, fetched_at }
     }
 }
@@ -198,8 +199,8 @@ mod tests {
 
     use super::*;
 
-    /// What a broker answers about a topic with one partition.
-    fn answer(topic_id: Uuid, leader: i32, epoch: i32) -> MetadataResponse {
+    /// A Metadata response for a topic with one partition.
+    fn response(topic_id: Uuid, leader: i32, epoch: i32) -> MetadataResponse {
         let partition =
             MetadataResponsePartition { leader_id: leader, leader_epoch: epoch, ..Default::default() };
         let topic = MetadataResponseTopic {
@@ -212,16 +213,25 @@ mod tests {
     }
 
     #[test]
-    fn an_old_leader_does_not_come_back() {
-        let leader_after = |answers: &[MetadataResponse]| {
-            let merge = |known: Metadata, answer: &MetadataResponse| {
-                known.merged(answer.clone(), false, 10, Instant::default())
+    fn a_stale_leader_epoch_is_ignored() {
+        let leader_after = |responses: &[MetadataResponse]| {
+            let merge = |known: Metadata, response: &MetadataResponse| {
+                known.merged(response.clone(), false, 10, Instant::default())
             };
-            answers.iter().fold(Metadata::default(), merge).leader("t", PartitionIndex(0)).unwrap()
+            responses.iter().fold(Metadata::default(), merge).leader("t", PartitionIndex(0)).unwrap()
         };
         let (topic, other) = (Uuid([1; 16]), Uuid([2; 16]));
-        assert_eq!(leader_after(&[answer(topic, 1, 5), answer(topic, 2, 4)]), (NodeId(1), LeaderEpoch(5)));
-        assert_eq!(leader_after(&[answer(topic, 1, 5), answer(topic, 2, 6)]), (NodeId(2), LeaderEpoch(6)));
-        assert_eq!(leader_after(&[answer(topic, 1, 5), answer(other, 2, 0)]), (NodeId(2), LeaderEpoch(0)));
+        assert_eq!(
+            leader_after(&[response(topic, 1, 5), response(topic, 2, 4)]),
+            (NodeId(1), LeaderEpoch(5))
+        );
+        assert_eq!(
+            leader_after(&[response(topic, 1, 5), response(topic, 2, 6)]),
+            (NodeId(2), LeaderEpoch(6))
+        );
+        assert_eq!(
+            leader_after(&[response(topic, 1, 5), response(other, 2, 0)]),
+            (NodeId(2), LeaderEpoch(0))
+        );
     }
 }

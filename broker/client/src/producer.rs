@@ -1,11 +1,11 @@
-//! A producer: collects records into batches, sends them to their leaders, and tries again without losing order.
+//! A producer: collects records into batches, sends them to their leaders, and retries without reordering.
 //!
-//! Promises: records of a partition are written in the order of [`Producer::send`]; with `acks=all`, the default, each
-//! exactly once or its [`Delivery`] is an error; memory is bounded by [`ProducerConfig::buffer_bytes_max`], at which
-//! `send` waits. How order and once-only survive failures is told in `accumulator`.
+//! The records of a partition are written in the order of the calls to [`Producer::send`]. With `acks=all`, the default,
+//! each is written exactly once or its [`Delivery`] fails. Memory is bounded by [`ProducerConfig::buffer_bytes_max`], at
+//! which `send` waits. `accumulator` explains how ordering and idempotence survive failures.
 //!
-//! One task sends; it owns connections, requests in flight and look-ups. Dropping the last clone of a producer ends it
-//! and fails what is not delivered; [`Producer::flush`] waits for that first.
+//! A single sender task owns the connections, in-flight requests and metadata lookups. Dropping the last clone of a
+//! producer stops it and fails the undelivered records, so call [`Producer::flush`] first.
 
 mod accumulator;
 mod partitioner;
@@ -28,15 +28,15 @@ use tokio::sync::{Notify, Semaphore, watch};
 pub use partitioner::murmur2;
 
 use crate::{Client, ClientError};
-use accumulator::{Accumulator, Fate, Rules};
-use partitioner::Sticky;
+use accumulator::{Accumulator, AccumulatorConfig, BatchResult};
+use partitioner::StickyPartitioner;
 
-/// What a record takes in its batch beside key, value and headers, at most.
+/// The most bytes that a record takes in a batch in addition to its key, value and headers.
 const RECORD_OVERHEAD_BYTES: usize = 36;
-/// What a header takes beside key and value, at most.
+/// The most bytes that a header takes in addition to its key and value.
 const HEADER_OVERHEAD_BYTES: usize = 10;
 
-/// When a write counts as done.
+/// When a write is acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i16)]
 pub enum Acks {
@@ -44,28 +44,28 @@ pub enum Acks {
     None = 0,
     /// When the leader has it.
     Leader = 1,
-    /// When all replicas in sync have it.
+    /// When all in-sync replicas have it.
     All = -1,
 }
 
-/// How a producer behaves; the defaults are those of Kafka's Java producer.
+/// The settings of a producer. The defaults are those of Kafka's Java producer.
 #[derive(Clone, Debug)]
 pub struct ProducerConfig {
-    /// When a write counts as done. Anything but [`Acks::All`] is without idempotence: retries may duplicate.
+    /// When a write is acknowledged. Only [`Acks::All`] is idempotent; otherwise retries may write duplicates.
     pub acks: Acks,
     /// How batches are compressed.
     pub compression: Compression,
     /// How long a batch waits for more records.
     pub linger: Duration,
-    /// A batch's size before compression, unless one record is larger.
+    /// The largest batch before compression, unless a single record is larger.
     pub batch_bytes_max: usize,
-    /// A request's size, and so a record's.
+    /// The largest request, which also limits the size of a record.
     pub request_bytes_max: usize,
-    /// Records waiting or on their way.
+    /// The most bytes of records that are queued or in flight.
     pub buffer_bytes_max: usize,
-    /// Requests to one broker that are not answered, at most 5.
+    /// The most in-flight requests per broker, at most 5.
     pub in_flight_max: usize,
-    /// How long a record may take from [`Producer::send`] on, retries included.
+    /// How long a record may take after [`Producer::send`], including retries.
     pub delivery_timeout: Duration,
 }
 
@@ -89,7 +89,7 @@ impl Default for ProducerConfig {
 pub struct ProducerRecord {
     /// The topic.
     pub topic: String,
-    /// The partition; `None` lets the key decide, or chance.
+    /// The partition; with `None`, it is chosen by the key, or at random without a key.
     pub partition: Option<PartitionIndex>,
     /// The key.
     pub key: Option<Bytes>,
@@ -97,28 +97,28 @@ pub struct ProducerRecord {
     pub value: Option<Bytes>,
     /// The headers.
     pub headers: Vec<Header>,
-    /// The time; `None` for now.
+    /// The timestamp; `None` for the current time.
     pub timestamp: Option<TimestampMs>,
 }
 
-/// Where a record ended up.
+/// Where a record was written.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delivered {
     /// Its partition.
     pub partition: TopicPartition,
-    /// Its offset; `None` with `acks=0`, and for a record that an earlier attempt had written long before.
+    /// Its offset; `None` with `acks=0`, and for a duplicate whose original offset the broker no longer has.
     pub offset: Option<Offset>,
     /// Its timestamp in the log.
     pub timestamp: TimestampMs,
 }
 
-/// A record on its way.
+/// The pending result of sending a record.
 #[derive(Clone, Debug)]
 pub struct Delivery {
     partition: TopicPartition,
     index: u32,
     timestamp: TimestampMs,
-    fate: watch::Receiver<Fate>,
+    result: watch::Receiver<BatchResult>,
 }
 
 impl Delivery {
@@ -127,13 +127,13 @@ impl Delivery {
         &self.partition
     }
 
-    /// Waits until the record is written, or will not be.
+    /// Waits until the record is acknowledged or has failed.
     pub async fn wait(mut self) -> Result<Delivered, ClientError> {
-        let fate = match self.fate.wait_for(Option::is_some).await {
-            Ok(fate) => fate.clone(),
+        let result = match self.result.wait_for(Option::is_some).await {
+            Ok(result) => result.clone(),
             Err(_) => None,
         };
-        let acked = fate.unwrap_or(Err(ClientError::ShutDown))?;
+        let acked = result.unwrap_or(Err(ClientError::ShutDown))?;
         Ok(Delivered {
             offset: acked.base_offset.map(|base| base.plus(i64::from(self.index))),
             timestamp: acked.append_time.unwrap_or(self.timestamp),
@@ -164,27 +164,27 @@ impl<E: Env> Drop for Handle<E> {
     }
 }
 
-/// What the producer's clones and its sending task share.
+/// The state shared by the producer's clones and its sender task.
 struct Shared<E: Env> {
     client: Client<E>,
     config: ProducerConfig,
     state: Mutex<State>,
-    /// There is something new to send, or to wait for.
+    /// Wakes the sender when there is a new batch or deadline.
     wake: Notify,
-    /// The bytes of [`ProducerConfig::buffer_bytes_max`] that are free.
-    room: Semaphore,
+    /// The free bytes of [`ProducerConfig::buffer_bytes_max`].
+    free_bytes: Semaphore,
 }
 
 struct State {
     accumulator: Accumulator,
-    sticky: Sticky,
+    sticky: StickyPartitioner,
     is_closing: bool,
 }
 
 impl<E: Env> Producer<E> {
     /// A producer on `client`'s cluster; its task runs until the last clone is dropped.
     pub fn new(client: Client<E>, config: ProducerConfig) -> Producer<E> {
-        let rules = Rules {
+        let accumulator_config = AccumulatorConfig {
             idempotent: config.acks == Acks::All,
             compression: config.compression,
             linger: config.linger,
@@ -194,24 +194,28 @@ impl<E: Env> Producer<E> {
             backoff_min: client.config().retry_backoff_min,
             backoff_max: client.config().retry_backoff_max,
         };
-        let state =
-            State { accumulator: Accumulator::new(rules), sticky: Sticky::default(), is_closing: false };
+        let state = State {
+            accumulator: Accumulator::new(accumulator_config),
+            sticky: StickyPartitioner::default(),
+            is_closing: false,
+        };
         let env = client.env().clone();
-        let room = Semaphore::new(config.buffer_bytes_max.min(Semaphore::MAX_PERMITS));
-        let shared = Arc::new(Shared { client, config, state: Mutex::new(state), wake: Notify::new(), room });
+        let free_bytes = Semaphore::new(config.buffer_bytes_max.min(Semaphore::MAX_PERMITS));
+        let shared =
+            Arc::new(Shared { client, config, state: Mutex::new(state), wake: Notify::new(), free_bytes });
         env.spawn("producer", sender::run(Arc::clone(&shared)));
         Producer { handle: Arc::new(Handle { shared }) }
     }
 
-    /// Hands a record over; waits for metadata of a new topic and for room in the buffer. The record's fate is the
-    /// [`Delivery`]'s. Cancel-safe: a dropped call has not sent the record.
+    /// Queues a record, waiting for the metadata of a new topic and for buffer space. The [`Delivery`] reports the
+    /// result. Cancel-safe: a cancelled call has not sent the record.
     pub async fn send(&self, record: ProducerRecord) -> Result<Delivery, ClientError> {
         let shared = &self.handle.shared;
         let size_bytes = record.size_bytes();
         if size_bytes > shared.config.request_bytes_max {
             let max = shared.config.request_bytes_max;
             return Err(ClientError::Invalid(format!(
-                "a record of {size_bytes} bytes, at most {max} are allowed"
+                "the record has {size_bytes} bytes, which exceeds the limit of {max}"
             )));
         }
         let topic = shared.client.topic(&record.topic).await?;
@@ -221,14 +225,14 @@ impl<E: Env> Producer<E> {
         if let Some(wanted) = record.partition.filter(|wanted| topic.partition(*wanted).is_none()) {
             let count = topic.partitions.len();
             return Err(ClientError::Invalid(format!(
-                "topic {} has no partition {wanted}, it has {count}",
+                "topic {} has no partition {wanted}; its partition count is {count}",
                 record.topic
             )));
         }
         let reserved_bytes = size_bytes.min(shared.config.buffer_bytes_max);
         let permits = u32::try_from(reserved_bytes).unwrap_or(u32::MAX);
-        let room = shared.room.acquire_many(permits).await.map_err(|_| ClientError::ShutDown)?;
-        room.forget();
+        let free_bytes = shared.free_bytes.acquire_many(permits).await.map_err(|_| ClientError::ShutDown)?;
+        free_bytes.forget();
         let env = shared.client.env();
         let timestamp = record.timestamp.unwrap_or_else(|| env.wall_clock());
         let mut state = shared.state.lock();
@@ -241,35 +245,35 @@ impl<E: Env> Producer<E> {
             }
         };
         let partition = TopicPartition::new(topic.name.clone(), index);
-        let (fate, index, wake) =
+        let (result, index, wake) =
             state.accumulator.append(&partition, &record, timestamp, reserved_bytes, env.now());
         drop(state);
         if wake {
             shared.wake.notify_one();
         }
-        Ok(Delivery { partition, index, timestamp, fate })
+        Ok(Delivery { partition, index, timestamp, result })
     }
 
-    /// Sends everything handed over so far without lingering, and waits until it is delivered or has failed; the
-    /// deliveries tell which.
+    /// Sends all queued records without lingering, and waits until each is acknowledged or has failed. The deliveries
+    /// report which.
     pub async fn flush(&self) {
         let shared = &self.handle.shared;
-        let unsettled = {
+        let incomplete = {
             let mut state = shared.state.lock();
             state.accumulator.flush();
-            state.accumulator.unsettled()
+            state.accumulator.incomplete()
         };
         shared.wake.notify_one();
-        let settled = unsettled.into_iter().map(|mut fate| async move {
-            // An error means that the producer is gone, and nothing more will happen.
-            let _ = fate.wait_for(Option::is_some).await;
+        let completed = incomplete.into_iter().map(|mut result| async move {
+            // An error means that the producer was dropped, so the batch will never complete.
+            let _ = result.wait_for(Option::is_some).await;
         });
-        join_all(settled).await;
+        join_all(completed).await;
     }
 }
 
 impl ProducerRecord {
-    /// What the record takes in a batch, at most.
+    /// An upper bound of the record's size in a batch.
     fn size_bytes(&self) -> usize {
         let length = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
         let header = |header: &Header| header.key.len() + length(&header.value) + HEADER_OVERHEAD_BYTES;

@@ -1,4 +1,4 @@
-//! Waits between attempts, and the deadline over all of them.
+//! Backoff between the attempts of a call, and its overall deadline.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -14,11 +14,11 @@ use crate::{ClientConfig, ClientError, RetryClass};
 /// The most recent error that any call of a client retried.
 pub(crate) type LastRetried = Arc<Mutex<Option<ClientError>>>;
 
-/// The attempts of one call: counts them, spaces them, and ends them at the deadline.
+/// The attempts of one call: counts them, backs off between them, and stops at the deadline.
 pub(crate) struct Attempts {
     what: &'static str,
     limit: Duration,
-    ends_at: Instant,
+    deadline: Instant,
     unknown_topics_until: Instant,
     backoff_min: Duration,
     backoff_max: Duration,
@@ -41,7 +41,7 @@ impl Attempts {
         Self {
             what,
             limit,
-            ends_at: env.now() + limit,
+            deadline: env.now() + limit,
             unknown_topics_until: env.now() + config.unknown_topic_patience,
             backoff_min: config.retry_backoff_min,
             backoff_max: config.retry_backoff_max,
@@ -52,8 +52,8 @@ impl Attempts {
         }
     }
 
-    /// Runs one attempt by `route`. One that outlasts [`ClientConfig::deadline_grace`] fails as the previous one did.
-    /// It is passed pinned because it is large: each function that owned it would hold a copy.
+    /// Runs one attempt on `route`. An attempt that outlasts [`ClientConfig::deadline_grace`] fails with the previous
+    /// attempt's error. It is passed pinned because it is large: each function that owned it would hold a copy.
     pub(crate) async fn run<E: Env, T>(
         &self,
         env: &E,
@@ -71,41 +71,40 @@ impl Attempts {
         step: Pin<&mut impl Future<Output = T>>,
     ) -> Option<T> {
         let Some(grace) = self.grace else { return Some(step.await) };
-        if self.previous.is_some() && env.now() >= self.ends_at {
+        if self.previous.is_some() && env.now() >= self.deadline {
             return None;
         }
-        env::timeout(env, (self.ends_at + grace).saturating_since(env.now()), step).await
+        env::timeout(env, (self.deadline + grace).saturating_since(env.now()), step).await
     }
 
-    /// What is left of the deadline, at most `limit`.
-    pub(crate) fn left<E: Env>(&self, env: &E, limit: Duration) -> Duration {
-        self.ends_at.saturating_since(env.now()).min(limit)
+    /// The time until the deadline, at most `limit`.
+    pub(crate) fn remaining<E: Env>(&self, env: &E, limit: Duration) -> Duration {
+        self.deadline.saturating_since(env.now()).min(limit)
     }
 
-    /// Whether trying again cannot cure `error`: by its class, or because a topic stays unknown for longer than
-    /// metadata takes to spread.
+    /// Whether `error` must not be retried: because of its class, or because a topic has been unknown for longer than
+    /// metadata takes to propagate.
     pub(crate) fn is_final<E: Env>(&self, env: &E, error: &ClientError) -> bool {
         let unknown_topic =
             matches!(error.code(), Some(ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId));
         error.retry_class() == RetryClass::Never || (unknown_topic && env.now() >= self.unknown_topics_until)
     }
 
-    /// Waits before the next attempt. An error that retrying cannot cure, or one that comes too late for another
-    /// attempt, is returned instead.
-    pub(crate) async fn pause<E: Env>(&mut self, env: &E, error: ClientError) -> Result<(), ClientError> {
+    /// Backs off before the next attempt. Returns the error instead if it is not retriable or the deadline is too close.
+    pub(crate) async fn back_off<E: Env>(&mut self, env: &E, error: ClientError) -> Result<(), ClientError> {
         if self.is_final(env, &error) {
             return Err(error);
         }
         let wait = backoff(self.backoff_min, self.backoff_max, self.count, env.random_u64());
         self.count += 1;
-        if env.now() + wait >= self.ends_at {
+        if env.now() + wait >= self.deadline {
             return Err(ClientError::Deadline {
                 what: self.what.to_owned(),
                 limit: self.limit,
                 last: Box::new(error),
             });
         }
-        tracing::debug!(call = self.what, attempt = self.count, %error, ?wait, "trying again");
+        tracing::debug!(call = self.what, attempt = self.count, %error, ?wait, "call failed; retrying");
         *self.last_retried.lock() = Some(error.clone());
         self.previous = Some(error);
         env.sleep(wait).await;
@@ -113,7 +112,7 @@ impl Attempts {
     }
 }
 
-/// The wait before retry number `count` (from 0): doubled each time up to `max`, then moved by up to 20 % either way.
+/// The backoff before retry number `count` (from 0): doubled each time up to `max`, with ±20 % of jitter.
 pub(crate) fn backoff(min: Duration, max: Duration, count: u32, random: u64) -> Duration {
     let wait = min.saturating_mul(1u32 << count.min(20)).min(max);
     let per_mille = 800 + (random % 401) as u32;
@@ -134,7 +133,7 @@ mod tests {
             let error =
                 attempts.run::<_, ()>(&env, route, std::pin::pin!(std::future::pending())).await.unwrap_err();
             assert_eq!(
-                attempts.pause(&env, error).await.unwrap_err().to_string(),
+                attempts.back_off(&env, error).await.unwrap_err().to_string(),
                 "OffsetFetch did not succeed within 1ms; last error: no response from the coordinator of group g"
             );
         };

@@ -21,24 +21,24 @@ use crate::{Broker, Client, ClientError};
 pub struct DescribedCluster {
     /// The cluster's id.
     pub cluster_id: String,
-    /// Where to send what the controller decides; in KRaft any live broker.
+    /// The broker that controller requests are sent to; with KRaft, any live broker.
     pub controller_id: NodeId,
-    /// The brokers, by id, and whether each is fenced (only told by version 2 on).
+    /// The brokers in id order, and whether each is fenced (reported from version 2).
     pub brokers: Vec<(Broker, bool)>,
 }
 
 /// A log directory of a broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogDir {
-    /// Its path there.
+    /// Its path on the broker.
     pub path: String,
-    /// Why it cannot be used.
+    /// Why it is offline, if it is.
     pub error: Option<ClientError>,
-    /// The volume's size; `None` when not told.
+    /// The volume's size; `None` if not reported.
     pub total_bytes: Option<i64>,
-    /// What is left of it; `None` when not told.
+    /// The volume's free space; `None` if not reported.
     pub usable_bytes: Option<i64>,
-    /// Whether no new replicas are put there.
+    /// Whether it is cordoned, which means that it gets no new replicas.
     pub is_cordoned: bool,
     /// The replicas in it.
     pub replicas: Vec<LogDirReplica>,
@@ -53,12 +53,12 @@ pub struct LogDirReplica {
     pub size_bytes: i64,
     /// How far it is behind the leader (or a future replica behind the current one).
     pub offset_lag: i64,
-    /// Whether it is on its way into this directory.
+    /// Whether it is a future replica, which is being moved into this directory.
     pub is_future: bool,
 }
 
 impl<E: Env> Client<E> {
-    /// Describes the cluster; fenced brokers too where the broker can tell.
+    /// Describes the cluster, including fenced brokers if the broker supports that.
     pub async fn describe_cluster(&self) -> Result<DescribedCluster, ClientError> {
         let build =
             |version| DescribeClusterRequest { include_fenced_brokers: version >= 2, ..Default::default() };
@@ -98,7 +98,7 @@ impl<E: Env> Client<E> {
         self.call(Route::Controller, i16::MAX, build, check).await.map(drop)
     }
 
-    /// Describes the log directories of brokers; one that does not answer is an error of its own.
+    /// Describes the log directories of brokers, with a separate result for each broker.
     pub async fn describe_log_dirs(
         &self,
         brokers: &[NodeId],
@@ -118,8 +118,8 @@ impl<E: Env> Client<E> {
         join_all(each).await
     }
 
-    /// Asks a broker to have its replicas of partitions in the log directories of these paths (KIP-113); they move in the
-    /// background. Of a replica that it does not have it answers `REPLICA_NOT_AVAILABLE`, and remembers where it shall begin.
+    /// Moves a broker's replicas to the log directories at `paths` (KIP-113); they move in the background. For a replica
+    /// that it does not have, the broker returns `REPLICA_NOT_AVAILABLE` and remembers the directory to create it in.
     pub async fn alter_replica_log_dirs(
         &self,
         broker: NodeId,

@@ -1,4 +1,4 @@
-//! Configs of topics, brokers, groups and what else has them: describe, alter, list who has any.
+//! Describing, altering and listing the configs of topics, brokers, groups and other resources.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use wire::list_config_resources_request::ListConfigResourcesRequest;
 use crate::client::{Outcomes, Route};
 use crate::{Client, ClientError};
 
-/// What kind of thing has configs; the numbers are the protocol's.
+/// The type of a config resource, with the protocol's codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(i8)]
 pub enum ConfigResourceType {
@@ -38,7 +38,7 @@ impl ConfigResourceType {
     }
 }
 
-/// One thing that has configs.
+/// A resource that has configs.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConfigResource {
     /// Its kind.
@@ -63,7 +63,7 @@ impl ConfigResource {
         Self { kind: ConfigResourceType::Group, name: name.into() }
     }
 
-    /// A broker's own configs are asked of that broker.
+    /// The broker that requests for this resource must go to, if it is a specific broker's config.
     fn node(&self) -> Option<NodeId> {
         match self.kind {
             ConfigResourceType::Broker | ConfigResourceType::BrokerLogger => {
@@ -135,7 +135,7 @@ impl ConfigSource {
         }
     }
 
-    /// Whether somebody set the value on the thing itself.
+    /// Whether the value is set on the resource itself, rather than inherited or a default.
     pub fn is_own(self) -> bool {
         matches!(
             self,
@@ -144,7 +144,7 @@ impl ConfigSource {
     }
 }
 
-/// One config of a thing.
+/// One config of a resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigEntry {
     /// The key.
@@ -153,25 +153,25 @@ pub struct ConfigEntry {
     pub value: Option<String>,
     /// Where it comes from.
     pub source: ConfigSource,
-    /// What its values are; `None` when the broker does not say.
+    /// Its type; `None` if not reported.
     pub kind: Option<ConfigType>,
     /// Whether it cannot be changed at run time.
     pub is_read_only: bool,
     /// Whether its value is kept secret.
     pub is_sensitive: bool,
-    /// All places that give it a value, the strongest first: key, value, source.
+    /// The key, value and source of every setting that applies, in order of precedence.
     pub synonyms: Vec<(String, Option<String>, ConfigSource)>,
-    /// What it is for, when asked and known.
+    /// Its documentation, if requested and available.
     pub documentation: Option<String>,
 }
 
-/// How one config is changed; the numbers are the protocol's.
+/// How a config is changed, with the protocol's codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum AlterConfigOp {
     /// Set to the value.
     Set = 0,
-    /// Back to the default.
+    /// Reset to the default.
     Delete = 1,
     /// Add to a list.
     Append = 2,
@@ -191,7 +191,7 @@ pub struct AlterConfig {
 }
 
 impl<E: Env> Client<E> {
-    /// The configs of things: all of them, or those named by `keys`.
+    /// Describes the configs of resources: all of them, or those named in `keys`.
     pub async fn describe_configs(
         &self,
         resources: &[ConfigResource],
@@ -230,8 +230,7 @@ impl<E: Env> Client<E> {
         .await
     }
 
-    /// Changes configs one by one, leaving the others as they are; with `validate_only` only says whether it would
-    /// work.
+    /// Changes the given configs and keeps the others. With `validate_only`, only validates the changes.
     pub async fn incremental_alter_configs(
         &self,
         changes: &BTreeMap<ConfigResource, Vec<AlterConfig>>,
@@ -270,8 +269,8 @@ impl<E: Env> Client<E> {
         self.each_by_node("IncrementalAlterConfigs", Route::Controller, &resources, attempt).await
     }
 
-    /// The things that have configs of the given kinds; of all kinds when empty. A broker that knows only client
-    /// metrics answers with those.
+    /// Lists the config resources of the given types, or of all types if `kinds` is empty. An older broker returns only
+    /// client metrics resources.
     pub async fn list_config_resources(
         &self,
         kinds: &[ConfigResourceType],
@@ -293,7 +292,7 @@ impl<E: Env> Client<E> {
         Ok(resources.collect())
     }
 
-    /// [`Client::each`] for resources: a broker's own go to that broker, the others by `route`.
+    /// [`Client::each`] for config resources: a broker's own configs go to that broker, and the others to `route`.
     async fn each_by_node<'a, V, F, Fut>(
         &'a self,
         what: &'static str,
@@ -314,8 +313,8 @@ impl<E: Env> Client<E> {
             let mut outcomes = Vec::new();
             for (node, resources) in by_node {
                 let route = node.map_or(route, Route::Broker);
-                let answered = attempt(route, resources.clone(), limit).await;
-                outcomes.extend(answered.unwrap_or_else(|error| {
+                let result = attempt(route, resources.clone(), limit).await;
+                outcomes.extend(result.unwrap_or_else(|error| {
                     resources.into_iter().map(|resource| (resource, Err(error.clone()))).collect()
                 }));
             }

@@ -1,4 +1,4 @@
-//! Leaders of partitions: electing them.
+//! Partition leader elections.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,19 +10,19 @@ use super::timeout_ms;
 use crate::client::{Outcomes, Route};
 use crate::{Client, ClientError};
 
-/// Who may become the leader; the numbers are the protocol's.
+/// The type of an election, with the protocol's codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum ElectionType {
     /// The first replica, if it is in sync.
     Preferred = 0,
-    /// For partitions without a leader: any live replica, though it may lack acknowledged records.
+    /// For partitions without a leader: any live replica, even if it is missing acknowledged records.
     Unclean = 1,
 }
 
 impl<E: Env> Client<E> {
-    /// Elects leaders of the named partitions, or of all. An error code about a partition is its outcome and not tried
-    /// again; where all are meant, the answer lacks those that need no election.
+    /// Elects leaders for the given partitions, or for all. A partition's error is returned without a retry. When
+    /// electing for all partitions, the result omits those that need no election.
     pub async fn elect_leaders(
         &self,
         election: ElectionType,
@@ -44,7 +44,7 @@ impl<E: Env> Client<E> {
             timeout_ms: timeout_ms(self.config().request_timeout),
         };
         let check = |response: &wire::ElectLeadersResponse| {
-            ClientError::check(|| "election of leaders".to_owned(), response.error_code, None)
+            ClientError::check(|| "leader election".to_owned(), response.error_code, None)
         };
         let response = self.call(Route::Controller, i16::MAX, |_| request.clone(), check).await?;
         let outcomes = response.replica_election_results.into_iter().flat_map(|topic| {

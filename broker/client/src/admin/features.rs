@@ -1,4 +1,4 @@
-//! Feature levels (KIP-584): what a cluster has agreed to use, of what its nodes can do.
+//! Describing and updating feature levels (KIP-584).
 
 use std::collections::BTreeMap;
 
@@ -10,26 +10,26 @@ use super::timeout_ms;
 use crate::client::Route;
 use crate::{Client, ClientError};
 
-/// In which direction a level may change.
+/// The direction in which a feature level may change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UpgradeType {
-    /// Up.
+    /// An upgrade.
     Upgrade = 1,
-    /// Down, where no metadata is lost by that.
+    /// A downgrade that loses no metadata.
     SafeDowngrade = 2,
 }
 
 /// The levels of a feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Feature {
-    /// The one that the cluster uses; 0 when the feature is off.
+    /// The finalized level of the cluster; 0 if the feature is disabled.
     pub finalized: i16,
-    /// The highest that the broker supports that was asked.
+    /// The highest level that the responding broker supports.
     pub supported_max: i16,
 }
 
 impl<E: Env> Client<E> {
-    /// The features that some broker knows, by name. It may not have heard of the latest change yet.
+    /// The features by name, as one broker knows them. It may lag behind the latest change.
     pub async fn describe_features(&self) -> Result<BTreeMap<String, Feature>, ClientError> {
         let build = |_| ApiVersionsRequest {
             client_software_name: "ottla".to_owned(),
@@ -48,8 +48,8 @@ impl<E: Env> Client<E> {
         Ok(features.collect())
     }
 
-    /// Finalizes levels, all or none. The controller refuses one that some node does not support, or that lies in the
-    /// other direction.
+    /// Finalizes feature levels atomically. The controller rejects a level that some node does not support, or that does
+    /// not match its [`UpgradeType`].
     pub async fn update_features(
         &self,
         levels: &BTreeMap<String, (i16, UpgradeType)>,

@@ -18,11 +18,11 @@ use crate::{Client, ClientError};
 pub struct ListedGroup {
     /// Its id.
     pub id: String,
-    /// `consumer`, `connect`, or what its members call it; empty for a group that only has offsets.
+    /// Its protocol type, such as `consumer` or `connect`; empty for a group that only has offsets.
     pub protocol_type: String,
-    /// Its state, such as `Stable`; empty when the broker does not say.
+    /// Its state, such as `Stable`; empty if not reported.
     pub state: String,
-    /// `Classic`, `Consumer`, `Share` or `Streams`; empty when the broker does not say.
+    /// `Classic`, `Consumer`, `Share` or `Streams`; empty if not reported.
     pub kind: String,
     /// Its coordinator.
     pub coordinator: NodeId,
@@ -37,9 +37,9 @@ pub struct DescribedGroup {
     pub state: String,
     /// `Classic` or `Consumer`.
     pub kind: &'static str,
-    /// `consumer` or what its members call it.
+    /// Its protocol type, such as `consumer`.
     pub protocol_type: String,
-    /// How partitions are assigned.
+    /// The name of the partition assignor.
     pub assignor: String,
     /// Its coordinator.
     pub coordinator: NodeId,
@@ -52,26 +52,25 @@ pub struct DescribedGroup {
 pub struct DescribedMember {
     /// Its id.
     pub id: String,
-    /// Its static name, if it has one.
+    /// Its `group.instance.id`, if it is a static member.
     pub instance_id: Option<String>,
     /// Its client id.
     pub client_id: String,
     /// Where it connects from.
     pub client_host: String,
-    /// What it reads; `None` when its assignment is not of the consumer protocol.
+    /// Its assigned partitions; `None` if the assignment is not in the consumer protocol's format.
     pub assignment: Option<Vec<TopicPartition>>,
 }
 
 impl<E: Env> Client<E> {
-    /// The groups of all brokers, by id; only those in one of `states` and of one of `kinds` where these are not
-    /// empty.
+    /// Lists the groups of all brokers in id order. `states` and `kinds` filter them unless empty.
     pub async fn list_groups(
         &self,
         states: &[String],
         kinds: &[String],
     ) -> Result<Vec<ListedGroup>, ClientError> {
         let brokers: Vec<NodeId> = self.refresh().await?.brokers.keys().copied().collect();
-        let answers = brokers.into_iter().map(|broker| async move {
+        let responses = brokers.into_iter().map(|broker| async move {
             let build = |version: i16| ListGroupsRequest {
                 states_filter: if version >= 4 { states.to_vec() } else { Vec::new() },
                 types_filter: if version >= 5 { kinds.to_vec() } else { Vec::new() },
@@ -83,8 +82,8 @@ impl<E: Env> Client<E> {
             Ok((broker, response.groups))
         });
         let mut groups = Vec::new();
-        for answer in join_all(answers).await {
-            let (coordinator, listed) = answer?;
+        for response in join_all(responses).await {
+            let (coordinator, listed) = response?;
             groups.extend(listed.into_iter().map(|group| ListedGroup {
                 id: group.group_id,
                 protocol_type: group.protocol_type,
@@ -98,8 +97,8 @@ impl<E: Env> Client<E> {
         Ok(groups)
     }
 
-    /// Describes groups of either protocol. One that does not exist is an error with `GROUP_ID_NOT_FOUND`, or has the
-    /// state `Dead` when the broker is older.
+    /// Describes groups of either protocol. An unknown group fails with `GROUP_ID_NOT_FOUND`, or has the state `Dead` on
+    /// older brokers.
     pub async fn describe_groups(&self, ids: &[String]) -> Outcomes<String, DescribedGroup> {
         let each = ids.iter().map(|id| async move { (id.clone(), self.describe_group(id).await) });
         join_all(each).await
@@ -107,9 +106,9 @@ impl<E: Env> Client<E> {
 
     async fn describe_group(&self, id: &str) -> Result<DescribedGroup, ClientError> {
         match self.describe_consumer_group(id).await {
-            // Not of the new protocol, or a broker that does not know it.
+            // The broker does not support ConsumerGroupDescribe.
             Err(ClientError::Unsupported { .. }) => self.describe_classic_group(id).await,
-            // A broker that knows the request but is formatted without the protocol answers UNSUPPORTED_VERSION.
+            // A classic group, or a broker that knows the request but has the consumer protocol disabled.
             Err(error)
                 if matches!(
                     error.code(),
@@ -128,14 +127,14 @@ impl<E: Env> Client<E> {
             Some(group) => {
                 ClientError::check(|| format!("group {id}"), group.error_code, group.error_message.as_deref())
             }
-            None => Err(ClientError::NotAvailable(format!("the answer lacks group {id}"))),
+            None => Err(ClientError::NotAvailable(format!("the response is missing group {id}"))),
         };
         let response = self.call(Route::Coordinator(id, Lane::Shared), i16::MAX, build, check).await?;
         let coordinator = self.coordinator(id).await?;
         let group = response.groups.into_iter().next();
         group
             .map(|group| from_consumer_group(group, coordinator))
-            .ok_or_else(|| ClientError::NotAvailable(format!("the answer lacks group {id}")))
+            .ok_or_else(|| ClientError::NotAvailable(format!("the response is missing group {id}")))
     }
 
     async fn describe_classic_group(&self, id: &str) -> Result<DescribedGroup, ClientError> {
@@ -144,17 +143,17 @@ impl<E: Env> Client<E> {
             Some(group) => {
                 ClientError::check(|| format!("group {id}"), group.error_code, group.error_message.as_deref())
             }
-            None => Err(ClientError::NotAvailable(format!("the answer lacks group {id}"))),
+            None => Err(ClientError::NotAvailable(format!("the response is missing group {id}"))),
         };
         let response = self.call(Route::Coordinator(id, Lane::Shared), i16::MAX, build, check).await?;
         let coordinator = self.coordinator(id).await?;
         let group = response.groups.into_iter().next();
         group
             .map(|group| from_classic_group(group, coordinator))
-            .ok_or_else(|| ClientError::NotAvailable(format!("the answer lacks group {id}")))
+            .ok_or_else(|| ClientError::NotAvailable(format!("the response is missing group {id}")))
     }
 
-    /// Deletes groups; one with members refuses.
+    /// Deletes groups. A group that has members cannot be deleted.
     pub async fn delete_groups(&self, ids: &[String]) -> Outcomes<String, ()> {
         let each = ids.iter().map(|id| async move {
             let build = |_| DeleteGroupsRequest { groups_names: vec![id.clone()] };
@@ -164,7 +163,7 @@ impl<E: Env> Client<E> {
                     group.error_code,
                     group.error_message.as_deref(),
                 ),
-                None => Err(ClientError::NotAvailable(format!("the answer lacks group {id}"))),
+                None => Err(ClientError::NotAvailable(format!("the response is missing group {id}"))),
             };
             let deleted = self.call(Route::Coordinator(id, Lane::Shared), i16::MAX, build, check).await;
             (id.clone(), deleted.map(|_| ()))

@@ -1,4 +1,4 @@
-//! Offsets: where partitions start and end, what groups have committed, deleting records.
+//! Listing partition offsets, managing committed offsets, and deleting records.
 
 use std::collections::BTreeMap;
 
@@ -20,21 +20,21 @@ use super::timeout_ms;
 use crate::client::{Lane, Outcomes, Route};
 use crate::{Client, ClientError, IsolationLevel};
 
-/// The highest version of the offset APIs that names topics; later ones want topic ids.
+/// The last version of the offset APIs that uses topic names; later ones use topic ids.
 const OFFSETS_VERSION_MAX: i16 = 9;
 
-/// Which offset of a partition is asked for.
+/// Which offset of a partition to look up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum OffsetSpec {
     /// The first record.
     Earliest,
-    /// Behind the last record that consumers may see.
+    /// The offset after the last record that consumers can read.
     Latest,
     /// The record with the largest timestamp.
     MaxTimestamp,
     /// The first record on the broker's own disks.
     EarliestLocal,
-    /// Behind the last record in tiered storage.
+    /// The latest offset in tiered storage.
     LatestTiered,
     /// The first record with this timestamp or a later one.
     At(TimestampMs),
@@ -52,7 +52,7 @@ impl OffsetSpec {
         }
     }
 
-    /// The oldest version that can say it.
+    /// The first version of ListOffsets that supports it.
     fn version_min(self) -> i16 {
         match self {
             OffsetSpec::LatestTiered => 9,
@@ -66,9 +66,9 @@ impl OffsetSpec {
 /// An offset found by [`Client::list_offsets`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ListedOffset {
-    /// The offset; `None` when no record is that young.
+    /// The offset; `None` if no record has the requested timestamp or a later one.
     pub offset: Option<Offset>,
-    /// The record's timestamp, where the question was about time.
+    /// The record's timestamp, for a lookup by time.
     pub timestamp: Option<TimestampMs>,
     /// The epoch of the leader that wrote the record, when known.
     pub leader_epoch: LeaderEpoch,
@@ -81,11 +81,11 @@ pub struct OffsetCommit {
     pub offset: Offset,
     /// The epoch of the record before it; [`LeaderEpoch::NONE`] when not known.
     pub leader_epoch: LeaderEpoch,
-    /// Whatever the committer wants to remember; empty for nothing.
+    /// Arbitrary text stored with the offset; may be empty.
     pub metadata: String,
-    /// The topic that is meant, so that a coordinator refuses which has not heard yet that its name is another's now;
-    /// it would take the commit for the old topic's, and forget it with that. [`Uuid::ZERO`] when not known, and in
-    /// what [`Client::fetch_offsets`] answers.
+    /// The topic's id, so that a coordinator that has not yet seen the topic being recreated rejects the commit.
+    /// Otherwise it would store the offset for the old topic and delete it with that topic. [`Uuid::ZERO`] if unknown,
+    /// and in the results of [`Client::fetch_offsets`].
     pub topic_id: Uuid,
 }
 
@@ -96,7 +96,7 @@ impl From<Offset> for OffsetCommit {
 }
 
 impl<E: Env> Client<E> {
-    /// Looks offsets up, each at its partition's leader.
+    /// Looks up offsets at the partitions' leaders.
     pub async fn list_offsets(
         &self,
         wanted: &BTreeMap<TopicPartition, OffsetSpec>,
@@ -110,7 +110,7 @@ impl<E: Env> Client<E> {
                 return Err(ClientError::Unsupported {
                     address: connection.address().to_owned(),
                     api: "ListOffsets",
-                    reason: format!("it serves version {version}, version {version_min} is needed"),
+                    reason: format!("it supports version {version}, but version {version_min} is needed"),
                 });
             }
             let metadata = self.metadata();
@@ -152,7 +152,7 @@ impl<E: Env> Client<E> {
         .await
     }
 
-    /// Deletes the records before an offset (`None`: all that consumers may see); answers the new log start offsets.
+    /// Deletes the records before an offset (`None`: the high watermark), and returns the new log start offsets.
     pub async fn delete_records(
         &self,
         before: &BTreeMap<TopicPartition, Option<Offset>>,
@@ -183,8 +183,7 @@ impl<E: Env> Client<E> {
         .await
     }
 
-    /// What a group has committed: for the partitions given, or for all that it has offsets of. Partitions without a
-    /// commit are left out.
+    /// Fetches a group's committed offsets for the given partitions, or for all. Partitions without one are omitted.
     pub async fn fetch_offsets(
         &self,
         group: &str,
@@ -215,7 +214,7 @@ impl<E: Env> Client<E> {
             let old = response.topics.iter().flat_map(|t| t.partitions.iter().map(|p| p.error_code));
             let new = response.groups.iter().flat_map(|g| &g.topics);
             let new = new.flat_map(|t| t.partitions.iter().map(|p| p.error_code));
-            // Kafka 2.1 and older say "not coordinator" for each partition.
+            // Kafka 2.1 and older report `NOT_COORDINATOR` per partition.
             match old.chain(new).find(|code| *code != 0) {
                 Some(code) => ClientError::check(|| format!("offsets of group {group}"), code, None),
                 None => Ok(()),
@@ -248,7 +247,7 @@ impl<E: Env> Client<E> {
         Ok(commits)
     }
 
-    /// Commits offsets for a group without members, as an administrator; a group with members refuses.
+    /// Commits offsets as an administrator. The coordinator rejects this if the group has members.
     pub async fn commit_offsets(
         &self,
         group: &str,
@@ -258,7 +257,7 @@ impl<E: Env> Client<E> {
             .await
     }
 
-    /// Commits offsets for a group in the name of a member.
+    /// Commits offsets as a member of a group.
     pub(crate) async fn commit_offsets_as(
         &self,
         committer: &Committer<'_>,
@@ -311,7 +310,7 @@ impl<E: Env> Client<E> {
         .await
     }
 
-    /// Forgets what a group has committed; refused for topics that it is subscribed to.
+    /// Deletes a group's committed offsets. The coordinator rejects this for topics that the group is subscribed to.
     pub async fn delete_offsets(
         &self,
         group: &str,
@@ -342,7 +341,7 @@ impl<E: Env> Client<E> {
     }
 }
 
-/// In whose name offsets are committed.
+/// The identity with which offsets are committed.
 pub(crate) struct Committer<'a> {
     pub(crate) group: &'a str,
     pub(crate) generation: i32,

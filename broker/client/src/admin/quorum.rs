@@ -1,4 +1,4 @@
-//! The metadata quorum: who is in it, and who votes.
+//! Describing the metadata quorum, and adding and removing voters.
 
 use std::collections::BTreeMap;
 
@@ -22,17 +22,17 @@ pub struct Quorum {
     pub leader: NodeId,
     /// Its epoch.
     pub leader_epoch: LeaderEpoch,
-    /// Up to where the metadata log is committed.
+    /// The high watermark of the metadata log.
     pub high_watermark: Offset,
     /// The voters.
     pub voters: Vec<QuorumReplica>,
-    /// The nodes that follow without a vote.
+    /// The observers, which replicate the log but do not vote.
     pub observers: Vec<QuorumReplica>,
-    /// Where controllers listen, as far as that is told (by version 2 on).
+    /// The controllers' listeners (reported from version 2).
     pub listeners: BTreeMap<NodeId, Vec<ControllerListener>>,
 }
 
-/// Where a controller listens for others.
+/// A listener on which a controller accepts connections from other nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerListener {
     /// The listener's name, such as `CONTROLLER`.
@@ -48,13 +48,13 @@ pub struct ControllerListener {
 pub struct QuorumReplica {
     /// The node.
     pub id: NodeId,
-    /// Its directory; zero when not known.
+    /// Its directory id; zero if unknown.
     pub directory_id: Uuid,
-    /// How far its log goes.
+    /// Its log end offset.
     pub log_end_offset: Offset,
     /// When it last fetched; [`TimestampMs::NONE`] when not known.
     pub last_fetch: TimestampMs,
-    /// When it last was at the leader's end; [`TimestampMs::NONE`] when not known.
+    /// When it was last caught up with the leader; [`TimestampMs::NONE`] if unknown.
     pub last_caught_up: TimestampMs,
 }
 
@@ -73,7 +73,9 @@ impl<E: Env> Client<E> {
                 Some(partition) => {
                     ClientError::check(subject, partition.error_code, partition.error_message.as_deref())
                 }
-                None => Err(ClientError::NotAvailable("the answer lacks the metadata quorum".to_owned())),
+                None => {
+                    Err(ClientError::NotAvailable("the response is missing the metadata quorum".to_owned()))
+                }
             }
         };
         let response = self.call(Route::Any, i16::MAX, build, check).await?;
@@ -88,8 +90,9 @@ impl<E: Env> Client<E> {
             .map(|node| (NodeId(node.node_id), node.listeners.into_iter().map(listener).collect()));
         let listeners = listeners.collect();
         let quorum = response.topics.into_iter().next().and_then(|topic| topic.partitions.into_iter().next());
-        let quorum = quorum
-            .ok_or_else(|| ClientError::NotAvailable("the answer lacks the metadata quorum".to_owned()))?;
+        let quorum = quorum.ok_or_else(|| {
+            ClientError::NotAvailable("the response is missing the metadata quorum".to_owned())
+        })?;
         let replicas = |states: Vec<ReplicaState>| states.into_iter().map(quorum_replica).collect();
         Ok(Quorum {
             leader: NodeId(quorum.leader_id),
@@ -101,7 +104,7 @@ impl<E: Env> Client<E> {
         })
     }
 
-    /// Lets a controller vote that follows the quorum and is up to date. That it does already is no error.
+    /// Adds a caught-up observer to the voters. Succeeds if it is already a voter.
     pub async fn add_voter(
         &self,
         id: NodeId,
@@ -126,7 +129,7 @@ impl<E: Env> Client<E> {
             ClientError::check(|| format!("add controller {id}"), response.error_code, message)
         };
         match self.call(Route::Any, i16::MAX, build, check).await {
-            // Of an earlier attempt whose answer was lost, perhaps.
+            // An earlier attempt may have succeeded and lost its response.
             Err(error) if error.code() == Some(ErrorCode::DuplicateVoter) => {
                 match self.has_voter(id, directory_id).await? {
                     true => Ok(()),
@@ -137,7 +140,7 @@ impl<E: Env> Client<E> {
         }
     }
 
-    /// Takes a controller's vote. That it has none is no error.
+    /// Removes a controller from the voters. Succeeds if it is not a voter.
     pub async fn remove_voter(&self, id: NodeId, directory_id: Uuid) -> Result<(), ClientError> {
         let build =
             |_| RemoveRaftVoterRequest { cluster_id: None, voter_id: id.0, voter_directory_id: directory_id };

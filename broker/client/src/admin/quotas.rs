@@ -19,7 +19,7 @@ const ENTITIES_PER_REQUEST_MAX: usize = 1_000;
 pub struct QuotaEntity(pub BTreeMap<String, Option<String>>);
 
 impl QuotaEntity {
-    /// All clients of one user. The name has no `User:` in front.
+    /// All clients of one user. The name has no `User:` prefix.
     pub fn user(name: &str) -> Self {
         Self([(USER.to_owned(), Some(name.to_owned()))].into())
     }

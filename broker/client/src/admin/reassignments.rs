@@ -1,4 +1,4 @@
-//! Reassignments: moving partitions to other replicas.
+//! Starting, cancelling and listing partition reassignments.
 
 use std::collections::BTreeMap;
 
@@ -13,31 +13,30 @@ use super::{node_ids, nodes, timeout_ms};
 use crate::client::{Outcomes, Route};
 use crate::{Client, ClientError};
 
-/// The most partitions in one request: what brokers decide at once.
+/// The most partitions in one request, which is what the controller handles at once.
 const PARTITIONS_PER_REQUEST_MAX: usize = 5_000;
 
-/// A partition on its way to other replicas.
+/// An ongoing reassignment of a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reassignment {
-    /// All its replicas now, those that come and those that go included.
+    /// All current replicas, including those being added and removed.
     pub replicas: Vec<NodeId>,
-    /// Those that come.
+    /// The replicas being added.
     pub adding: Vec<NodeId>,
-    /// Those that go once the others are in sync.
+    /// The replicas that are removed once the new ones are in sync.
     pub removing: Vec<NodeId>,
 }
 
 impl Reassignment {
-    /// The replicas that the partition shall have in the end.
+    /// The target replicas.
     pub fn target(&self) -> Vec<NodeId> {
         self.replicas.iter().copied().filter(|id| !self.removing.contains(id)).collect()
     }
 }
 
 impl<E: Env> Client<E> {
-    /// Starts to move partitions to the replicas given, preferred leader first, or takes back what is under way where
-    /// there are none. Other numbers of replicas than before are an error unless `allow_replication_factor_change`
-    /// (KIP-860).
+    /// Reassigns partitions to the given replicas, preferred leader first. `None` cancels an ongoing reassignment.
+    /// Changing the replication factor is an error unless `allow_replication_factor_change` is set (KIP-860).
     pub async fn alter_partition_reassignments(
         &self,
         targets: &BTreeMap<TopicPartition, Option<Vec<NodeId>>>,
@@ -76,7 +75,7 @@ impl<E: Env> Client<E> {
                     .collect(),
             };
             let response = self.call_once(Route::Controller, i16::MAX, |_| request.clone(), limit).await?;
-            let subject = || "reassignment of partitions".to_owned();
+            let subject = || "partition reassignment".to_owned();
             ClientError::check(subject, response.error_code, response.error_message.as_deref())?;
             let outcomes = response.responses.into_iter().flat_map(|topic| {
                 topic.partitions.into_iter().map(move |partition| {
@@ -93,7 +92,7 @@ impl<E: Env> Client<E> {
         .await
     }
 
-    /// The partitions that are being moved.
+    /// Lists the ongoing reassignments.
     pub async fn list_partition_reassignments(
         &self,
     ) -> Result<BTreeMap<TopicPartition, Reassignment>, ClientError> {

@@ -23,9 +23,9 @@ use crate::{Client, ClientError, Topic};
 pub struct CreateTopic {
     /// Its name.
     pub name: String,
-    /// How many partitions; `None` for the broker's default. Must be `None` with `assignments`.
+    /// The number of partitions; `None` for the broker's default. Must be `None` with `assignments`.
     pub partition_count: Option<i32>,
-    /// How many replicas each; `None` for the broker's default. Must be `None` with `assignments`.
+    /// The replication factor; `None` for the broker's default. Must be `None` with `assignments`.
     pub replication_factor: Option<i16>,
     /// The replicas of each partition, preferred leader first; empty leaves it to the controller.
     pub assignments: Vec<Vec<NodeId>>,
@@ -33,14 +33,14 @@ pub struct CreateTopic {
     pub configs: BTreeMap<String, String>,
 }
 
-/// A topic as it was created. What an old broker does not tell is zero, -1 or empty.
+/// A created topic. Fields that an older broker does not report are zero, -1 or empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreatedTopic {
     /// Its id.
     pub id: Uuid,
-    /// How many partitions it got.
+    /// The number of partitions.
     pub partition_count: i32,
-    /// How many replicas each got.
+    /// The replication factor.
     pub replication_factor: i16,
     /// Its effective configs.
     pub configs: BTreeMap<String, Option<String>>,
@@ -51,29 +51,29 @@ pub struct CreatedTopic {
 pub struct NewPartitions {
     /// The topic.
     pub topic: String,
-    /// How many partitions it shall have in all.
+    /// The new total number of partitions.
     pub count: i32,
     /// The replicas of each new partition; `None` leaves it to the controller.
     pub assignments: Option<Vec<Vec<NodeId>>>,
 }
 
-/// A topic with what its partitions look like now.
+/// A topic and the current state of its partitions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DescribedTopic {
     /// Its name.
     pub name: String,
     /// Its id.
     pub id: Uuid,
-    /// Whether it belongs to a coordinator.
+    /// Whether it is an internal topic, such as `__consumer_offsets`.
     pub is_internal: bool,
-    /// Its partitions, by number.
+    /// Its partitions, in index order.
     pub partitions: Vec<DescribedPartition>,
 }
 
-/// A partition as it is now.
+/// The current state of a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DescribedPartition {
-    /// Its number.
+    /// Its index.
     pub index: PartitionIndex,
     /// Its leader; [`NodeId::NONE`] without one.
     pub leader: NodeId,
@@ -81,25 +81,25 @@ pub struct DescribedPartition {
     pub leader_epoch: LeaderEpoch,
     /// Assigned replicas, preferred leader first.
     pub replicas: Vec<NodeId>,
-    /// Replicas in sync.
+    /// The in-sync replicas.
     pub isr: Vec<NodeId>,
-    /// Replicas eligible for leadership beside the ISR; `None` when the broker does not say.
+    /// The eligible leader replicas (ELR); `None` if not reported.
     pub elr: Option<Vec<NodeId>>,
-    /// The last known ELR; `None` when the broker does not say.
+    /// The last known ELR; `None` if not reported.
     pub last_known_elr: Option<Vec<NodeId>>,
     /// Replicas that are offline.
     pub offline: Vec<NodeId>,
 }
 
 impl DescribedPartition {
-    /// The replicas that have all acknowledged records: those in sync, and those that may lead without being so (KIP-966).
+    /// The replicas that have all acknowledged records: the ISR and the eligible leader replicas (KIP-966).
     pub fn complete_replicas(&self) -> Vec<NodeId> {
         self.isr.iter().chain(self.elr.iter().flatten()).copied().collect()
     }
 }
 
 impl<E: Env> Client<E> {
-    /// Creates topics; with `validate_only` only says whether it would work.
+    /// Creates topics. With `validate_only`, only validates the request.
     pub async fn create_topics(
         &self,
         topics: &[CreateTopic],
@@ -172,7 +172,7 @@ impl<E: Env> Client<E> {
         .await
     }
 
-    /// Adds partitions; with `validate_only` only says whether it would work.
+    /// Adds partitions. With `validate_only`, only validates the request.
     pub async fn create_partitions(
         &self,
         topics: &[NewPartitions],
@@ -212,7 +212,7 @@ impl<E: Env> Client<E> {
         .await
     }
 
-    /// Describes topics by name; asks by Metadata where DescribeTopicPartitions is not served.
+    /// Describes topics by name. Falls back to Metadata if the broker does not support DescribeTopicPartitions.
     pub async fn describe_topics(&self, names: &[String]) -> Outcomes<String, DescribedTopic> {
         self.each("DescribeTopicPartitions", Route::Any, names.to_vec(), |names, limit| async move {
             let connection = self.any_broker().await?;
@@ -222,7 +222,7 @@ impl<E: Env> Client<E> {
             let mut found: BTreeMap<String, Result<DescribedTopic, ClientError>> = BTreeMap::new();
             let mut cursor: Option<Cursor> = None;
             loop {
-                // The broker answers in the order of names and goes on from the cursor.
+                // The broker returns topics in name order, starting at the cursor.
                 let from = cursor.as_ref().map(|cursor| cursor.topic_name.as_str()).unwrap_or_default();
                 let mut wanted: Vec<&String> = names.iter().filter(|name| name.as_str() >= from).collect();
                 wanted.sort_unstable();
@@ -251,18 +251,18 @@ impl<E: Env> Client<E> {
         &self,
         names: Vec<String>,
     ) -> Result<Outcomes<String, DescribedTopic>, ClientError> {
-        let asked: Vec<&str> = names.iter().map(String::as_str).collect();
-        let errors = self.fetch_metadata(&Topics::Named(&asked)).await?;
+        let requested: Vec<&str> = names.iter().map(String::as_str).collect();
+        let errors = self.fetch_metadata(&Topics::Named(&requested)).await?;
         let metadata = self.metadata();
         let outcomes = names.into_iter().map(|name| {
             let outcome = match metadata.topics.get(&name) {
                 Some(topic) => Ok(DescribedTopic::from(&**topic)),
                 None => {
                     let subject = format!("topic {name}");
-                    let told =
+                    let reported =
                         errors.iter().find(|e| matches!(e, ClientError::Broker(e) if e.subject == subject));
                     let unknown = ErrorCode::UnknownTopicOrPartition.code();
-                    Err(told.cloned().unwrap_or_else(|| ClientError::broker(subject, unknown)))
+                    Err(reported.cloned().unwrap_or_else(|| ClientError::broker(subject, unknown)))
                 }
             };
             (name, outcome)
@@ -292,7 +292,7 @@ impl From<&Topic> for DescribedTopic {
     }
 }
 
-/// Adds one page; a topic's partitions may go on from page to page.
+/// Adds one page of results. A topic's partitions may span several pages.
 fn add_described(
     found: &mut BTreeMap<String, Result<DescribedTopic, ClientError>>,
     response: DescribeTopicPartitionsResponse,

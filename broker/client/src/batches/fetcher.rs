@@ -22,7 +22,7 @@ use crate::{Client, ClientError, FetchedPartition, IsolationLevel, Lane, RetryCl
 /// The last version of Fetch that names topics.
 pub(super) const NAMED_FETCH_VERSION: i16 = 12;
 pub(super) const PARTITION_BYTES_MAX: i32 = 1 << 20;
-/// How long a partition is retried before it is given up.
+/// How long a partition is retried before it fails.
 const RETRY_LIMIT: Duration = Duration::from_secs(15);
 const WAIT: Duration = Duration::from_millis(500);
 /// The wait while one of a broker's partitions is paused, which a longer one would delay when it is resumed.
@@ -51,7 +51,7 @@ pub enum FetchFailure {
     },
     /// The data at the position is not a record batch.
     Unreadable(Offset, BatchError),
-    /// An error that retrying does not cure, or has not cured in time.
+    /// An error that is not retriable, or that persisted beyond the retry limit.
     Refused(ClientError),
 }
 
@@ -69,7 +69,7 @@ struct Assigned {
 #[derive(Default)]
 struct Leader {
     session: Session,
-    /// Partitions whose position this leader has to confirm first.
+    /// Partitions whose position must first be validated with this leader.
     unchecked: BTreeSet<TopicPartition>,
     paused: BTreeSet<TopicPartition>,
     is_busy: bool,
@@ -140,8 +140,7 @@ impl<E: Env> BatchFetcher<E> {
         }
     }
 
-    /// Waits for the next response that says something. Without `may_fetch` it sends no new Fetch. Cancelling it loses
-    /// nothing.
+    /// Waits for the next response that has results. Without `may_fetch` it sends no new Fetch. Cancel-safe.
     pub async fn next(&mut self, may_fetch: bool) -> Vec<Fetched> {
         loop {
             self.send(may_fetch);
@@ -154,7 +153,9 @@ impl<E: Env> BatchFetcher<E> {
                         self.reroute(partition, &mut results);
                     }
                 }
-                Step::Checked(id, asked, response) => self.on_checked(id, asked, response, &mut results),
+                Step::Checked(id, requested, response) => {
+                    self.on_checked(id, requested, response, &mut results)
+                }
                 Step::Fetched(id, response) => self.on_fetched(id, response, &mut results),
             }
             if !results.is_empty() {
@@ -237,8 +238,8 @@ impl<E: Env> BatchFetcher<E> {
                     let assigned = self.partitions.get(partition)?;
                     Some((partition.clone(), (assigned.position, assigned.leader?.1)))
                 };
-                let asked = leader.unchecked.iter().filter_map(position).collect();
-                self.steps.push(Box::pin(check(self.client.clone(), *id, asked)));
+                let requested = leader.unchecked.iter().filter_map(position).collect();
+                self.steps.push(Box::pin(check(self.client.clone(), *id, requested)));
             } else if may_fetch && !leader.session.is_empty() {
                 let wait = if leader.paused.is_empty() { WAIT } else { WAIT_WHILE_PAUSED };
                 let request = FetchRequest {
@@ -286,7 +287,7 @@ impl<E: Env> BatchFetcher<E> {
     fn on_checked(
         &mut self,
         id: NodeId,
-        asked: Checked,
+        requested: Checked,
         response: Result<OffsetForLeaderEpochResponse, ClientError>,
         results: &mut Vec<Fetched>,
     ) {
@@ -296,7 +297,7 @@ impl<E: Env> BatchFetcher<E> {
             let key = |index| TopicPartition::new(topic.topic.clone(), PartitionIndex(index));
             ends.extend(topic.partitions.iter().map(|end| (key(end.partition), end)));
         }
-        for (partition, (position, epoch)) in asked {
+        for (partition, (position, epoch)) in requested {
             let is_current = |now: &Assigned| now.position == position && now.leader == Some((id, epoch));
             if !self.partitions.get(&partition).is_some_and(is_current) {
                 continue;
@@ -339,9 +340,10 @@ impl<E: Env> BatchFetcher<E> {
             Ok(response) => response,
             Err(error) => {
                 leader.session.reset();
-                let is_its = |assigned: &Assigned| assigned.leader.is_some_and(|(leader, _)| leader == id);
-                let its = self.partitions.iter().filter(|(_, assigned)| is_its(assigned));
-                for partition in its.map(|(partition, _)| partition.clone()).collect::<Vec<_>>() {
+                let is_on_leader =
+                    |assigned: &Assigned| assigned.leader.is_some_and(|(leader, _)| leader == id);
+                let affected = self.partitions.iter().filter(|(_, assigned)| is_on_leader(assigned));
+                for partition in affected.map(|(partition, _)| partition.clone()).collect::<Vec<_>>() {
                     self.on_error(partition, error.clone(), results);
                 }
                 return;
@@ -427,17 +429,17 @@ async fn fetch<E: Env>(
     let version = connection.version_of::<FetchRequest>(version_max)?;
     let response = connection.request_at(request, version, client.config().request_timeout + WAIT).await?;
     ClientError::check(|| format!("fetch session on broker {id}"), response.error_code, None)?;
-    // Since version 8 the broker responds at once, and the client is to wait out its quota.
+    // Since version 8 the broker responds immediately, and the client must wait for the throttle time.
     if response.throttle_time_ms > 0 && version >= 8 {
         client.env().sleep(Duration::from_millis(response.throttle_time_ms as u64)).await;
     }
     Ok(response)
 }
 
-/// Asks where the epochs of the positions end.
-async fn check<E: Env>(client: Client<E>, id: NodeId, asked: Checked) -> Step {
+/// Looks up the end offsets of the positions' leader epochs.
+async fn check<E: Env>(client: Client<E>, id: NodeId, requested: Checked) -> Step {
     let mut partitions = Vec::new();
-    for (partition, (position, current)) in &asked {
+    for (partition, (position, current)) in &requested {
         let item = OffsetForLeaderPartition {
             partition: partition.partition.0,
             current_leader_epoch: current.0,
@@ -452,5 +454,5 @@ async fn check<E: Env>(client: Client<E>, id: NodeId, asked: Checked) -> Step {
         Ok(connection) => connection.request(&request, client.config().request_timeout).await,
         Err(error) => Err(error),
     };
-    Step::Checked(id, asked, response)
+    Step::Checked(id, requested, response)
 }

@@ -108,7 +108,7 @@ pub struct BatchProducer<E: Env, T> {
 }
 
 impl<E: Env, T: Send> BatchProducer<E, T> {
-    /// A producer that gives a partition up when it has failed for `retry_limit`. With `link` it uses MirrorAppend.
+    /// A producer that fails a partition after errors for `retry_limit`. With `link` it uses MirrorAppend.
     pub fn new(client: Client<E>, link: Option<String>, retry_limit: Duration) -> Self {
         Self {
             client,
@@ -176,8 +176,8 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
         }
     }
 
-    /// Waits for acknowledgements, which come in order for each partition. A partition with an error is removed, and
-    /// its remaining batches may or may not have been written. Cancelling it loses nothing.
+    /// Waits for acknowledgements, which arrive in order for each partition. A partition with an error is removed, and
+    /// its remaining batches may or may not have been written. Cancel-safe.
     pub async fn next(&mut self) -> Events<T> {
         loop {
             self.send();
@@ -208,7 +208,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     for (partition, number) in sent {
                         let result = match &mut results {
                             Ok(results) => results.remove(&partition).unwrap_or_else(|| {
-                                Err(ClientError::NotAvailable(format!("the response lacks {partition}")))
+                                Err(ClientError::NotAvailable(format!("the response is missing {partition}")))
                             }),
                             Err(error) => Err(error.clone()),
                         };
@@ -251,7 +251,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
         }
     }
 
-    /// Sends a partition's writes again from the first, or gives it up. Nothing of it is in flight.
+    /// Resends a partition's writes from the first, or fails the partition. None of its writes may be in flight.
     fn retry(&mut self, partition: TopicPartition, error: ClientError, events: &mut Events<T>) {
         let Some(queue) = self.queues.get_mut(&partition) else { return };
         let now = self.client.env().now();
@@ -370,7 +370,7 @@ impl<T> Queue<T> {
 type Parts = BTreeMap<TopicPartition, Part>;
 type Responding = BoxFuture<'static, Result<Results, ClientError>>;
 
-/// The broker gives up before the client, which keeps the connection and tells which partitions were slow.
+/// The broker times out before the client, which keeps the connection open and shows which partitions were slow.
 fn broker_timeout_ms(limit: Duration) -> i32 {
     (limit / 2).as_millis() as i32
 }

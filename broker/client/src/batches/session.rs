@@ -49,9 +49,9 @@ impl Session {
         (self.abandoned_id, self.id, self.epoch) = (self.id, 0, 0);
     }
 
-    /// Notes a response without a session error.
+    /// Records a response without a session error.
     pub(super) fn advance(&mut self, id: i32) {
-        // A throttled response is empty and names no session, which is gone then.
+        // A throttled response is empty and has no session id, which ends the session.
         self.epoch = if id == 0 { 0 } else { self.epoch.checked_add(1).unwrap_or(1) };
         self.id = id;
     }

@@ -31,7 +31,7 @@ fn only<V>(
     partition: &TopicPartition,
     outcomes: Outcomes<TopicPartition, V>,
 ) -> Result<V, ClientError> {
-    let missing = || ClientError::NotAvailable(format!("the response to {what} lacks {partition}"));
+    let missing = || ClientError::NotAvailable(format!("the response to {what} is missing {partition}"));
     outcomes.into_iter().next().ok_or_else(missing)?.1
 }
 
@@ -111,7 +111,7 @@ impl<E: Env> Client<E> {
         only("Fetch", partition, outcomes.await)
     }
 
-    /// Lists the open transactions of a partition. Kafka serves this from version 3.0.
+    /// Lists the open transactions of a partition. Kafka supports this from version 3.0.
     pub async fn open_transactions(
         &self,
         partition: &TopicPartition,

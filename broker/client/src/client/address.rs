@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn unusable_addresses_are_refused_with_the_reason() {
+    fn invalid_addresses_are_rejected_with_the_reason() {
         for (list, expected) in [
             (" , ", "no bootstrap server given"),
             (":1", "is not host:port"),

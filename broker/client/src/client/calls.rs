@@ -1,4 +1,4 @@
-//! Calls with retries: one request to one place, or many keys each answered for itself.
+//! Calls with retries: a single request, or a request for several keys that each have their own result.
 
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -17,16 +17,16 @@ use crate::{ClientError, Connection, RetryClass};
 pub(crate) enum Route<'a> {
     /// Any broker.
     Any,
-    /// The broker that takes what the controller decides.
+    /// The broker that controller requests are sent to.
     Controller,
     /// One broker.
     Broker(NodeId),
-    /// The coordinator of a group, by the connection of a lane.
+    /// The coordinator of a group, on the connection of the given lane.
     Coordinator(&'a str, Lane),
 }
 
 impl Route<'_> {
-    /// The error of an attempt by this route that was abandoned.
+    /// The error for an abandoned attempt on this route.
     pub(crate) fn no_response(self) -> ClientError {
         ClientError::NotAvailable(match self {
             Route::Any => "no response from the cluster".to_owned(),
@@ -37,12 +37,12 @@ impl Route<'_> {
     }
 }
 
-/// What is known about each of many keys after a call.
+/// The result for each key of a call.
 pub(crate) type Outcomes<K, V> = Vec<(K, Result<V, ClientError>)>;
 
 impl<E: Env> Client<E> {
-    /// Sends what `build` makes for the agreed version (no higher than `version_max`) and retries until `check`
-    /// accepts the answer.
+    /// Sends the request that `build` creates for the negotiated version (at most `version_max`), and retries until
+    /// `check` accepts the response.
     pub(crate) async fn call<R: Request>(
         &self,
         route: Route<'_>,
@@ -53,23 +53,23 @@ impl<E: Env> Client<E> {
         let mut attempts = self.attempts(R::API_KEY.name());
         loop {
             let limit = self.request_limit(&attempts);
-            let answered = attempts
+            let result = attempts
                 .run(self.env(), route, pin!(self.call_once::<R>(route, version_max, &build, limit)))
                 .await;
-            match answered.and_then(|response| check(&response).map(|()| response)) {
+            match result.and_then(|response| check(&response).map(|()| response)) {
                 Ok(response) => return Ok(response),
                 Err(error) => {
                     let class = error.retry_class();
-                    attempts.pause(self.env(), error).await?;
+                    attempts.back_off(self.env(), error).await?;
                     if class == RetryClass::AfterRefresh {
-                        attempts.bounded(self.env(), pin!(self.look_again(route))).await;
+                        attempts.bounded(self.env(), pin!(self.refresh_route(route))).await;
                     }
                 }
             }
         }
     }
 
-    /// One attempt of [`Client::call`]; the answer's error codes are the caller's to read.
+    /// One attempt of [`Client::call`]. The caller checks the response's error codes.
     pub(crate) async fn call_once<R: Request>(
         &self,
         route: Route<'_>,
@@ -91,23 +91,23 @@ impl<E: Env> Client<E> {
         }
     }
 
-    /// Forgets where the route led, so that the next attempt asks.
-    async fn look_again(&self, route: Route<'_>) {
+    /// Invalidates or refreshes the route's destination before the next attempt.
+    async fn refresh_route(&self, route: Route<'_>) {
         match route {
-            Route::Coordinator(group, _) => self.forget_coordinator(group),
+            Route::Coordinator(group, _) => self.invalidate_coordinator(group),
             Route::Any | Route::Controller | Route::Broker(_) => {
                 if let Err(error) = self.fetch_metadata(&Topics::None).await {
-                    tracing::debug!(%error, "metadata not refreshed");
+                    tracing::debug!(%error, "failed to refresh metadata before a retry");
                 }
             }
         }
     }
 
-    pub(crate) fn forget_coordinator(&self, group: &str) {
+    pub(crate) fn invalidate_coordinator(&self, group: &str) {
         self.inner.coordinators.lock().remove(group);
     }
 
-    /// The broker that coordinates `group`, from the cache or asked once.
+    /// The coordinator of `group`, from the cache or from one FindCoordinator request.
     pub(crate) async fn coordinator(&self, group: &str) -> Result<NodeId, ClientError> {
         if let Some(id) = self.inner.coordinators.lock().get(group) {
             return Ok(*id);
@@ -132,8 +132,8 @@ impl<E: Env> Client<E> {
         Ok(NodeId(node))
     }
 
-    /// Calls `attempt` with the keys that are not settled yet, until each has a value or an error that retrying
-    /// cannot cure. A failure of the whole attempt counts for all its keys. The outcomes are in the order of `keys`.
+    /// Calls `attempt` with the pending keys until each has a value or a non-retriable error. A failure of the whole
+    /// attempt applies to all its keys. The outcomes are in the order of `keys`.
     pub(crate) async fn each<K, V, F, Fut>(
         &self,
         what: &'static str,
@@ -147,16 +147,16 @@ impl<E: Env> Client<E> {
         Fut: Future<Output = Result<Outcomes<K, V>, ClientError>>,
     {
         let mut attempts = self.attempts(what);
-        let mut settled: BTreeMap<K, Result<V, ClientError>> = BTreeMap::new();
-        let mut open = keys.clone();
+        let mut completed: BTreeMap<K, Result<V, ClientError>> = BTreeMap::new();
+        let mut pending = keys.clone();
         let mut failed: BTreeMap<K, ClientError> = BTreeMap::new();
-        while !open.is_empty() {
+        while !pending.is_empty() {
             let limit = self.request_limit(&attempts);
-            let outcomes = attempts.bounded(self.env(), pin!(attempt(open.clone(), limit))).await;
+            let outcomes = attempts.bounded(self.env(), pin!(attempt(pending.clone(), limit))).await;
             match outcomes {
                 // Abandoned: each key keeps the error of its previous attempt.
                 None => {
-                    for key in &open {
+                    for key in &pending {
                         failed.entry(key.clone()).or_insert_with(|| route.no_response());
                     }
                 }
@@ -168,24 +168,24 @@ impl<E: Env> Client<E> {
                                 failed.insert(key, error);
                             }
                             outcome => {
-                                settled.insert(key, outcome);
+                                completed.insert(key, outcome);
                             }
                         }
                     }
-                    open.retain(|key| !settled.contains_key(key));
-                    for key in &open {
+                    pending.retain(|key| !completed.contains_key(key));
+                    for key in &pending {
                         let missing =
-                            || ClientError::NotAvailable(format!("the answer to {what} lacks {key}"));
+                            || ClientError::NotAvailable(format!("the response to {what} is missing {key}"));
                         failed.entry(key.clone()).or_insert_with(missing);
                     }
                 }
-                Some(Err(error)) => failed.extend(open.iter().map(|key| (key.clone(), error.clone()))),
+                Some(Err(error)) => failed.extend(pending.iter().map(|key| (key.clone(), error.clone()))),
             }
             let Some(error) = failed.values().next().cloned() else { break };
             let refresh = failed.values().any(|error| error.retry_class() == RetryClass::AfterRefresh);
-            if let Err(last) = attempts.pause(self.env(), error).await {
+            if let Err(last) = attempts.back_off(self.env(), error).await {
                 let timed_out = matches!(last, ClientError::Deadline { .. });
-                settled.extend(failed.into_iter().map(|(key, error)| match timed_out {
+                completed.extend(failed.into_iter().map(|(key, error)| match timed_out {
                     true => {
                         let limit = self.config().deadline;
                         (
@@ -202,13 +202,13 @@ impl<E: Env> Client<E> {
                 break;
             }
             if refresh {
-                attempts.bounded(self.env(), pin!(self.look_again(route))).await;
+                attempts.bounded(self.env(), pin!(self.refresh_route(route))).await;
             }
         }
-        keys.into_iter().filter_map(|key| settled.remove(&key).map(|outcome| (key, outcome))).collect()
+        keys.into_iter().filter_map(|key| completed.remove(&key).map(|outcome| (key, outcome))).collect()
     }
 
-    /// [`Client::each`] for partitions: `send` gets the keys that one leader answers for.
+    /// [`Client::each`] for partitions: `send` is called once per leader, with that leader's partitions.
     pub(crate) async fn each_by_leader<V, F, Fut>(
         &self,
         what: &'static str,
@@ -223,15 +223,14 @@ impl<E: Env> Client<E> {
         let first = std::sync::atomic::AtomicBool::new(true);
         let first = &first;
         self.each(what, Route::Any, keys, |keys, limit| async move {
-            let cached_is_fine = first.swap(false, std::sync::atomic::Ordering::Relaxed);
-            let (by_leader, mut outcomes) = self.by_leader(&keys, cached_is_fine).await?;
+            let use_cache = first.swap(false, std::sync::atomic::Ordering::Relaxed);
+            let (by_leader, mut outcomes) = self.by_leader(&keys, use_cache).await?;
             let sent = by_leader.into_iter().map(|(leader, keys)| async move {
-                let answered = match self.broker(leader, Lane::Shared).await {
+                let result = match self.broker(leader, Lane::Shared).await {
                     Ok(connection) => send(connection, keys.clone(), limit).await,
                     Err(error) => Err(error),
                 };
-                answered
-                    .unwrap_or_else(|error| keys.into_iter().map(|key| (key, Err(error.clone()))).collect())
+                result.unwrap_or_else(|error| keys.into_iter().map(|key| (key, Err(error.clone()))).collect())
             });
             outcomes.extend(join_all(sent).await.into_iter().flatten());
             Ok(outcomes)
@@ -239,17 +238,17 @@ impl<E: Env> Client<E> {
         .await
     }
 
-    /// Sorts partitions by their leaders; those without one come back as errors.
+    /// Groups partitions by leader. Those without a leader are returned as errors.
     async fn by_leader<V>(
         &self,
         keys: &[TopicPartition],
-        cached_is_fine: bool,
+        use_cache: bool,
     ) -> Result<(BTreeMap<NodeId, Vec<TopicPartition>>, Outcomes<TopicPartition, V>), ClientError> {
         let mut topics: Vec<&str> = keys.iter().map(|key| key.topic.as_str()).collect();
         topics.sort_unstable();
         topics.dedup();
         let cached = self.metadata();
-        topics.retain(|topic| !(cached_is_fine && cached.topics.contains_key(*topic)));
+        topics.retain(|topic| !(use_cache && cached.topics.contains_key(*topic)));
         if !topics.is_empty() {
             self.fetch_metadata(&Topics::Named(&topics)).await?;
         }

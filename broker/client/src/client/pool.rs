@@ -1,7 +1,7 @@
-//! The client's connections: one a node and lane, made when first used, made again after they break.
+//! The client's connection pool: one connection per node and lane, opened on first use and reopened after a failure.
 //!
-//! Requests that may wait at the broker (fetch, joining a group) have lanes of their own, since a broker works off a
-//! connection's requests one by one. A node that could not be reached is not tried again for a moment.
+//! Requests that may block at the broker (Fetch, JoinGroup) have their own lanes, because a broker processes the requests
+//! of a connection one at a time. After a failure to connect, a node is not tried again until a short backoff has passed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,8 +14,8 @@ use parking_lot::Mutex;
 use crate::connection::{Connection, ConnectionConfig};
 use crate::{Broker, ClientError};
 
-/// How long a failure to connect answers for further tries.
-const FAILURE_HOLDS: Duration = Duration::from_millis(50);
+/// How long a failure to connect is returned to further attempts without reconnecting.
+const RECONNECT_BACKOFF: Duration = Duration::from_millis(50);
 
 /// What a connection is used for; requests of different lanes never wait for each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,7 +26,7 @@ pub enum Lane {
     Produce,
     /// Fetch requests, which wait for data.
     Fetch,
-    /// Requests of a group's member to its coordinator, which wait for other members.
+    /// A group member's requests to its coordinator, which wait for other members.
     Group,
     /// Heartbeats, which must not wait for other requests.
     Heartbeat,
@@ -45,7 +45,7 @@ pub(super) struct Pool<E: Env> {
 }
 
 struct Slot<E: Env> {
-    /// Where the connection goes; a node may move.
+    /// The address that the connection uses; a node's address can change.
     address: (String, u16),
     connection: Option<Connection<E>>,
     failure: Option<(Instant, ClientError)>,
@@ -64,8 +64,8 @@ impl<E: Env> Pool<E> {
         self.get(Target::Bootstrap(host.to_owned(), port), host, port).await
     }
 
-    /// Forgets the connections to bootstrap servers and to nodes that are gone; whoever still uses one keeps it.
-    pub(super) fn keep_only(&self, nodes: &BTreeSet<NodeId>) {
+    /// Drops the connections to bootstrap servers and to nodes that are not in `nodes`. Clones in use stay open.
+    pub(super) fn retain_nodes(&self, nodes: &BTreeSet<NodeId>) {
         self.slots.lock().retain(|target, _| match target {
             Target::Bootstrap(..) => nodes.is_empty(),
             Target::Node(id, _) => nodes.contains(id),
@@ -88,7 +88,7 @@ impl<E: Env> Pool<E> {
             return Ok(connection.clone());
         }
         if let Some((at, error)) = &slot.failure
-            && self.env.now().saturating_since(*at) < FAILURE_HOLDS
+            && self.env.now().saturating_since(*at) < RECONNECT_BACKOFF
         {
             return Err(error.clone());
         }

@@ -21,10 +21,10 @@ use crate::ClientError;
 const HANDSHAKE_VERSION: i16 = 1;
 /// The part of a session's lifetime after which it is renewed.
 const RENEWAL_SHARE: f64 = 0.8;
-/// Brokers refuse to renew a session more often.
+/// Brokers reject more frequent renewals.
 const RENEWAL_INTERVAL_MIN: Duration = Duration::from_millis(1100);
 
-/// Supplies OAUTHBEARER tokens. It is asked for every login, so it should cache them.
+/// Supplies OAUTHBEARER tokens. It is called for every login, so it should cache them.
 pub trait TokenSource: Debug + Send + Sync {
     /// A valid token, or why there is none.
     fn token(&self) -> BoxFuture<'_, Result<Secret, String>>;
@@ -137,8 +137,12 @@ async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Durati
         handle.versions.highest_common::<SaslAuthenticateRequest>(i16::MAX).map_err(|_| no_sasl())?;
     let (mut exchange, mut token) = sasl.start(&handle.env).await.map_err(failed)?;
     let mechanism = sasl.mechanism();
-    let handshake =
-        ask(handle, &SaslHandshakeRequest { mechanism: mechanism.to_string() }, HANDSHAKE_VERSION).await?;
+    let handshake = request_without_slot(
+        handle,
+        &SaslHandshakeRequest { mechanism: mechanism.to_string() },
+        HANDSHAKE_VERSION,
+    )
+    .await?;
     match ErrorCode::from_code(handshake.error_code) {
         ErrorCode::None => {}
         ErrorCode::UnsupportedSaslMechanism => {
@@ -150,7 +154,9 @@ async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Durati
         _ => return Err(no_sasl()),
     }
     loop {
-        let response = ask(handle, &SaslAuthenticateRequest { auth_bytes: token.into() }, version).await?;
+        let response =
+            request_without_slot(handle, &SaslAuthenticateRequest { auth_bytes: token.into() }, version)
+                .await?;
         if response.error_code != 0 {
             let message = response
                 .error_message
@@ -170,7 +176,7 @@ async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Durati
 }
 
 /// Sends a request without one of the connection's slots, which a renewal holds.
-async fn ask<E: Env, R: Request>(
+async fn request_without_slot<E: Env, R: Request>(
     handle: &Handle<E>,
     request: &R,
     version: i16,

@@ -43,11 +43,11 @@ impl Node {
         }
     }
 
-    async fn answer<R: Request>(&mut self, head: &RequestHead, response: &R::Response) {
+    async fn respond<R: Request>(&mut self, head: &RequestHead, response: &R::Response) {
         let chunks = frame::encode_response::<R>(head.api_version, head.correlation_id, response).unwrap();
         let parts = chunks.into_iter().map(|chunk| match chunk {
             Chunk::Bytes(bytes) => Part::Bytes(bytes),
-            Chunk::External { .. } => unreachable!("these answers are in memory"),
+            Chunk::External { .. } => unreachable!("these responses are in memory"),
         });
         self.writer.write(parts.collect()).await.unwrap();
     }
@@ -56,11 +56,11 @@ impl Node {
         self.writer.write(vec![Part::Bytes(Bytes::from_static(bytes))]).await.unwrap();
     }
 
-    /// Answers the question for versions.
+    /// Responds to ApiVersions.
     async fn negotiate(&mut self) {
         let head = self.request().await.unwrap();
         assert_eq!(head.api_key, ApiKey::ApiVersions);
-        self.answer::<ApiVersionsRequest>(&head, &versions()).await;
+        self.respond::<ApiVersionsRequest>(&head, &versions()).await;
     }
 }
 
@@ -101,37 +101,37 @@ where
 }
 
 #[test]
-fn versions_are_negotiated_with_a_node_that_does_not_know_the_first_question() {
+fn versions_are_negotiated_with_a_node_that_has_an_older_api_versions() {
     let script = |mut node: Node| async move {
         let first = node.request().await.unwrap();
         assert_eq!(first.api_version, 4);
-        // In version 0, whatever was asked.
+        // The response is in version 0, regardless of the request's version.
         let refused = ApiVersionsResponse { error_code: ErrorCode::UnsupportedVersion.code(), ..versions() };
         let head = RequestHead { api_version: 0, ..first };
-        node.answer::<ApiVersionsRequest>(&head, &refused).await;
+        node.respond::<ApiVersionsRequest>(&head, &refused).await;
         let second = node.request().await.unwrap();
         assert_eq!(second.api_version, 2);
-        node.answer::<ApiVersionsRequest>(&second, &versions()).await;
+        node.respond::<ApiVersionsRequest>(&second, &versions()).await;
         assert!(node.request().await.is_none());
     };
     with_node(script, ConnectionConfig::default(), |_, connection| async move {
         let connection = connection.unwrap();
         assert_eq!(connection.version_of::<HeartbeatRequest>(i16::MAX), Ok(3));
         assert_eq!(connection.version_of::<HeartbeatRequest>(1), Ok(1));
-        for unserved in [
+        for unsupported in [
             connection.version_of::<wire::FetchRequest>(i16::MAX),
             connection.version_of::<wire::ProduceRequest>(i16::MAX),
         ] {
-            assert!(matches!(unserved, Err(ClientError::Unsupported { .. })));
+            assert!(matches!(unsupported, Err(ClientError::Unsupported { .. })));
         }
     });
 }
 
 #[test]
-fn requests_are_pipelined_and_answers_reach_who_asked() {
+fn requests_are_pipelined_and_matched_with_their_responses() {
     let script = |mut node: Node| async move {
         node.negotiate().await;
-        // All arrive before any is answered.
+        // All requests arrive before the first response is sent.
         let first = node.request().await.unwrap();
         let second = node.request().await.unwrap();
         let third = node.request().await.unwrap();
@@ -139,11 +139,11 @@ fn requests_are_pipelined_and_answers_reach_who_asked() {
         for (head, code) in [(first, 1), (second, 2)] {
             assert_eq!((head.api_key, head.api_version), (ApiKey::Heartbeat, 3));
             let response = HeartbeatResponse { error_code: code, ..Default::default() };
-            node.answer::<HeartbeatRequest>(&head, &response).await;
+            node.respond::<HeartbeatRequest>(&head, &response).await;
         }
         assert_eq!((third.api_key, third.api_version), (ApiKey::DescribeCluster, 1));
         let response = DescribeClusterResponse { cluster_id: "c".to_owned(), ..Default::default() };
-        node.answer::<DescribeClusterRequest>(&third, &response).await;
+        node.respond::<DescribeClusterRequest>(&third, &response).await;
         assert!(node.request().await.is_none(), "closed when the last clone is dropped");
     };
     let config = ConnectionConfig { client_id: "test".to_owned(), ..Default::default() };
@@ -161,7 +161,7 @@ fn requests_are_pipelined_and_answers_reach_who_asked() {
 }
 
 #[test]
-fn a_late_answer_closes_the_connection_and_fails_all_in_flight() {
+fn a_request_timeout_closes_the_connection_and_fails_all_in_flight() {
     let script = |mut node: Node| async move {
         node.negotiate().await;
         while node.request().await.is_some() {}
@@ -184,7 +184,7 @@ fn requests_in_flight_are_bounded() {
         node.negotiate().await;
         let first = node.request().await.unwrap();
         let _second = node.request().await.unwrap();
-        node.answer::<HeartbeatRequest>(&first, &HeartbeatResponse::default()).await;
+        node.respond::<HeartbeatRequest>(&first, &HeartbeatResponse::default()).await;
         while node.request().await.is_some() {}
     };
     let config = ConnectionConfig { in_flight_max: 2, ..Default::default() };
@@ -200,9 +200,9 @@ fn requests_in_flight_are_bounded() {
 }
 
 #[test]
-fn answers_that_break_the_protocol_close_the_connection() {
+fn responses_that_violate_the_protocol_close_the_connection() {
     let broken: [&'static [u8]; 5] = [
-        b"\x00\x00\x00\x08\x00\x00\x00\x63\x00\x00\x00\x00", // another's correlation id
+        b"\x00\x00\x00\x08\x00\x00\x00\x63\x00\x00\x00\x00", // the wrong correlation id
         b"\xff\xff\xff\xff",                                 // a negative length
         b"\x7f\xff\xff\xff",                                 // a length beyond the limit
         b"\x00\x00\x00\x02\x00\x00",                         // shorter than a header
@@ -216,33 +216,33 @@ fn answers_that_break_the_protocol_close_the_connection() {
         };
         with_node(script, ConnectionConfig::default(), move |_, connection| async move {
             let connection = connection.unwrap();
-            let answer = connection.request(&HeartbeatRequest::default(), LONG).await;
-            assert!(matches!(answer, Err(ClientError::Closed { .. })), "{bytes:?} {answer:?}");
+            let result = connection.request(&HeartbeatRequest::default(), LONG).await;
+            assert!(matches!(result, Err(ClientError::Closed { .. })), "{bytes:?} {result:?}");
         });
     }
 }
 
 #[test]
-fn an_undecodable_body_fails_its_request_alone() {
+fn an_undecodable_body_fails_only_its_request() {
     let script = |mut node: Node| async move {
         node.negotiate().await;
         node.request().await.unwrap();
-        // Correlation id 1 (0 asked for versions), and too little of a body.
+        // Correlation id 1 (0 was ApiVersions), with a truncated body.
         node.raw(b"\x00\x00\x00\x05\x00\x00\x00\x01\x00").await;
         let head = node.request().await.unwrap();
-        node.answer::<HeartbeatRequest>(&head, &HeartbeatResponse::default()).await;
+        node.respond::<HeartbeatRequest>(&head, &HeartbeatResponse::default()).await;
         while node.request().await.is_some() {}
     };
     with_node(script, ConnectionConfig::default(), |_, connection| async move {
         let connection = connection.unwrap();
-        let answer = connection.request(&HeartbeatRequest::default(), LONG).await;
-        assert!(matches!(answer, Err(ClientError::Malformed { .. })), "{answer:?}");
-        connection.request(&HeartbeatRequest::default(), LONG).await.expect("the connection goes on");
+        let result = connection.request(&HeartbeatRequest::default(), LONG).await;
+        assert!(matches!(result, Err(ClientError::Malformed { .. })), "{result:?}");
+        connection.request(&HeartbeatRequest::default(), LONG).await.expect("the connection stays open");
     });
 }
 
 #[test]
-fn a_node_that_never_answers_is_no_connection() {
+fn connecting_fails_if_the_node_never_responds() {
     let script = |mut node: Node| async move { while node.request().await.is_some() {} };
     let config = ConnectionConfig { connect_timeout: Duration::from_millis(50), ..Default::default() };
     with_node(script, config, |_, connection| async move {
@@ -250,9 +250,9 @@ fn a_node_that_never_answers_is_no_connection() {
     });
 }
 
-/// An HTTP server, say.
+/// For example, an HTTP server.
 #[test]
-fn a_peer_that_does_not_speak_the_protocol_is_not_asked_again() {
+fn a_peer_that_does_not_speak_the_protocol_is_not_retried() {
     let script = |mut node: Node| async move {
         node.request().await.unwrap();
         node.raw(b"HTTP/1.1 400 Bad Request\r\n\r\n").await;

@@ -1,4 +1,4 @@
-//! Which versions of which APIs the other side serves, and the question that finds out.
+//! API version negotiation with ApiVersions.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -10,10 +10,10 @@ use wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse, Request};
 use super::Handle;
 use crate::ClientError;
 
-/// The version of ApiVersions that is asked first; a node that does not know it says so.
+/// The version of ApiVersions that is tried first. An older node responds with `UNSUPPORTED_VERSION`.
 const FIRST_VERSION: i16 = 4;
 
-/// The versions that a node serves, and the cluster's finalized features.
+/// The API versions that a node supports, and the cluster's finalized features.
 #[derive(Clone, Debug, Default)]
 pub struct ApiVersions {
     ranges: BTreeMap<i16, RangeInclusive<i16>>,
@@ -27,7 +27,7 @@ impl ApiVersions {
         ApiVersions { ranges: ranges.collect(), features: features.collect() }
     }
 
-    /// The versions of one API that the node serves; `None` when it does not serve it.
+    /// The versions of one API that the node supports; `None` if it does not support the API.
     pub fn range(&self, api: ApiKey) -> Option<RangeInclusive<i16>> {
         self.ranges.get(&api.key()).cloned()
     }
@@ -37,14 +37,16 @@ impl ApiVersions {
         &self.features
     }
 
-    /// The highest version that both sides know, no higher than `limit`; the reason when there is none.
+    /// The highest version that both sides support, at most `limit`, or the reason why there is none.
     pub(super) fn highest_common<R: Request>(&self, limit: i16) -> Result<i16, String> {
         let ours = R::VERSIONS;
-        let Some(theirs) = self.range(R::API_KEY) else { return Err("not served".to_owned()) };
+        let Some(theirs) = self.range(R::API_KEY) else {
+            return Err("the node does not list this API".to_owned());
+        };
         let version = (*ours.end()).min(*theirs.end()).min(limit);
         if version < *ours.start() || version < *theirs.start() {
             return Err(format!(
-                "it serves {}-{}, this client knows {}-{}",
+                "the node supports versions {}-{}, this client {}-{}",
                 theirs.start(),
                 theirs.end(),
                 ours.start(),
@@ -55,11 +57,11 @@ impl ApiVersions {
     }
 }
 
-/// Asks which versions the other side serves, in its newest version that both sides know.
+/// Requests the peer's API versions, using the newest version of ApiVersions that both sides support.
 pub(super) async fn negotiate<E: Env>(handle: &Handle<E>) -> Result<ApiVersions, ClientError> {
     let mut version = FIRST_VERSION;
     loop {
-        let response = ask(handle, version).await?;
+        let response = request_versions(handle, version).await?;
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => return Ok(ApiVersions::from_response(&response)),
             ErrorCode::UnsupportedVersion if version > 0 => {
@@ -75,7 +77,10 @@ pub(super) async fn negotiate<E: Env>(handle: &Handle<E>) -> Result<ApiVersions,
     }
 }
 
-async fn ask<E: Env>(handle: &Handle<E>, version: i16) -> Result<ApiVersionsResponse, ClientError> {
+async fn request_versions<E: Env>(
+    handle: &Handle<E>,
+    version: i16,
+) -> Result<ApiVersionsResponse, ClientError> {
     let request = ApiVersionsRequest {
         client_software_name: "ottla".to_owned(),
         client_software_version: env!("CARGO_PKG_VERSION").to_owned(),

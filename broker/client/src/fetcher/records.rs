@@ -1,4 +1,4 @@
-//! What was fetched of one partition, and the records in it.
+//! The fetched batches of one partition, and an iterator over their records.
 
 use std::collections::BTreeSet;
 
@@ -13,17 +13,17 @@ use crate::ClientError;
 pub struct FetchedPartition {
     /// The partition.
     pub partition: TopicPartition,
-    /// The position that was asked for.
+    /// The offset that was requested.
     pub first_offset: Offset,
     /// The position after these batches.
     pub next_offset: Offset,
-    /// The end of what consumers may see.
+    /// The partition's high watermark.
     pub high_watermark: Offset,
-    /// The end of what read-committed consumers may see.
+    /// The partition's last stable offset, up to which `read_committed` consumers can read.
     pub last_stable_offset: Offset,
-    /// Where the partition starts.
+    /// The partition's log start offset.
     pub log_start_offset: Offset,
-    /// The batches, whole but for the last.
+    /// The batches. The last one may be incomplete.
     pub bytes: Bytes,
     pub(crate) aborted: Vec<(ProducerId, Offset)>,
     pub(crate) decompressed_bytes_max: usize,
@@ -46,7 +46,7 @@ impl FetchedPartition {
         }
     }
 
-    /// The batches that [`FetchedPartition::records`] would open, as they are. Their CRCs are not checked.
+    /// The undecoded batches that [`FetchedPartition::records`] would read. Their CRCs are not checked.
     pub fn committed_batches(&self) -> Result<Vec<Bytes>, records::BatchError> {
         let mut records = self.records();
         std::iter::from_fn(|| records.next_committed().transpose()).collect()
@@ -59,16 +59,16 @@ pub struct FetchedRecords {
     partition: TopicPartition,
     first_offset: Offset,
     rest: Bytes,
-    /// Aborted transactions whose first record is still ahead, the last first.
+    /// Aborted transactions that the iterator has not reached yet, in descending offset order.
     aborted: Vec<(ProducerId, Offset)>,
-    /// Producers that are in an aborted transaction where the iterator stands.
+    /// Producers that are in an aborted transaction at the iterator's position.
     aborting: BTreeSet<ProducerId>,
     batch: Option<RecordIter>,
     decompressed_bytes_max: usize,
 }
 
 impl FetchedRecords {
-    /// Opens the next batch that has records to show; `false` at the end.
+    /// Starts on the next batch that has records to return; `false` at the end.
     fn next_batch(&mut self) -> Result<bool, records::BatchError> {
         let Some(bytes) = self.next_committed()? else { return Ok(false) };
         self.batch = Some(RecordIter::new(&bytes, self.decompressed_bytes_max)?);
@@ -80,14 +80,14 @@ impl FetchedRecords {
         loop {
             let Some(batch) = Batches::new(&self.rest).next().transpose()? else { return Ok(None) };
             let (header, size) = (batch.header, batch.bytes.len());
-            let is_ended_abort =
+            let is_abort_marker =
                 header.attributes.is_control() && is_abort(&batch, self.decompressed_bytes_max)?;
             let bytes = self.rest.split_to(size);
             while let Some((producer, _)) = self.aborted.pop_if(|(_, first)| *first <= header.last_offset()) {
                 self.aborting.insert(producer);
             }
             if header.attributes.is_control() {
-                if is_ended_abort {
+                if is_abort_marker {
                     self.aborting.remove(&header.producer_id);
                 }
                 continue;
@@ -186,15 +186,15 @@ mod tests {
     }
 
     #[test]
-    fn records_before_the_position_and_a_cut_tail_are_left_out() {
+    fn records_before_the_position_and_a_truncated_tail_are_skipped() {
         let whole = [batch(0, None, &["a", "b", "c"]), batch(3, None, &["d"])];
         assert_eq!(values(&fetched(1, &whole, &[])), ["b", "c", "d"]);
-        let cut = whole[1].slice(..whole[1].len() - 1);
-        assert_eq!(values(&fetched(1, &[whole[0].clone(), cut], &[])), ["b", "c"]);
+        let truncated = whole[1].slice(..whole[1].len() - 1);
+        assert_eq!(values(&fetched(1, &[whole[0].clone(), truncated], &[])), ["b", "c"]);
     }
 
     #[test]
-    fn aborted_transactions_are_left_out_up_to_their_marker() {
+    fn aborted_transactions_are_skipped_up_to_their_marker() {
         let batches = [
             batch(0, Some(7), &["committed"]),
             marker(1, 7, ControlRecordType::Commit),
@@ -209,10 +209,10 @@ mod tests {
     }
 
     #[test]
-    fn damage_ends_the_iteration_with_an_error() {
-        let mut damaged = batch(0, None, &["a"]).to_vec();
-        damaged[16] = 9;
-        let batches = [Bytes::from(damaged), batch(1, None, &["b"])];
+    fn corruption_ends_the_iteration_with_an_error() {
+        let mut corrupt = batch(0, None, &["a"]).to_vec();
+        corrupt[16] = 9;
+        let batches = [Bytes::from(corrupt), batch(1, None, &["b"])];
         let partition = fetched(0, &batches, &[]);
         let mut records = partition.records();
         assert!(matches!(records.next(), Some(Err(ClientError::Corrupt { .. }))));

@@ -1,18 +1,18 @@
-//! Who reads what: the assignments that a group's leader computes, equal to those of Kafka's Java assignors of the
-//! same name (without racks).
+//! The partition assignors that a group's leader runs. They compute the same assignments as Kafka's Java assignors of the
+//! same names, without rack awareness.
 //!
-//! Both go over members in one order: those with an instance id first, by it, then the others by member id.
+//! Both order members the same way: static members by instance id, then the others by member id.
 
 use std::collections::BTreeMap;
 
 use model::{PartitionIndex, TopicPartition};
 
-/// A way to spread partitions over members.
+/// A partition assignment strategy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Assignor {
-    /// Each topic for itself: consecutive partitions, the first members get one more.
+    /// Consecutive partitions of each topic; the first members get one extra if they do not divide evenly.
     Range,
-    /// All partitions of all topics, dealt out in turn.
+    /// All partitions of all topics, assigned to the members in turn.
     RoundRobin,
 }
 
@@ -25,7 +25,7 @@ pub(crate) struct Subscriber {
 }
 
 impl Assignor {
-    /// The name that members vote for.
+    /// The protocol name in JoinGroup.
     pub fn name(self) -> &'static str {
         match self {
             Assignor::Range => "range",
@@ -38,8 +38,8 @@ impl Assignor {
         [Assignor::Range, Assignor::RoundRobin].into_iter().find(|assignor| assignor.name() == name)
     }
 
-    /// Assigns every partition of every subscribed topic to exactly one of its subscribers; topics without a count
-    /// are left out. Every member is in the answer.
+    /// Assigns every partition of every subscribed topic to exactly one of its subscribers. Topics without a partition
+    /// count are skipped. The result has an entry for every member.
     pub(crate) fn assign(
         self,
         mut members: Vec<Subscriber>,
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn range_gives_consecutive_partitions_a_topic() {
+    fn range_assigns_consecutive_partitions_of_each_topic() {
         let two = [member("b", &["t", "u"]), member("a", &["t", "u"])];
         let counts = [("t", 3), ("u", 3)];
         check(
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn round_robin_deals_out_and_skips_who_is_not_subscribed() {
+    fn round_robin_skips_members_that_are_not_subscribed() {
         let two = [member("a", &["t", "u"]), member("b", &["t", "u"])];
         let counts = [("t", 3), ("u", 3)];
         check(
@@ -201,7 +201,7 @@ mod tests {
                     counts.iter().filter(|(topic, _)| subscribed(topic)).map(|(_, count)| *count).sum();
                 assert_eq!(all.len() as i32, expected);
                 all.dedup();
-                assert_eq!(all.len() as i32, expected, "a partition twice");
+                assert_eq!(all.len() as i32, expected, "a partition is assigned twice");
                 for member in &members {
                     assert!(assigned[&member.member_id].iter().all(|p| member.topics.contains(&p.topic)));
                 }

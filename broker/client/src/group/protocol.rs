@@ -1,5 +1,5 @@
-//! What members of a consumer group tell each other through the coordinator: subscriptions and assignments, in the
-//! encoding of Kafka's Java consumers, so that a group may have members of both kinds.
+//! The consumer protocol: subscriptions and assignments, encoded as by Kafka's Java consumer so that a group can have
+//! members of both clients.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ const ASSIGNMENT_VERSION: i16 = 3;
 /// The protocol type of consumer groups.
 pub(crate) const PROTOCOL_TYPE: &str = "consumer";
 
-/// The bytes of a subscription.
+/// Encodes a subscription.
 pub(crate) fn encode_subscription(topics: &[String], generation: i32) -> Result<Bytes, ClientError> {
     let subscription = ConsumerProtocolSubscription {
         topics: topics.to_vec(),
@@ -35,7 +35,7 @@ pub(crate) fn decode_subscription(bytes: Bytes) -> Result<Vec<String>, ClientErr
     decode::<ConsumerProtocolSubscription>(bytes).map(|subscription| subscription.topics)
 }
 
-/// The bytes of an assignment.
+/// Encodes an assignment.
 pub(crate) fn encode_assignment(partitions: &[TopicPartition]) -> Result<Bytes, ClientError> {
     let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     for partition in partitions {
@@ -50,7 +50,7 @@ pub(crate) fn encode_assignment(partitions: &[TopicPartition]) -> Result<Bytes, 
         .map_err(|error| ClientError::Invalid(error.to_string()))
 }
 
-/// The partitions of an assignment, sorted; no bytes are no partitions.
+/// The partitions of an assignment, sorted. Empty bytes are an empty assignment.
 pub(crate) fn decode_assignment(bytes: Bytes) -> Result<Vec<TopicPartition>, ClientError> {
     if bytes.is_empty() {
         return Ok(Vec::new());
@@ -65,18 +65,18 @@ pub(crate) fn decode_assignment(bytes: Bytes) -> Result<Vec<TopicPartition>, Cli
     Ok(partitions)
 }
 
-/// Reads a version and as much of the message as this side knows: a later version only appends fields.
+/// Decodes the version and the fields that this client knows. Later versions only append fields.
 fn decode<M: Message>(mut bytes: Bytes) -> Result<M, ClientError> {
-    let damaged = |reason: String| ClientError::Invalid(format!("{} is not readable: {reason}", M::NAME));
+    let malformed = |reason: String| ClientError::Invalid(format!("cannot decode {}: {reason}", M::NAME));
     if bytes.len() < 2 {
-        return Err(damaged("no version".to_owned()));
+        return Err(malformed("no version".to_owned()));
     }
     let version = bytes.get_i16();
     if version < 0 {
-        return Err(damaged(format!("version {version}")));
+        return Err(malformed(format!("version {version}")));
     }
     let mut decoder = Decoder::new(bytes, Limits::RECORD);
-    M::decode(&mut decoder, version.min(*M::VERSIONS.end())).map_err(|error| damaged(error.to_string()))
+    M::decode(&mut decoder, version.min(*M::VERSIONS.end())).map_err(|error| malformed(error.to_string()))
 }
 
 #[cfg(test)]
@@ -94,16 +94,16 @@ mod tests {
     }
 
     #[test]
-    fn bytes_are_those_of_java_consumers() {
+    fn the_encoding_matches_the_java_consumer() {
         // Version 1, one topic "t", null user data, no owned partitions: as an older Java consumer writes it.
         let older = Bytes::from_static(b"\x00\x01\x00\x00\x00\x01\x00\x01t\xff\xff\xff\xff\x00\x00\x00\x00");
         assert_eq!(decode_subscription(older).unwrap(), ["t"]);
-        // A version of the future with more behind what is known.
+        // A future version with extra trailing fields.
         let newer =
             b"\x00\x09\x00\x00\x00\x01\x00\x01t\xff\xff\xff\xff\x00\x00\x00\x00\x00\x00\x00\x05\xff\xffmore";
         assert_eq!(decode_subscription(Bytes::from_static(newer)).unwrap(), ["t"]);
-        for damaged in [&b""[..], b"\x00", b"\xff\xff\x00\x00\x00\x00", b"\x00\x00\x7f\xff\xff\xff"] {
-            assert!(decode_subscription(Bytes::from_static(damaged)).is_err(), "{damaged:?}");
+        for malformed in [&b""[..], b"\x00", b"\xff\xff\x00\x00\x00\x00", b"\x00\x00\x7f\xff\xff\xff"] {
+            assert!(decode_subscription(Bytes::from_static(malformed)).is_err(), "{malformed:?}");
         }
     }
 }

@@ -60,7 +60,7 @@ impl<E: Env> RankedMember<E> {
         match &checked {
             Err(error) if error.code() == Some(ErrorCode::UnknownMemberId) => self.id.lock().clear(),
             Err(error) if error.retry_class() != RetryClass::Never => {
-                self.client.forget_coordinator(&self.group)
+                self.client.invalidate_coordinator(&self.group)
             }
             _ => {}
         }

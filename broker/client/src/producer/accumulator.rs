@@ -1,19 +1,18 @@
-//! The producer's state: which batches collect, wait, travel, and what becomes of each. No clock, no network: time and
-//! answers come in as arguments, and what is to be sent comes out.
+//! The producer's record accumulator: the batches that are open, queued and in flight, and their results. It has no clock
+//! or network. Time and responses are arguments, and the batches to send are returned.
 //!
 //! The order of a partition's records is never changed, and with idempotence no record is written twice:
 //!
 //! - A batch gets its sequence number when it is first sent, and keeps it for every retry.
-//! - A broker takes any sequence from a producer that it has not met. So the first batch of a producer id and epoch goes
-//!   alone; the next ones follow once it is acknowledged.
-//! - After a failure nothing of the partition is sent until all of its batches in flight are answered; then they go
-//!   again, in order.
-//! - A batch that is given up leaves a gap in the sequence, which brokers refuse. The batches behind it then get a new
-//!   producer epoch (of this partition alone) and count from 0. Batches before the gap are settled first, under the old
-//!   epoch; and those behind it that may have been written fail too, rather than being written twice: a broker that
-//!   has forgotten the producer took them in spite of the gap.
-//!
-//! Without idempotence one batch a partition is in flight, so that retries keep the order; they may duplicate.
+//! - A broker accepts any sequence number from a producer that it has no state for. The first batch of a producer id and
+//!   epoch is therefore sent alone, and the next ones follow once it is acknowledged.
+//! - After a failure, nothing is sent to the partition until all its in-flight batches have a response. They are then
+//!   resent in order.
+//! - A batch that fails permanently leaves a gap in the sequence, which brokers reject. The batches after it then get a
+//!   new producer epoch (for this partition only) and restart at sequence 0. Batches before the gap complete first, under
+//!   the old epoch. Batches after it that may have been written fail too, so that they are not written twice: a broker
+//!   that has lost the producer's state accepts them despite the gap.
+//! Without idempotence, one batch per partition is in flight, so retries keep the order but may write duplicates.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -29,9 +28,9 @@ use crate::{BrokerError, ClientError, ProducerRecord};
 /// The most batches of one partition in flight: brokers recognise a retry among the last five.
 pub(super) const IN_FLIGHT_MAX: usize = 5;
 
-/// What the accumulator must know of the configuration.
+/// The part of the producer's configuration that the accumulator needs.
 #[derive(Clone, Debug)]
-pub(super) struct Rules {
+pub(super) struct AccumulatorConfig {
     pub(super) idempotent: bool,
     pub(super) compression: Compression,
     pub(super) linger: Duration,
@@ -42,25 +41,25 @@ pub(super) struct Rules {
     pub(super) backoff_max: Duration,
 }
 
-/// Where the records of a batch ended up: the first one's offset (unknown for `acks=0` and for some duplicates), and
-/// the time of append when that counts.
+/// The acknowledgement of a batch: its base offset (unknown for `acks=0` and for some duplicates), and its append time if
+/// the topic uses LogAppendTime.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Acked {
     pub(super) base_offset: Option<Offset>,
     pub(super) append_time: Option<TimestampMs>,
 }
 
-/// What a broker, or its silence, said about a batch.
+/// The outcome of one attempt to send a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
     Acked(Acked),
     /// The batch is not in the log.
     Rejected(BrokerError),
-    /// It may be.
+    /// The batch may or may not be in the log.
     Unknown(ClientError),
 }
 
-pub(super) type Fate = Option<Result<Acked, ClientError>>;
+pub(super) type BatchResult = Option<Result<Acked, ClientError>>;
 
 /// A batch to be sent.
 #[derive(Debug)]
@@ -71,13 +70,13 @@ pub(super) struct Outgoing {
 }
 
 pub(super) struct Accumulator {
-    rules: Rules,
+    config: AccumulatorConfig,
     queues: BTreeMap<TopicPartition, Queue>,
     identity: Option<Identity>,
     next_id: u64,
-    /// Everything collected so far is due, whatever its linger.
+    /// Batches with a lower id are due regardless of their linger.
     flush_before_id: u64,
-    /// What has been given back since [`Accumulator::take_released_bytes`].
+    /// The buffer bytes released since the last [`Accumulator::take_released_bytes`].
     released_bytes: usize,
 }
 
@@ -91,14 +90,14 @@ struct Identity {
 #[derive(Default)]
 struct Queue {
     collecting: Option<Batch>,
-    /// By id: in the order of records.
+    /// Sorted by id, which is the order of the records.
     waiting: VecDeque<Batch>,
-    /// By id.
+    /// Sorted by id.
     in_flight: VecDeque<Batch>,
     identity: Option<Identity>,
     /// A batch of this identity was acknowledged, so the broker knows which sequence is next.
-    is_known: bool,
-    /// A batch failed; nothing is sent until those in flight are answered.
+    is_acknowledged: bool,
+    /// A batch failed; nothing is sent until all in-flight batches have a response.
     is_recovering: bool,
     /// Batches from this id on need a new epoch.
     gap: Option<u64>,
@@ -117,9 +116,9 @@ struct Batch {
     created_at: Instant,
     sequence: Option<i32>,
     attempts: u32,
-    /// An attempt's answer never came.
+    /// An attempt had an unknown outcome.
     maybe_written: bool,
-    fate: watch::Sender<Fate>,
+    result: watch::Sender<BatchResult>,
 }
 
 enum Payload {
@@ -128,9 +127,9 @@ enum Payload {
 }
 
 impl Accumulator {
-    pub(super) fn new(rules: Rules) -> Self {
+    pub(super) fn new(config: AccumulatorConfig) -> Self {
         Self {
-            rules,
+            config,
             queues: BTreeMap::new(),
             identity: None,
             next_id: 0,
@@ -139,8 +138,8 @@ impl Accumulator {
         }
     }
 
-    /// Adds a record; answers its batch's fate, its index in it, and whether there is something new to send or to
-    /// wait for.
+    /// Adds a record. Returns the receiver of its batch's result, its index in the batch, and whether the sender must be
+    /// woken for a new batch or deadline.
     pub(super) fn append(
         &mut self,
         partition: &TopicPartition,
@@ -148,14 +147,14 @@ impl Accumulator {
         timestamp: TimestampMs,
         reserved_bytes: usize,
         now: Instant,
-    ) -> (watch::Receiver<Fate>, u32, bool) {
+    ) -> (watch::Receiver<BatchResult>, u32, bool) {
         if !self.queues.contains_key(partition) {
             self.queues.insert(partition.clone(), Queue::default());
         }
-        let queue = self.queues.get_mut(partition).expect("it was put there");
+        let queue = self.queues.get_mut(partition).expect("the queue was inserted above");
         let mut wake = false;
         if let Some(batch) =
-            queue.collecting.take_if(|batch| !batch.fits(reserved_bytes, self.rules.batch_bytes_max))
+            queue.collecting.take_if(|batch| !batch.fits(reserved_bytes, self.config.batch_bytes_max))
         {
             queue.waiting.push_back(batch);
             wake = true;
@@ -171,7 +170,7 @@ impl Accumulator {
         let index = batch.record_count as u32;
         batch.record_count += 1;
         batch.reserved_bytes += reserved_bytes;
-        (batch.fate.subscribe(), index, wake)
+        (batch.result.subscribe(), index, wake)
     }
 
     /// Makes everything appended so far due.
@@ -179,31 +178,31 @@ impl Accumulator {
         self.flush_before_id = self.next_id + 1;
     }
 
-    /// The fates of all batches that are not settled.
-    pub(super) fn unsettled(&self) -> Vec<watch::Receiver<Fate>> {
+    /// The result receivers of all incomplete batches.
+    pub(super) fn incomplete(&self) -> Vec<watch::Receiver<BatchResult>> {
         let batches =
             self.queues.values().flat_map(|q| q.in_flight.iter().chain(&q.waiting).chain(&q.collecting));
-        batches.map(|batch| batch.fate.subscribe()).collect()
+        batches.map(|batch| batch.result.subscribe()).collect()
     }
 
-    /// Whether something is due that needs a producer id that is not there.
+    /// Whether a batch is due but has no producer id to use.
     pub(super) fn needs_identity(&self, now: Instant) -> bool {
-        self.rules.idempotent
+        self.config.idempotent
             && self.identity.is_none()
             && self.queues.values().any(|queue| queue.identity.is_none() && self.is_due(queue, now))
     }
 
-    /// A new producer id, for partitions that have none (any more).
+    /// Sets a new producer id, for the partitions that have none.
     pub(super) fn set_identity(&mut self, id: ProducerId, epoch: ProducerEpoch) {
         self.identity = Some(Identity { id, epoch, next_sequence: 0 });
     }
 
-    /// Fails everything that waits for a producer id: there will be none.
+    /// Fails all batches that wait for a producer id, after InitProducerId has failed.
     pub(super) fn fail_without_identity(&mut self, error: &ClientError) {
         let mut released = 0;
         for queue in self.queues.values_mut().filter(|queue| queue.identity.is_none()) {
             for batch in queue.waiting.drain(..).chain(queue.collecting.take()) {
-                released += batch.settle(Err(error.clone()));
+                released += batch.finish(Err(error.clone()));
             }
         }
         self.released_bytes += released;
@@ -216,17 +215,17 @@ impl Accumulator {
     }
 
     fn is_due(&self, queue: &Queue, now: Instant) -> bool {
-        let in_flight_max = if queue.is_known { IN_FLIGHT_MAX } else { 1 };
+        let in_flight_max = if queue.is_acknowledged { IN_FLIGHT_MAX } else { 1 };
         let is_open =
             !queue.is_recovering && queue.not_before <= now && queue.in_flight.len() < in_flight_max;
         let next_is_due = match (queue.waiting.front(), &queue.collecting) {
             (Some(_), _) => true,
             (None, Some(batch)) => {
-                batch.id < self.flush_before_id || batch.created_at + self.rules.linger <= now
+                batch.id < self.flush_before_id || batch.created_at + self.config.linger <= now
             }
             (None, None) => false,
         };
-        // Across a gap nothing may be in flight: the epoch changes there.
+        // The epoch changes at a gap, so no batch may be in flight across it.
         let next_id = queue.waiting.front().or(queue.collecting.as_ref()).map_or(0, |batch| batch.id);
         let gap_is_clear = match queue.gap {
             Some(from_id) if next_id >= from_id => queue.in_flight.is_empty(),
@@ -235,7 +234,7 @@ impl Accumulator {
         is_open && next_is_due && gap_is_clear
     }
 
-    /// One request's worth for a broker that leads `partitions`: at most a batch of each, in the order given.
+    /// Takes the batches for one request to the leader of `partitions`: at most one of each, in the order given.
     pub(super) fn drain(&mut self, partitions: &[TopicPartition], now: Instant) -> Vec<Outgoing> {
         let mut outgoing: Vec<Outgoing> = Vec::new();
         let mut size_bytes = 0;
@@ -249,17 +248,18 @@ impl Accumulator {
                 queue.waiting.extend(queue.collecting.take());
             }
             let Some(next) = queue.waiting.front() else { continue };
-            if !outgoing.is_empty() && size_bytes + next.payload.size_bytes() > self.rules.request_bytes_max {
+            if !outgoing.is_empty() && size_bytes + next.payload.size_bytes() > self.config.request_bytes_max
+            {
                 break;
             }
-            if self.rules.idempotent && queue.identity.is_none() {
+            if self.config.idempotent && queue.identity.is_none() {
                 queue.identity = self.identity;
                 if queue.identity.is_none() {
                     continue;
                 }
             }
             let Some(mut batch) = queue.waiting.pop_front() else { continue };
-            let bytes = batch.build(self.rules.compression, queue.identity.as_mut());
+            let bytes = batch.build(self.config.compression, queue.identity.as_mut());
             size_bytes += bytes.len();
             batch.attempts += 1;
             outgoing.push(Outgoing { partition: partition.clone(), id: batch.id, bytes });
@@ -268,7 +268,7 @@ impl Accumulator {
         outgoing
     }
 
-    /// Notes what became of a batch that was sent.
+    /// Handles the outcome of a batch that was sent.
     pub(super) fn complete(
         &mut self,
         partition: &TopicPartition,
@@ -281,77 +281,78 @@ impl Accumulator {
         let Some(index) = queue.in_flight.iter().position(|batch| batch.id == id) else { return };
         let Some(mut batch) = queue.in_flight.remove(index) else { return };
         let is_first = index == 0 && queue.waiting.front().is_none_or(|waiting| waiting.id > id);
-        let verdict = match outcome {
-            Outcome::Acked(acked) => Verdict::Settled(acked),
+        let action = match outcome {
+            Outcome::Acked(acked) => Action::Acked(acked),
             Outcome::Unknown(error) => {
                 batch.maybe_written = true;
-                Verdict::Retry(error)
+                Action::Retry(error)
             }
             Outcome::Rejected(error) => match error.code {
-                // What comes before it is not written yet, or never will be, so it could not be.
+                // An earlier batch is not written yet, or never will be, so the broker could not accept this one.
                 ErrorCode::OutOfOrderSequenceNumber
                     if !is_first || queue.gap.is_some_and(|from_id| from_id <= id) =>
                 {
-                    Verdict::Retry(ClientError::Broker(error))
+                    Action::Retry(ClientError::Broker(error))
                 }
-                // The broker has forgotten this producer, so it cannot tell a duplicate; a batch sent once is none.
-                ErrorCode::UnknownProducerId if is_first && !batch.maybe_written => Verdict::NewEpoch,
-                code if code.is_retriable() => Verdict::Retry(ClientError::Broker(error)),
-                _ => Verdict::Failed(ClientError::Broker(error)),
+                // The broker has lost this producer's state and cannot detect duplicates, but this batch was never
+                // written.
+                ErrorCode::UnknownProducerId if is_first && !batch.maybe_written => Action::NewEpoch,
+                code if code.is_retriable() => Action::Retry(ClientError::Broker(error)),
+                _ => Action::Failed(ClientError::Broker(error)),
             },
         };
-        match verdict {
-            Verdict::Settled(acked) => {
-                queue.is_known = self.rules.idempotent;
+        match action {
+            Action::Acked(acked) => {
+                queue.is_acknowledged = self.config.idempotent;
                 queue.last_error = None;
-                self.released_bytes += batch.settle(Ok(acked));
+                self.released_bytes += batch.finish(Ok(acked));
             }
-            Verdict::Retry(error) => {
-                tracing::debug!(%partition, attempt = batch.attempts, %error, "produce failed, trying again");
+            Action::Retry(error) => {
+                tracing::debug!(%partition, attempt = batch.attempts, %error, "failed to produce a batch; retrying");
                 queue.last_error = Some(error);
                 queue.is_recovering = true;
                 let wait =
-                    backoff(self.rules.backoff_min, self.rules.backoff_max, batch.attempts - 1, random);
+                    backoff(self.config.backoff_min, self.config.backoff_max, batch.attempts - 1, random);
                 queue.not_before = queue.not_before.max(now + wait);
-                queue.put_back(batch);
+                queue.reenqueue(batch);
             }
-            Verdict::NewEpoch => {
+            Action::NewEpoch => {
                 queue.is_recovering = true;
                 queue.widen_gap(batch.id);
-                queue.put_back(batch);
+                queue.reenqueue(batch);
             }
-            Verdict::Failed(error) => {
+            Action::Failed(error) => {
                 if batch.sequence.is_some() {
                     queue.is_recovering = true;
                     queue.widen_gap(batch.id + 1);
                 }
-                self.released_bytes += batch.settle(Err(error));
+                self.released_bytes += batch.finish(Err(error));
             }
         }
         queue.is_recovering &= !queue.in_flight.is_empty();
         self.expire(now);
     }
 
-    /// Notes whether a partition that is due lacks a leader, for the error of a batch that expires.
+    /// Records whether a partition that is due has no leader, for the error of a batch that expires.
     pub(super) fn set_leaderless(&mut self, partition: &TopicPartition, is_leaderless: bool) {
         if let Some(queue) = self.queues.get_mut(partition) {
             queue.is_leaderless = is_leaderless;
         }
     }
 
-    /// Notes that a partition's leader cannot be reached, for the error of a batch that expires.
+    /// Records that a partition's leader is unreachable, for the error of a batch that expires.
     pub(super) fn set_unreachable(&mut self, partition: &TopicPartition, error: &ClientError) {
         if let Some(queue) = self.queues.get_mut(partition) {
             queue.last_error = Some(error.clone());
         }
     }
 
-    /// Gives up what is older than the delivery timeout. Batches in flight are waited for: their requests end in time.
+    /// Fails the batches that exceed the delivery timeout. In-flight batches are skipped, since their requests time out.
     pub(super) fn expire(&mut self, now: Instant) {
-        let limit = self.rules.delivery_timeout;
-        let lacks_identity = self.rules.idempotent && self.identity.is_none();
+        let limit = self.config.delivery_timeout;
+        let lacks_identity = self.config.idempotent && self.identity.is_none();
         for (partition, queue) in &mut self.queues {
-            let is_late = |batch: &Batch| batch.created_at + limit <= now;
+            let is_expired = |batch: &Batch| batch.created_at + limit <= now;
             let expired = |queue: &Queue| ClientError::DeliveryTimeout {
                 partition: partition.to_string(),
                 limit,
@@ -362,51 +363,51 @@ impl Accumulator {
                     None => "its leader did not respond".to_owned(),
                 },
             };
-            while queue.waiting.front().is_some_and(is_late) {
+            while queue.waiting.front().is_some_and(is_expired) {
                 let Some(batch) = queue.waiting.pop_front() else { break };
                 if batch.sequence.is_some() {
                     queue.widen_gap(batch.id + 1);
                 }
-                self.released_bytes += batch.settle(Err(expired(queue)));
+                self.released_bytes += batch.finish(Err(expired(queue)));
             }
             if queue.waiting.is_empty()
-                && let Some(batch) = queue.collecting.take_if(|batch| is_late(batch))
+                && let Some(batch) = queue.collecting.take_if(|batch| is_expired(batch))
             {
-                self.released_bytes += batch.settle(Err(expired(queue)));
+                self.released_bytes += batch.finish(Err(expired(queue)));
             }
         }
-        self.queues.retain(|_, queue| !queue.is_forgettable());
+        self.queues.retain(|_, queue| !queue.is_unused());
     }
 
-    /// When something changes by itself.
+    /// The next time at which a linger, backoff or delivery timeout ends.
     pub(super) fn next_deadline(&self, now: Instant) -> Option<Instant> {
         let of_queue = |queue: &Queue| {
-            let linger = queue.collecting.as_ref().map(|batch| batch.created_at + self.rules.linger);
+            let linger = queue.collecting.as_ref().map(|batch| batch.created_at + self.config.linger);
             let oldest = queue.waiting.front().or(queue.collecting.as_ref());
-            let expiry = oldest.map(|batch| batch.created_at + self.rules.delivery_timeout);
+            let expiry = oldest.map(|batch| batch.created_at + self.config.delivery_timeout);
             let backoff = oldest.map(|_| queue.not_before);
             [linger, expiry, backoff].into_iter().flatten().filter(|at| *at > now).min()
         };
         self.queues.values().filter_map(of_queue).min()
     }
 
-    /// The reserved bytes of batches that were settled since the last call.
+    /// The reserved bytes of the batches that completed since the last call.
     pub(super) fn take_released_bytes(&mut self) -> usize {
         std::mem::take(&mut self.released_bytes)
     }
 }
 
-enum Verdict {
-    Settled(Acked),
+enum Action {
+    Acked(Acked),
     Retry(ClientError),
-    /// Try again under a new epoch.
+    /// Retry under a new epoch.
     NewEpoch,
     Failed(ClientError),
 }
 
 impl Queue {
-    /// Puts a batch back where it belongs among those that wait.
-    fn put_back(&mut self, batch: Batch) {
+    /// Re-enqueues a batch in id order.
+    fn reenqueue(&mut self, batch: Batch) {
         let index = self.waiting.partition_point(|waiting| waiting.id < batch.id);
         self.waiting.insert(index, batch);
     }
@@ -415,8 +416,8 @@ impl Queue {
         self.gap = Some(self.gap.map_or(from_id, |id| id.min(from_id)));
     }
 
-    /// Goes on behind a gap, when that is where the queue stands: a new epoch, sequences from 0. `false` when that
-    /// takes a new producer id first.
+    /// If the next batch is after a gap, bumps the epoch and restarts the sequence at 0. Returns `false` if a new
+    /// producer id is needed first.
     fn close_gap(&mut self, identity: &mut Option<Identity>, released_bytes: &mut usize) -> bool {
         let Some(from_id) = self.gap else { return true };
         let next = self.waiting.front().or(self.collecting.as_ref());
@@ -435,12 +436,12 @@ impl Queue {
             }
         }
         self.gap = None;
-        self.is_known = false;
+        self.is_acknowledged = false;
         let mut kept = VecDeque::new();
         for mut batch in self.waiting.drain(..) {
             if batch.maybe_written {
-                *released_bytes += batch.settle(Err(ClientError::NotAvailable(
-                    "a record before this one was given up; this one may have been written".to_owned(),
+                *released_bytes += batch.finish(Err(ClientError::NotAvailable(
+                    "an earlier record of this partition failed, so this one was not retried; it may have been written".to_owned(),
                 )));
                 continue;
             }
@@ -451,8 +452,8 @@ impl Queue {
         self.identity.is_some() || identity.is_some()
     }
 
-    /// Nothing of it is needed any more. A queue with an identity is: its sequences go on.
-    fn is_forgettable(&self) -> bool {
+    /// Whether the queue can be dropped. A queue with an identity is kept, because its sequence numbers continue.
+    fn is_unused(&self) -> bool {
         self.identity.is_none()
             && self.collecting.is_none()
             && self.waiting.is_empty()
@@ -480,7 +481,7 @@ impl Batch {
             sequence: None,
             attempts: 0,
             maybe_written: false,
-            fate: watch::channel(None).0,
+            result: watch::channel(None).0,
         }
     }
 
@@ -489,8 +490,7 @@ impl Batch {
         self.payload.size_bytes() + more_bytes <= batch_bytes_max
     }
 
-    /// The bytes to send: compressed once, with the producer's identity and the sequence that the batch has or now
-    /// gets.
+    /// The bytes to send. The batch is compressed only once, and gets its producer id and sequence number if it has none.
     fn build(&mut self, compression: Compression, identity: Option<&mut Identity>) -> Bytes {
         let bytes = match &mut self.payload {
             Payload::Built(bytes) => bytes.clone(),
@@ -511,9 +511,9 @@ impl Batch {
         bytes
     }
 
-    /// Tells everybody who waits; answers the bytes that it had reserved.
-    fn settle(self, fate: Result<Acked, ClientError>) -> usize {
-        self.fate.send_replace(Some(fate));
+    /// Publishes the batch's result, and returns the bytes that it had reserved.
+    fn finish(self, result: Result<Acked, ClientError>) -> usize {
+        self.result.send_replace(Some(result));
         self.reserved_bytes
     }
 }

@@ -1,5 +1,5 @@
-//! Which partition a record goes to: by its key as Java's producer does it, else sticking to one until a batch's worth
-//! of bytes has gone there.
+//! Chooses a record's partition: by its key as the Java producer does, or else the same partition until a batch's worth
+//! of bytes has been sent to it.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use model::{NodeId, PartitionIndex};
 
 use crate::Topic;
 
-/// Topics whose current partition is remembered.
+/// The most topics whose current partition is remembered.
 const TOPICS_MAX: usize = 10_000;
 
 /// Java's `Utils.murmur2`.
@@ -37,15 +37,15 @@ pub(super) fn partition_of_key(key: &[u8], partition_count: usize) -> PartitionI
     PartitionIndex((murmur2(key) & i32::MAX) % partition_count as i32)
 }
 
-/// Where records without a key go, a topic each.
+/// The current partition of each topic for records without a key.
 #[derive(Default)]
-pub(super) struct Sticky {
+pub(super) struct StickyPartitioner {
     topics: BTreeMap<String, (PartitionIndex, usize)>,
 }
 
-impl Sticky {
-    /// The partition for the next `size_bytes`; another one, drawn with `random`, once `switch_bytes` have gone to it.
-    /// Partitions without a leader are avoided when there are others.
+impl StickyPartitioner {
+    /// The partition for the next `size_bytes`. Switches to a random one after `switch_bytes`. Partitions without a
+    /// leader are avoided if there are others.
     pub(super) fn partition(
         &mut self,
         topic: &Topic,
@@ -60,11 +60,11 @@ impl Sticky {
             *bytes += size_bytes;
             return *partition;
         }
-        let led: Vec<_> = topic.partitions.iter().filter(|p| p.leader != NodeId::NONE).collect();
+        let available: Vec<_> = topic.partitions.iter().filter(|p| p.leader != NodeId::NONE).collect();
         let random = random() as usize;
-        let partition = match led.len() {
+        let partition = match available.len() {
             0 => PartitionIndex((random % topic.partitions.len().max(1)) as i32),
-            count => led[random % count].index,
+            count => available[random % count].index,
         };
         if self.topics.len() >= TOPICS_MAX {
             self.topics.clear();
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn murmur2_is_javas() {
+    fn murmur2_matches_the_java_client() {
         // From Kafka's own UtilsTest.
         for (text, hash) in [
             ("21", -973932308),

@@ -1,4 +1,4 @@
-//! The task that sends: one loop that owns the producer's connections, its requests in flight and its look-ups.
+//! The sender task: one loop that owns the producer's connections, in-flight requests and metadata lookups.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,23 +20,23 @@ use super::{Acks, Shared};
 use crate::client::{Lane, Route};
 use crate::{BrokerError, ClientError, Connection, RetryClass};
 
-/// The highest version of Produce that names topics.
+/// The last version of Produce that uses topic names.
 const NAMED_VERSION_MAX: i16 = 12;
 
-/// Everything that happens to the loop, beside the clock and new records.
+/// The completion of an operation that the loop started.
 enum Event<E: Env> {
     Connected(NodeId, Result<Connection<E>, ClientError>),
-    Answered(Sent, Result<ProduceResponse, ClientError>),
-    /// Topics were asked for again.
-    LookedUp,
-    Identified(Result<(ProducerId, ProducerEpoch), ClientError>),
+    Responded(Sent, Result<ProduceResponse, ClientError>),
+    /// A metadata lookup has finished.
+    MetadataRefreshed,
+    ProducerIdInitialized(Result<(ProducerId, ProducerEpoch), ClientError>),
 }
 
 /// A request in flight.
 struct Sent {
     node: NodeId,
     batches: Vec<(TopicPartition, u64)>,
-    /// The name behind each topic id.
+    /// The name of each topic id.
     names: BTreeMap<Uuid, String>,
 }
 
@@ -44,9 +44,9 @@ struct Sender<E: Env> {
     shared: Arc<Shared<E>>,
     events: FuturesUnordered<BoxFuture<'static, Event<E>>>,
     nodes: BTreeMap<NodeId, Node<E>>,
-    is_looking_up: bool,
-    is_identifying: bool,
-    /// Neither looked up nor connected before this.
+    is_refreshing: bool,
+    is_initializing: bool,
+    /// The end of the backoff for metadata lookups and connection attempts.
     not_before: Instant,
 }
 
@@ -62,17 +62,17 @@ pub(super) async fn run<E: Env>(shared: Arc<Shared<E>>) {
     let mut sender = Sender {
         events: FuturesUnordered::new(),
         nodes: BTreeMap::new(),
-        is_looking_up: false,
-        is_identifying: false,
+        is_refreshing: false,
+        is_initializing: false,
         not_before: env.now(),
         shared,
     };
     loop {
         if sender.shared.state.lock().is_closing {
-            sender.shared.room.close();
+            sender.shared.free_bytes.close();
             return;
         }
-        let wake_at = sender.act(env.now());
+        let wake_at = sender.start_ready(env.now());
         let shared = Arc::clone(&sender.shared);
         let mut woken = std::pin::pin!(shared.wake.notified().fuse());
         let mut slept = std::pin::pin!(sleep_until(&env, wake_at).fuse());
@@ -82,7 +82,7 @@ pub(super) async fn run<E: Env>(shared: Arc<Shared<E>>) {
             () = slept => None,
         };
         if let Some(event) = event {
-            sender.take(event);
+            sender.on_event(event);
         }
     }
 }
@@ -95,14 +95,14 @@ async fn sleep_until<E: Env>(env: &E, at: Option<Instant>) {
 }
 
 impl<E: Env> Sender<E> {
-    /// Starts whatever can be started; answers when to look again.
-    fn act(&mut self, now: Instant) -> Option<Instant> {
+    /// Starts every operation that is ready, and returns the next deadline.
+    fn start_ready(&mut self, now: Instant) -> Option<Instant> {
         let shared = Arc::clone(&self.shared);
         let mut state = shared.state.lock();
         state.accumulator.expire(now);
-        if state.accumulator.needs_identity(now) && !self.is_identifying {
-            self.is_identifying = true;
-            self.events.push(identify(Arc::clone(&shared)));
+        if state.accumulator.needs_identity(now) && !self.is_initializing {
+            self.is_initializing = true;
+            self.events.push(init_producer_id(Arc::clone(&shared)));
         }
         let due = state.accumulator.due(now);
         let metadata = shared.client.metadata();
@@ -142,47 +142,47 @@ impl<E: Env> Sender<E> {
                 self.events.push(send(Arc::clone(&shared), &connection, leader, batches));
             }
         }
-        let waits_for_metadata = !leaderless.is_empty() && !self.is_looking_up;
+        let waits_for_metadata = !leaderless.is_empty() && !self.is_refreshing;
         if waits_for_metadata && self.not_before <= now {
-            self.is_looking_up = true;
-            self.events.push(look_up(Arc::clone(&shared), leaderless.into_iter().collect()));
+            self.is_refreshing = true;
+            self.events.push(refresh_metadata(Arc::clone(&shared), leaderless.into_iter().collect()));
         }
         let released_bytes = state.accumulator.take_released_bytes();
-        shared.room.add_permits(released_bytes);
+        shared.free_bytes.add_permits(released_bytes);
         let deadline = state.accumulator.next_deadline(now);
         let not_before = Some(self.not_before).filter(|at| *at > now);
         [deadline, not_before].into_iter().flatten().min()
     }
 
-    fn take(&mut self, event: Event<E>) {
+    fn on_event(&mut self, event: Event<E>) {
         let shared = Arc::clone(&self.shared);
         let env = shared.client.env();
         let now = env.now();
         match event {
             Event::Connected(id, connected) => {
                 if let Err(error) = &connected {
-                    tracing::debug!(node = %id, %error, "cannot connect to a leader");
-                    self.pause(now);
-                    self.forget_topics_of(id, error);
+                    tracing::debug!(node = %id, %error, "failed to connect to a partition leader; retrying");
+                    self.back_off(now);
+                    self.invalidate_leaders_on(id, error);
                 }
                 if let Some(node) = self.nodes.get_mut(&id) {
                     node.is_connecting = false;
                     node.connection = connected.ok();
                 }
             }
-            Event::LookedUp => {
-                self.is_looking_up = false;
-                self.pause(now);
+            Event::MetadataRefreshed => {
+                self.is_refreshing = false;
+                self.back_off(now);
             }
-            Event::Identified(identified) => {
-                self.is_identifying = false;
+            Event::ProducerIdInitialized(initialized) => {
+                self.is_initializing = false;
                 let mut state = shared.state.lock();
-                match identified {
+                match initialized {
                     Ok((id, epoch)) => state.accumulator.set_identity(id, epoch),
                     Err(error) => state.accumulator.fail_without_identity(&error),
                 }
             }
-            Event::Answered(sent, response) => {
+            Event::Responded(sent, response) => {
                 if let Some(node) = self.nodes.get_mut(&sent.node) {
                     node.in_flight_count -= 1;
                 }
@@ -191,7 +191,7 @@ impl<E: Env> Sender<E> {
                 for (partition, id) in &sent.batches {
                     let missing = || {
                         Outcome::Unknown(ClientError::NotAvailable(format!(
-                            "the answer lacks partition {partition}"
+                            "the response is missing partition {partition}"
                         )))
                     };
                     let outcome = outcomes.remove(partition).unwrap_or_else(missing);
@@ -201,7 +201,7 @@ impl<E: Env> Sender<E> {
                         Outcome::Unknown(error) => error.retry_class(),
                     };
                     if class == RetryClass::AfterRefresh {
-                        shared.client.forget_leader(partition);
+                        shared.client.invalidate_leader(partition);
                     }
                     state.accumulator.complete(partition, *id, outcome, now, env.random_u64());
                 }
@@ -209,19 +209,19 @@ impl<E: Env> Sender<E> {
         }
     }
 
-    /// Looks up and connects no sooner than a moment from now.
-    fn pause(&mut self, now: Instant) {
+    /// Delays the next metadata lookup and connection attempt.
+    fn back_off(&mut self, now: Instant) {
         self.not_before = now + self.shared.client.config().retry_backoff_min;
     }
 
-    /// The leader may have moved from a node that cannot be reached.
-    fn forget_topics_of(&self, id: NodeId, error: &ClientError) {
+    /// Invalidates the cached leader of the partitions on an unreachable node, since leadership may have moved.
+    fn invalidate_leaders_on(&self, id: NodeId, error: &ClientError) {
         let metadata = self.shared.client.metadata();
         let of_node = |topic: &&Arc<crate::Topic>| topic.partitions.iter().any(|p| p.leader == id);
         for topic in metadata.topics.values().filter(of_node) {
             for partition in topic.partitions.iter().filter(|partition| partition.leader == id) {
                 let partition = TopicPartition::new(topic.name.clone(), partition.index);
-                self.shared.client.forget_leader(&partition);
+                self.shared.client.invalidate_leader(&partition);
                 self.shared.state.lock().accumulator.set_unreachable(&partition, error);
             }
         }
@@ -232,19 +232,19 @@ fn connect<E: Env>(shared: Arc<Shared<E>>, node: NodeId) -> BoxFuture<'static, E
     async move { Event::Connected(node, shared.client.broker(node, Lane::Produce).await) }.boxed()
 }
 
-fn look_up<E: Env>(shared: Arc<Shared<E>>, topics: Vec<String>) -> BoxFuture<'static, Event<E>> {
+fn refresh_metadata<E: Env>(shared: Arc<Shared<E>>, topics: Vec<String>) -> BoxFuture<'static, Event<E>> {
     async move {
         if let Err(error) = shared.client.fetch_topics(&topics).await {
-            tracing::debug!(%error, "metadata not refreshed");
+            tracing::debug!(%error, "failed to look up partition leaders; retrying");
         }
-        Event::LookedUp
+        Event::MetadataRefreshed
     }
     .boxed()
 }
 
-fn identify<E: Env>(shared: Arc<Shared<E>>) -> BoxFuture<'static, Event<E>> {
+fn init_producer_id<E: Env>(shared: Arc<Shared<E>>) -> BoxFuture<'static, Event<E>> {
     async move {
-        // An empty transactional id is none, but not to brokers.
+        // The transactional id must be null, because brokers treat an empty one differently.
         let build = |_| InitProducerIdRequest {
             transactional_id: None,
             transaction_timeout_ms: i32::MAX,
@@ -254,12 +254,14 @@ fn identify<E: Env>(shared: Arc<Shared<E>>) -> BoxFuture<'static, Event<E>> {
             ClientError::check(|| "producer id".to_owned(), response.error_code, None)
         };
         let response = shared.client.call(Route::Any, i16::MAX, build, check).await;
-        Event::Identified(response.map(|r| (ProducerId(r.producer_id), ProducerEpoch(r.producer_epoch))))
+        Event::ProducerIdInitialized(
+            response.map(|r| (ProducerId(r.producer_id), ProducerEpoch(r.producer_epoch))),
+        )
     }
     .boxed()
 }
 
-/// Sends one request at once, and answers what waits for its answer.
+/// Sends one request immediately, and returns a future of its response.
 fn send<E: Env>(
     shared: Arc<Shared<E>>,
     connection: &Connection<E>,
@@ -294,21 +296,21 @@ fn send<E: Env>(
     let version = connection.version_of::<ProduceRequest>(version_max);
     if acks == Acks::None {
         let result = version.and_then(|version| connection.send_unanswered(&request, version));
-        return async move { Event::Answered(sent, result.map(|()| ProduceResponse::default())) }.boxed();
+        return async move { Event::Responded(sent, result.map(|()| ProduceResponse::default())) }.boxed();
     }
     let response = version.and_then(|version| connection.send(&request, version));
     let connection = connection.clone();
     async move {
-        let answer = match response {
+        let result = match response {
             Ok(response) => connection.wait(response, limit).await,
             Err(error) => Err(error),
         };
-        Event::Answered(sent, answer)
+        Event::Responded(sent, result)
     }
     .boxed()
 }
 
-/// What an answer says about each partition.
+/// The outcome of each partition of a request.
 fn outcomes<E: Env>(
     shared: &Shared<E>,
     sent: &Sent,
@@ -328,27 +330,28 @@ fn outcomes<E: Env>(
     for topic in response.responses {
         let by_id = sent.names.get(&topic.topic_id).filter(|_| topic.topic_id != Uuid::ZERO);
         let name = by_id.cloned().unwrap_or(topic.name);
-        for answer in topic.partition_responses {
-            let partition = TopicPartition::new(name.clone(), PartitionIndex(answer.index));
-            if answer.current_leader.leader_id >= 0 {
-                let (leader, epoch) = (answer.current_leader.leader_id, answer.current_leader.leader_epoch);
-                shared.client.learn_leader(&name, partition.partition, NodeId(leader), LeaderEpoch(epoch));
+        for response in topic.partition_responses {
+            let partition = TopicPartition::new(name.clone(), PartitionIndex(response.index));
+            if response.current_leader.leader_id >= 0 {
+                let (leader, epoch) =
+                    (response.current_leader.leader_id, response.current_leader.leader_epoch);
+                shared.client.update_leader(&name, partition.partition, NodeId(leader), LeaderEpoch(epoch));
             }
-            outcomes.insert(partition.clone(), outcome(&partition, answer));
+            outcomes.insert(partition.clone(), outcome(&partition, response));
         }
     }
     outcomes
 }
 
-fn outcome(partition: &TopicPartition, answer: PartitionProduceResponse) -> Outcome {
-    let code = ErrorCode::from_code(answer.error_code);
-    let base_offset = (answer.base_offset >= 0).then_some(Offset(answer.base_offset));
-    let append_time = (answer.log_append_time_ms >= 0).then_some(TimestampMs(answer.log_append_time_ms));
+fn outcome(partition: &TopicPartition, response: PartitionProduceResponse) -> Outcome {
+    let code = ErrorCode::from_code(response.error_code);
+    let base_offset = (response.base_offset >= 0).then_some(Offset(response.base_offset));
+    let append_time = (response.log_append_time_ms >= 0).then_some(TimestampMs(response.log_append_time_ms));
     let error =
-        BrokerError { subject: format!("partition {partition}"), code, message: answer.error_message };
+        BrokerError { subject: format!("partition {partition}"), code, message: response.error_message };
     match code {
         ErrorCode::None => Outcome::Acked(Acked { base_offset, append_time }),
-        // Written by an attempt so long ago that the broker has forgotten where.
+        // An earlier attempt wrote the batch so long ago that the broker no longer has its offset.
         ErrorCode::DuplicateSequenceNumber => Outcome::Acked(Acked { base_offset: None, append_time: None }),
         ErrorCode::RequestTimedOut
         | ErrorCode::NotEnoughReplicasAfterAppend

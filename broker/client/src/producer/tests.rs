@@ -1,5 +1,5 @@
-//! The accumulator against brokers that lose, refuse and forget: whatever happens, a partition's log has the records in
-//! order, none twice, and every delivery tells the truth about its record.
+//! Tests the accumulator against brokers that lose requests, reject batches and lose producer state. A partition's log
+//! must have the records in order and without duplicates, and every delivery must report its record's true outcome.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -12,7 +12,7 @@ use proptest::prelude::*;
 use records::{BatchHeader, Compression, RecordIter, increment_sequence};
 use tokio::sync::watch;
 
-use super::accumulator::{Accumulator, Acked, Fate, Outcome, Outgoing, Rules};
+use super::accumulator::{Accumulator, AccumulatorConfig, Acked, BatchResult, Outcome, Outgoing};
 use crate::{BrokerError, ClientError, ProducerRecord};
 
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -22,11 +22,11 @@ const DELIVERY_TIMEOUT: Duration = Duration::from_secs(30);
 struct Log {
     values: Vec<u64>,
     /// By producer id: the epoch and the last five batches.
-    producers: BTreeMap<i64, (i16, VecDeque<Known>)>,
+    producers: BTreeMap<i64, (i16, VecDeque<BatchMetadata>)>,
 }
 
 /// First and last sequence, base offset.
-type Known = (i32, i32, i64);
+type BatchMetadata = (i32, i32, i64);
 
 impl Log {
     fn append(&mut self, bytes: &Bytes) -> Result<i64, ErrorCode> {
@@ -72,22 +72,22 @@ enum Fault {
     None,
     /// It never arrives.
     RequestLost,
-    /// It is carried out, but nobody hears of it.
+    /// It is applied, but the response is lost.
     ResponseLost,
     /// The broker does not lead the partition (any more).
     NotLeader,
-    /// The broker refuses this very batch for good.
-    Refused,
-    /// The broker forgot its producers.
-    Forgotten,
+    /// The broker rejects this batch with a non-retriable error.
+    Rejected,
+    /// The broker has lost its producer state.
+    ProducerStateLost,
 }
 
 #[derive(Clone, Debug)]
 enum Step {
     Append(u8),
     Drain,
-    /// The request that is so many behind the oldest in flight is answered.
-    Answer(usize, Fault),
+    /// Responds to the in-flight request at this index.
+    Respond(usize, Fault),
     Wait(u64),
 }
 
@@ -97,13 +97,13 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
         2 => Just(Fault::RequestLost),
         2 => Just(Fault::ResponseLost),
         2 => Just(Fault::NotLeader),
-        1 => Just(Fault::Refused),
-        1 => Just(Fault::Forgotten),
+        1 => Just(Fault::Rejected),
+        1 => Just(Fault::ProducerStateLost),
     ];
     let step = prop_oneof![
         4 => (0..3u8).prop_map(Step::Append),
         4 => Just(Step::Drain),
-        4 => (0..3usize, fault).prop_map(|(index, fault)| Step::Answer(index, fault)),
+        4 => (0..3usize, fault).prop_map(|(index, fault)| Step::Respond(index, fault)),
         2 => prop_oneof![Just(1u64), Just(50), Just(500), Just(8_000)].prop_map(Step::Wait),
     ];
     proptest::collection::vec(step, 1..250)
@@ -116,9 +116,9 @@ struct World {
     now: Instant,
     next_value: u64,
     next_producer_id: i64,
-    deliveries: Vec<(TopicPartition, u64, u32, watch::Receiver<Fate>)>,
-    /// A broker forgot: then it may take a duplicate for new, which is not the producer's doing.
-    has_forgotten: bool,
+    deliveries: Vec<(TopicPartition, u64, u32, watch::Receiver<BatchResult>)>,
+    /// A broker lost its producer state, so it may accept a duplicate through no fault of the producer.
+    has_lost_producer_state: bool,
 }
 
 fn partition(index: u8) -> TopicPartition {
@@ -127,7 +127,7 @@ fn partition(index: u8) -> TopicPartition {
 
 impl World {
     fn new() -> World {
-        let rules = Rules {
+        let config = AccumulatorConfig {
             idempotent: true,
             compression: Compression::None,
             linger: Duration::from_millis(5),
@@ -138,14 +138,14 @@ impl World {
             backoff_max: Duration::from_secs(1),
         };
         World {
-            accumulator: Accumulator::new(rules),
+            accumulator: Accumulator::new(config),
             logs: BTreeMap::new(),
             in_flight: VecDeque::new(),
             now: Instant::default(),
             next_value: 0,
             next_producer_id: 1,
             deliveries: Vec::new(),
-            has_forgotten: false,
+            has_lost_producer_state: false,
         }
     }
 
@@ -155,8 +155,8 @@ impl World {
                 let at = partition(*index);
                 let value = Some(Bytes::from(self.next_value.to_string()));
                 let record = ProducerRecord { value, ..Default::default() };
-                let (fate, index, _) = self.accumulator.append(&at, &record, TimestampMs(0), 40, self.now);
-                self.deliveries.push((at, self.next_value, index, fate));
+                let (result, index, _) = self.accumulator.append(&at, &record, TimestampMs(0), 40, self.now);
+                self.deliveries.push((at, self.next_value, index, result));
                 self.next_value += 1;
             }
             Step::Drain => {
@@ -169,14 +169,14 @@ impl World {
                 let due = self.accumulator.due(self.now);
                 self.in_flight.extend(self.accumulator.drain(&due, self.now));
             }
-            Step::Answer(index, fault) => self.answer(*index, *fault),
+            Step::Respond(index, fault) => self.respond(*index, *fault),
             Step::Wait(millis) => self.now = self.now + Duration::from_millis(*millis),
         }
     }
 
-    /// Answers one request. Those of a partition arrive in order, as on a connection: an older one of the same
-    /// partition goes first.
-    fn answer(&mut self, index: usize, fault: Fault) {
+    /// Responds to one request. The requests of a partition arrive in order, as on a connection, so an older one of the
+    /// same partition is handled first.
+    fn respond(&mut self, index: usize, fault: Fault) {
         let Some(chosen) = self.in_flight.get(index).map(|outgoing| outgoing.partition.clone()) else {
             return;
         };
@@ -197,55 +197,58 @@ impl World {
                 unknown()
             }
             Fault::NotLeader => rejected(ErrorCode::NotLeaderOrFollower),
-            Fault::Refused => rejected(ErrorCode::MessageTooLarge),
-            Fault::Forgotten => {
+            Fault::Rejected => rejected(ErrorCode::MessageTooLarge),
+            Fault::ProducerStateLost => {
                 log.producers.clear();
-                self.has_forgotten = true;
+                self.has_lost_producer_state = true;
                 rejected(ErrorCode::UnknownProducerId)
             }
         };
         self.accumulator.complete(&outgoing.partition, outgoing.id, outcome, self.now, 200);
     }
 
-    /// No more faults: everything settles.
-    fn settle(&mut self) {
+    /// Runs without faults until all batches complete.
+    fn run_to_completion(&mut self) {
         for _ in 0..10_000 {
-            if self.accumulator.unsettled().is_empty() {
+            if self.accumulator.incomplete().is_empty() {
                 return;
             }
             self.step(&Step::Drain);
             while !self.in_flight.is_empty() {
-                self.answer(0, Fault::None);
+                self.respond(0, Fault::None);
             }
             self.now = self.now + Duration::from_millis(10);
         }
-        panic!("some batches never settle");
+        panic!("some batches never complete");
     }
 
     fn check(&self) {
         let mut acked: BTreeMap<&TopicPartition, Vec<(i64, u64)>> = BTreeMap::new();
-        for (at, value, index, fate) in &self.deliveries {
+        for (at, value, index, result) in &self.deliveries {
             let log = self.logs.get(at).map_or(&[][..], |log| &log.values);
             let count = log.iter().filter(|other| *other == value).count();
-            match fate.borrow().as_ref().expect("everything settled") {
+            match result.borrow().as_ref().expect("all batches are complete") {
                 Ok(written) => {
-                    assert!(count >= 1, "record {value} of {at} is acknowledged, but not there");
-                    let base = written.base_offset.expect("these brokers always say");
+                    assert!(count >= 1, "record {value} of {at} is acknowledged, but not in the log");
+                    let base = written.base_offset.expect("these brokers always return the offset");
                     acked.entry(at).or_default().push((base.0 + i64::from(*index), *value));
                 }
-                Err(ClientError::Broker(_)) if !self.has_forgotten => {
-                    // Refused, unless an earlier attempt had made it whose answer was lost.
+                Err(ClientError::Broker(_)) if !self.has_lost_producer_state => {
+                    // Rejected, unless an earlier attempt succeeded and its response was lost.
                     assert!(count <= 1);
                 }
                 Err(_) => {}
             }
-            assert!(count <= 1 || self.has_forgotten, "record {value} of {at} is there {count} times");
+            assert!(
+                count <= 1 || self.has_lost_producer_state,
+                "record {value} of {at} is in the log {count} times"
+            );
         }
         for (at, acked) in acked {
             for (offset, value) in &acked {
                 assert_eq!(self.logs[at].values[*offset as usize], *value, "offset of {value} in {at}");
             }
-            if !self.has_forgotten {
+            if !self.has_lost_producer_state {
                 let values = &self.logs[at].values;
                 assert!(values.is_sorted(), "{at} is out of order: {values:?}");
             }
@@ -262,45 +265,45 @@ proptest! {
         for step in &steps {
             world.step(step);
         }
-        world.settle();
+        world.run_to_completion();
         world.check();
     }
 }
 
 #[test]
-fn a_lost_answer_is_no_duplicate() {
+fn a_lost_response_causes_no_duplicate() {
     let mut world = World::new();
     world.step(&Step::Append(0));
     world.step(&Step::Wait(50));
     world.step(&Step::Drain);
-    world.step(&Step::Answer(0, Fault::ResponseLost));
-    world.settle();
+    world.step(&Step::Respond(0, Fault::ResponseLost));
+    world.run_to_completion();
     world.check();
     assert_eq!(world.logs[&partition(0)].values, [0]);
     assert_eq!(world.accumulator.take_released_bytes(), 40);
 }
 
 #[test]
-fn a_refused_batch_does_not_stop_those_behind_it() {
+fn a_rejected_batch_does_not_block_later_ones() {
     let mut world = World::new();
     world.step(&Step::Append(0));
-    world.settle();
+    world.run_to_completion();
     for _ in 0..2 {
         world.step(&Step::Append(0));
         world.step(&Step::Wait(50));
         world.step(&Step::Drain);
     }
-    world.step(&Step::Answer(0, Fault::Refused));
-    world.settle();
+    world.step(&Step::Respond(0, Fault::Rejected));
+    world.run_to_completion();
     world.check();
-    assert_eq!(world.logs[&partition(0)].values, [0, 2], "the last went under a new epoch");
-    let fates: Vec<bool> =
-        world.deliveries.iter().map(|(.., fate)| fate.borrow().as_ref().unwrap().is_ok()).collect();
-    assert_eq!(fates, [true, false, true]);
+    assert_eq!(world.logs[&partition(0)].values, [0, 2], "the last batch is sent under a new epoch");
+    let results: Vec<bool> =
+        world.deliveries.iter().map(|(.., result)| result.borrow().as_ref().unwrap().is_ok()).collect();
+    assert_eq!(results, [true, false, true]);
 }
 
 #[test]
-fn the_first_batch_of_a_producer_goes_alone() {
+fn the_first_batch_of_a_producer_is_sent_alone() {
     let mut world = World::new();
     for _ in 0..9 {
         world.step(&Step::Append(0));
@@ -308,12 +311,12 @@ fn the_first_batch_of_a_producer_goes_alone() {
     }
     world.accumulator.flush();
     world.step(&Step::Drain);
-    assert_eq!(world.in_flight.len(), 1, "the log would take any sequence");
-    world.step(&Step::Answer(0, Fault::None));
+    assert_eq!(world.in_flight.len(), 1, "the log would accept any sequence");
+    world.step(&Step::Respond(0, Fault::None));
     world.step(&Step::Drain);
     world.step(&Step::Drain);
     assert_eq!(world.in_flight.len(), 2);
-    world.settle();
+    world.run_to_completion();
     world.check();
     assert_eq!(world.logs[&partition(0)].values, (0..9).collect::<Vec<_>>());
 }
@@ -326,8 +329,8 @@ fn records_that_wait_too_long_fail_with_what_they_waited_for() {
         prepare(&mut world.accumulator);
         world.now = world.now + DELIVERY_TIMEOUT;
         world.accumulator.expire(world.now);
-        let fate = world.deliveries[0].3.borrow().clone();
-        match fate {
+        let result = world.deliveries[0].3.borrow().clone();
+        match result {
             Some(Err(ClientError::DeliveryTimeout { limit: DELIVERY_TIMEOUT, reason, .. })) => reason,
             other => panic!("{other:?}"),
         }
@@ -345,11 +348,11 @@ fn batches_fill_and_linger() {
     for _ in 0..4 {
         world.step(&Step::Append(0));
     }
-    // Three fit; the full batch goes at once, the fourth record lingers.
+    // Three fit; the full batch is sent immediately, and the fourth record lingers.
     assert_eq!(world.accumulator.due(world.now), [partition(0)]);
     world.step(&Step::Drain);
     assert_eq!(BatchHeader::parse(&world.in_flight[0].bytes).unwrap().record_count, 3);
-    world.step(&Step::Answer(0, Fault::None));
+    world.step(&Step::Respond(0, Fault::None));
     assert!(world.accumulator.due(world.now).is_empty());
     assert!(world.accumulator.next_deadline(world.now).is_some());
     world.accumulator.flush();

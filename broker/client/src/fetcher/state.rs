@@ -7,20 +7,20 @@ use model::{Instant, Offset};
 use crate::ClientError;
 use crate::admin::OffsetSpec;
 
-/// Where one partition is read.
-pub(super) struct Reading {
+/// The fetch state of one partition.
+pub(super) struct FetchState {
     pub(super) position: Position,
     pub(super) is_paused: bool,
-    /// Not asked for before this.
+    /// The end of the backoff; the partition is not fetched before this time.
     pub(super) not_before: Instant,
     pub(super) high_watermark: Option<Offset>,
     /// Since when no fetch has succeeded, and the most recent error.
     pub(super) failing: Option<(Instant, ClientError)>,
 }
 
-impl Reading {
-    /// Notes the retriable error of an attempt that began at `began`. Returns the error to report once the partition has
-    /// failed for `limit`.
+impl FetchState {
+    /// Records the retriable error of an attempt that started at `began`. Returns the error to report once the partition
+    /// has failed for `limit`.
     pub(super) fn retry(
         &mut self,
         error: ClientError,
@@ -50,17 +50,17 @@ mod tests {
         let at = |seconds| Instant::from_origin(Duration::from_secs(seconds));
         let error = || ClientError::NotAvailable("no leader".to_owned());
         let limit = Some(Duration::from_secs(30));
-        let mut reading = Reading {
+        let mut state = FetchState {
             position: Position::At(Offset(0)),
             is_paused: false,
             not_before: at(0),
             high_watermark: None,
             failing: None,
         };
-        assert_eq!(reading.retry(error(), (at(100), at(110)), limit), None);
-        assert_eq!(reading.retry(error(), (at(129), at(129)), limit), None);
-        let reported = reading.retry(error(), (at(130), at(130)), limit).unwrap();
+        assert_eq!(state.retry(error(), (at(100), at(110)), limit), None);
+        assert_eq!(state.retry(error(), (at(129), at(129)), limit), None);
+        let reported = state.retry(error(), (at(130), at(130)), limit).unwrap();
         assert_eq!(reported.to_string(), "Fetch did not succeed within 30s; last error: no leader");
-        assert_eq!(reading.retry(error(), (at(999), at(999)), None), None);
+        assert_eq!(state.retry(error(), (at(999), at(999)), None), None);
     }
 }
