@@ -1,5 +1,5 @@
-# Calls of `ottla` against the three brokers of examples/three-brokers.yaml, in order; see steps.yaml. The word before
-# the colon says when: `three brokers`, then `one stopped` (node 2), then `all back`. `{data}` is a folder for files.
+# Invocations of `ottla` against the three brokers of examples/three-brokers.yaml, in order; see steps.yaml. The prefix of
+# a name is its phase: `three brokers`, then `one stopped` (node 2), then `all back`. `{data}` is a scratch directory.
 
 - name: "three brokers: list"
   tool: nodes list
@@ -17,17 +17,17 @@
   args: "1"
   shows: [node 1 broker,controller active, LOG-DIR, orders 2 6 0]
 
-- name: "three brokers: describe one that is not there"
+- name: "three brokers: describe an unknown node"
   tool: nodes describe
   args: "9"
   exit: 1
-  shows: ["there is no node 9; there are 0,1,2"]
+  shows: ["there is no node 9; the nodes are 0,1,2"]
 
-- name: "three brokers: one that runs keeps its registration"
+- name: "three brokers: a broker with replicas is not unregistered"
   tool: nodes unregister
   args: "1"
   exit: 3
-  shows: [orders, move what it has first]
+  shows: [orders, reassign its partitions first]
 
 - name: "three brokers: a topic on two of them"
   tool: topics create
@@ -49,7 +49,7 @@
     two
     three
 
-- name: "three brokers: a plan with mistakes is refused with all of them"
+- name: "three brokers: an invalid plan is rejected with all its errors"
   tool: reassign execute
   args: "- --throttle 50MB"
   input: |
@@ -67,7 +67,7 @@
   - there is no partition moved-6
   - nothing was changed
 
-- name: "three brokers: a refused plan moves and throttles nothing"
+- name: "three brokers: a rejected plan moves and throttles nothing"
   tool: topics describe
   args: moved -o json
   hides: [throttled]
@@ -85,18 +85,18 @@
   shows: [4 replicas, nothing was changed yet]
   stdout: {json: {/0/kind: MoveList, /0/items/0/topic: moved, /0/items/0/currentReplicas: [0, 1]}}
 
-- name: "three brokers: a plan that is not carried out differs"
+- name: "three brokers: a plan that was not executed fails verification"
   tool: reassign verify
   args: "{data}/plan.json"
   exit: 3
   shows: [different]
 
-- name: "three brokers: carry it out"
+- name: "three brokers: execute the plan"
   tool: reassign execute
   args: "{data}/plan.json --save-current {data}/back.json --throttle 50MB --wait --timeout 60s"
-  shows: [each broker may copy 50000000 bytes a second, all partitions have arrived, throttles removed]
+  shows: [throttled to 50000000 bytes per second per broker, reassignment completed, throttles removed]
 
-- name: "three brokers: it is carried out"
+- name: "three brokers: the executed plan passes verification"
   tool: reassign verify
   args: "{data}/plan.json -o json"
   stdout: {json: {/0/kind: ReassignmentList, /0/items/0/state: done, /0/items/0/bytesLeft: 0}}
@@ -104,35 +104,35 @@
 - name: "three brokers: nothing is left to plan"
   tool: reassign plan
   args: --topic moved
-  shows: [nothing has to move]
+  shows: [nothing to reassign]
 
 - name: "three brokers: the records have moved too"
   tool: consume
   args: moved --from-beginning --exit-at-end
   stdout: {lines: 3}
 
-- name: "three brokers: back again"
+- name: "three brokers: roll back"
   tool: reassign execute
   args: "{data}/back.json --wait"
-  shows: [all partitions have arrived]
+  shows: [reassignment completed]
 
-- name: "three brokers: another number of replicas"
+- name: "three brokers: change the replication factor"
   tool: reassign execute
   args: --topic moved --replication-factor 3 --wait
-  shows: [moving 6 partitions, all partitions have arrived]
+  shows: [moving 6 partitions, reassignment completed]
 
 - name: "three brokers: more replicas than brokers"
   tool: reassign plan
   args: --topic moved --replication-factor 4
   exit: 1
-  shows: [moved-0 shall have 4 replicas]
+  shows: [moved-0 needs 4 replicas]
 
-- name: "three brokers: elect where nothing is to be done"
+- name: "three brokers: an election that is not needed"
   tool: elect
   args: "careful:0"
   shows: [careful 0 2 not needed]
 
-- name: "three brokers: no partition lacks anything"
+- name: "three brokers: all partitions are healthy"
   tool: topics describe
   args: --under-replicated --under-min-isr --unavailable
   stdout: {lines: 0}
@@ -180,40 +180,40 @@
   exit: 124
   shows: ["partition lonely-0: LEADER_NOT_AVAILABLE", "try: ottla topics describe --unhealthy"]
 
-- name: "one stopped: no plan counts on it"
+- name: "one stopped: a plan with the fenced broker is rejected"
   tool: reassign plan
   args: --all-topics
   exit: 1
   shows: [broker 2 is fenced, --without 2]
 
-- name: "one stopped: an unclean election is not done by the way"
+- name: "one stopped: an unclean election needs --accept-data-loss"
   tool: elect
   args: --all-topics --unclean
   shows: [nothing was changed, lonely 0 2 2]
 
-- name: "one stopped: its registration is kept while it has the only replica"
+- name: "one stopped: it is not unregistered while it has the only replica"
   tool: nodes unregister
   args: "2"
   exit: 3
-  shows: [1 of them the last in sync]
+  shows: [the last in-sync replica of 1 of them]
 
-- name: "one stopped: what cannot arrive is seen"
+- name: "one stopped: a topic to reassign to the stopped broker"
   tool: topics create
   args: "waiting --replica-assignment 0"
 
-- name: "one stopped: a wait has an end"
+- name: "one stopped: waiting for the reassignment times out"
   tool: reassign execute
   args: "{data}/waiting.json --wait --timeout 1s"
   exit: 124
-  shows: [moving 1 partition, did not arrive]
+  shows: [moving 1 partition, did not finish moving]
 
-- name: "one stopped: what moves already is throttled and waited for as well"
+- name: "one stopped: an ongoing reassignment is also throttled and waited for"
   tool: reassign execute
   args: "{data}/waiting.json --throttle 50MB --wait --timeout 1s"
   exit: 124
-  shows: [moving 1 partition, did not arrive]
+  shows: [moving 1 partition, did not finish moving]
 
-- name: "one stopped: by its own replicas"
+- name: "one stopped: the throttle lists the source and target replicas"
   tool: configs describe
   args: topic waiting
   shows: ["leader.replication.throttled.replicas 0:0 DYNAMIC", "follower.replication.throttled.replicas 0:2 DYNAMIC"]
@@ -226,19 +226,19 @@
 - name: "one stopped: cancel"
   tool: reassign cancel
   args: --all-topics
-  shows: [waiting-0 returns to the replicas that it had]
+  shows: [waiting-0 reverts to its original replicas]
 
 - name: "one stopped: nothing is left to cancel"
   tool: reassign cancel
   args: --all-topics
-  shows: [nothing of this is being moved]
+  shows: [no matching reassignment is in progress]
 
-- name: "all back: it leads again when asked"
+- name: "all back: a preferred election restores its leadership"
   tool: elect
   args: --all-topics -o json
   stdout: {json: {/0/kind: ElectionList, /0/items/0/topic: careful, /0/items/0/leader: 2, /0/items/0/result: elected}}
 
-- name: "all back: and then nothing is to be done"
+- name: "all back: a second election is not needed"
   tool: elect
   args: --all-topics
-  shows: [every partition has the leader that it should have]
+  shows: [no partition needs an election]

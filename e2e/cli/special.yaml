@@ -1,4 +1,4 @@
-# Calls of `ottla` against one broker with two log directories, `{data}/a` and `{data}/b`, and with
+# Invocations of `ottla` against one broker with two log directories, `{data}/a` and `{data}/b`, and with
 # offsets.topic.replication.factor=3, which it cannot satisfy; see steps.yaml.
 
 - name: "log directories: a record to move"
@@ -20,14 +20,14 @@
 
     Proposed partition reassignment configuration
     {"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1],"log_dirs":["{data}/b"]}]}
-  shows: [moving 1 partition, all partitions have arrived, throttles removed]
+  shows: [moving 1 partition, reassignment completed, throttles removed]
 
 - name: "log directories: the record is in the second"
   tool: dump-log
   args: "{data}/b/orders-0 --records"
   shows: [one]
 
-- name: "log directories: the saved plan leads back to the first"
+- name: "log directories: the saved plan rolls back to the first"
   tool: reassign verify
   args: "{data}/back.json"
   exit: 3

@@ -1,5 +1,5 @@
-# Calls of `ottla`, in order, and what each must print. `name` is `<subject>: <what it shows>`. `{data}` in `args` is
-# the broker's log directory.
+# Invocations of `ottla`, in order, and their expected output. `name` is `<subject>: <what it checks>`. `{data}` in `args`
+# is the broker's log directory.
 
 - name: "topics: create"
   tool: topics create
@@ -11,7 +11,7 @@
   args: orders
   exit: 1
 
-- name: "topics: create again if it is not there"
+- name: "topics: create again with --if-not-exists"
   tool: topics create
   args: orders --if-not-exists
 
@@ -110,7 +110,7 @@
   shows: [six, seven]
   stdout: {json: {/0/value: four, /0/headers: [{key: source, value: web}], /1/value: five}}
 
-- name: "consume: at most so many"
+- name: "consume: --max-messages"
   tool: consume
   args: orders --from-beginning --max-messages 2
   stdout: {lines: 2}
@@ -132,7 +132,7 @@
   args: orders --from-time -1h --exit-at-end
   stdout: {lines: 7}
 
-- name: "consume: nothing comes"
+- name: "consume: times out without records"
   tool: consume
   args: orders --timeout 500ms
   exit: 124
@@ -184,7 +184,7 @@
   tool: groups reset-offsets
   args: nobody --all-topics --to-earliest --execute
   exit: 1
-  shows: [group nobody has committed nothing]
+  shows: [group nobody has no committed offsets]
 
 - name: "groups: delete"
   tool: groups delete
@@ -219,7 +219,7 @@
   exit: 1
   shows: ["line 3: the line is too long for a record of at most 100 bytes", "2 records written to copy; try: ottla produce --help"]
 
-- name: "produce: what was written before is there"
+- name: "produce: the lines before the invalid one were written"
   tool: consume
   args: copy --from-beginning --exit-at-end
   stdout: {lines: 3}
@@ -291,7 +291,7 @@
   tool: configs set
   args: topic orders retention.ms=86400000 segment.ms=3600000
 
-- name: "configs: describe what is set"
+- name: "configs: describe the overrides"
   tool: configs describe
   args: topic orders
   shows: [max.message.bytes 2000000, retention.ms 86400000 DYNAMIC_TOPIC_CONFIG, segment.ms 3600000]
@@ -328,13 +328,13 @@
   tool: configs delete
   args: topic orders retention.ms
 
-- name: "configs: what was deleted is gone, the rest is as it was"
+- name: "configs: the deleted config is gone and the others are unchanged"
   tool: configs describe
   args: topic orders
   shows: [segment.ms 3600000]
   hides: [retention.ms]
 
-- name: "configs: a broker's, for all brokers"
+- name: "configs: set a default for all brokers"
   tool: configs set
   args: broker default message.max.bytes=2000000
 
@@ -343,17 +343,17 @@
   args: broker 1 --all
   shows: [message.max.bytes 2000000 DYNAMIC_DEFAULT_BROKER_CONFIG]
 
-- name: "configs: a broker that is not there is an error at once"
+- name: "configs: an unknown broker fails immediately"
   tool: configs describe
   args: broker 77
   exit: 1
-  shows: ["there is no broker 77; alive are 1; try: ottla configs describe broker 1"]
+  shows: ["there is no broker 77; the live brokers are 1; try: ottla configs describe broker 1"]
 
-- name: "configs: set back for all brokers"
+- name: "configs: delete the default for all brokers"
   tool: configs delete
   args: broker default message.max.bytes
 
-- name: "configs: a topic that is not there is an error"
+- name: "configs: an unknown topic is an error"
   tool: configs describe
   args: topic nowhere
   exit: 1
@@ -380,7 +380,7 @@
   args: "{data}/__cluster_metadata-0/00000000000000000000.log --records"
   shows: [Topic, "\"name\":\"orders\""]
 
-- name: "dump-log: what is not there is an error"
+- name: "dump-log: a missing path is an error"
   tool: dump-log
   args: "{data}/nowhere-0"
   exit: 1

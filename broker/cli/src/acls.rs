@@ -27,7 +27,7 @@ pub enum Acls {
   ottla acls add --allow billing --consumer --topic orders --group billing
   ottla acls add --deny 'User:*' --operation delete --topic '*'")]
     Add(Change),
-    /// Remove exactly the ACLs that `add` makes of the same options.
+    /// Remove exactly the ACLs that `add` creates with the same options.
     #[command(after_help = "Examples:
   ottla acls remove --allow shop --operation write --topic orders")]
     Remove(Change),
@@ -66,15 +66,15 @@ pub struct Change {
     /// Operations, such as read, write, describe or all, separated by commas
     #[arg(long, value_delimiter = ',')]
     operation: Vec<Operation>,
-    /// What a producer needs: write, describe and create on topics; write and describe on transactional ids
+    /// Add the operations a producer needs: write, describe and create on topics; write and describe on transactional ids
     #[arg(long, requires = "topic")]
     producer: bool,
-    /// What a consumer needs: read and describe on topics; read on groups
+    /// Add the operations a consumer needs: read and describe on topics; read on groups
     #[arg(long, requires = "topic")]
     consumer: bool,
     #[command(flatten)]
     resources: Resources,
-    /// The names are prefixes
+    /// Treat the resource names as prefixes
     #[arg(long)]
     prefix: bool,
     /// Only for clients from this IP address
@@ -99,13 +99,15 @@ pub struct List {
     output: OutputArgs,
 }
 
-/// Every client's principal has the type `User`, which may be left out.
+/// Parses a principal. Every client's principal has the type `User`, so the type is optional.
 fn principal(text: &str) -> Result<String, String> {
     match Principal::parse(text) {
         _ if text.is_empty() => Err("the principal is empty".to_owned()),
         None => Ok(Principal::user(text).to_string()),
         Some(principal) if principal.principal_type() == "User" => Ok(text.to_owned()),
-        Some(_) => Err("a name with a colon needs its type in front; write User:NAME".to_owned()),
+        Some(_) => {
+            Err("a name with a colon needs the principal type as a prefix; write User:NAME".to_owned())
+        }
     }
 }
 
@@ -136,7 +138,7 @@ impl Change {
             self.operation.iter().find(|operation| **operation != All && !possible.contains(operation))
         {
             return Err(format!(
-                "{operation} is not an operation on a {resource_type}; it has {}",
+                "{operation} is not an operation on a {resource_type}; valid operations are {}",
                 output::join(possible)
             ));
         }
@@ -272,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn acls_that_would_never_apply_are_refused() {
+    fn acls_that_would_never_apply_are_rejected() {
         for (options, expected) in [
             ("--allow a --operation write --group g", "WRITE is not an operation on a GROUP"),
             ("--allow a --operation read --topic shop.*", "matches no topic"),

@@ -11,7 +11,7 @@ use serde_json::json;
 use crate::connect::Connect;
 use crate::failure::{Failure, Outcome};
 use crate::output::{self, OutputArgs, Row, View, join};
-use crate::topics::{key_value, settle};
+use crate::topics::{key_value, report_outcomes};
 
 /// Describe, set and delete configs of topics, brokers and groups.
 #[derive(Debug, Subcommand)]
@@ -24,9 +24,9 @@ pub enum Configs {
     Delete(Delete),
 }
 
-/// What has configs.
+/// The type of a config resource.
 #[derive(Clone, Copy, Debug, ValueEnum)]
-enum Kind {
+enum ResourceKind {
     /// A topic
     Topic,
     /// A broker by its id, or `default` for all brokers
@@ -41,14 +41,14 @@ enum Kind {
 
 #[derive(Debug, Args)]
 struct Target {
-    /// What kind of thing
+    /// The resource type
     #[arg(value_enum)]
-    kind: Kind,
-    /// Its name; a broker's id, or `default` for all brokers
+    kind: ResourceKind,
+    /// The resource name; for a broker, its id, or `default` for all brokers
     name: String,
 }
 
-/// Describe the configs that are set on a thing.
+/// Describe the configs that are set on a resource.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla configs describe topic orders
@@ -61,12 +61,12 @@ pub struct Describe {
     output: OutputArgs,
     #[command(flatten)]
     target: Target,
-    /// Those with a default value too
+    /// Include configs that have their default value
     #[arg(short, long)]
     all: bool,
 }
 
-/// Set configs of a thing, leaving the others as they are.
+/// Set configs of a resource. Other configs are unchanged.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla configs set topic orders retention.ms=86400000
@@ -76,15 +76,15 @@ pub struct Set {
     connect: Connect,
     #[command(flatten)]
     target: Target,
-    /// What to set
+    /// The configs to set
     #[arg(required = true, value_name = "KEY=VALUE", value_parser = key_value)]
     configs: Vec<(String, String)>,
-    /// Only say whether it would work
+    /// Validate the change without applying it
     #[arg(long)]
     validate_only: bool,
 }
 
-/// Set configs of a thing back to their defaults.
+/// Reset configs of a resource to their defaults.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla configs delete topic orders retention.ms")]
@@ -93,10 +93,10 @@ pub struct Delete {
     connect: Connect,
     #[command(flatten)]
     target: Target,
-    /// What to set back
+    /// The configs to reset
     #[arg(required = true, value_name = "KEY")]
     keys: Vec<String>,
-    /// Only say whether it would work
+    /// Validate the change without applying it
     #[arg(long)]
     validate_only: bool,
 }
@@ -106,26 +106,26 @@ impl Target {
         let node = || match self.name.parse() {
             Ok(id) => Ok(NodeId(id)),
             Err(_) => Err(Failure::usage(
-                format!("'{}' is not a broker's id", self.name),
+                format!("'{}' is not a broker id", self.name),
                 "ottla configs describe broker default",
             )),
         };
         Ok(match self.kind {
-            Kind::Topic => ConfigResource::topic(&self.name),
-            Kind::Broker if self.name == "default" => ConfigResource::broker(None),
-            Kind::Broker => ConfigResource::broker(Some(node()?)),
-            Kind::Group => ConfigResource::group(&self.name),
-            Kind::BrokerLogger => {
+            ResourceKind::Topic => ConfigResource::topic(&self.name),
+            ResourceKind::Broker if self.name == "default" => ConfigResource::broker(None),
+            ResourceKind::Broker => ConfigResource::broker(Some(node()?)),
+            ResourceKind::Group => ConfigResource::group(&self.name),
+            ResourceKind::BrokerLogger => {
                 ConfigResource { kind: ConfigResourceType::BrokerLogger, name: node()?.to_string() }
             }
-            Kind::ClientMetrics => {
+            ResourceKind::ClientMetrics => {
                 ConfigResource { kind: ConfigResourceType::ClientMetrics, name: self.name.clone() }
             }
         })
     }
 }
 
-/// An error at once where the thing is a broker that is not there: its configs are its own to tell.
+/// Fails immediately if the resource is a broker that is not alive, because only that broker can serve its configs.
 async fn check_alive(client: &Client<Machine>, resource: &ConfigResource) -> Result<(), Failure> {
     if !matches!(resource.kind, ConfigResourceType::Broker | ConfigResourceType::BrokerLogger)
         || resource.name.is_empty()
@@ -136,7 +136,8 @@ async fn check_alive(client: &Client<Machine>, resource: &ConfigResource) -> Res
     if brokers.keys().any(|id| id.to_string() == resource.name) {
         return Ok(());
     }
-    let message = format!("there is no broker {}; alive are {}", resource.name, join(brokers.keys()));
+    let message =
+        format!("there is no broker {}; the live brokers are {}", resource.name, join(brokers.keys()));
     let next = brokers.keys().next().map_or("default".to_owned(), ToString::to_string);
     Err(Failure::new(message, format!("ottla configs describe broker {next}")))
 }
@@ -174,7 +175,7 @@ async fn alter(
     let changes = BTreeMap::from([(resource, changes)]);
     let outcomes = client.incremental_alter_configs(&changes, validate_only).await;
     let verb = if validate_only { "could be altered" } else { "altered" };
-    settle(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)
+    report_outcomes(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)
 }
 
 async fn describe(env: Machine, args: Describe) -> Outcome {
@@ -185,8 +186,8 @@ async fn describe(env: Machine, args: Describe) -> Outcome {
     for (_, outcome) in client.describe_configs(&[resource], None, args.all).await {
         entries.extend(outcome?);
     }
-    if matches!(args.target.kind, Kind::Topic) {
-        // Describing the configs of a topic that does not exist is no error for every broker.
+    if matches!(args.target.kind, ResourceKind::Topic) {
+        // Some brokers return no error when describing the configs of an unknown topic.
         client.topic(&args.target.name).await?;
     }
     entries.retain(|entry| args.all || entry.source.is_own() || is_default_broker(&args.target));
@@ -228,5 +229,5 @@ async fn describe(env: Machine, args: Describe) -> Outcome {
 }
 
 fn is_default_broker(target: &Target) -> bool {
-    matches!(target.kind, Kind::Broker) && target.name == "default"
+    matches!(target.kind, ResourceKind::Broker) && target.name == "default"
 }

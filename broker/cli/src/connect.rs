@@ -1,4 +1,4 @@
-//! Options that every command with a cluster has, and the client that they make.
+//! The connection options shared by all commands that talk to a cluster, and the client built from them.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -18,27 +18,27 @@ pub const GRACE: Duration = Duration::from_millis(500);
 /// How long one address may take to respond before the next is tried too.
 const CONNECT_STAGGER: Duration = Duration::from_millis(250);
 
-/// Where the cluster is and how long to try.
+/// The cluster's address, security settings and request timeout.
 #[derive(Debug, Args)]
 pub struct Connect {
-    /// Brokers to ask first, as host:port or PLAINTEXT://host:port, separated by commas [default: 127.0.0.1:9092]
+    /// Bootstrap brokers, as host:port or PLAINTEXT://host:port, separated by commas [default: 127.0.0.1:9092]
     #[arg(short, long, env = "OTTLA_BOOTSTRAP", value_delimiter = ',', value_name = "HOST:PORT")]
     bootstrap_server: Vec<String>,
     /// A Kafka client's properties file with the TLS and SASL settings; its bootstrap.servers replaces the default
     #[arg(long, env = "OTTLA_COMMAND_CONFIG", value_name = "FILE")]
     command_config: Option<PathBuf>,
-    /// How long each call to the cluster may take, retries included
+    /// Timeout of each call to the cluster, including retries
     #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
     request_timeout: Duration,
 }
 
 impl Connect {
-    /// The client; connects when first used.
+    /// Creates the client, which connects on first use.
     pub fn client(&self, env: Machine) -> Result<Client<Machine>, Failure> {
         self.client_with(env, |_| {})
     }
 
-    /// As [`Connect::client`], with other settings changed.
+    /// Like [`Connect::client`], but lets `change` adjust the client config.
     pub fn client_with(
         &self,
         env: Machine,
@@ -51,29 +51,29 @@ impl Connect {
             deadline: self.request_timeout,
             deadline_grace: Some(GRACE),
             connect_stagger: Some(CONNECT_STAGGER),
-            // Commands about all topics need all of them.
+            // Commands that cover all topics need all of them in the cache.
             metadata_topics_max: usize::MAX,
             ..Default::default()
         };
         config.connection.client_id = "ottla-cli".to_owned();
         config.connection.connect_timeout = self.request_timeout.min(config.connection.connect_timeout);
-        let env = properties.apply(env, &mut config).map_err(|error| self.wrong_properties(&error))?;
+        let env = properties.apply(env, &mut config).map_err(|error| self.invalid_properties(&error))?;
         change(&mut config);
         let client = Client::new(env.clone(), config).map_err(|error| {
             Failure::usage(error.to_string(), "ottla topics list --bootstrap-server 127.0.0.1:9092")
         })?;
-        env.spawn("impatience", tell_wait(client.clone()));
+        env.spawn("report-slow-bootstrap", report_slow_bootstrap(client.clone()));
         Ok(client)
     }
 
     fn properties(&self) -> Result<ClientProperties, Failure> {
         let Some(path) = &self.command_config else { return Ok(ClientProperties::default()) };
-        let file = std::fs::File::open(path).map_err(|error| self.wrong_properties(&error))?;
-        let properties = model::properties::read(file).map_err(|error| self.wrong_properties(&error))?;
-        ClientProperties::read(&properties).map_err(|error| self.wrong_properties(&error))
+        let file = std::fs::File::open(path).map_err(|error| self.invalid_properties(&error))?;
+        let properties = model::properties::read(file).map_err(|error| self.invalid_properties(&error))?;
+        ClientProperties::read(&properties).map_err(|error| self.invalid_properties(&error))
     }
 
-    fn wrong_properties(&self, reason: &dyn std::fmt::Display) -> Failure {
+    fn invalid_properties(&self, reason: &dyn std::fmt::Display) -> Failure {
         let path = self.command_config.as_deref().unwrap_or(Path::new("")).display();
         Failure::usage(
             format!("--command-config {path}: {reason}"),
@@ -102,7 +102,7 @@ impl Connect {
     }
 }
 
-/// What a call that was interrupted was waiting for: `subject`, with the last error that the client retried.
+/// Describes what an interrupted call was waiting for: `subject`, and the last error that the client retried.
 pub fn waiting_for(client: &Client<Machine>, subject: &str) -> String {
     match client.last_retried_error() {
         Some(error) => format!("still waiting for {subject}; last error: {error}"),
@@ -110,10 +110,10 @@ pub fn waiting_for(client: &Client<Machine>, subject: &str) -> String {
     }
 }
 
-/// Says what is waited for when no broker has answered for a while.
-async fn tell_wait(client: Client<Machine>) {
-    const SILENCE: Duration = Duration::from_secs(1);
-    client.env().sleep(SILENCE).await;
+/// Prints the bootstrap addresses if no broker has responded after a second.
+async fn report_slow_bootstrap(client: Client<Machine>) {
+    const DELAY: Duration = Duration::from_secs(1);
+    client.env().sleep(DELAY).await;
     if client.metadata().brokers.is_empty() {
         let config = client.config();
         note(&format!("waiting for {}, up to {:?}", config.bootstrap.join(","), config.deadline));

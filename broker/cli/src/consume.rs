@@ -1,4 +1,4 @@
-//! `ottla consume`: prints records as they come.
+//! `ottla consume`: prints records as they arrive.
 
 mod watchdog;
 
@@ -24,7 +24,7 @@ use crate::failure::{self, Failure, Outcome, note};
 use crate::output;
 use crate::time::{format_time, parse_duration, parse_time};
 
-/// The longest wait before looking at timers again.
+/// The longest poll before timeouts are checked again.
 const POLL_LIMIT: Duration = Duration::from_millis(500);
 /// How long committing and leaving the group may take after an error.
 const CLOSE_LIMIT: Duration = Duration::from_secs(1);
@@ -44,31 +44,31 @@ pub struct Consume {
     /// The topics
     #[arg(required = true)]
     topics: Vec<String>,
-    /// Join this group: read a share of the partitions and commit what was printed
+    /// Join this consumer group: read the assigned partitions and commit the offsets of printed records
     #[arg(short, long, conflicts_with_all = ["partition", "offset", "from_time"])]
     group: Option<String>,
-    /// Start at the first record (in a group: where nothing is committed) instead of behind the last
+    /// Start at the earliest offset instead of the latest (in a group: only for partitions without a committed offset)
     #[arg(short = 'B', long, conflicts_with_all = ["offset", "from_time"])]
     from_beginning: bool,
-    /// Where to start: an offset, earliest, latest, or so many records before the end as -5
+    /// Where to start: an offset, earliest, latest, or -N for N records before the end
     #[arg(long, value_name = "OFFSET", allow_hyphen_values = true, conflicts_with = "from_time")]
     offset: Option<Start>,
-    /// Start at the first record with this time or a later one, as 2026-11-22T18:00:00Z or -1h
+    /// Start at the first record at or after this time, such as 2026-11-22T18:00:00Z or -1h
     #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
     from_time: Option<String>,
     /// Only these partitions
     #[arg(short, long, value_delimiter = ',')]
     partition: Vec<i32>,
-    /// End after so many records
+    /// Exit after this many records
     #[arg(short = 'n', long, value_name = "N")]
     max_messages: Option<u64>,
-    /// End at what is the end of the partitions now
+    /// Exit on reaching the end offsets that the partitions had at startup
     #[arg(short = 'e', long)]
     exit_at_end: bool,
-    /// End with exit code 124 when no record comes for so long
+    /// Exit with code 124 if no record arrives for this long
     #[arg(short, long, value_parser = parse_duration, value_name = "DURATION")]
     timeout: Option<Duration>,
-    /// Only records of committed transactions
+    /// Skip records of aborted and open transactions (isolation level read_committed)
     #[arg(long)]
     read_committed: bool,
     /// Print keys before values
@@ -83,27 +83,27 @@ pub struct Consume {
     /// Print timestamps before values
     #[arg(long)]
     timestamps: bool,
-    /// What stands between the printed parts
+    /// The separator between printed fields
     #[arg(long, default_value = "\t", value_name = "TEXT")]
     separator: String,
     /// Output format
     #[arg(short, long, value_enum, default_value_t)]
-    output: Shape,
+    output: RecordFormat,
 }
 
 /// How records are printed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-enum Shape {
-    /// Values, a line each; keys and the like as asked for
+enum RecordFormat {
+    /// One value per line, with the key and other fields if requested
     #[default]
     Text,
-    /// An indented JSON object each
+    /// One indented JSON object per record
     Json,
-    /// A JSON object a line
+    /// One JSON object per line
     Jsonl,
 }
 
-/// A start by offset.
+/// The value of `--offset`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Start {
     Earliest,
@@ -144,12 +144,17 @@ pub async fn run(env: Machine, args: Consume) -> Outcome {
         opened = open(&client, &args, from_time) => opened?,
         failure = watchdog::idle(&client, &args, env.now(), &subject) => return Err(failure),
     };
-    let mut reading =
-        Reading { left: args.max_messages, ends, past: BTreeSet::new(), has_printed: false, args: &args };
-    reading.run(&env, client, consumer).await
+    let mut consume_loop = ConsumeLoop {
+        remaining: args.max_messages,
+        ends,
+        finished: BTreeSet::new(),
+        has_printed: false,
+        args: &args,
+    };
+    consume_loop.run(&env, client, consumer).await
 }
 
-/// The consumer, and where `--exit-at-end` ends.
+/// Creates the consumer, and looks up the end offsets for `--exit-at-end`.
 async fn open(
     client: &Client<Machine>,
     args: &Consume,
@@ -233,19 +238,19 @@ async fn offsets(
     Ok(offsets)
 }
 
-/// How far printing has come.
-struct Reading<'a> {
+/// The state of the consume loop.
+struct ConsumeLoop<'a> {
     /// Records still to be printed.
-    left: Option<u64>,
-    /// Where to end.
+    remaining: Option<u64>,
+    /// The end offsets for `--exit-at-end`.
     ends: Option<BTreeMap<TopicPartition, Offset>>,
-    /// Partitions read to their end.
-    past: BTreeSet<TopicPartition>,
+    /// Partitions that have been read to their end offset.
+    finished: BTreeSet<TopicPartition>,
     has_printed: bool,
     args: &'a Consume,
 }
 
-impl Reading<'_> {
+impl ConsumeLoop<'_> {
     async fn run(
         &mut self,
         env: &Machine,
@@ -253,15 +258,15 @@ impl Reading<'_> {
         mut consumer: Consumer<Machine>,
     ) -> Outcome {
         let mut signals = Signals::catch()
-            .map_err(|error| Failure::new(format!("cannot catch signals: {error}"), "ulimit -a"))?;
+            .map_err(|error| Failure::new(format!("cannot install signal handlers: {error}"), "ulimit -a"))?;
         let mut last_record = env.now();
         let outcome = loop {
-            if self.left == Some(0)
-                || (self.has_read_its_share(&consumer) && self.is_all_read(&client).await?)
+            if self.remaining == Some(0)
+                || (self.has_read_assignment(&consumer) && self.is_all_read(&client).await?)
             {
                 break Ok(0);
             }
-            if self.is_late(env.now(), last_record) {
+            if self.has_timed_out(env.now(), last_record) {
                 break Ok(failure::TIMEOUT);
             }
             let is_joining = consumer.assigned().next().is_none();
@@ -278,7 +283,7 @@ impl Reading<'_> {
             for partition in &fetched.partitions {
                 last_record = env.now();
                 if let Err(failure) = self.print(partition, &mut consumer) {
-                    // What was printed is committed all the same.
+                    // Still commit the records that were printed.
                     close(env, consumer, &mut signals).await?;
                     return Err(failure);
                 }
@@ -288,7 +293,7 @@ impl Reading<'_> {
             }
         };
         if outcome.is_err() {
-            // The cluster has failed already: closing gets no second timeout, and does not hide the first error.
+            // The cluster has already failed: closing must not wait for a second full timeout, or hide the first error.
             let closed = env::timeout(env, CLOSE_LIMIT, close(env, consumer, &mut signals)).await;
             if !matches!(closed, Some(Ok(()))) && self.has_printed {
                 note("the last offsets may not be committed: the group may read these records again");
@@ -303,28 +308,29 @@ impl Reading<'_> {
         outcome
     }
 
-    fn is_late(&self, now: Instant, last_record: Instant) -> bool {
+    fn has_timed_out(&self, now: Instant, last_record: Instant) -> bool {
         self.args.timeout.is_some_and(|timeout| now.saturating_since(last_record) >= timeout)
     }
 
-    /// Whether this consumer has read its partitions to where they ended at the start.
-    fn has_read_its_share(&mut self, consumer: &Consumer<Machine>) -> bool {
+    /// Whether this consumer has read its assigned partitions to the end offsets seen at startup.
+    fn has_read_assignment(&mut self, consumer: &Consumer<Machine>) -> bool {
         let Some(ends) = &self.ends else { return false };
         for (partition, end) in ends {
             if consumer.position(partition).is_some_and(|position| position >= *end) {
-                self.past.insert(partition.clone());
+                self.finished.insert(partition.clone());
             }
         }
-        let mut share = consumer.assigned().peekable();
-        share.peek().is_some() && share.all(|partition| self.past.contains(partition))
+        let mut assigned = consumer.assigned().peekable();
+        assigned.peek().is_some() && assigned.all(|partition| self.finished.contains(partition))
     }
 
-    /// Whether all partitions are read to where they ended at the start; a group's, by all its members together.
+    /// Whether all partitions have been read to the end offsets seen at startup. In a group, any member may have read
+    /// them.
     async fn is_all_read(&self, client: &Client<Machine>) -> Result<bool, Failure> {
         let (Some(ends), Some(group)) = (&self.ends, &self.args.group) else { return Ok(true) };
         let committed = client.fetch_offsets(group, None).await?;
         let is_read = |(partition, end): (&TopicPartition, &Offset)| {
-            self.past.contains(partition)
+            self.finished.contains(partition)
                 || end.0 == 0
                 || committed.get(partition).is_some_and(|commit| commit.offset >= *end)
         };
@@ -337,12 +343,12 @@ impl Reading<'_> {
         let mut next = fetched.next_offset;
         for record in fetched.records() {
             let record = record?;
-            if self.left == Some(0) || end.is_some_and(|end| record.offset >= end) {
+            if self.remaining == Some(0) || end.is_some_and(|end| record.offset >= end) {
                 next = record.offset;
                 break;
             }
             self.args.format(&fetched.partition, &record, &mut text);
-            self.left = self.left.map(|left| left - 1);
+            self.remaining = self.remaining.map(|remaining| remaining - 1);
         }
         output::write_bytes(&text)?;
         self.has_printed = true;
@@ -351,24 +357,28 @@ impl Reading<'_> {
     }
 }
 
-/// Commits what was printed and leaves the group; a second signal ends that at once.
+/// Commits the printed records and leaves the group. A second signal aborts this.
 async fn close(env: &Machine, consumer: Consumer<Machine>, signals: &mut Signals) -> Result<(), Failure> {
     tokio::select! {
         biased;
         closed = consumer.close() => Ok(closed?),
         () = signals.next_wish(env) => {
-            Err(Failure::new("ended without leaving the group", "ottla groups list"))
+            Err(Failure::new("interrupted before leaving the group; the last offsets may not be committed", "ottla groups list"))
         }
     }
 }
 
 impl Consume {
-    /// Appends a record as it is printed.
+    /// Appends the printed form of a record to `out`.
     fn format(&self, partition: &TopicPartition, record: &Record, out: &mut Vec<u8>) {
         match self.output {
-            Shape::Text => self.format_text(partition, record, out),
-            Shape::Json => out.extend_from_slice(format!("{:#}\n", json_of(partition, record)).as_bytes()),
-            Shape::Jsonl => out.extend_from_slice(format!("{}\n", json_of(partition, record)).as_bytes()),
+            RecordFormat::Text => self.format_text(partition, record, out),
+            RecordFormat::Json => {
+                out.extend_from_slice(format!("{:#}\n", record_json(partition, record)).as_bytes())
+            }
+            RecordFormat::Jsonl => {
+                out.extend_from_slice(format!("{}\n", record_json(partition, record)).as_bytes())
+            }
         }
     }
 
@@ -400,8 +410,8 @@ impl Consume {
     }
 }
 
-/// A record as `ottla produce --input json` reads it. What is not text is base64, and says so.
-pub fn json_of(partition: &TopicPartition, record: &Record) -> Value {
+/// A record in the format that `ottla produce --input json` reads. Bytes that are not UTF-8 are base64-encoded.
+pub fn record_json(partition: &TopicPartition, record: &Record) -> Value {
     let mut fields = Map::new();
     fields.insert("topic".to_owned(), json!(partition.topic));
     fields.insert("partition".to_owned(), json!(partition.partition.0));
@@ -419,7 +429,7 @@ pub fn json_of(partition: &TopicPartition, record: &Record) -> Value {
     Value::Object(fields)
 }
 
-/// Adds bytes as text, or as base64 with a field that says so.
+/// Adds `bytes` as text, or as base64 with a `{name}Encoding` field.
 pub fn put_bytes(fields: &mut Map<String, Value>, name: &str, bytes: Option<&[u8]>) {
     let value = match bytes.map(|bytes| (bytes, std::str::from_utf8(bytes))) {
         None => Value::Null,
@@ -437,7 +447,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn starts() {
+    fn start_offsets_are_parsed() {
         assert_eq!("earliest".parse(), Ok(Start::Earliest));
         assert_eq!("17".parse(), Ok(Start::At(17)));
         assert_eq!("-5".parse(), Ok(Start::BeforeEnd(5)));

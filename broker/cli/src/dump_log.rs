@@ -1,8 +1,8 @@
-//! `ottla dump-log`: what is in a node's files, and whether it is whole.
+//! `ottla dump-log`: prints a node's files and checks them for corruption.
 //!
-//! Kafka's files and ours are the same: segments, indexes, producer snapshots, metadata snapshots, and the small text
-//! files beside them. Files are read, never locked or changed, so a running broker may be looked at too; its last
-//! batch may then look cut.
+//! Ottla uses Kafka's file formats: segments, indexes, producer snapshots, metadata snapshots and the small text files
+//! next to them. Files are only read, never locked, so the files of a running broker can be dumped too. Its last batch
+//! may then appear truncated.
 
 mod decode;
 mod indexes;
@@ -25,10 +25,10 @@ use decode::Decoder;
 /// The largest index, producer snapshot or text file. These are read whole; segments have no limit.
 const WHOLE_FILE_BYTES_MAX: u64 = 256 << 20;
 
-/// Print what is in log files and check it: segments (.log), indexes (.index, .timeindex), producer snapshots
-/// (.snapshot), metadata snapshots (.checkpoint), checkpoint files; or all files of a directory.
+/// Print and verify log files: segments (.log), indexes (.index, .timeindex), producer snapshots (.snapshot), metadata
+/// snapshots (.checkpoint) and checkpoint files, or all files in a directory.
 ///
-/// Exits 3 when something is damaged.
+/// Exits 3 if a file is corrupt.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla dump-log /var/lib/ottla/orders-0
@@ -42,34 +42,34 @@ pub struct DumpLog {
     /// Print the records of each batch too
     #[arg(short, long)]
     records: bool,
-    /// What the records are; by the name of the partition's directory when left out
+    /// How to decode records; by default chosen by the name of the partition directory
     #[arg(short, long, value_enum)]
     decoder: Option<Decoder>,
-    /// Stop after so many batches or entries of a file
+    /// Stop after this many batches or entries of each file
     #[arg(short = 'n', long, value_name = "N")]
     max_entries: Option<u64>,
     /// Output format
     #[arg(short, long, value_enum, default_value_t)]
-    output: Shape,
+    output: DumpFormat,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
-enum Shape {
-    /// A line each
+enum DumpFormat {
+    /// One line per entry
     #[default]
     Text,
-    /// An indented JSON object each
+    /// One indented JSON object per entry
     Json,
-    /// A JSON object a line
+    /// One JSON object per line
     Jsonl,
 }
 
 pub async fn run(env: Machine, args: DumpLog) -> Outcome {
     let mut problem_count = 0u64;
     for path in &args.paths {
-        let about = std::fs::metadata(path).map_err(|error| unreadable(path, &error))?;
+        let metadata = std::fs::metadata(path).map_err(|error| unreadable(path, &error))?;
         let mut files = vec![path.clone()];
-        if about.is_dir() {
+        if metadata.is_dir() {
             let entries = env.disk().list(path).await.map_err(|error| unreadable(path, &error))?;
             files = entries
                 .into_iter()
@@ -78,13 +78,13 @@ pub async fn run(env: Machine, args: DumpLog) -> Outcome {
                 .collect();
         }
         for file in &files {
-            let mut dump = Dump { args: &args, file, left: args.max_entries, problem_count: 0 };
+            let mut dump = Dump { args: &args, file, remaining: args.max_entries, problem_count: 0 };
             if !dump.file(&env).await? {
-                let left_out = format!("{}: not a file of a log", file.display());
-                if !about.is_dir() {
-                    return Err(Failure::usage(left_out, "ottla dump-log --help"));
+                let message = format!("{}: not a recognized log file", file.display());
+                if !metadata.is_dir() {
+                    return Err(Failure::usage(message, "ottla dump-log --help"));
                 }
-                note(&format!("{left_out}, left out"));
+                note(&format!("{message}, skipped"));
             }
             problem_count += dump.problem_count;
         }
@@ -105,16 +105,16 @@ fn unreadable(path: &Path, error: &dyn std::fmt::Display) -> Failure {
 struct Dump<'a> {
     args: &'a DumpLog,
     file: &'a Path,
-    left: Option<u64>,
+    remaining: Option<u64>,
     problem_count: u64,
 }
 
 impl Dump<'_> {
-    /// Prints the file, or answers `false` when it is not one of a log's.
+    /// Prints the file. Returns `false` if its type is not recognized.
     async fn file(&mut self, env: &Machine) -> Result<bool, Failure> {
         let name = self.file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
         // A pipe or a device may block, or never end.
-        if std::fs::metadata(self.file).is_ok_and(|about| !about.is_file()) {
+        if std::fs::metadata(self.file).is_ok_and(|metadata| !metadata.is_file()) {
             return Ok(false);
         }
         match name.rsplit_once('.') {
@@ -147,12 +147,12 @@ impl Dump<'_> {
         env.disk().read(self.file).await.map_err(|error| unreadable(self.file, &error))
     }
 
-    /// Prints one entry: its text, or its JSON with the file's name. `false` when enough was printed.
+    /// Prints one entry as text, or as JSON with the file name. Returns `false` once `--max-entries` is reached.
     fn entry(&mut self, kind: &str, text: &str, mut json: Value) -> Result<bool, Failure> {
-        if self.left == Some(0) {
+        if self.remaining == Some(0) {
             return Ok(false);
         }
-        self.left = self.left.map(|left| left - 1);
+        self.remaining = self.remaining.map(|remaining| remaining - 1);
         self.print(kind, text, &mut json)?;
         Ok(true)
     }
@@ -161,28 +161,28 @@ impl Dump<'_> {
         json["kind"] = json!(kind);
         json["file"] = json!(self.file.display().to_string());
         match self.args.output {
-            Shape::Text => output::write(&format!("{text}\n")),
-            Shape::Json => output::write(&format!("{json:#}\n")),
-            Shape::Jsonl => output::write(&format!("{json}\n")),
+            DumpFormat::Text => output::write(&format!("{text}\n")),
+            DumpFormat::Json => output::write(&format!("{json:#}\n")),
+            DumpFormat::Jsonl => output::write(&format!("{json}\n")),
         }
     }
 
-    /// Tells about damage.
+    /// Reports corruption.
     fn problem(&mut self, text: &str) -> Result<(), Failure> {
         self.problem_count += 1;
         let line = format!("{}: PROBLEM: {text}", self.file.display());
         self.print("problem", &line, &mut json!({"problem": text}))
     }
 
-    /// What the file starts with, in text.
+    /// Prints the file name, in text format only.
     fn heading(&self) -> Result<(), Failure> {
         match self.args.output {
-            Shape::Text => output::write(&format!("{}\n", self.file.display())),
-            Shape::Json | Shape::Jsonl => Ok(()),
+            DumpFormat::Text => output::write(&format!("{}\n", self.file.display())),
+            DumpFormat::Json | DumpFormat::Jsonl => Ok(()),
         }
     }
 
-    /// A producer snapshot.
+    /// Dumps a producer snapshot.
     fn producers(&mut self, bytes: &[u8]) -> Result<(), Failure> {
         self.heading()?;
         let state = match ProducerState::from_snapshot(bytes) {
@@ -219,7 +219,7 @@ impl Dump<'_> {
         Ok(())
     }
 
-    /// A small text file, as it is.
+    /// Dumps a small text file verbatim.
     fn text(&mut self, bytes: &[u8]) -> Result<(), Failure> {
         self.heading()?;
         for line in String::from_utf8_lossy(bytes).lines() {
@@ -231,7 +231,7 @@ impl Dump<'_> {
     }
 }
 
-/// Files that are text.
+/// The names of the text files in a log directory.
 const TEXT_FILES: [&str; 9] = [
     ".kafka_cleanshutdown",
     "cleaner-offset-checkpoint",

@@ -1,4 +1,4 @@
-//! `ottla elect`: gives partitions their preferred leaders back, or any leader at all.
+//! `ottla elect`: preferred and unclean leader elections.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,37 +15,37 @@ use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View};
 use crate::topics::named_partitions;
 
-/// How long to wait until the brokers know of the leaders that the controller elected.
-const SPREAD_LIMIT: Duration = Duration::from_secs(5);
+/// How long to wait for the elected leaders to appear in the brokers' metadata.
+const PROPAGATION_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Elect leaders: of each partition its first replica, which may have lost the lead while its broker was away. Exits
-/// 3 when a partition could not get the leader that was asked for.
+/// Elect the preferred leader (the first replica) of partitions, for example after a broker restart. Exits 3 if an
+/// election fails.
 ///
-/// With --unclean, partitions without a leader get one that may lack acknowledged records: those are lost for good.
-/// Without --accept-data-loss that only shows which partitions they are.
+/// With --unclean, a partition without a leader gets one that may be missing acknowledged records, which are then lost
+/// permanently. Without --accept-data-loss, --unclean only lists those partitions.
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("scope").required(true).args(["partitions", "all_topics"]))]
 #[command(after_help = "Examples:
   ottla elect --all-topics
   ottla elect orders payments:0,2
-  ottla elect --all-topics --unclean                      # shows what has no leader
+  ottla elect --all-topics --unclean                      # lists the partitions without a leader
   ottla elect orders:3 --unclean --accept-data-loss")]
 pub struct Elect {
     #[command(flatten)]
     connect: Connect,
     #[command(flatten)]
     output: OutputArgs,
-    /// Topics, or some of their partitions as orders:0,2
+    /// Topics, or specific partitions such as orders:0,2
     #[arg(value_name = "TOPIC[:PARTITIONS]")]
     partitions: Vec<String>,
     /// All partitions of all topics
     #[arg(long)]
     all_topics: bool,
-    /// Elect any live replica where there is no leader, though it may lack records
+    /// For partitions without a leader, elect any live replica, even if it is missing records
     #[arg(long)]
     unclean: bool,
-    /// Do an unclean election, and lose the records that the new leaders lack
+    /// Run the unclean election, and lose the records that the new leaders are missing
     #[arg(long, requires = "unclean")]
     accept_data_loss: bool,
 }
@@ -63,7 +63,7 @@ pub async fn run(env: Machine, args: Elect) -> Outcome {
     let outcomes: BTreeMap<TopicPartition, Result<(), client::ClientError>> =
         client.elect_leaders(election, named.as_ref()).await?.into_iter().collect();
     let elected = outcomes.iter().filter(|(_, outcome)| outcome.is_ok()).map(|(at, _)| at.clone()).collect();
-    let partitions = spread(&client, &elected, election).await?;
+    let partitions = wait_for_leaders(&client, &elected, election).await?;
     let mut is_complete = true;
     let row = |(at, outcome): (&TopicPartition, &Result<(), client::ClientError>)| {
         let leader = partitions.get(at).map(|partition| partition.leader);
@@ -89,7 +89,7 @@ pub async fn run(env: Machine, args: Elect) -> Outcome {
     };
     let rows: Vec<Row> = outcomes.iter().map(row).collect();
     if rows.is_empty() {
-        note("every partition has the leader that it should have");
+        note("no partition needs an election");
     }
     let columns = &["TOPIC", "PARTITION", "LEADER", "RESULT"];
     output::print(&View { kind: "Election", columns, wide_columns: &[], rows }, args.output)?;
@@ -109,13 +109,13 @@ async fn all_partitions(client: &Client<Machine>) -> Result<BTreeMap<TopicPartit
     Ok(metadata.topics.values().flat_map(of_topic).collect())
 }
 
-/// All partitions, once a broker that was asked knows the new leaders, or takes too long to hear of them.
-async fn spread(
+/// Returns all partitions once a broker's metadata shows the new leaders, or after [`PROPAGATION_TIMEOUT`].
+async fn wait_for_leaders(
     client: &Client<Machine>,
     elected: &BTreeSet<TopicPartition>,
     election: ElectionType,
 ) -> Result<BTreeMap<TopicPartition, Partition>, Failure> {
-    let ends_at = client.env().now() + SPREAD_LIMIT;
+    let deadline = client.env().now() + PROPAGATION_TIMEOUT;
     loop {
         let partitions = all_partitions(client).await?;
         let is_known = |at: &TopicPartition| {
@@ -124,7 +124,7 @@ async fn spread(
                 ElectionType::Unclean => partition.leader != NodeId::NONE,
             })
         };
-        if elected.iter().all(is_known) || client.env().now() >= ends_at {
+        if elected.iter().all(is_known) || client.env().now() >= deadline {
             return Ok(partitions);
         }
         client.env().sleep(POLL_INTERVAL).await;
@@ -167,10 +167,10 @@ async fn show_leaderless(
     };
     let rows: Vec<Row> = partitions.iter().map(row).collect();
     note(match rows.is_empty() {
-        true => "no partition is without a leader: an unclean election would change nothing",
+        true => "every partition has a leader: an unclean election would change nothing",
         false => {
-            "nothing was changed. Bring back a complete replica's broker if you can: it has all records. Else add \
-             --accept-data-loss: another replica becomes the leader, and what it lacks is lost for good"
+            "nothing was changed. If possible, restart a broker in the COMPLETE column, which has all records. Otherwise add \
+             --accept-data-loss: another replica becomes the leader, and the records it is missing are lost permanently"
         }
     });
     let columns = &["TOPIC", "PARTITION", "REPLICAS", "COMPLETE"];

@@ -1,4 +1,4 @@
-//! `ottla topics export`: topics that are there as `KafkaTopic` resources.
+//! `ottla topics export`: prints existing topics as `KafkaTopic` resources.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::connect::Connect;
 use crate::failure::{Failure, Outcome};
 use crate::output;
 
-/// Write topics as KafkaTopic resources, which take them over as they are once they are applied.
+/// Print topics as KafkaTopic resources. Applying them adopts the topics unchanged.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla topics export --cluster orders > topics.yaml
@@ -19,22 +19,22 @@ use crate::output;
 pub struct Export {
     #[command(flatten)]
     pub connect: Connect,
-    /// Names of the topics; all but Kafka's own when left out
+    /// Names of the topics; defaults to all non-internal topics
     names: Vec<String>,
     /// The KafkaCluster that they belong to
     #[arg(long, value_name = "NAME")]
     cluster: String,
-    /// The format
+    /// Output format
     #[arg(long = "as", value_enum, default_value_t)]
-    shape: Shape,
+    format: ManifestFormat,
 }
 
 #[derive(Clone, Copy, Debug, Default, ValueEnum)]
-enum Shape {
-    /// One YAML document each
+enum ManifestFormat {
+    /// One YAML document per topic
     #[default]
     Yaml,
-    /// One JSON object a line
+    /// One JSON object per line
     Json,
 }
 
@@ -54,30 +54,30 @@ pub async fn run(client: Client<Machine>, args: Export) -> Outcome {
     let configs = client.describe_configs(&resources, None, false).await;
     let mut configs: BTreeMap<String, _> =
         configs.into_iter().map(|(resource, outcome)| (resource.name, outcome)).collect();
-    let moving = client.list_partition_reassignments().await?;
+    let reassignments = client.list_partition_reassignments().await?;
     let mut taken = BTreeSet::new();
     for topic in topics {
         let own = match configs.remove(&topic.name) {
             Some(outcome) => outcome?.into_iter().filter(|config| config.source.is_own()).collect(),
             None => Vec::new(),
         };
-        // Those of a reassignment that is under way.
-        let lasting =
+        // Skip the throttles of an ongoing reassignment.
+        let permanent =
             own.into_iter().filter(|config| !config.name.ends_with(".replication.throttled.replicas"));
         let config: BTreeMap<String, String> =
-            lasting.map(|config| (config.name, config.value.unwrap_or_default())).collect();
+            permanent.map(|config| (config.name, config.value.unwrap_or_default())).collect();
         let partitions = topic.partitions.iter().map(|one| (one.index, one.replicas.as_slice()));
         let resource = Resource {
             name: resource_name(&topic.name, &mut taken),
             cluster: &args.cluster,
             topic: &topic.name,
             partitions: topic.partitions.len(),
-            replicas: gate::replication_factor(&topic.name, partitions, &moving),
+            replicas: gate::replication_factor(&topic.name, partitions, &reassignments),
             config,
         };
-        output::write(&match args.shape {
-            Shape::Json => format!("{}\n", resource.json()),
-            Shape::Yaml => resource.yaml(),
+        output::write(&match args.format {
+            ManifestFormat::Json => format!("{}\n", resource.json()),
+            ManifestFormat::Yaml => resource.yaml(),
         })?;
     }
     Ok(0)
@@ -88,7 +88,7 @@ struct Resource<'a> {
     cluster: &'a str,
     topic: &'a str,
     partitions: usize,
-    /// `None` while it changes, or where partitions differ.
+    /// `None` while the replication factor is changing, or if it differs between partitions.
     replicas: Option<i16>,
     config: BTreeMap<String, String>,
 }
@@ -108,7 +108,7 @@ impl Resource<'_> {
         json!({"apiVersion": api::API_VERSION, "kind": "KafkaTopic", "metadata": {"name": self.name}, "spec": spec})
     }
 
-    /// Each text in quotes: to some readers of YAML `on` is true, and `2024_01` a number.
+    /// Quotes every string, because some YAML parsers read `on` as true and `2024_01` as a number.
     fn yaml(&self) -> String {
         let resource = self.json();
         let mut text = format!(
@@ -129,7 +129,7 @@ impl Resource<'_> {
     }
 }
 
-/// A name that Kubernetes takes, and that no topic before has.
+/// A valid Kubernetes resource name for `topic` that is not yet in `taken`.
 fn resource_name(topic: &str, taken: &mut BTreeSet<String>) -> String {
     let allowed = |c: char| if c.is_ascii_alphanumeric() || c == '.' { c.to_ascii_lowercase() } else { '-' };
     let name: String = topic.chars().map(allowed).collect();
@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_topic_gets_a_name_of_its_own_that_kubernetes_takes() {
+    fn resource_names_are_valid_and_unique() {
         let mut taken = BTreeSet::new();
         let names = ["orders", "Orders", "a_b.c", "-x-._", "...", "orders-2"];
         let names = names.map(|topic| resource_name(topic, &mut taken));

@@ -1,17 +1,17 @@
-//! How commands end: an exit code, or one line that says what is wrong and what to try next.
+//! Command results: an exit code, or a one-line error with a command to try next.
 
 use std::io::Write;
 
 use client::{BrokerError, ClientError};
 use model::ErrorCode;
 
-/// Something went wrong.
+/// The command failed.
 pub const ERROR: u8 = 1;
-/// The command line is wrong.
+/// The command line is invalid.
 pub const USAGE: u8 = 2;
-/// Something is different from what it should be, or unhealthy.
+/// The state differs from what was expected, or is unhealthy.
 pub const DIFFERENT: u8 = 3;
-/// Time ran out.
+/// The command timed out.
 pub const TIMEOUT: u8 = 124;
 
 /// The command to try after a failure to authenticate.
@@ -23,7 +23,7 @@ pub type Outcome = Result<u8, Failure>;
 /// Why a command failed.
 #[derive(Debug)]
 pub struct Failure {
-    /// What is wrong, one line.
+    /// The error message, on one line.
     pub message: String,
     /// A command to try.
     pub next: String,
@@ -37,17 +37,17 @@ impl Failure {
         Self { message: message.into(), next: next.into(), exit: ERROR }
     }
 
-    /// Whoever read standard output has enough: the end, but no error.
-    pub fn reader_gone() -> Self {
+    /// The reader of standard output closed the pipe. The command stops and exits 0.
+    pub fn broken_pipe() -> Self {
         Self { exit: 0, ..Self::new("", "") }
     }
 
-    /// Time ran out.
+    /// A timeout.
     pub fn timeout(message: impl Into<String>, next: impl Into<String>) -> Self {
         Self { exit: TIMEOUT, ..Self::new(message, next) }
     }
 
-    /// A mistake in the command line that only shows while it runs.
+    /// A usage error that is detected after argument parsing.
     pub fn usage(message: impl Into<String>, next: impl Into<String>) -> Self {
         Self { exit: USAGE, ..Self::new(message, next) }
     }
@@ -60,7 +60,7 @@ impl From<ClientError> for Failure {
     }
 }
 
-/// The command that helps most with an error of the cluster.
+/// The most helpful command to try after a client error.
 fn next_after(error: &ClientError) -> String {
     let next = match error {
         ClientError::Deadline { last, .. } => return next_after(last),
@@ -121,7 +121,7 @@ fn next_after_code(error: &BrokerError) -> String {
     next.to_owned()
 }
 
-/// A usage error of `command` from the parser's text, without its usage.
+/// Converts clap's error text for `command` to a one-line usage error.
 pub fn from_usage(text: &str, command: &str) -> Failure {
     let details = text.lines().map(str::trim).take_while(|line| !line.starts_with("Usage:"));
     let details = details.filter(|line| !line.is_empty() && !line.starts_with("For more information"));
@@ -129,13 +129,13 @@ pub fn from_usage(text: &str, command: &str) -> Failure {
     Failure::usage(message.trim_start_matches("error: "), format!("{command} --help"))
 }
 
-/// Prints the one line.
+/// Prints the failure as one line on standard error.
 pub fn print(failure: &Failure) {
     if failure.exit == 0 {
         return;
     }
     let message = failure.message.replace('\n', " ");
-    // Nothing is left to be done when standard error is closed.
+    // There is nowhere to report a failure to write to standard error.
     let _ = writeln!(std::io::stderr(), "ottla: {message}; try: {}", failure.next);
 }
 
@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn errors_of_the_cluster_suggest_a_command_that_inspects_it() {
         let limit = std::time::Duration::from_secs(2);
-        let late = |subject: &str, code| {
+        let timed_out = |subject: &str, code| {
             let last = ClientError::Broker(BrokerError { subject: subject.to_owned(), code, message: None });
             ClientError::Deadline { what: "Call".to_owned(), limit, last: Box::new(last) }
         };
@@ -159,13 +159,17 @@ mod tests {
             ClientError::DeliveryTimeout { partition: "t-0".to_owned(), limit, reason: String::new() };
         let corrupt = ClientError::Corrupt { partition: "t-0".to_owned(), reason: String::new() };
         for (error, next, exit) in [
-            (late("coordinator of group g", ErrorCode::CoordinatorNotAvailable), "ottla nodes list", TIMEOUT),
             (
-                late("partition t-0", ErrorCode::LeaderNotAvailable),
+                timed_out("coordinator of group g", ErrorCode::CoordinatorNotAvailable),
+                "ottla nodes list",
+                TIMEOUT,
+            ),
+            (
+                timed_out("partition t-0", ErrorCode::LeaderNotAvailable),
                 "ottla topics describe --unhealthy",
                 TIMEOUT,
             ),
-            (late("topic t", ErrorCode::RequestTimedOut), "ottla topics describe t", TIMEOUT),
+            (timed_out("topic t", ErrorCode::RequestTimedOut), "ottla topics describe t", TIMEOUT),
             (undelivered, "ottla topics describe --unhealthy", TIMEOUT),
             (ClientError::NotAvailable("no controller".to_owned()), "ottla nodes list", ERROR),
             (corrupt, "ottla dump-log LOG-DIR/t-0", ERROR),

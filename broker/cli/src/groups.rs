@@ -14,7 +14,7 @@ use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::precheck;
 use crate::reset_offsets::{self, ResetOffsets};
-use crate::topics::settle;
+use crate::topics::report_outcomes;
 
 /// List, describe and delete groups, reset their offsets.
 #[derive(Debug, Subcommand)]
@@ -56,7 +56,7 @@ pub struct List {
     state: Vec<String>,
 }
 
-/// Describe groups: what they have committed, how far they lag, who reads what; all groups when none is named.
+/// Describe the committed offsets, lag and members of groups; all groups if none is named.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla groups describe billing
@@ -69,12 +69,12 @@ pub struct Describe {
     output: OutputArgs,
     /// Ids of the groups
     groups: Vec<String>,
-    /// Members and what they are assigned, instead of offsets
+    /// Show members and their assignments instead of offsets
     #[arg(long)]
     members: bool,
 }
 
-/// Delete groups without members, with all they have committed.
+/// Delete empty groups and their committed offsets.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla groups delete billing")]
@@ -110,9 +110,9 @@ async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
             Ok(_) => None,
         };
         let described = client.describe_groups(&ids).await;
-        precheck::refuse(described.into_iter().filter_map(problem), "no group was deleted")?;
+        precheck::fail_on(described.into_iter().filter_map(problem), "no group was deleted")?;
     }
-    settle(client.delete_groups(&ids).await, |id| format!("group {id} deleted"), |_, _| None)
+    report_outcomes(client.delete_groups(&ids).await, |id| format!("group {id} deleted"), |_, _| None)
 }
 
 async fn list(client: Client<Machine>, args: List) -> Outcome {
@@ -144,7 +144,7 @@ async fn list(client: Client<Machine>, args: List) -> Outcome {
     Ok(0)
 }
 
-/// A group's position in a partition, and where the partition ends.
+/// A group's committed offset in a partition, and the partition's end offset.
 struct Position {
     committed: Option<OffsetCommit>,
     end: Option<Offset>,
@@ -188,7 +188,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
     Ok(0)
 }
 
-/// What the group has committed, and the ends of those partitions and of the assigned ones.
+/// The group's committed offsets, and the end offsets of the committed and assigned partitions.
 ///
 /// `unavailable` collects the partitions whose end cannot be looked up, so that each is waited for only once.
 async fn positions(
@@ -206,7 +206,7 @@ async fn positions(
         match outcome {
             Ok(listed) => ends.extend([(partition, listed.offset)]),
             Err(error) => {
-                // A topic that is gone has no end; its commits are still shown.
+                // A deleted topic has no end offset; its committed offsets are still shown.
                 if error.code() != Some(ErrorCode::UnknownTopicOrPartition) {
                     note(&format!("the end offset and lag of {partition} are unknown: {error}"));
                 }

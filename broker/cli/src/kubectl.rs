@@ -1,4 +1,4 @@
-//! Kubernetes by way of `kubectl`, which people have with their clusters and their rights in it.
+//! Access to Kubernetes through `kubectl`, so that the user's kubeconfig and permissions apply.
 
 use std::time::Duration;
 
@@ -8,27 +8,27 @@ use tokio::process::Command;
 use crate::failure::Failure;
 use crate::time::parse_duration;
 
-/// Which Kubernetes.
+/// The Kubernetes context and namespace to use.
 #[derive(Clone, Debug, Args)]
 pub struct Kubectl {
-    /// The namespace; kubectl's own when left out
+    /// The namespace; defaults to that of the kubeconfig context
     #[arg(short, long, value_name = "NAME")]
     pub namespace: Option<String>,
-    /// The context of the kubeconfig; the current one when left out
+    /// The kubeconfig context; defaults to the current one
     #[arg(long, value_name = "NAME")]
     context: Option<String>,
-    /// How long each call of kubectl may take
+    /// Timeout of each kubectl call
     #[arg(long, default_value = "60s", value_parser = parse_duration, value_name = "DURATION")]
     request_timeout: Duration,
 }
 
 impl Kubectl {
-    /// What `kubectl` prints; its complaint is the error.
+    /// Runs `kubectl` and returns its standard output. If it fails, its standard error becomes the error message.
     pub async fn run(&self, arguments: &[&str]) -> Result<String, Failure> {
         self.run_with_stdin(arguments, std::process::Stdio::null()).await
     }
 
-    /// As [`run`](Self::run), with this standard input.
+    /// Like [`run`](Self::run), with the given standard input.
     pub async fn run_with_stdin(
         &self,
         arguments: &[&str],
@@ -50,8 +50,8 @@ impl Kubectl {
         match output.status.success() {
             true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
             false => {
-                let words = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-                Err(Failure::new(format!("kubectl: {words}"), "kubectl get kafkaclusters"))
+                let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+                Err(Failure::new(format!("kubectl: {stderr}"), "kubectl get kafkaclusters"))
             }
         }
     }

@@ -1,7 +1,7 @@
-//! `ottla`: what a person or a script asks of a cluster, or of a node's files.
+//! `ottla`: the command line for a cluster and for a node's files.
 //!
-//! Promises: data goes to standard output, everything else to standard error; an error is one line that ends with a
-//! command to try next; exit codes are 0 fine, 1 error, 2 usage, 3 something is different or unhealthy, 124 timeout.
+//! Data goes to standard output and everything else to standard error. An error is one line that ends with a command to
+//! try next. The exit codes are 0 success, 1 error, 2 usage, 3 different or unhealthy, 124 timeout.
 
 mod acls;
 mod base64;
@@ -42,10 +42,10 @@ use env::machine::Machine;
 
 use failure::{Failure, Outcome};
 
-/// Threads: one for the network, one for the work beside it.
+/// One thread for the network, and one for other work.
 const WORKER_THREADS: usize = 2;
 
-/// Kafka from the command line: topics, records, groups, configs, users, nodes, and the files of a node.
+/// Kafka from the command line: topics, records, groups, configs, users, nodes and log files.
 #[derive(Debug, Parser)]
 #[command(name = "ottla", version, max_term_width = 110, arg_required_else_help = true)]
 #[command(after_help = "Examples:
@@ -56,8 +56,8 @@ const WORKER_THREADS: usize = 2;
   ottla groups describe billing
   ottla nodes list
 
-Environment: OTTLA_BOOTSTRAP is the default of --bootstrap-server, OTTLA_COMMAND_CONFIG that of --command-config.
-Exit codes: 0 fine, 1 error, 2 usage, 3 different or unhealthy, 124 timeout.")]
+Environment: OTTLA_BOOTSTRAP sets the default --bootstrap-server, OTTLA_COMMAND_CONFIG the default --command-config.
+Exit codes: 0 success, 1 error, 2 usage, 3 different or unhealthy, 124 timeout.")]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -98,7 +98,7 @@ enum Command {
     Completion(Completion),
 }
 
-/// Print the completion script of a shell.
+/// Print a shell completion script.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   ottla completion bash > /etc/bash_completion.d/ottla
@@ -114,9 +114,9 @@ fn main() -> ExitCode {
         Ok(cli) => cli,
         Err(error) => return usage(&error),
     };
-    let ended = env::machine::run(WORKER_THREADS, |env| run(env, cli.command));
-    let outcome =
-        ended.unwrap_or_else(|error| Err(Failure::new(format!("cannot start: {error}"), "ulimit -u")));
+    let result = env::machine::run(WORKER_THREADS, |env| run(env, cli.command));
+    let outcome = result
+        .unwrap_or_else(|error| Err(Failure::new(format!("cannot start the runtime: {error}"), "ulimit -u")));
     match outcome {
         Ok(code) => ExitCode::from(code),
         Err(failure) => {
@@ -156,13 +156,13 @@ async fn run(env: Machine, command: Command) -> Outcome {
     }
 }
 
-/// Help and version go to standard output; a mistake becomes one line.
+/// Prints help and version to standard output, and a usage error as one line.
 fn usage(error: &clap::Error) -> ExitCode {
     use clap::error::ErrorKind::{DisplayHelp, DisplayHelpOnMissingArgumentOrSubcommand, DisplayVersion};
     let text = error.render().to_string();
     match error.kind() {
         DisplayHelp | DisplayVersion => {
-            // A closed pipe is the reader's choice.
+            // A closed pipe is not an error.
             let _ = std::io::stdout().write_all(text.as_bytes());
             ExitCode::SUCCESS
         }
@@ -171,14 +171,14 @@ fn usage(error: &clap::Error) -> ExitCode {
             ExitCode::from(failure::USAGE)
         }
         _ => {
-            failure::print(&failure::from_usage(&text, &command_named()));
+            failure::print(&failure::from_usage(&text, &invoked_command()));
             ExitCode::from(failure::USAGE)
         }
     }
 }
 
-/// The command that the arguments name, as far as they name one: `ottla topics create`.
-fn command_named() -> String {
+/// The longest subcommand path in the arguments, such as `ottla topics create`.
+fn invoked_command() -> String {
     let mut command = &Cli::command();
     let mut name = "ottla".to_owned();
     for argument in std::env::args().skip(1) {

@@ -1,4 +1,4 @@
-//! `ottla mirror`: the state of mirror links, and the two switches that need no worker.
+//! `ottla mirror`: the status of mirror links, and the failover and release commands, which need no worker.
 
 mod link;
 mod render;

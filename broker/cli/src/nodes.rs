@@ -13,7 +13,7 @@ use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::{self, Format, OutputArgs, Row, View, counted, join};
 use crate::size::format_bytes;
 
-/// List and describe nodes, remove the registration of one that is gone.
+/// List, describe and unregister nodes.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "Examples:
   ottla nodes list
@@ -24,7 +24,7 @@ pub enum Nodes {
     Unregister(Unregister),
 }
 
-/// List brokers and controllers: where they are, whether they serve, how much they lead and hold.
+/// List brokers and controllers with their endpoint, state, leader and replica counts, and size.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla nodes list
@@ -37,7 +37,7 @@ pub struct List {
     output: OutputArgs,
 }
 
-/// Describe a node: its log directories, and what it leads and holds of each topic.
+/// Describe a node: its log directories, and its leaders and replicas of each topic.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla nodes describe 1
@@ -51,12 +51,12 @@ pub struct Describe {
     id: i32,
 }
 
-/// Remove the registration of a broker that does not come back. One that still runs, or still has replicas, is left
-/// as it is, and what it would leave behind is listed: exits 3.
+/// Unregister a broker that has been removed permanently. If it is still running or still has replicas, list those
+/// replicas, change nothing and exit 3.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla nodes unregister 3
-  ottla nodes unregister 3 --force   # its replicas stay assigned to it, and missing")]
+  ottla nodes unregister 3 --force   # its replicas stay assigned to it, and offline")]
 pub struct Unregister {
     #[command(flatten)]
     connect: Connect,
@@ -64,7 +64,7 @@ pub struct Unregister {
     output: OutputArgs,
     /// The broker's id
     id: i32,
-    /// Do it, whatever it leaves behind
+    /// Unregister the broker even if it is running or has replicas
     #[arg(long)]
     force: bool,
 }
@@ -77,7 +77,7 @@ pub async fn run(env: Machine, command: Nodes) -> Outcome {
     }
 }
 
-/// A node as the cluster knows it.
+/// A node, from the broker registrations and the quorum.
 #[derive(Default)]
 struct Node {
     /// Its address and whether it is fenced, if it is a broker.
@@ -92,7 +92,7 @@ impl Node {
         roles.into_iter().filter(|(has_it, _)| *has_it).map(|(_, role)| role).collect()
     }
 
-    /// What a broker does; a controller alone is not told apart from one that is gone.
+    /// The broker's state. For a dedicated controller, it is unknown whether the node is running.
     fn state(&self) -> &'static str {
         match &self.broker {
             Some((_, true)) => "fenced",
@@ -125,40 +125,40 @@ async fn nodes(client: &Client<Machine>) -> Result<BTreeMap<NodeId, Node>, Failu
 }
 
 fn unknown(id: i32, nodes: &BTreeMap<NodeId, Node>) -> Failure {
-    Failure::new(format!("there is no node {id}; there are {}", join(nodes.keys())), "ottla nodes list")
+    Failure::new(format!("there is no node {id}; the nodes are {}", join(nodes.keys())), "ottla nodes list")
 }
 
-/// What a node leads and holds of some topics.
+/// A node's leader and replica counts for some topics.
 #[derive(Clone, Copy, Default)]
-struct Holding {
+struct ReplicaCounts {
     leaders: usize,
     replicas: usize,
     out_of_sync: usize,
 }
 
-/// What `id` leads and holds, by topic.
-fn holdings(metadata: &Metadata, id: NodeId) -> BTreeMap<&str, Holding> {
-    let mut holdings: BTreeMap<&str, Holding> = BTreeMap::new();
+/// The leader and replica counts of node `id`, by topic.
+fn replica_counts(metadata: &Metadata, id: NodeId) -> BTreeMap<&str, ReplicaCounts> {
+    let mut replica_counts: BTreeMap<&str, ReplicaCounts> = BTreeMap::new();
     for topic in metadata.topics.values() {
         for partition in topic.partitions.iter().filter(|partition| partition.replicas.contains(&id)) {
-            let holding = holdings.entry(&topic.name).or_default();
-            holding.replicas += 1;
-            holding.leaders += usize::from(partition.leader == id);
-            holding.out_of_sync += usize::from(!partition.isr.contains(&id));
+            let counts = replica_counts.entry(&topic.name).or_default();
+            counts.replicas += 1;
+            counts.leaders += usize::from(partition.leader == id);
+            counts.out_of_sync += usize::from(!partition.isr.contains(&id));
         }
     }
-    holdings
+    replica_counts
 }
 
-fn sum<'a>(holdings: impl IntoIterator<Item = &'a Holding>) -> Holding {
-    holdings.into_iter().fold(Holding::default(), |sum, holding| Holding {
-        leaders: sum.leaders + holding.leaders,
-        replicas: sum.replicas + holding.replicas,
-        out_of_sync: sum.out_of_sync + holding.out_of_sync,
+fn sum<'a>(replica_counts: impl IntoIterator<Item = &'a ReplicaCounts>) -> ReplicaCounts {
+    replica_counts.into_iter().fold(ReplicaCounts::default(), |sum, counts| ReplicaCounts {
+        leaders: sum.leaders + counts.leaders,
+        replicas: sum.replicas + counts.replicas,
+        out_of_sync: sum.out_of_sync + counts.out_of_sync,
     })
 }
 
-/// The log directories of the brokers that answer.
+/// The log directories of the brokers that respond.
 async fn log_dirs(client: &Client<Machine>, nodes: &BTreeMap<NodeId, Node>) -> BTreeMap<NodeId, Vec<LogDir>> {
     let active = nodes.iter().filter(|(_, node)| matches!(node.broker, Some((_, false))));
     let active: Vec<NodeId> = active.map(|(id, _)| *id).collect();
@@ -182,12 +182,12 @@ async fn list(client: &Client<Machine>, args: &List) -> Outcome {
     let metadata = client.all_topics().await?;
     let log_dirs = log_dirs(client, &nodes).await;
     let row = |(id, node): (&NodeId, &Node)| {
-        let held = sum(holdings(&metadata, *id).values());
+        let counts = sum(replica_counts(&metadata, *id).values());
         let bytes = log_dirs.get(id).map(|dirs| dirs.iter().map(bytes).sum());
         let mut json = node_json(*id, node);
-        json["leaders"] = json!(held.leaders);
-        json["replicas"] = json!(held.replicas);
-        json["outOfSync"] = json!(held.out_of_sync);
+        json["leaders"] = json!(counts.leaders);
+        json["replicas"] = json!(counts.replicas);
+        json["outOfSync"] = json!(counts.out_of_sync);
         json["bytes"] = json!(bytes);
         Row {
             name: id.to_string(),
@@ -197,10 +197,10 @@ async fn list(client: &Client<Machine>, args: &List) -> Outcome {
                 node.state().to_owned(),
                 node.rack().unwrap_or("-").to_owned(),
                 node.endpoint().unwrap_or_else(|| "-".to_owned()),
-                held.leaders.to_string(),
-                held.replicas.to_string(),
+                counts.leaders.to_string(),
+                counts.replicas.to_string(),
                 format_bytes(bytes),
-                held.out_of_sync.to_string(),
+                counts.out_of_sync.to_string(),
                 if node.is_active_controller { "active" } else { "-" }.to_owned(),
             ],
             json,
@@ -232,7 +232,7 @@ async fn describe(client: &Client<Machine>, args: &Describe) -> Outcome {
     let mut nodes = nodes(client).await?;
     let Some(node) = nodes.remove(&id) else { return Err(unknown(args.id, &nodes)) };
     let metadata = client.all_topics().await?;
-    let holdings = holdings(&metadata, id);
+    let replica_counts = replica_counts(&metadata, id);
     let only = BTreeMap::from([(id, node)]);
     let log_dirs = log_dirs(client, &only).await.remove(&id).unwrap_or_default();
     let node = &only[&id];
@@ -240,22 +240,22 @@ async fn describe(client: &Client<Machine>, args: &Describe) -> Outcome {
     for replica in log_dirs.iter().flat_map(|dir| &dir.replicas) {
         *sizes.entry(&replica.partition.topic).or_default() += replica.size_bytes;
     }
-    let topic_row = |(topic, held): (&&str, &Holding)| {
+    let topic_row = |(topic, counts): (&&str, &ReplicaCounts)| {
         let bytes = sizes.get(topic).copied();
         Row {
             name: (*topic).to_owned(),
             cells: vec![
                 (*topic).to_owned(),
-                held.leaders.to_string(),
-                held.replicas.to_string(),
-                held.out_of_sync.to_string(),
+                counts.leaders.to_string(),
+                counts.replicas.to_string(),
+                counts.out_of_sync.to_string(),
                 format_bytes(bytes),
             ],
             json: json!({
                 "name": topic,
-                "leaders": held.leaders,
-                "replicas": held.replicas,
-                "outOfSync": held.out_of_sync,
+                "leaders": counts.leaders,
+                "replicas": counts.replicas,
+                "outOfSync": counts.out_of_sync,
                 "bytes": bytes,
             }),
         }
@@ -264,7 +264,7 @@ async fn describe(client: &Client<Machine>, args: &Describe) -> Outcome {
         kind: "NodeTopic",
         columns: &["TOPIC", "LEADERS", "REPLICAS", "OUT-OF-SYNC", "SIZE"],
         wide_columns: &[],
-        rows: holdings.iter().map(topic_row).collect(),
+        rows: replica_counts.iter().map(topic_row).collect(),
     };
     let dirs = View {
         kind: "LogDir",
@@ -336,7 +336,7 @@ async fn unregister(client: &Client<Machine>, args: &Unregister) -> Outcome {
         let topic = topic?;
         for partition in topic.partitions.iter().filter(|partition| partition.replicas.contains(&id)) {
             let at = TopicPartition::new(&name, partition.index);
-            // Without it nobody has all records.
+            // No other replica has all records.
             let is_last = partition.complete_replicas() == [id];
             rows.push(Row {
                 name: at.to_string(),
@@ -359,27 +359,30 @@ async fn unregister(client: &Client<Machine>, args: &Unregister) -> Outcome {
             }
         }
     }
-    let left_count = rows.len();
-    let left = counted(left_count, "replica");
-    if !args.force && (left_count > 0 || !is_fenced) {
+    let replica_count = rows.len();
+    let replicas = counted(replica_count, "replica");
+    if !args.force && (replica_count > 0 || !is_fenced) {
         let columns = &["TOPIC", "PARTITION", "REPLICAS", "ISR"];
         output::print(&View { kind: "Partition", columns, wide_columns: &[], rows }, args.output)?;
-        let (message, next) = match (left_count, lost.len()) {
-            (0, _) => {
-                (format!("broker {id} runs, and would come back; stop it first"), "ottla nodes list".into())
-            }
+        let (message, next) = match (replica_count, lost.len()) {
+            (0, _) => (
+                format!("broker {id} is running and would register again; stop it first"),
+                "ottla nodes list".into(),
+            ),
             (_, 0) => (
-                format!("broker {id} has {left}; move what it has first"),
+                format!("broker {id} has {replicas}; reassign its partitions first"),
                 format!("ottla reassign plan --all-topics --without {id}"),
             ),
             (_, lost) => (
-                format!("broker {id} has {left}, {lost} of them the last in sync; bring it back"),
+                format!(
+                    "broker {id} has {replicas}, and is the last in-sync replica of {lost} of them; restart it"
+                ),
                 format!("ottla nodes describe {id}"),
             ),
         };
         return Err(Failure { exit: DIFFERENT, ..Failure::new(message, next) });
     }
     client.unregister_broker(id).await?;
-    note(&format!("broker {id} unregistered; {left} still assigned to it"));
+    note(&format!("broker {id} unregistered; {replicas} still assigned to it"));
     Ok(0)
 }

@@ -1,4 +1,4 @@
-//! Printing: one view, in the format that was asked for.
+//! Prints a view in the requested output format.
 
 use std::io::Write;
 
@@ -7,39 +7,39 @@ use serde_json::{Value, json};
 
 use crate::failure::Failure;
 
-/// What JSON and YAML answers say they are; their fields are a promise.
+/// The `apiVersion` of JSON and YAML output, whose fields are a stable interface.
 const API_VERSION: &str = "cli.ottla.dev/v1alpha1";
 
-/// A format.
+/// An output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// Columns
+    /// A table
     #[default]
     Table,
-    /// More columns
+    /// A table with more columns
     Wide,
     /// One JSON document
     Json,
     /// One YAML document
     Yaml,
-    /// Kind and name, one a line
+    /// Kind and name, one per line
     Name,
-    /// One JSON object a line
+    /// One JSON object per line
     Jsonl,
 }
 
-/// How to print.
+/// The output options.
 #[derive(Clone, Copy, Debug, Args)]
 pub struct OutputArgs {
     /// Output format
     #[arg(short, long, value_enum, default_value_t)]
     pub output: Format,
-    /// Leave the header line of tables out
+    /// Omit the header line of tables
     #[arg(long)]
     pub no_headers: bool,
 }
 
-/// Things of one kind, to be printed.
+/// A list of items of one kind to print.
 pub struct View {
     /// The kind of each item, such as `Topic`.
     pub kind: &'static str,
@@ -51,13 +51,13 @@ pub struct View {
     pub rows: Vec<Row>,
 }
 
-/// One thing.
+/// One item of a view.
 pub struct Row {
     /// Its name.
     pub name: String,
     /// A cell for each column, wide ones included.
     pub cells: Vec<String>,
-    /// All that is known of it.
+    /// All of its fields, for JSON and YAML.
     pub json: Value,
 }
 
@@ -84,7 +84,7 @@ pub fn print(view: &View, args: OutputArgs) -> Result<(), Failure> {
     }
 }
 
-/// Lines of padded columns.
+/// Formats a table with padded columns.
 pub fn table(columns: &[&str], rows: &[Row], no_headers: bool) -> String {
     let header: Vec<String> = columns.iter().map(|name| (*name).to_owned()).collect();
     let mut lines: Vec<&[String]> = Vec::new();
@@ -104,30 +104,30 @@ pub fn table(columns: &[&str], rows: &[Row], no_headers: bool) -> String {
     text
 }
 
-/// Writes to standard output. A reader that went away is a silent end, as for every filter.
+/// Writes to standard output. A closed pipe ends the command silently, as with other Unix filters.
 pub fn write(text: &str) -> Result<(), Failure> {
     write_bytes(text.as_bytes())
 }
 
-/// As [`write`].
+/// Like [`write`], for bytes.
 pub fn write_bytes(bytes: &[u8]) -> Result<(), Failure> {
     let mut stdout = std::io::stdout().lock();
     let written = stdout.write_all(bytes).and_then(|()| stdout.flush());
     written.map_err(|error| match error.kind() {
-        std::io::ErrorKind::BrokenPipe => Failure::reader_gone(),
+        std::io::ErrorKind::BrokenPipe => Failure::broken_pipe(),
         _ => Failure::new(format!("cannot write to standard output: {error}"), "df -h"),
     })
 }
 
-/// `a,b,c`; `-` for nothing.
+/// Joins items as `a,b,c`, or returns `-` if there are none.
 pub fn join<T: std::fmt::Display>(items: impl IntoIterator<Item = T>) -> String {
     let text = items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(",");
     if text.is_empty() { "-".to_owned() } else { text }
 }
 
 /// `1 partition`, `3 partitions`.
-pub fn counted(count: usize, thing: &str) -> String {
-    format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
+pub fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 #[cfg(test)]
@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tables_align_and_can_lose_their_header() {
+    fn tables_are_aligned_and_the_header_is_optional() {
         let row = |name: &str, cells: &[&str]| Row {
             name: name.to_owned(),
             cells: cells.iter().map(|cell| (*cell).to_owned()).collect(),

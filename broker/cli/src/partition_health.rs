@@ -1,25 +1,25 @@
-//! Which partitions lack something, counted as Kafka's tools and metrics do: replicas that a reassignment adds are not
-//! missed before they are there.
+//! Filters for unhealthy partitions. As in Kafka's tools and metrics, a replica that a reassignment is still adding does
+//! not make a partition under-replicated.
 
 use clap::Args;
 use client::{DescribedPartition, Reassignment};
 use model::NodeId;
 
-/// What partitions may lack. Several options show what lacks any of them.
+/// The partition filters of `topics describe`. A partition is shown if it matches any of them.
 #[derive(Clone, Copy, Debug, Args)]
-pub struct Problems {
-    /// Only partitions without a leader or with fewer replicas in sync than assigned; exits 3 if there are any
+pub struct HealthFilter {
+    /// Only partitions that have no leader or are under-replicated; exits 3 if there are any
     #[arg(long)]
     unhealthy: bool,
-    /// Only partitions with fewer replicas in sync than assigned; exits 3 if there are any
+    /// Only partitions with fewer in-sync replicas than assigned replicas; exits 3 if there are any
     #[arg(long)]
     under_replicated: bool,
-    /// Only partitions with fewer replicas in sync than min.insync.replicas, which refuse writes with acks=all; exits 3
+    /// Only partitions with fewer in-sync replicas than min.insync.replicas, which reject writes with acks=all; exits 3
     /// if there are any
     #[arg(long)]
     under_min_isr: bool,
-    /// Only partitions with just as many replicas in sync as min.insync.replicas: one less, and they refuse writes;
-    /// exits 3 if there are any
+    /// Only partitions with exactly min.insync.replicas in-sync replicas, which reject writes with acks=all if they lose
+    /// one more; exits 3 if there are any
     #[arg(long)]
     at_min_isr: bool,
     /// Only partitions without a leader; exits 3 if there are any
@@ -27,17 +27,25 @@ pub struct Problems {
     unavailable: bool,
 }
 
-impl Problems {
-    /// Whether only some partitions are asked for.
-    pub fn is_asked(&self) -> bool {
+impl HealthFilter {
+    /// Whether any filter is set.
+    pub fn is_set(&self) -> bool {
         self.unhealthy || self.under_replicated || self.under_min_isr || self.at_min_isr || self.unavailable
     }
 
-    /// Whether the partition has one of the problems asked for.
-    pub fn has(&self, partition: &DescribedPartition, moving: Option<&Reassignment>, min_isr: usize) -> bool {
+    /// Whether the partition matches one of the filters.
+    pub fn matches(
+        &self,
+        partition: &DescribedPartition,
+        reassignment: Option<&Reassignment>,
+        min_isr: usize,
+    ) -> bool {
         let in_sync = partition.isr.len();
-        let wanted = partition.replicas.len().saturating_sub(moving.map_or(0, |moving| moving.adding.len()));
-        // A topic that asks for more than it has is content with all.
+        let wanted = partition
+            .replicas
+            .len()
+            .saturating_sub(reassignment.map_or(0, |reassignment| reassignment.adding.len()));
+        // The effective min.insync.replicas is at most the replication factor.
         let min_isr = min_isr.min(partition.replicas.len());
         let is_unavailable = partition.leader == NodeId::NONE;
         (is_unavailable && (self.unavailable || self.unhealthy))
@@ -53,7 +61,7 @@ mod tests {
 
     use super::*;
 
-    const NONE: Problems = Problems {
+    const NONE: HealthFilter = HealthFilter {
         unhealthy: false,
         under_replicated: false,
         under_min_isr: false,
@@ -61,10 +69,9 @@ mod tests {
         unavailable: false,
     };
 
-    /// Goal: each option shows what it says. Method: all of them on partitions with 3 replicas, of which 2 must be in
-    /// sync.
+    /// Applies each filter to partitions with 3 replicas and min.insync.replicas=2.
     #[test]
-    fn problems() {
+    fn each_filter_matches_its_partitions() {
         let partition = |leader: i32, in_sync: usize| DescribedPartition {
             index: PartitionIndex(0),
             leader: NodeId(leader),
@@ -76,21 +83,25 @@ mod tests {
             offline: Vec::new(),
         };
         let partitions = [partition(1, 3), partition(1, 2), partition(1, 1), partition(-1, 1)];
-        for (problems, expected) in [
+        for (filter, expected) in [
             (NONE, [false; 4]),
-            (Problems { unhealthy: true, ..NONE }, [false, true, true, true]),
-            (Problems { under_replicated: true, ..NONE }, [false, true, true, true]),
-            (Problems { under_min_isr: true, ..NONE }, [false, false, true, true]),
-            (Problems { at_min_isr: true, ..NONE }, [false, true, false, false]),
-            (Problems { unavailable: true, ..NONE }, [false, false, false, true]),
-            (Problems { at_min_isr: true, unavailable: true, ..NONE }, [false, true, false, true]),
+            (HealthFilter { unhealthy: true, ..NONE }, [false, true, true, true]),
+            (HealthFilter { under_replicated: true, ..NONE }, [false, true, true, true]),
+            (HealthFilter { under_min_isr: true, ..NONE }, [false, false, true, true]),
+            (HealthFilter { at_min_isr: true, ..NONE }, [false, true, false, false]),
+            (HealthFilter { unavailable: true, ..NONE }, [false, false, false, true]),
+            (HealthFilter { at_min_isr: true, unavailable: true, ..NONE }, [false, true, false, true]),
         ] {
-            assert_eq!(problems.is_asked(), expected != [false; 4]);
-            assert_eq!(partitions.each_ref().map(|p| problems.has(p, None, 2)), expected, "{problems:?}");
+            assert_eq!(filter.is_set(), expected != [false; 4]);
+            assert_eq!(partitions.each_ref().map(|p| filter.matches(p, None, 2)), expected, "{filter:?}");
         }
-        let moving = Reassignment { replicas: Vec::new(), adding: vec![NodeId(3)], removing: Vec::new() };
-        let under_replicated = Problems { under_replicated: true, ..NONE };
-        assert!(!under_replicated.has(&partitions[1], Some(&moving), 2), "node 3 is on its way");
-        assert!(under_replicated.has(&partitions[2], Some(&moving), 2));
+        let reassignment =
+            Reassignment { replicas: Vec::new(), adding: vec![NodeId(3)], removing: Vec::new() };
+        let under_replicated = HealthFilter { under_replicated: true, ..NONE };
+        assert!(
+            !under_replicated.matches(&partitions[1], Some(&reassignment), 2),
+            "node 3 is still being added"
+        );
+        assert!(under_replicated.matches(&partitions[2], Some(&reassignment), 2));
     }
 }

@@ -1,4 +1,5 @@
-//! Commands that change several things check all of them first, so that one mistake does not leave half of it done.
+//! Commands that make several changes validate all of them first, so that one invalid change does not leave the others
+//! half applied.
 
 use client::ClientError;
 
@@ -13,8 +14,9 @@ pub fn errors<K, V>(outcomes: Vec<(K, Result<V, ClientError>)>) -> impl Iterator
     outcomes.into_iter().filter_map(|(_, outcome)| outcome.err())
 }
 
-/// Reports every one of `problems`, if there are any. The last is the command's error, and ends in `consequence`.
-pub fn refuse<P: Into<Failure>>(
+/// Fails if there are any `problems`, and reports all of them. The last becomes the command's error, followed by
+/// `consequence`.
+pub fn fail_on<P: Into<Failure>>(
     problems: impl IntoIterator<Item = P>,
     consequence: &str,
 ) -> Result<(), Failure> {
@@ -29,7 +31,7 @@ pub fn refuse<P: Into<Failure>>(
     Err(Failure { message: format!("{}; {consequence}", last.message.trim_end_matches('.')), ..last })
 }
 
-/// `names` without repetitions, in their order.
+/// `names` without duplicates, in their original order.
 pub fn distinct(names: &[String]) -> Vec<String> {
     let mut seen = std::collections::BTreeSet::new();
     names.iter().filter(|name| seen.insert(*name)).cloned().collect()

@@ -1,7 +1,7 @@
 //! `ottla produce`: a record for each line of standard input.
 //!
-//! Lines are read by a thread of their own, a bounded number ahead. Records of a partition keep the order of lines.
-//! The command ends with an error when any record was not acknowledged, and stops reading at the first timeout.
+//! A dedicated thread reads a bounded number of lines ahead. The records of a partition keep the order of the lines. The
+//! command fails if any record was not acknowledged, and stops reading at the first timeout.
 
 mod lines;
 mod sent;
@@ -30,17 +30,17 @@ use sent::Sent;
 const HELP: &str = "ottla produce --help";
 /// How much of the input is read at once.
 const READ_BYTES: usize = 64 << 10;
-/// Reads whose lines wait to become records.
+/// The most reads whose lines are queued for sending.
 const READS_AHEAD_MAX: usize = 4;
 /// The most that one byte takes in a JSON string, as `\u0000`.
 const JSON_ESCAPE_BYTES: usize = 6;
-/// What a line of JSON may take beside its key, value and headers.
+/// The most bytes of a JSON line other than its key, value and headers.
 const JSON_FIELDS_BYTES: usize = 4 << 10;
-/// Records that wait for their acknowledgement.
+/// The most records that await acknowledgement.
 const DELIVERIES_MAX: usize = 100_000;
-/// No broker takes a larger one: sizes are 31 bits wide, and a batch has its header.
+/// No broker accepts a larger record: sizes are 31 bits wide, and a batch also has a header.
 const RECORD_BYTES_LIMIT: u32 = 2_000_000_000;
-/// Larger than a producer's default: nobody waits for a single line.
+/// Larger than the producer's default, because throughput matters more here than the latency of a line.
 const BATCH_BYTES_MAX: usize = 128 << 10;
 
 /// Write a record for each line of standard input.
@@ -54,10 +54,10 @@ const BATCH_BYTES_MAX: usize = 128 << 10;
 Lines end in LF, CRLF or CR. A blank line is a record with an empty value; with --key-separator or JSON input
 it is skipped.
 
-JSON input is one object a line, as `ottla consume -o jsonl` writes it; all fields may be left out:
+JSON input is one object per line, as `ottla consume -o jsonl` writes it; all fields are optional:
   {\"key\": \"42\", \"value\": \"paid\", \"headers\": [{\"key\": \"source\", \"value\": \"shell\"}],
    \"partition\": 0, \"timestamp\": 1795372200000}
-The partition counts with --keep-partitions only, since another topic may have others.
+The partition is used only with --keep-partitions, because this topic may have fewer partitions.
 A key or value with \"keyEncoding\" or \"valueEncoding\" \"base64\" is decoded first; one that is neither text nor
 null is written as JSON.")]
 pub struct Produce {
@@ -65,38 +65,38 @@ pub struct Produce {
     connect: Connect,
     /// The topic
     topic: String,
-    /// How lines are read
+    /// Input format
     #[arg(short, long, value_enum, default_value_t)]
     input: Input,
-    /// What separates the key from the value; without it lines have no key
+    /// The separator between key and value; without it, records have no key
     #[arg(short, long, value_name = "TEXT", conflicts_with = "key")]
     key_separator: Option<String>,
     /// The key of every record
     #[arg(long)]
     key: Option<String>,
-    /// What stands for a null value (a tombstone) when it is the whole value
+    /// A value equal to this text is written as null (a tombstone)
     #[arg(long, value_name = "TEXT")]
     null_marker: Option<String>,
     /// A header of every record; may be repeated
     #[arg(short = 'H', long, value_name = "KEY=VALUE", value_parser = key_value)]
     header: Vec<(String, String)>,
-    /// The partition; by key or by chance when left out
+    /// The partition; by default chosen by key, or at random for records without a key
     #[arg(short, long)]
     partition: Option<i32>,
-    /// To the partition that each line of JSON names
+    /// Write each record to the partition named in its JSON line
     #[arg(long, conflicts_with = "partition")]
     keep_partitions: bool,
-    /// The largest record; the topic's max.message.bytes must allow it too
+    /// Maximum record size; the topic's max.message.bytes must also allow it
     #[arg(long, value_name = "BYTES", default_value_t = 1 << 20)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=i64::from(RECORD_BYTES_LIMIT)))]
     max_record_bytes: u32,
-    /// How batches are compressed
+    /// Compression codec
     #[arg(short = 'z', long, value_enum, default_value_t)]
     compression: Codec,
-    /// Whose acknowledgement counts
+    /// Which replicas must acknowledge a write
     #[arg(short, long, value_enum, default_value_t)]
     acks: AcksArg,
-    /// Also print where each record went
+    /// Print the partition and offset of each record
     #[arg(short, long, value_enum, default_value_t)]
     output: Report,
 }
@@ -122,13 +122,13 @@ enum Codec {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 enum AcksArg {
-    /// All replicas in sync; each record is written exactly once
+    /// All in-sync replicas; each record is written exactly once
     #[default]
     All,
     /// The leader
     #[value(name = "1")]
     Leader,
-    /// Nobody
+    /// No acknowledgement
     #[value(name = "0")]
     None,
 }
@@ -138,7 +138,7 @@ enum Report {
     /// Nothing on standard output
     #[default]
     None,
-    /// A JSON object a line, in the order of input
+    /// One JSON object per line, in input order
     Jsonl,
 }
 
@@ -165,15 +165,15 @@ pub async fn run(env: Machine, args: Produce) -> Outcome {
     };
     let producer = Producer::new(client, config);
     let mut sent = Sent::default();
-    let mut read = Read::default();
+    let mut read = InputProgress::default();
     let stopped = send_all(&args, &producer, &mut sent, &mut read).await?;
     while !sent.deliveries.is_empty() && !sent.has_timed_out() {
-        sent.settle_one(args.output).await?;
+        sent.complete_one(args.output).await?;
     }
-    // After a timeout, only partitions that work get the time to finish.
+    // After a timeout, wait only briefly, so that healthy partitions can finish.
     let rest = async {
         while !sent.deliveries.is_empty() {
-            sent.settle_one(args.output).await?;
+            sent.complete_one(args.output).await?;
         }
         Ok::<(), Failure>(())
     };
@@ -200,19 +200,20 @@ pub async fn run(env: Machine, args: Produce) -> Outcome {
     Err(Failure { message, ..stopped })
 }
 
-/// How far the input was read.
+/// Progress through the input.
 #[derive(Default)]
-struct Read {
+struct InputProgress {
     line_number: u64,
     skipped_count: usize,
 }
 
-/// Sends the lines of standard input until it ends or a record times out. Returns why a line could not be sent.
+/// Sends the lines of standard input until it ends or a record times out. Returns the error of a line that could not be
+/// sent, if any.
 async fn send_all(
     args: &Produce,
     producer: &Producer<Machine>,
     sent: &mut Sent,
-    read: &mut Read,
+    read: &mut InputProgress,
 ) -> Result<Option<Failure>, Failure> {
     let mut reads = read_lines(args.line_bytes_max());
     let mut lines = VecDeque::new();
@@ -220,7 +221,7 @@ async fn send_all(
         let Some(line) = lines.pop_front() else {
             tokio::select! {
                 biased;
-                settled = sent.settle_one(args.output), if !sent.deliveries.is_empty() => settled?,
+                completed = sent.complete_one(args.output), if !sent.deliveries.is_empty() => completed?,
                 next = reads.recv(), if sent.deliveries.len() < DELIVERIES_MAX => match next {
                     Some(Ok(more)) => lines = more.into(),
                     Some(Err(error)) => {
@@ -273,7 +274,7 @@ fn read_lines(line_bytes_max: usize) -> mpsc::Receiver<Result<Vec<Vec<u8>>, Line
             match read {
                 Ok(true) => {}
                 Ok(false) => return,
-                // The command may have ended already.
+                // The command may have exited already.
                 Err(error) => return drop(sender.blocking_send(Err(error))),
             }
         }
@@ -302,7 +303,7 @@ impl Produce {
         Failure::new(message, HELP)
     }
 
-    /// Handles a byte order mark. A plain line keeps that of UTF-8, as it does in Kafka's console producer.
+    /// Handles a byte order mark. Plain lines keep a UTF-8 BOM, as in Kafka's console producer.
     fn first_line<'a>(&self, line: &'a [u8]) -> Result<&'a [u8], Failure> {
         if line.starts_with(b"\xFF\xFE") || line.starts_with(b"\xFE\xFF") {
             let next = format!("iconv -f UTF-16 -t UTF-8 FILE | ottla produce {}", self.topic);
@@ -332,11 +333,11 @@ impl Produce {
         }
     }
 
-    /// The record of one line.
+    /// Converts one line to a record.
     fn record(&self, line: &[u8]) -> Result<ProducerRecord, String> {
         let mut record = match self.input {
-            Input::Lines => self.record_of_line(line)?,
-            Input::Json => record_of_json(line)?,
+            Input::Lines => self.record_from_line(line)?,
+            Input::Json => record_from_json(line)?,
         };
         record.topic.clone_from(&self.topic);
         record.partition = match self.keep_partitions {
@@ -352,7 +353,7 @@ impl Produce {
         Ok(record)
     }
 
-    fn record_of_line(&self, line: &[u8]) -> Result<ProducerRecord, String> {
+    fn record_from_line(&self, line: &[u8]) -> Result<ProducerRecord, String> {
         let (key, value) = match &self.key_separator {
             None => (None, line),
             Some(separator) => {
@@ -372,7 +373,7 @@ fn position(line: &[u8], separator: &str) -> Option<usize> {
     line.windows(separator.len().max(1)).position(|window| window == separator.as_bytes())
 }
 
-fn record_of_json(line: &[u8]) -> Result<ProducerRecord, String> {
+fn record_from_json(line: &[u8]) -> Result<ProducerRecord, String> {
     let json: Value = serde_json::from_slice(line).map_err(|error| format!("not JSON: {error}"))?;
     let Value::Object(fields) = &json else { return Err("not a JSON object".to_owned()) };
     let known = [
@@ -397,26 +398,26 @@ fn record_of_json(line: &[u8]) -> Result<ProducerRecord, String> {
         number("partition")?.map(i32::try_from).transpose().map_err(|_| "'partition' is too large")?;
     let headers = match fields.get("headers") {
         None | Some(Value::Null) => Vec::new(),
-        Some(Value::Array(headers)) => headers.iter().map(header_of_json).collect::<Result<_, _>>()?,
+        Some(Value::Array(headers)) => headers.iter().map(header_from_json).collect::<Result<_, _>>()?,
         Some(_) => return Err("'headers' is not an array".to_owned()),
     };
     Ok(ProducerRecord {
         topic: String::new(),
         partition: partition.map(PartitionIndex),
-        key: bytes_of_json(fields.get("key"), fields.get("keyEncoding"))?,
-        value: bytes_of_json(fields.get("value"), fields.get("valueEncoding"))?,
+        key: bytes_from_json(fields.get("key"), fields.get("keyEncoding"))?,
+        value: bytes_from_json(fields.get("value"), fields.get("valueEncoding"))?,
         headers,
         timestamp: number("timestamp")?.map(TimestampMs),
     })
 }
 
-fn header_of_json(header: &Value) -> Result<Header, String> {
+fn header_from_json(header: &Value) -> Result<Header, String> {
     let key = header.get("key").and_then(Value::as_str).ok_or("a header without a 'key'")?;
-    let value = bytes_of_json(header.get("value"), header.get("valueEncoding"))?;
+    let value = bytes_from_json(header.get("value"), header.get("valueEncoding"))?;
     Ok(Header { key: Bytes::from(key.to_owned()), value })
 }
 
-fn bytes_of_json(value: Option<&Value>, encoding: Option<&Value>) -> Result<Option<Bytes>, String> {
+fn bytes_from_json(value: Option<&Value>, encoding: Option<&Value>) -> Result<Option<Bytes>, String> {
     let is_base64 = match encoding {
         None | Some(Value::Null) => false,
         Some(Value::String(name)) if name == "base64" => true,

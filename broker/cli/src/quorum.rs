@@ -1,4 +1,4 @@
-//! `ottla quorum`: describe the metadata quorum, and say which controllers vote in it.
+//! `ottla quorum`: describe the metadata quorum, add and remove voters.
 
 use clap::{Args, Subcommand};
 use client::{Client, ControllerListener, QuorumReplica};
@@ -11,7 +11,7 @@ use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 
-/// Where to look when something about the quorum is not as thought.
+/// The command to suggest when the quorum is not in the expected state.
 const DESCRIBE: &str = "ottla quorum describe -o wide";
 
 /// Describe the metadata quorum, add and remove voting controllers.
@@ -25,7 +25,7 @@ pub enum Quorum {
     RemoveController(RemoveController),
 }
 
-/// Describe who votes in the metadata quorum, who follows it, and how far each is.
+/// Describe the voters and observers of the metadata quorum, and their lag.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla quorum describe
@@ -37,7 +37,7 @@ pub struct Describe {
     output: OutputArgs,
 }
 
-/// Let a controller vote that runs, follows the quorum and is up to date.
+/// Add a controller to the voters. It must be running as an observer and be caught up.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla quorum add-controller 4
@@ -45,21 +45,21 @@ pub struct Describe {
 pub struct AddController {
     #[command(flatten)]
     connect: Connect,
-    /// Its node id
+    /// The controller's node id
     id: i32,
-    /// How other controllers reach it, where the cluster does not say
+    /// The endpoint at which other controllers reach it; needed if the cluster does not report one
     #[arg(long, value_name = "NAME://HOST:PORT", value_parser = listener)]
     listener: Vec<ControllerListener>,
 }
 
-/// Take a controller's vote; it goes on to follow the quorum.
+/// Remove a controller from the voters. It continues as an observer.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla quorum remove-controller 4")]
 pub struct RemoveController {
     #[command(flatten)]
     connect: Connect,
-    /// Its node id
+    /// The controller's node id
     id: i32,
 }
 
@@ -143,41 +143,45 @@ async fn describe(client: &Client<Machine>, output: OutputArgs, now: TimestampMs
 async fn add(client: &Client<Machine>, id: NodeId, listeners: Vec<ControllerListener>) -> Outcome {
     let quorum = client.describe_quorum().await?;
     if quorum.voters.iter().any(|voter| voter.id == id) {
-        return Err(Failure::new(format!("node {id} has a vote already"), DESCRIBE));
+        return Err(Failure::new(format!("node {id} is already a voter"), DESCRIBE));
     }
-    let Some(observer) = present_disk(&quorum.observers, id) else {
-        return Err(Failure::new(format!("node {id} does not follow the quorum; start it first"), DESCRIBE));
+    let Some(observer) = current_observer(&quorum.observers, id) else {
+        return Err(Failure::new(
+            format!("node {id} is not an observer of the quorum; start it first"),
+            DESCRIBE,
+        ));
     };
     let listeners = match (listeners.is_empty(), quorum.listeners.get(&id)) {
         (false, _) => listeners,
         (true, Some(listeners)) => listeners.clone(),
         (true, None) => {
-            let message = format!("the cluster does not say where node {id} listens for controllers");
+            let message = format!("the cluster does not report a controller listener for node {id}");
             let next = format!("ottla quorum add-controller {id} --listener CONTROLLER://HOST:PORT");
             return Err(Failure::new(message, next));
         }
     };
     client.add_voter(id, observer.directory_id, &listeners).await?;
-    note(&format!("controller {id} votes now"));
+    note(&format!("controller {id} added to the voters"));
     Ok(0)
 }
 
-/// A node as it is now: the quorum remembers for some minutes who followed it from a disk that is gone.
-fn present_disk(observers: &[QuorumReplica], id: NodeId) -> Option<&QuorumReplica> {
+/// The observer with the node's current directory id. After a disk is replaced, the quorum still lists the old one for
+/// some minutes.
+fn current_observer(observers: &[QuorumReplica], id: NodeId) -> Option<&QuorumReplica> {
     observers.iter().filter(|observer| observer.id == id).max_by_key(|observer| observer.last_fetch)
 }
 
 async fn remove(client: &Client<Machine>, id: NodeId) -> Outcome {
     let quorum = client.describe_quorum().await?;
     let Some(voter) = quorum.voters.iter().find(|voter| voter.id == id) else {
-        return Err(Failure::new(format!("node {id} has no vote"), DESCRIBE));
+        return Err(Failure::new(format!("node {id} is not a voter"), DESCRIBE));
     };
     if quorum.voters.len() == 1 {
         let message = format!("node {id} is the only voter; add another one first");
         return Err(Failure::new(message, "ottla quorum add-controller --help"));
     }
     client.remove_voter(id, voter.directory_id).await?;
-    note(&format!("controller {id} votes no more"));
+    note(&format!("controller {id} removed from the voters"));
     Ok(0)
 }
 
@@ -188,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_disk_that_a_node_has_now_gets_the_vote() {
+    fn the_current_directory_of_a_node_becomes_the_voter() {
         let observer = |id: i32, disk: u8, last_fetch: i64| QuorumReplica {
             id: NodeId(id),
             directory_id: Uuid([disk; 16]),
@@ -197,7 +201,7 @@ mod tests {
             last_caught_up: TimestampMs(1),
         };
         let observers = [observer(3, 1, 10), observer(3, 2, 20), observer(3, 3, 15), observer(4, 4, 30)];
-        assert_eq!(present_disk(&observers, NodeId(3)).unwrap().directory_id, Uuid([2; 16]));
-        assert!(present_disk(&observers, NodeId(5)).is_none());
+        assert_eq!(current_observer(&observers, NodeId(3)).unwrap().directory_id, Uuid([2; 16]));
+        assert!(current_observer(&observers, NodeId(5)).is_none());
     }
 }

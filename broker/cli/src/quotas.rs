@@ -13,7 +13,7 @@ use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 
-/// Set, remove and list client quotas. Each applies to one broker.
+/// Set, remove and list client quotas. Quotas are enforced per broker.
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "Examples:
   ottla quotas set --user shop producer_byte_rate=1048576
@@ -72,7 +72,7 @@ pub struct Remove {
     connect: Connect,
     #[command(flatten)]
     entity: Entity,
-    /// The quotas; all of them when left out
+    /// The quotas to remove; defaults to all of them
     #[arg(value_name = "KEY", value_parser = key)]
     keys: Vec<String>,
 }

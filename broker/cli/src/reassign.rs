@@ -23,14 +23,14 @@ use crate::output::{self, OutputArgs, Row, View, counted, join};
 use crate::precheck;
 use crate::size::{format_bytes, parse_bytes};
 use crate::time::parse_duration;
-use crate::topics::settle;
+use crate::topics::report_outcomes;
 use file::UNCHANGED;
 use format::{Assignment, Content, Target};
 use log_dirs::Placement;
 use plan::balance::{Placed, TooFewBrokers, balance};
 use progress::{State, summary};
 
-/// Move partitions to other nodes, or give them more or fewer replicas.
+/// Move partitions to other brokers, or change their replication factor.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "Examples:
   ottla reassign plan --all-topics --save plan.json   # after a node was added
@@ -46,9 +46,9 @@ pub enum Reassign {
     Cancel(Cancel),
 }
 
-/// What shall be where.
+/// The options from which a plan is generated.
 #[derive(Debug, Args)]
-struct Wanted {
+struct PlanOptions {
     /// A topic; may be repeated
     #[arg(short, long)]
     topic: Vec<String>,
@@ -58,31 +58,31 @@ struct Wanted {
     /// All topics
     #[arg(long)]
     all_topics: bool,
-    /// The nodes that shall have the replicas; all brokers when left out
+    /// The brokers to place replicas on; defaults to all brokers
     #[arg(long, value_name = "ID", value_delimiter = ',', conflicts_with = "without")]
     onto: Vec<i32>,
-    /// Nodes that shall have none of the replicas
+    /// Brokers to exclude from the assignment
     #[arg(long, value_name = "ID", value_delimiter = ',')]
     without: Vec<i32>,
-    /// How many replicas each partition shall have; as many as now when left out
+    /// The new replication factor; defaults to the current one
     #[arg(short, long, value_parser = clap::value_parser!(u16).range(1..))]
     replication_factor: Option<u16>,
 }
 
-impl Wanted {
+impl PlanOptions {
     /// The topics that are named, by flags or in a file.
     fn topics(&self) -> Result<Vec<String>, Failure> {
         self.topics_file.as_deref().map_or_else(|| Ok(self.topic.clone()), file::topics)
     }
 }
 
-/// Show which replicas would go where. Bytes, replicas and leaders are shared out evenly among the nodes, replicas over
-/// as many racks as there are, and what may stay stays.
+/// Generate a reassignment plan. It balances bytes, replicas and leaders across brokers, spreads replicas over as many
+/// racks as possible, and avoids unnecessary moves.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("scope").required(true).args(["topic", "topics_file", "all_topics"]))]
 #[command(after_help = "Examples:
   ottla reassign plan --all-topics                       # spread onto a node that was added
-  ottla reassign plan --all-topics --without 3           # empty a node that shall go
+  ottla reassign plan --all-topics --without 3           # drain a node before removing it
   ottla reassign plan --topic orders --onto 1,2,4 --save plan.json
   ottla reassign plan --topic orders --replication-factor 3")]
 pub struct Plan {
@@ -91,13 +91,13 @@ pub struct Plan {
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
-    wanted: Wanted,
+    wanted: PlanOptions,
     /// Write the plan to a file, for execute, verify and cancel
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
 }
 
-/// Carry out a plan: one from a file, or one that is made at once. Nothing changes unless all of it is valid.
+/// Execute a plan from a file, or generate and execute one. Nothing changes unless the whole plan is valid.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("scope").required(true).args(["plan", "topic", "topics_file", "all_topics"]))]
 #[command(after_help = "Examples:
@@ -110,29 +110,29 @@ pub struct Execute {
     #[arg(value_name = "FILE", conflicts_with_all = ["onto", "without", "replication_factor"])]
     plan: Option<PathBuf>,
     #[command(flatten)]
-    wanted: Wanted,
-    /// How many bytes a second each node may send and fetch for this, as 50MB
+    wanted: PlanOptions,
+    /// Replication throttle per broker in bytes per second, such as 50MB
     #[arg(long, value_name = "BYTES", value_parser = parse_bytes)]
     throttle: Option<u64>,
-    /// Write where the partitions are now to a file: a plan that leads back
+    /// Save the current assignment to a file, as a rollback plan
     #[arg(long, value_name = "FILE")]
     save_current: Option<PathBuf>,
     #[command(flatten)]
     wait: Wait,
 }
 
-/// Whether to stay until everything has arrived.
+/// The options for waiting until the reassignment completes.
 #[derive(Debug, Args)]
 struct Wait {
-    /// Wait until everything has arrived, then remove the throttles
+    /// Wait until the reassignment completes, then remove the throttles
     #[arg(long)]
     wait: bool,
-    /// Give up waiting after this time; exits 124
+    /// Stop waiting after this long and exit 124
     #[arg(long, value_name = "DURATION", value_parser = parse_duration, requires = "wait")]
     timeout: Option<Duration>,
 }
 
-/// Show what is being moved, and how many bytes are left to copy.
+/// Show ongoing reassignments and the bytes left to copy.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla reassign status
@@ -144,8 +144,8 @@ pub struct Status {
     output: OutputArgs,
 }
 
-/// Say whether a plan was carried out: exits 3 if not. Once nothing is being moved any more, throttles of its topics
-/// and of all brokers are removed.
+/// Check whether a plan has completed; exits 3 if not. Once no reassignment is ongoing, remove the throttles of its
+/// topics and of all brokers.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla reassign verify plan.json
@@ -158,12 +158,12 @@ pub struct Verify {
     /// The plan
     #[arg(value_name = "FILE")]
     plan: PathBuf,
-    /// Leave the throttles as they are
+    /// Do not remove the throttles
     #[arg(long)]
     preserve_throttles: bool,
 }
 
-/// Take back what is being moved: partitions return to the replicas that they had.
+/// Cancel ongoing reassignments. The partitions revert to their original replicas.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("scope").required(true).args(["plan", "topic", "all_topics"]))]
 #[command(after_help = "Examples:
@@ -172,13 +172,13 @@ pub struct Verify {
 pub struct Cancel {
     #[command(flatten)]
     connect: Connect,
-    /// The plan whose partitions shall return
+    /// Cancel the reassignments in this plan
     #[arg(value_name = "FILE")]
     plan: Option<PathBuf>,
-    /// A topic whose partitions shall return; may be repeated
+    /// Cancel the reassignments of this topic; may be repeated
     #[arg(short, long)]
     topic: Vec<String>,
-    /// All that is being moved
+    /// Cancel all reassignments
     #[arg(long)]
     all_topics: bool,
 }
@@ -193,7 +193,7 @@ pub async fn run(env: Machine, command: Reassign) -> Outcome {
     }
 }
 
-/// Where all partitions are; those that are being moved count as arrived.
+/// The assignment of all partitions. A partition that is being reassigned has its target replicas.
 async fn current(client: &Client<Machine>) -> Result<Assignment, Failure> {
     let metadata = client.all_topics().await?;
     let moving = client.list_partition_reassignments().await?;
@@ -209,7 +209,7 @@ async fn current(client: &Client<Machine>) -> Result<Assignment, Failure> {
     Ok(current)
 }
 
-/// Those of `wanted` that are not there yet.
+/// The entries of `wanted` that differ from `current`.
 fn changes(current: &Assignment, wanted: Assignment) -> Assignment {
     wanted.into_iter().filter(|(at, replicas)| current.get(at) != Some(replicas)).collect()
 }
@@ -222,21 +222,22 @@ async fn unknown_topics(
     precheck::errors(client.describe_topics(&precheck::distinct(topics)).await)
 }
 
-/// A plan for what the command line says.
-async fn make(
+/// Generates a plan from the command-line options.
+async fn generate(
     client: &Client<Machine>,
     current: &Assignment,
-    wanted: &Wanted,
+    wanted: &PlanOptions,
     topics: &[String],
 ) -> Result<Assignment, Failure> {
     let brokers = client.describe_cluster().await?.brokers;
     let known = || join(brokers.iter().map(|(broker, _)| broker.id));
     let is_unknown = |id: &&i32| !brokers.iter().any(|(broker, _)| broker.id.0 == **id);
-    let unknown =
-        |id| Failure::new(format!("there is no broker {id}; there are {}", known()), "ottla nodes list");
+    let unknown = |id| {
+        Failure::new(format!("there is no broker {id}; the brokers are {}", known()), "ottla nodes list")
+    };
     let mut problems: Vec<Failure> = wanted.onto.iter().filter(is_unknown).map(unknown).collect();
     for id in wanted.without.iter().filter(is_unknown) {
-        note(&format!("warning: --without {id} names no registered broker; there are {}", known()));
+        note(&format!("warning: --without {id} names no registered broker; the brokers are {}", known()));
     }
     let is_wanted = |id: NodeId| match wanted.onto.is_empty() {
         true => !wanted.without.contains(&id.0),
@@ -245,7 +246,7 @@ async fn make(
     let mut nodes: BTreeMap<NodeId, Option<String>> = BTreeMap::new();
     for (broker, is_fenced) in brokers.iter().filter(|(broker, _)| is_wanted(broker.id)) {
         if *is_fenced {
-            let message = format!("broker {} is fenced: bring it back, or plan without it", broker.id);
+            let message = format!("broker {} is fenced; restart it, or plan without it", broker.id);
             problems.push(Failure::new(
                 message,
                 format!("ottla reassign plan --all-topics --without {}", broker.id),
@@ -254,7 +255,7 @@ async fn make(
         nodes.insert(broker.id, broker.rack.clone());
     }
     problems.extend(unknown_topics(client, topics).await.map(Failure::from));
-    precheck::refuse(problems, UNCHANGED)?;
+    precheck::fail_on(problems, UNCHANGED)?;
     let topics: BTreeSet<&String> = topics.iter().collect();
     let in_scope = |at: &TopicPartition| wanted.all_topics || topics.contains(&at.topic);
     let mut scope: Assignment = current
@@ -271,7 +272,7 @@ async fn make(
     let moves = balance(&placed.collect(), &nodes);
     let moves = moves.map_err(|TooFewBrokers { at, replication_factor, brokers }| {
         let message =
-            format!("{at} shall have {replication_factor} replicas, and there are {brokers} nodes for them");
+            format!("{at} needs {replication_factor} replicas, but only {brokers} brokers are available");
         Failure::new(message, "ottla reassign plan --all-topics --replication-factor 1")
     })?;
     scope.extend(moves.targets);
@@ -281,7 +282,7 @@ async fn make(
 async fn plan(client: &Client<Machine>, args: &Plan) -> Outcome {
     let topics = args.wanted.topics()?;
     let current = current(client).await?;
-    let changes = changes(&current, make(client, &current, &args.wanted, &topics).await?);
+    let changes = changes(&current, generate(client, &current, &args.wanted, &topics).await?);
     let sizes = progress::leader_sizes(client, changes.keys()).await?;
     let mut copied_count = 0;
     let mut copied_bytes = 0;
@@ -316,7 +317,7 @@ async fn plan(client: &Client<Machine>, args: &Plan) -> Outcome {
         file::write(path, &Target { replicas: changes.clone(), ..Target::default() })?;
     }
     if changes.is_empty() {
-        note("nothing has to move");
+        note("nothing to reassign");
         return Ok(0);
     }
     note(&format!(
@@ -326,12 +327,12 @@ async fn plan(client: &Client<Machine>, args: &Plan) -> Outcome {
         format_bytes(Some(copied_bytes))
     ));
     if let Some(path) = &args.save {
-        note(&format!("carry it out: ottla reassign execute {}", path.display()));
+        note(&format!("to execute it: ottla reassign execute {}", path.display()));
     }
     Ok(0)
 }
 
-/// Removes the throttles of brokers and of the topics of `partitions`, unless something is still being moved.
+/// Removes the throttles of the brokers and of the topics of `partitions`, unless a reassignment is still ongoing.
 async fn remove_throttles(client: &Client<Machine>, partitions: &Assignment) -> Result<(), Failure> {
     if !client.list_partition_reassignments().await?.is_empty() {
         return Ok(());
@@ -368,7 +369,7 @@ async fn cancel(client: &Client<Machine>, args: &Cancel) -> Outcome {
         Some(Content::Topics(topics)) => (Target::default(), topics),
         None => (Target::default(), args.topic.clone()),
     };
-    precheck::refuse(unknown_topics(client, &topics).await, UNCHANGED)?;
+    precheck::fail_on(unknown_topics(client, &topics).await, UNCHANGED)?;
     let in_scope =
         |at: &TopicPartition| args.all_topics || topics.contains(&at.topic) || plan.replicas.contains_key(at);
     let moving = client.list_partition_reassignments().await?;
@@ -376,12 +377,12 @@ async fn cancel(client: &Client<Machine>, args: &Cancel) -> Outcome {
         moving.into_iter().filter(|(at, _)| in_scope(at)).map(|(at, moving)| (at, moving.target())).collect();
     let origins = Placement::of(client, &plan.log_dirs).await?.origins_of_moving(&plan.log_dirs);
     if moving.is_empty() && origins.is_empty() {
-        note("nothing of this is being moved");
+        note("no matching reassignment is in progress");
         return Ok(0);
     }
     let targets = moving.keys().map(|at| (at.clone(), None)).collect();
     let outcomes = client.alter_partition_reassignments(&targets, true).await;
-    let done = settle(outcomes, |at| format!("{at} returns to the replicas that it had"), |_, _| None)?;
+    let done = report_outcomes(outcomes, |at| format!("{at} reverts to its original replicas"), |_, _| None)?;
     gate::direct_replicas(client, &origins).await?;
     for (id, paths) in origins {
         for (at, path) in paths {

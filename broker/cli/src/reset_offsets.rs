@@ -1,4 +1,4 @@
-//! `ottla groups reset-offsets`: moves what a group has committed. Shows the plan; `--execute` carries it out.
+//! `ottla groups reset-offsets`: shows a group's new offsets, and commits them with `--execute`.
 
 use std::collections::BTreeMap;
 
@@ -13,9 +13,9 @@ use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View};
 use crate::time::parse_time;
-use crate::topics::{named_partitions, settle};
+use crate::topics::{named_partitions, report_outcomes};
 
-/// Move the offsets that a group has committed. Without --execute it only shows what it would do.
+/// Reset a group's committed offsets. Without --execute, this is a dry run.
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("target").required(true))]
 #[command(group = clap::ArgGroup::new("scope").required(true))]
@@ -30,36 +30,36 @@ pub struct ResetOffsets {
     output: OutputArgs,
     /// The group's id
     group_id: String,
-    /// A topic, or some of its partitions as orders:0,2; may be repeated
+    /// A topic, or specific partitions such as orders:0,2; may be repeated
     #[arg(short, long, group = "scope", value_name = "TOPIC[:PARTITIONS]")]
     topic: Vec<String>,
-    /// All topics that the group has committed offsets of
+    /// All topics for which the group has committed offsets
     #[arg(long, group = "scope")]
     all_topics: bool,
-    /// To the first record
+    /// To the earliest offset
     #[arg(long, group = "target")]
     to_earliest: bool,
-    /// Behind the last record
+    /// To the latest offset
     #[arg(long, group = "target")]
     to_latest: bool,
     /// To an offset
     #[arg(long, group = "target", value_name = "OFFSET", allow_hyphen_values = true)]
     #[arg(value_parser = clap::value_parser!(i64).range(0..))]
     to_offset: Option<i64>,
-    /// To the first record with this time or a later one, as 2026-11-22T18:00:00Z or -1h
+    /// To the first record at or after this time, such as 2026-11-22T18:00:00Z or -1h
     #[arg(long, group = "target", value_name = "TIME", allow_hyphen_values = true)]
     to_datetime: Option<String>,
-    /// By so many records, forward or back
+    /// Shift by this many records; a negative number shifts back
     #[arg(long, group = "target", value_name = "N", allow_hyphen_values = true)]
     shift_by: Option<i64>,
-    /// Do it, instead of only showing it
+    /// Commit the new offsets instead of only showing them
     #[arg(long)]
     execute: bool,
 }
 
-/// Where to go.
+/// The offset to reset to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum To {
+enum ResetTo {
     Earliest,
     Latest,
     Offset(i64),
@@ -67,24 +67,24 @@ enum To {
     ShiftBy(i64),
 }
 
-/// What is known of a partition when deciding.
+/// The offsets of a partition from which the new offset is computed.
 #[derive(Clone, Copy, Debug, Default)]
 struct Bounds {
     committed: Option<Offset>,
     earliest: Offset,
     latest: Offset,
-    /// The first record of the time asked for; `None` when there is none.
+    /// The first offset at or after the requested time, if there is one.
     at_time: Option<Offset>,
 }
 
-/// The new offset: never outside the log. `None` when there is nothing to shift.
-fn decide(to: To, bounds: Bounds) -> Option<Offset> {
+/// The new offset, clamped to the log. `None` if there is no committed offset to shift.
+fn new_offset(to: ResetTo, bounds: Bounds) -> Option<Offset> {
     let wanted = match to {
-        To::Earliest => bounds.earliest,
-        To::Latest => bounds.latest,
-        To::Offset(offset) => Offset(offset),
-        To::Time(_) => bounds.at_time.unwrap_or(bounds.latest),
-        To::ShiftBy(by) => Offset(bounds.committed?.0.saturating_add(by)),
+        ResetTo::Earliest => bounds.earliest,
+        ResetTo::Latest => bounds.latest,
+        ResetTo::Offset(offset) => Offset(offset),
+        ResetTo::Time(_) => bounds.at_time.unwrap_or(bounds.latest),
+        ResetTo::ShiftBy(by) => Offset(bounds.committed?.0.saturating_add(by)),
     };
     Some(wanted.clamp(bounds.earliest, bounds.latest))
 }
@@ -93,24 +93,24 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
     let now = env.wall_clock();
     let client = args.connect.client(env)?;
     let to = match (&args.to_datetime, args.to_offset, args.shift_by) {
-        (Some(text), ..) => To::Time(parse_time(text, now).map_err(|reason| {
+        (Some(text), ..) => ResetTo::Time(parse_time(text, now).map_err(|reason| {
             Failure::usage(format!("--to-datetime: {reason}"), "ottla groups reset-offsets --help")
         })?),
-        (_, Some(offset), _) => To::Offset(offset),
-        (_, _, Some(by)) => To::ShiftBy(by),
-        _ if args.to_earliest => To::Earliest,
-        _ => To::Latest,
+        (_, Some(offset), _) => ResetTo::Offset(offset),
+        (_, _, Some(by)) => ResetTo::ShiftBy(by),
+        _ if args.to_earliest => ResetTo::Earliest,
+        _ => ResetTo::Latest,
     };
     let committed = client.fetch_offsets(&args.group_id, None).await?;
     let partitions = partitions(&client, &args, committed.keys()).await?;
     if partitions.is_empty() {
-        let message = format!("group {} has committed nothing", args.group_id);
+        let message = format!("group {} has no committed offsets", args.group_id);
         return Err(Failure::new(message, format!("ottla groups describe {}", args.group_id)));
     }
     let bounds = bounds(&client, &partitions, &committed, to).await?;
     let plan: BTreeMap<TopicPartition, OffsetCommit> = bounds
         .iter()
-        .filter_map(|(partition, bounds)| Some((partition.clone(), decide(to, *bounds)?.into())))
+        .filter_map(|(partition, bounds)| Some((partition.clone(), new_offset(to, *bounds)?.into())))
         .collect();
     let row = |(partition, commit): (&TopicPartition, &OffsetCommit)| {
         let before = bounds.get(partition).and_then(|bounds| bounds.committed);
@@ -141,30 +141,30 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
     };
     if args.execute {
         let outcomes = client.commit_offsets(&args.group_id, &plan).await;
-        settle(
+        report_outcomes(
             outcomes.into_iter().filter(|(_, outcome)| outcome.is_err()).collect(),
             |_| String::new(),
             |_, _| None,
         )
-        .map_err(|failure| has_members(&failure, &args.group_id))?;
+        .map_err(|failure| explain_commit_failure(&failure, &args.group_id))?;
     }
     output::print(&view, args.output)?;
     if !args.execute {
-        note("nothing was changed; add --execute to do it");
+        note("nothing was changed; add --execute to reset the offsets");
         let described = client.describe_groups(std::slice::from_ref(&args.group_id)).await;
         let member_count: usize =
             described.iter().flat_map(|(_, g)| g).map(|group| group.members.len()).sum();
         if member_count > 0 {
-            note(&format!("--execute will be refused while the group has members: {member_count} now"));
+            note(&format!("--execute will fail while the group has members; it has {member_count} now"));
         }
     }
     Ok(0)
 }
 
-/// A group with members refuses by codes that do not say so.
-fn has_members(failure: &Failure, group: &str) -> Failure {
-    let is_refused = ["UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"];
-    let message = match is_refused.iter().any(|code| failure.message.contains(code)) {
+/// Explains the error codes with which the coordinator rejects a commit for a group that has members.
+fn explain_commit_failure(failure: &Failure, group: &str) -> Failure {
+    let codes = ["UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"];
+    let message = match codes.iter().any(|code| failure.message.contains(code)) {
         true => format!("group {group} has members; stop them first ({})", failure.message),
         false => failure.message.clone(),
     };
@@ -187,11 +187,11 @@ async fn bounds(
     client: &Client<Machine>,
     partitions: &[TopicPartition],
     committed: &BTreeMap<TopicPartition, OffsetCommit>,
-    to: To,
+    to: ResetTo,
 ) -> Result<BTreeMap<TopicPartition, Bounds>, Failure> {
     let mut all: BTreeMap<TopicPartition, Bounds> = BTreeMap::new();
     let mut specs = vec![OffsetSpec::Earliest, OffsetSpec::Latest];
-    if let To::Time(time) = to {
+    if let ResetTo::Time(time) = to {
         specs.push(OffsetSpec::At(time));
     }
     for spec in specs {
@@ -225,20 +225,20 @@ mod tests {
             at_time: Some(Offset(70)),
         };
         for (to, expected) in [
-            (To::Earliest, 10),
-            (To::Latest, 100),
-            (To::Offset(42), 42),
-            (To::Offset(5), 10),
-            (To::Offset(500), 100),
-            (To::Time(TimestampMs(0)), 70),
-            (To::ShiftBy(-10), 40),
-            (To::ShiftBy(-100), 10),
-            (To::ShiftBy(i64::MAX), 100),
+            (ResetTo::Earliest, 10),
+            (ResetTo::Latest, 100),
+            (ResetTo::Offset(42), 42),
+            (ResetTo::Offset(5), 10),
+            (ResetTo::Offset(500), 100),
+            (ResetTo::Time(TimestampMs(0)), 70),
+            (ResetTo::ShiftBy(-10), 40),
+            (ResetTo::ShiftBy(-100), 10),
+            (ResetTo::ShiftBy(i64::MAX), 100),
         ] {
-            assert_eq!(decide(to, bounds), Some(Offset(expected)), "{to:?}");
+            assert_eq!(new_offset(to, bounds), Some(Offset(expected)), "{to:?}");
         }
         let late = Bounds { at_time: None, committed: None, ..bounds };
-        assert_eq!(decide(To::Time(TimestampMs(0)), late), Some(Offset(100)));
-        assert_eq!(decide(To::ShiftBy(1), late), None);
+        assert_eq!(new_offset(ResetTo::Time(TimestampMs(0)), late), Some(Offset(100)));
+        assert_eq!(new_offset(ResetTo::ShiftBy(1), late), None);
     }
 }

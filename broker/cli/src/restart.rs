@@ -1,4 +1,4 @@
-//! `ottla restart`: asks the operator to restart a cluster's nodes.
+//! `ottla restart`: requests a rolling restart from the operator.
 
 use std::time::SystemTime;
 
@@ -7,9 +7,9 @@ use clap::Args;
 use crate::failure::{Outcome, note};
 use crate::kubectl::Kubectl;
 
-/// Restart the nodes of a cluster on Kubernetes, one after the other, each once no partition suffers from it.
+/// Restart the nodes of a cluster on Kubernetes one at a time, waiting before each until it is safe for its partitions.
 ///
-/// Needs kubectl, and the right to change the cluster.
+/// Needs kubectl and permission to modify the cluster.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla restart orders
@@ -17,7 +17,7 @@ use crate::kubectl::Kubectl;
 pub struct Restart {
     /// The KafkaCluster
     cluster: String,
-    /// Only this pod of it
+    /// Restart only this pod
     #[arg(long, value_name = "NAME")]
     pod: Option<String>,
     #[command(flatten)]
@@ -26,13 +26,15 @@ pub struct Restart {
 
 pub async fn run(args: Restart) -> Outcome {
     let Restart { cluster, pod, kubectl } = args;
-    let what = match pod {
+    let resource = match pod {
         Some(pod) => format!("pod/{pod}"),
         None => format!("kafkacluster/{cluster}"),
     };
-    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_millis();
-    let word = format!("{}={since}", plan::cluster::RESTART);
-    kubectl.run(&["annotate", "--overwrite", &what, &word]).await?;
-    note(&format!("{what} restarts; to see how far it is: kubectl get kafkacluster {cluster} --watch"));
+    let now_ms = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_millis();
+    let annotation = format!("{}={now_ms}", plan::cluster::RESTART);
+    kubectl.run(&["annotate", "--overwrite", &resource, &annotation]).await?;
+    note(&format!(
+        "requested a restart of {resource}; to see the progress: kubectl get kafkacluster {cluster} --watch"
+    ));
     Ok(0)
 }

@@ -1,4 +1,4 @@
-//! `ottla storage`: formats log directories and says what they are, without a broker.
+//! `ottla storage`: formats and describes log directories, without a running broker.
 
 mod config;
 mod features;
@@ -24,7 +24,7 @@ use format::FormatArgs;
 
 const FORMAT_HELP: &str = "ottla storage format --help";
 
-/// Format a node's log directories, say what is in them, draw a cluster id.
+/// Format and describe a node's log directories, or generate a cluster id.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "Examples:
   ottla storage format --config server.properties --standalone
@@ -35,8 +35,8 @@ pub enum Storage {
     RandomUuid(RandomUuid),
 }
 
-/// Say what log directories are: cluster, node, directory id, features. Exits 3 when one is not formatted, or not
-/// of the same cluster and node as the others.
+/// Describe log directories: cluster id, node id, directory id and features. Exits 3 if one is not formatted, or belongs
+/// to a different cluster or node than the others.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla storage info --config server.properties
@@ -52,7 +52,7 @@ pub struct Info {
     log_dir: Vec<PathBuf>,
 }
 
-/// Draw a cluster id.
+/// Generate a random cluster id.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla storage random-uuid")]
@@ -120,7 +120,7 @@ async fn info(env: Machine, args: Info) -> Outcome {
     Ok(if is_healthy { 0 } else { failure::DIFFERENT })
 }
 
-/// The levels that the directory was formatted with.
+/// The feature levels that the directory was formatted with.
 fn features(records: Option<Vec<MetadataRecord>>) -> BTreeMap<String, i16> {
     let level = |record| match record {
         MetadataRecord::FeatureLevel(record) => Some((record.name, record.feature_level)),

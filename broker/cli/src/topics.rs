@@ -15,7 +15,7 @@ use crate::connect::Connect;
 use crate::export::{self, Export};
 use crate::failure::{self, Failure, Outcome, note};
 use crate::output::{self, Format, OutputArgs, Row, View, join};
-use crate::partition_health::Problems;
+use crate::partition_health::HealthFilter;
 use crate::precheck;
 
 /// Create, list, describe, alter, delete and export topics.
@@ -44,22 +44,22 @@ pub struct Create {
     /// Names of the topics
     #[arg(required = true)]
     names: Vec<String>,
-    /// How many partitions; the broker's default when left out
+    /// The number of partitions; defaults to the broker's num.partitions
     #[arg(short, long)]
     partitions: Option<i32>,
-    /// How many replicas of each; the broker's default when left out
+    /// The number of replicas of each partition; defaults to the broker's default.replication.factor
     #[arg(short, long)]
     replication_factor: Option<i16>,
-    /// Node ids of the replicas, joined by colons, for each partition
+    /// The replicas of each partition, as node ids joined by colons
     #[arg(long, value_delimiter = ',', value_name = "1:2", conflicts_with_all = ["partitions", "replication_factor"])]
     replica_assignment: Vec<String>,
     /// A topic config; may be repeated
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = key_value)]
     config: Vec<(String, String)>,
-    /// Do nothing when the topic exists
+    /// Do nothing if the topic exists
     #[arg(long)]
     if_not_exists: bool,
-    /// Only say whether it would work
+    /// Validate the request without creating the topics
     #[arg(long)]
     validate_only: bool,
 }
@@ -75,18 +75,18 @@ pub struct List {
     connect: Connect,
     #[command(flatten)]
     output: OutputArgs,
-    /// Include the topics of Kafka's coordinators
+    /// Include internal topics, such as __consumer_offsets
     #[arg(long)]
     internal: bool,
 }
 
-/// Describe topics and their partitions; all topics when none is named.
+/// Describe topics and their partitions; all topics if none is named.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla topics describe orders
   ottla topics describe -o json
-  ottla topics describe --unhealthy   # exits 3 when a partition lacks its leader or a replica
-  ottla topics describe --under-min-isr --unavailable   # what refuses writes now")]
+  ottla topics describe --unhealthy   # exits 3 if a partition is leaderless or under-replicated
+  ottla topics describe --under-min-isr --unavailable   # partitions that reject writes")]
 pub struct Describe {
     #[command(flatten)]
     connect: Connect,
@@ -95,7 +95,7 @@ pub struct Describe {
     /// Names of the topics
     names: Vec<String>,
     #[command(flatten)]
-    problems: Problems,
+    filter: HealthFilter,
 }
 
 /// Add partitions to a topic, set and delete its configs.
@@ -108,16 +108,16 @@ pub struct Alter {
     connect: Connect,
     /// The topic's name
     name: String,
-    /// How many partitions it shall have in all; never fewer than now
+    /// The new total number of partitions, which cannot decrease
     #[arg(short, long, required_unless_present_any = ["config", "delete_config"])]
     partitions: Option<i32>,
     /// A config to set; may be repeated
     #[arg(short, long, value_name = "KEY=VALUE", value_parser = key_value)]
     config: Vec<(String, String)>,
-    /// A config to set back to its default; may be repeated
+    /// A config to reset to its default; may be repeated
     #[arg(long, value_name = "KEY")]
     delete_config: Vec<String>,
-    /// Only say whether it would work
+    /// Validate the change without applying it
     #[arg(long)]
     validate_only: bool,
 }
@@ -133,7 +133,7 @@ pub struct Delete {
     /// Names of the topics
     #[arg(required = true)]
     names: Vec<String>,
-    /// Do nothing when the topic does not exist
+    /// Do nothing if the topic does not exist
     #[arg(long)]
     if_exists: bool,
 }
@@ -165,7 +165,7 @@ pub async fn named_partitions(
                 index.parse().map(PartitionIndex).ok().filter(|index| known.partition(*index).is_some());
             let index = index.ok_or_else(|| {
                 let next = format!("ottla topics describe {topic}");
-                Failure::usage(format!("'{name}' does not name partitions of {topic}"), next)
+                Failure::usage(format!("'{name}' does not name existing partitions of {topic}"), next)
             })?;
             partitions.push(TopicPartition::new(topic, index));
         }
@@ -192,7 +192,7 @@ async fn create(client: Client<Machine>, args: Create) -> Outcome {
         .collect::<Result<Vec<_>, _>>()
         .map_err(|_| {
             Failure::usage(
-                "--replica-assignment wants node ids such as 1:2,2:3",
+                "--replica-assignment expects node ids such as 1:2,2:3",
                 "ottla topics create --help",
             )
         })?;
@@ -210,29 +210,29 @@ async fn create(client: Client<Machine>, args: Create) -> Outcome {
         |error: &ClientError| args.if_not_exists && error.code() == Some(ErrorCode::TopicAlreadyExists);
     if topics.len() > 1 && !args.validate_only {
         let errors = precheck::errors(client.create_topics(&topics, true).await);
-        precheck::refuse(errors.filter(|error| !is_tolerated(error)), "no topic was created")?;
+        precheck::fail_on(errors.filter(|error| !is_tolerated(error)), "no topic was created")?;
     }
     let outcomes = client.create_topics(&topics, args.validate_only).await;
     let verb = if args.validate_only { "could be created" } else { "created" };
-    settle(
+    report_outcomes(
         outcomes,
         |name| format!("topic {name} {verb}"),
         |name, error| is_tolerated(error).then(|| format!("topic {name} exists")),
     )
 }
 
-/// Notes each success; the first error that `pardon` does not turn into a note is the command's, and others are noted
-/// before it.
-pub fn settle<K: std::fmt::Display, V>(
+/// Prints a note for each success, and for each error that `tolerate` accepts. The last remaining error becomes the
+/// command's error; the others are printed before it.
+pub fn report_outcomes<K: std::fmt::Display, V>(
     outcomes: Vec<(K, Result<V, ClientError>)>,
     done: impl Fn(&K) -> String,
-    pardon: impl Fn(&K, &ClientError) -> Option<String>,
+    tolerate: impl Fn(&K, &ClientError) -> Option<String>,
 ) -> Outcome {
     let mut failed: Vec<ClientError> = Vec::new();
     for (key, outcome) in outcomes {
         match outcome {
             Ok(_) => note(&done(&key)),
-            Err(error) => match pardon(&key, &error) {
+            Err(error) => match tolerate(&key, &error) {
                 Some(text) => note(&text),
                 None => failed.push(error),
             },
@@ -301,12 +301,12 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
         let own = own.map(|config| (config.name, config.value.unwrap_or_default()));
         configs.insert(resource.name, own.collect());
     }
-    if args.problems.is_asked() {
-        let moving = client.list_partition_reassignments().await?;
+    if args.filter.is_set() {
+        let reassignments = client.list_partition_reassignments().await?;
         for topic in &mut topics {
             topic.partitions.retain(|partition| {
-                let moving = moving.get(&TopicPartition::new(&topic.name, partition.index));
-                args.problems.has(partition, moving, min_isr[&topic.name])
+                let reassignments = reassignments.get(&TopicPartition::new(&topic.name, partition.index));
+                args.filter.matches(partition, reassignments, min_isr[&topic.name])
             });
         }
         topics.retain(|topic| !topic.partitions.is_empty());
@@ -347,7 +347,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
             output::print(&View { kind: "Topic", columns: &[], wide_columns: &[], rows }, args.output)?;
         }
     }
-    if args.problems.is_asked() && !topics.is_empty() {
+    if args.filter.is_set() && !topics.is_empty() {
         return Ok(failure::DIFFERENT);
     }
     Ok(0)
@@ -416,18 +416,18 @@ async fn alter(client: Client<Machine>, args: Alter) -> Outcome {
             client.incremental_alter_configs(&changes, true),
             client.create_partitions(&topics, true)
         );
-        precheck::refuse(
+        precheck::fail_on(
             precheck::errors(configs).chain(precheck::errors(added)),
             "the topic was not altered",
         )?;
     }
     if has_configs {
         let outcomes = client.incremental_alter_configs(&changes, args.validate_only).await;
-        settle(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)?;
+        report_outcomes(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)?;
     }
     if let Some(count) = args.partitions {
         let outcomes = client.create_partitions(&partitions(count), args.validate_only).await;
-        settle(outcomes, |name| format!("topic {name} {verb} to {count} partitions"), |_, _| None)?;
+        report_outcomes(outcomes, |name| format!("topic {name} {verb} to {count} partitions"), |_, _| None)?;
     }
     Ok(0)
 }
@@ -435,10 +435,10 @@ async fn alter(client: Client<Machine>, args: Alter) -> Outcome {
 async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
     let names = precheck::distinct(&args.names);
     if names.len() > 1 && !args.if_exists {
-        precheck::refuse(precheck::errors(client.describe_topics(&names).await), "no topic was deleted")?;
+        precheck::fail_on(precheck::errors(client.describe_topics(&names).await), "no topic was deleted")?;
     }
     let outcomes = client.delete_topics(&names).await;
-    settle(
+    report_outcomes(
         outcomes,
         |name| format!("topic {name} deleted"),
         |name, error| {

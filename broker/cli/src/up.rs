@@ -1,4 +1,4 @@
-//! `ottla up`: a file's cluster on this machine, until Ctrl-C.
+//! `ottla up`: runs the clusters of a manifest on this machine until Ctrl-C.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::failure::{self, Failure, Outcome, note};
 use crate::output;
 use crate::time::parse_duration;
 
-/// Thousands of topics can have the same mistake; only this many errors are printed.
+/// Thousands of topics can have the same error, so only this many are printed.
 const FILE_ERRORS_MAX: usize = 50;
 
 /// Run clusters with their topics, users and mirror links on this machine until Ctrl-C. The data is kept for the next run.
@@ -24,29 +24,30 @@ const FILE_ERRORS_MAX: usize = 50;
   ottla example three-brokers > cluster.yaml
   ottla up -f cluster.yaml --data-dir data --free-ports -o json")]
 pub struct Up {
-    /// A manifest with KafkaClusters, their KafkaTopics, KafkaUsers and KafkaMirrorLinks, or - for standard input; the built-in quickstart when left out
+    /// A manifest with KafkaClusters, their KafkaTopics, KafkaUsers and KafkaMirrorLinks, or - for standard input;
+    /// defaults to the built-in quickstart
     #[arg(short, long, value_name = "FILE")]
     file: Option<PathBuf>,
-    /// Where data is kept; .ottla/CLUSTER when left out
+    /// The data directory; defaults to .ottla/CLUSTER
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
-    /// Take any free ports instead of those of the file
+    /// Use any free ports instead of those in the manifest
     #[arg(long)]
     free_ports: bool,
-    /// How long it may take until everything is ready
+    /// How long to wait until everything is ready
     #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
     ready_timeout: Duration,
     /// Show the logs of the brokers and workers too
     #[arg(short, long)]
     verbose: bool,
-    /// How to tell that everything is ready
+    /// The format of the summary that is printed when everything is ready
     #[arg(short, long, value_enum, default_value_t)]
-    output: Shape,
+    output: SummaryFormat,
 }
 
 #[derive(Clone, Copy, Debug, Default, ValueEnum)]
-pub enum Shape {
-    /// Lines for people
+pub enum SummaryFormat {
+    /// Human-readable text
     #[default]
     Text,
     /// One JSON object on one line
@@ -62,23 +63,23 @@ pub async fn run(env: Machine, args: Up) -> Outcome {
         ready_limit: args.ready_timeout,
         verbose: args.verbose,
     };
-    let shape = args.output;
-    let tell = move |event| match event {
+    let format = args.output;
+    let on_event = move |event| match event {
         Event::Note(line) => note(&line),
         Event::Log(lines) => note(lines.trim_end()),
         Event::Stopping => note("stopping"),
         Event::Ready(ready) => {
-            // The cluster runs on when nobody reads this.
-            if let Err(failure) = output::write(&ready_text(&ready, shape)) {
+            // The cluster keeps running if standard output is closed.
+            if let Err(failure) = output::write(&ready_text(&ready, format)) {
                 failure::print(&failure);
             }
         }
     };
-    local::up(env, options, &tell).await.map(|()| 0).map_err(failed)
+    local::up(env, options, &on_event).await.map(|()| 0).map_err(failed)
 }
 
-fn ready_text(ready: &Ready, shape: Shape) -> String {
-    if let Shape::Json = shape {
+fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
+    if let SummaryFormat::Json = format {
         return format!("{}\n", json!(ready));
     }
     let clusters = if ready.clusters.is_empty() { std::slice::from_ref(ready) } else { &ready.clusters };
@@ -124,7 +125,7 @@ fn cluster_text(ready: &Ready) -> String {
     text
 }
 
-/// Prints the errors of a manifest one to a line, except the last line, which is returned as the failure.
+/// Prints the errors of a manifest, one per line, except the last, which is returned as the failure.
 pub fn file_failure(errors: &[FileError], next: &str) -> Failure {
     let mut lines: Vec<String> = errors.iter().take(FILE_ERRORS_MAX).map(ToString::to_string).collect();
     if errors.len() > FILE_ERRORS_MAX {

@@ -26,7 +26,7 @@ pub enum Users {
     List(List),
 }
 
-/// Create a user, or change its password. Open connections stay.
+/// Create a user, or change its password. Existing connections stay open.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla users set shop --password-file shop.password
@@ -42,12 +42,12 @@ pub struct Set {
     /// scram-sha-512 or scram-sha-256
     #[arg(long, default_value = "scram-sha-512", value_parser = mechanism)]
     mechanism: ScramMechanism,
-    /// How often the password is hashed, from 4096 to 16384
+    /// The number of hash iterations, from 4096 to 16384
     #[arg(long, default_value_t = *ITERATIONS.start())]
     iterations: i32,
 }
 
-/// Delete a user's passwords, which ends its connections. Its ACLs and quotas stay.
+/// Delete a user's passwords, which closes its connections. Its ACLs and quotas are kept.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla users delete shop")]
@@ -81,7 +81,7 @@ pub async fn run(env: Machine, command: Users) -> Outcome {
         Users::Set(Set { connect, name, password_file, mechanism, iterations }) => {
             let usage = |message: String| Failure::usage(message, "ottla users set --help");
             if name.starts_with("User:") {
-                return Err(usage("a user's name has no User: in front".to_owned()));
+                return Err(usage("give the user's name without the User: prefix".to_owned()));
             }
             let password = read_password(&password_file).map_err(usage)?;
             alter(&connect.client(env)?, &name, ScramChange::Set { mechanism, password, iterations }).await?;

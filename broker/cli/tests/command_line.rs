@@ -1,6 +1,6 @@
-//! What a user sees without a cluster: help, mistakes, and the files of a node.
+//! What a user sees without a cluster: help, errors, and a node's files.
 //!
-//! Help and mistakes are compared with `tests/golden`; `UPDATE_GOLDEN=1` writes those files anew.
+//! Help and errors are compared with `tests/golden`; `UPDATE_GOLDEN=1` rewrites those files.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -54,7 +54,7 @@ const COMMANDS: [&str; 45] = [
     "completion",
 ];
 
-const MISTAKES: [&str; 42] = [
+const INVALID_COMMANDS: [&str; 42] = [
     "topics delet orders",
     "topics create",
     "topics create orders --partitions many",
@@ -117,8 +117,8 @@ fn check_golden(name: &str, actual: &str) {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(&path, actual).expect("the golden file can be written");
     }
-    let expected = std::fs::read_to_string(&path).expect("the golden file is there");
-    assert_eq!(actual, expected, "{} differs; UPDATE_GOLDEN=1 writes it anew", path.display());
+    let expected = std::fs::read_to_string(&path).expect("the golden file exists");
+    assert_eq!(actual, expected, "{} differs; UPDATE_GOLDEN=1 rewrites it", path.display());
 }
 
 #[test]
@@ -137,25 +137,25 @@ fn every_command_has_help_with_examples() {
 }
 
 #[test]
-fn mistakes_are_one_line_with_a_command_to_try() {
+fn errors_are_one_line_with_a_command_to_try() {
     let dir = tempfile::tempdir().unwrap();
     let mut all = String::new();
-    for mistake in MISTAKES {
-        let arguments: Vec<&str> = mistake.split_whitespace().collect();
-        // Nothing listens there: mistakes show before the cluster is asked, or this is the error.
+    for command in INVALID_COMMANDS {
+        let arguments: Vec<&str> = command.split_whitespace().collect();
+        // Nothing listens on this port, so an error that is not detected locally shows as a connection error.
         let output = Command::new(env!("CARGO_BIN_EXE_ottla"))
             .args(&arguments)
             .current_dir(dir.path())
             .env("OTTLA_BOOTSTRAP", "127.0.0.1:1")
             .output()
             .expect("the command runs");
-        assert!(output.stdout.is_empty(), "{mistake}: {}", text(&output.stdout));
+        assert!(output.stdout.is_empty(), "{command}: {}", text(&output.stdout));
         let line = text(&output.stderr);
-        assert_eq!(line.lines().count(), 1, "{mistake}: {line}");
-        assert!(line.contains("; try: "), "{mistake}: {line}");
-        let _ = write!(all, "$ ottla {mistake}\nexit {}\n{line}\n", output.status.code().unwrap_or(-1));
+        assert_eq!(line.lines().count(), 1, "{command}: {line}");
+        assert!(line.contains("; try: "), "{command}: {line}");
+        let _ = write!(all, "$ ottla {command}\nexit {}\n{line}\n", output.status.code().unwrap_or(-1));
     }
-    check_golden("mistakes.txt", &all);
+    check_golden("errors.txt", &all);
 }
 
 #[test]
@@ -172,7 +172,7 @@ fn every_example_file_is_listed_and_printed_without_a_checkout() {
 }
 
 #[test]
-fn a_cluster_that_is_not_there_is_a_timeout() {
+fn an_unreachable_cluster_is_a_timeout() {
     let dir = tempfile::tempdir().unwrap();
     let output = ottla(dir.path(), &["topics", "list", "-b", "127.0.0.1:1", "--request-timeout", "2s"]);
     assert_eq!(output.status.code(), Some(124));
@@ -189,7 +189,7 @@ fn directories_are_formatted_once_and_described() {
     assert_eq!(id.len(), 22);
 
     let info = ottla(dir.path(), &["storage", "info", "-c", "server.properties"]);
-    assert_eq!(info.status.code(), Some(3), "not formatted is a difference");
+    assert_eq!(info.status.code(), Some(3), "an unformatted directory exits 3");
 
     let format = ["storage", "format", "-c", "server.properties", "-t", &id, "--standalone"];
     let first = ottla(dir.path(), &format);
@@ -214,30 +214,30 @@ fn directories_are_formatted_once_and_described() {
 }
 
 #[test]
-fn damage_is_found() {
+fn corruption_is_detected() {
     let dir = tempfile::tempdir().unwrap();
     let format = ["storage", "format", "--log-dir", "a", "--node-id", "1", "--standalone"];
     assert_eq!(ottla(dir.path(), &format).status.code(), Some(0));
     let file = dir.path().join("a/bootstrap.checkpoint");
     let mut bytes = std::fs::read(&file).unwrap();
-    let whole = ottla(dir.path(), &["dump-log", "a/bootstrap.checkpoint", "--records"]);
-    assert_eq!(whole.status.code(), Some(0));
-    assert!(text(&whole.stdout).contains("metadata.version"));
+    let intact = ottla(dir.path(), &["dump-log", "a/bootstrap.checkpoint", "--records"]);
+    assert_eq!(intact.status.code(), Some(0));
+    assert!(text(&intact.stdout).contains("metadata.version"));
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     std::fs::write(&file, &bytes).unwrap();
-    let damaged = ottla(dir.path(), &["dump-log", "a/bootstrap.checkpoint"]);
-    assert_eq!(damaged.status.code(), Some(3));
-    assert!(text(&damaged.stdout).contains("PROBLEM"), "{}", text(&damaged.stdout));
+    let corrupt = ottla(dir.path(), &["dump-log", "a/bootstrap.checkpoint"]);
+    assert_eq!(corrupt.status.code(), Some(3));
+    assert!(text(&corrupt.stdout).contains("PROBLEM"), "{}", text(&corrupt.stdout));
     std::fs::write(&file, &bytes[..bytes.len() - 1]).unwrap();
-    let cut = ottla(dir.path(), &["dump-log", "a/bootstrap.checkpoint", "-o", "jsonl"]);
-    assert_eq!(cut.status.code(), Some(3));
-    assert!(text(&cut.stdout).contains("\"kind\":\"problem\""));
+    let truncated = ottla(dir.path(), &["dump-log", "a/bootstrap.checkpoint", "-o", "jsonl"]);
+    assert_eq!(truncated.status.code(), Some(3));
+    assert!(text(&truncated.stdout).contains("\"kind\":\"problem\""));
 }
 
-/// Apache Kafka makes index files at their full size and cuts them when it stops.
+/// Apache Kafka preallocates index files at their full size, and trims them when it stops.
 #[test]
-fn indexes_of_a_running_broker_are_no_damage() {
+fn preallocated_indexes_are_not_corrupt() {
     let dir = tempfile::tempdir().unwrap();
     for (kind, bytes) in [("log", 0), ("index", 80), ("timeindex", 120)] {
         std::fs::write(dir.path().join(format!("00000000000000000000.{kind}")), vec![0; bytes]).unwrap();
@@ -247,7 +247,7 @@ fn indexes_of_a_running_broker_are_no_damage() {
 }
 
 #[test]
-fn shells_get_their_completion() {
+fn completion_is_generated_for_every_shell() {
     let dir = tempfile::tempdir().unwrap();
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
         let output = ottla(dir.path(), &["completion", shell]);

@@ -84,11 +84,11 @@ fn accepted_options() {
 
 /// Kafka accepts the last four.
 #[test]
-fn refused_options_write_nothing() {
+fn rejected_options_write_nothing() {
     for (lines, options, expected) in [
         ("", "", "--standalone for this node alone"),
-        (STATIC, "-s", "controller.quorum.voters names the voters already"),
-        (STATIC, "-I 1@h:9093:DIR", "controller.quorum.voters names the voters already"),
+        (STATIC, "-s", "controller.quorum.voters already lists the voters"),
+        (STATIC, "-I 1@h:9093:DIR", "controller.quorum.voters already lists the voters"),
         (STATIC, "-f kraft.version=1", "kraft.version=1 is a dynamic quorum"),
         ("", "-s -f kraft.version=0", "kraft.version=0 is a static quorum"),
         (BROKER, "-s", "node 2 cannot be a voter, because process.roles=broker"),

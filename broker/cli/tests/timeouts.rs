@@ -68,7 +68,7 @@ fn every_command_gives_up_on_a_server_that_never_responds() {
 }
 
 #[test]
-fn a_kubectl_that_hangs_is_given_up() {
+fn a_hanging_kubectl_times_out() {
     let dir = tempfile::tempdir().unwrap();
     let kubectl = dir.path().join("kubectl");
     // Written by a child: a file that this process had open for writing while it forked cannot be executed.

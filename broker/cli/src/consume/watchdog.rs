@@ -24,7 +24,7 @@ pub(super) async fn idle(client: &Client<Machine>, args: &Consume, since: Instan
     Failure::timeout(message, "ottla nodes list")
 }
 
-/// Runs beside one poll, and fails when that must be given up. `last_record` is the start of `--timeout`.
+/// Runs alongside one poll, and fails when the poll must be abandoned. `--timeout` counts from `last_record`.
 pub(super) async fn poll(
     client: &Client<Machine>,
     args: &Consume,

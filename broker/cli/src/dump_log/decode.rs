@@ -1,4 +1,4 @@
-//! What a record says: as text, or by the schema of the topic that it is in.
+//! Decodes records, as text or with the schema of their internal topic.
 
 use std::path::Path;
 
@@ -11,10 +11,10 @@ use wire::{DecodeError, Limits, Message};
 
 use crate::consume::put_bytes;
 
-/// What records are.
+/// How records are decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Decoder {
-    /// Anything: text, or base64
+    /// Any records, as text or base64
     Plain,
     /// Records of the metadata log and its snapshots
     Metadata,
@@ -27,12 +27,12 @@ pub(super) enum Decoder {
 }
 
 impl Decoder {
-    /// By the partition's directory.
-    pub(super) fn of_file(path: &Path) -> Decoder {
+    /// Chooses the decoder by the name of the partition directory.
+    pub(super) fn for_file(path: &Path) -> Decoder {
         if path.file_name().is_some_and(|name| name == "bootstrap.checkpoint") {
             return Decoder::Metadata;
         }
-        // A file of the current directory has its directory's name too.
+        // Canonicalize, because a relative path may not include the directory name.
         let full = path.canonicalize().unwrap_or_else(|_| path.to_owned());
         let dir = full.parent().and_then(Path::file_name).map(|name| name.to_string_lossy().into_owned());
         match dir.as_deref().and_then(|dir| dir.rsplit_once('-')).map(|(topic, _)| topic) {
@@ -44,7 +44,7 @@ impl Decoder {
         }
     }
 
-    /// A record as JSON. A key of a type that is not known here is shown plainly, as Kafka skips it.
+    /// Decodes a record to JSON. A record with an unknown key type, which Kafka skips, is shown undecoded.
     pub(super) fn decode(self, record: &Record, is_control: bool) -> Result<Value, DecodeError> {
         if is_control {
             return control(record);
@@ -61,7 +61,7 @@ impl Decoder {
         }
     }
 
-    /// Whether a message belongs to this decoder's topic: the numbers of key types start anew in each.
+    /// Whether a message belongs to this decoder's topic. Each topic numbers its key types independently.
     fn has(self, message: &str) -> bool {
         let of_transactions = message.starts_with("TransactionLog");
         let of_share_state = message.starts_with("ShareSnapshot") || message.starts_with("ShareUpdate");
@@ -143,7 +143,7 @@ fn metadata(value: Bytes) -> Result<Value, DecodeError> {
     )
 }
 
-/// A control record: of the quorum, of snapshots, or the end of a transaction.
+/// A control record: a KRaft record, a snapshot header or footer, or a transaction marker.
 fn control(record: &Record) -> Result<Value, DecodeError> {
     let unknown = DecodeError::UnknownType { what: "control record", number: -1 };
     let kind = record.key.as_deref().map(ControlRecordType::from_key);
@@ -171,7 +171,7 @@ fn versioned<M: Message + wire::testing::Json>(value: Bytes) -> Result<Value, De
     M::from_bytes(value, version).map(|message| message.json(version))
 }
 
-/// A record's JSON for the text format: its type first, offset and time are told otherwise.
+/// A record's JSON for the text format: the type comes first, and the offset and timestamp are omitted.
 pub(super) fn one_line(json: &Value) -> String {
     let Value::Object(fields) = json else { return json.to_string() };
     let shown: Map<String, Value> = fields

@@ -1,4 +1,4 @@
-//! Indexes: their entries, each checked against the batches of the segment beside them.
+//! Dumps indexes, and checks each entry against the batches of the index's segment.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -16,8 +16,8 @@ use crate::time::format_time;
 const OFFSET_ENTRY_BYTES: usize = 8;
 const TIME_ENTRY_BYTES: usize = 12;
 
-/// What an entry may point at.
-struct Pointed {
+/// A batch that an index entry may point to.
+struct IndexedBatch {
     position: u64,
     max_timestamp: TimestampMs,
 }
@@ -30,7 +30,7 @@ impl Dump<'_> {
         };
         let mut previous: Option<Offset> = None;
         for entry in bytes.as_chunks::<OFFSET_ENTRY_BYTES>().0 {
-            if is_room(entry) {
+            if is_preallocated(entry) {
                 break;
             }
             let offset = base.plus(i64::from(be_i32(&entry[..4])));
@@ -44,7 +44,7 @@ impl Dump<'_> {
             }
             let is_found = batches.get(&offset).is_some_and(|batch| batch.position == position.max(0) as u64);
             if !is_found {
-                self.problem(&format!("no batch that ends with offset {offset} is at position {position}"))?;
+                self.problem(&format!("no batch with last offset {offset} starts at position {position}"))?;
             }
             previous = Some(offset);
         }
@@ -58,7 +58,7 @@ impl Dump<'_> {
         };
         let mut previous: Option<TimestampMs> = None;
         for entry in bytes.as_chunks::<TIME_ENTRY_BYTES>().0 {
-            if is_room(entry) {
+            if is_preallocated(entry) {
                 break;
             }
             let high = i64::from(be_i32(&entry[..4])) << 32;
@@ -72,11 +72,11 @@ impl Dump<'_> {
             if previous.is_some_and(|previous| previous > timestamp) {
                 self.problem(&format!("timestamp {timestamp} is before that of the entry before it"))?;
             }
-            // A segment without timestamps has one entry that says so.
+            // A segment without timestamps has a single entry with no timestamp.
             let is_found = timestamp == TimestampMs::NONE
                 || batches.get(&offset).is_some_and(|batch| batch.max_timestamp == timestamp);
             if !is_found {
-                self.problem(&format!("no batch that ends with offset {offset} has timestamp {timestamp}"))?;
+                self.problem(&format!("no batch with last offset {offset} has timestamp {timestamp}"))?;
             }
             previous = Some(timestamp);
         }
@@ -89,32 +89,37 @@ impl Dump<'_> {
         env: &Machine,
         stem: &str,
         entry_bytes: usize,
-    ) -> Result<Option<(Offset, bytes::Bytes, BTreeMap<Offset, Pointed>)>, Failure> {
+    ) -> Result<Option<(Offset, bytes::Bytes, BTreeMap<Offset, IndexedBatch>)>, Failure> {
         self.heading()?;
         let bytes = self.read(env).await?;
         let Ok(base) = stem.parse().map(Offset) else {
-            self.problem("the file's name is not an offset")?;
+            self.problem("the file name is not a base offset")?;
             return Ok(None);
         };
         if !bytes.len().is_multiple_of(entry_bytes) {
-            self.problem(&format!("{} bytes are no whole number of entries", bytes.len()))?;
+            self.problem(&format!(
+                "the file size of {} bytes is not a multiple of the entry size",
+                bytes.len()
+            ))?;
         }
         let log: PathBuf = self.file.with_file_name(format!("{stem}.log"));
         let mut batches = BTreeMap::new();
         let mut reader = BatchReader::open(env, &log)?;
-        // Damage in the segment is told when the segment is looked at.
+        // Corruption in the segment is reported when the segment itself is dumped.
         while let Some((position, Ok(batch))) = reader.next(&log).await? {
             if let Ok(header) = BatchHeader::parse(&batch) {
-                batches
-                    .insert(header.last_offset(), Pointed { position, max_timestamp: header.max_timestamp });
+                batches.insert(
+                    header.last_offset(),
+                    IndexedBatch { position, max_timestamp: header.max_timestamp },
+                );
             }
         }
         Ok(Some((base, bytes, batches)))
     }
 }
 
-/// Whether a broker that runs keeps this place for an entry to come.
-fn is_room(entry: &[u8]) -> bool {
+/// Whether the entry is unused space that a running broker has preallocated.
+fn is_preallocated(entry: &[u8]) -> bool {
     entry.iter().all(|byte| *byte == 0)
 }
 

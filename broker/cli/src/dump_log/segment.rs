@@ -33,15 +33,15 @@ impl BatchReader {
         Ok(BatchReader { file, position: 0, size_bytes, buffer: BytesMut::new() })
     }
 
-    /// The next batch with its position, or what is wrong with the bytes there, after which there is no more.
+    /// The next batch and its position. Invalid bytes yield an error, which ends the iteration.
     pub(super) async fn next(
         &mut self,
         path: &Path,
     ) -> Result<Option<(u64, Result<Bytes, BatchError>)>, Failure> {
         loop {
-            let left = self.size_bytes - self.position;
+            let remaining_bytes = self.size_bytes - self.position;
             let wanted = match Batch::parse(&self.buffer) {
-                _ if left == 0 => return Ok(None),
+                _ if remaining_bytes == 0 => return Ok(None),
                 Ok(batch) => {
                     let (position, size) = (self.position, batch.bytes.len());
                     self.position += size as u64;
@@ -54,8 +54,8 @@ impl BatchReader {
                     return Ok(Some((position, Err(error))));
                 }
             };
-            if wanted as u64 > left {
-                let (position, available_bytes) = (self.position, left as usize);
+            if wanted as u64 > remaining_bytes {
+                let (position, available_bytes) = (self.position, remaining_bytes as usize);
                 self.position = self.size_bytes;
                 return Ok(Some((
                     position,
@@ -66,7 +66,7 @@ impl BatchReader {
             let at = self.position + self.buffer.len() as u64;
             let read = self.file.read_at(at, missing).await.map_err(|error| unreadable(path, &error))?;
             if read.is_empty() {
-                // The file became shorter meanwhile.
+                // The file was truncated while it was being read.
                 self.size_bytes = at;
             }
             self.buffer.extend_from_slice(&read);
@@ -75,10 +75,10 @@ impl BatchReader {
 }
 
 impl Dump<'_> {
-    /// A segment or a metadata snapshot: its batches, their checksums, the order of their offsets.
+    /// Dumps a segment or a metadata snapshot, and checks the checksums and offset order of its batches.
     pub(super) async fn batches(&mut self, env: &Machine) -> Result<(), Failure> {
         self.heading()?;
-        let decoder = self.args.decoder.unwrap_or_else(|| Decoder::of_file(self.file));
+        let decoder = self.args.decoder.unwrap_or_else(|| Decoder::for_file(self.file));
         let mut reader = BatchReader::open(env, self.file)?;
         let mut next_offset = Offset(i64::MIN);
         while let Some((position, batch)) = reader.next(self.file).await? {
@@ -97,7 +97,7 @@ impl Dump<'_> {
             if header.base_offset < next_offset {
                 let base = header.base_offset;
                 self.problem(&format!(
-                    "at position {position}: offset {base} where at least {next_offset} was due"
+                    "at position {position}: expected an offset of at least {next_offset}, found {base}"
                 ))?;
             }
             next_offset = header.next_offset();
@@ -163,7 +163,7 @@ impl Dump<'_> {
         self.entry("batch", &text, json)
     }
 
-    /// The records of a batch: always checked, printed when asked for.
+    /// Checks the records of a batch, and prints them with `--records`.
     fn records(&mut self, bytes: &Bytes, decoder: Decoder) -> Result<(), Failure> {
         let records = match RecordIter::new(bytes, DECOMPRESSED_BYTES_MAX) {
             Ok(records) => records,

@@ -11,7 +11,7 @@ use crate::connect::Connect;
 use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, counted};
 use crate::precheck;
-use crate::topics::settle;
+use crate::topics::report_outcomes;
 
 /// Make a link's topics writable at once, without the source and without a worker. This cannot be undone.
 #[derive(Debug, Args)]
@@ -29,7 +29,7 @@ pub struct FailOver {
     /// Only this topic; may be repeated [default: all topics of the link]
     #[arg(long, value_name = "TOPIC")]
     topic: Vec<String>,
-    /// Do it; without this, only show the last known lag
+    /// Perform the failover; without this, only show the last known lag
     #[arg(long)]
     yes: bool,
 }
@@ -47,7 +47,7 @@ pub struct Release {
     /// Names of the topics
     #[arg(required = true, value_name = "TOPIC")]
     topics: Vec<String>,
-    /// Do it; without this, only show which link holds each topic
+    /// Release the topics; without this, only show which link holds each topic
     #[arg(long)]
     yes: bool,
 }
@@ -84,7 +84,7 @@ pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
         note(&last_known_lag(&link, name));
     }
     if pending.is_empty() {
-        note("the topics are writable already");
+        note("the topics are already writable");
     } else if !args.yes {
         let topics: String = args.topic.iter().map(|topic| format!(" --topic {topic}")).collect();
         return Err(Failure::usage(
@@ -130,7 +130,7 @@ pub async fn release(env: Machine, args: Release) -> Outcome {
             }
             None => {
                 client.topic(name).await?;
-                note(&format!("{name}: writable already"));
+                note(&format!("{name}: already writable"));
             }
         }
     }
@@ -143,5 +143,9 @@ pub async fn release(env: Machine, args: Release) -> Outcome {
             format!("ottla mirror release {} --yes", held.join(" ")),
         ));
     }
-    settle(::mirror::release(&client, &held).await, |name| format!("topic {name} released"), |_, _| None)
+    report_outcomes(
+        ::mirror::release(&client, &held).await,
+        |name| format!("topic {name} released"),
+        |_, _| None,
+    )
 }

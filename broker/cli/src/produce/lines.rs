@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_end_where_kafkas_console_producer_ends_them_wherever_reads_end() {
+    fn lines_are_split_like_kafkas_console_producer_for_any_read_size() {
         for (input, expected) in [
             ("a\rb\r\n\nc\n\r  \nd", &["a", "b", "", "c", "", "  ", "d"][..]),
             ("four\r\n", &["four"]),
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn an_endless_line_is_refused_after_the_lines_before_it() {
+    fn an_overlong_line_fails_after_the_lines_before_it() {
         assert_eq!(split(b"a\n".chain(io::repeat(b'x')), 3), (vec!["a".to_owned()], false));
         assert_eq!(split(&b"a\nfive!\nb\n"[..], 64), (vec!["a".to_owned()], false));
     }

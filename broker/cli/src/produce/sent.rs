@@ -1,4 +1,4 @@
-//! The records that `ottla produce` has sent, and what became of them.
+//! The records that `ottla produce` has sent, and their results.
 
 use std::collections::VecDeque;
 
@@ -9,7 +9,7 @@ use super::Report;
 use crate::failure::Failure;
 use crate::output;
 
-/// Deliveries in the order of the input, and the counts of those that are settled.
+/// Pending deliveries in input order, and counts of the completed ones.
 #[derive(Default)]
 pub(super) struct Sent {
     pub(super) deliveries: VecDeque<Delivery>,
@@ -21,7 +21,7 @@ pub(super) struct Sent {
 
 impl Sent {
     /// Waits for the oldest record. Cancel-safe.
-    pub(super) async fn settle_one(&mut self, report: Report) -> Result<(), Failure> {
+    pub(super) async fn complete_one(&mut self, report: Report) -> Result<(), Failure> {
         let Some(delivery) = self.deliveries.front().cloned() else { return Ok(()) };
         let outcome = delivery.wait().await;
         self.deliveries.pop_front();

@@ -1,5 +1,5 @@
-//! Whether the cluster can carry out all of a plan. The controller decides each partition on its own, so a plan that is
-//! not checked first is carried out in part.
+//! Validates a whole plan against the cluster. The controller handles each partition separately, so an invalid plan would
+//! otherwise be applied in part.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use super::progress::State;
 use crate::failure::Failure;
 use crate::output::{counted, join};
 
-/// Everything in `target` that the cluster would refuse. `brokers` are the registered ones.
+/// Everything in `target` that the cluster would reject. `brokers` are the registered brokers.
 pub fn problems(
     target: &Target,
     current: &Assignment,

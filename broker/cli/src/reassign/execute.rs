@@ -1,4 +1,4 @@
-//! `ottla reassign execute`: checks all of a plan, then starts it, and waits for it if that is wanted.
+//! `ottla reassign execute`: validates a whole plan, starts it, and optionally waits for it to complete.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -13,7 +13,7 @@ use super::file::{self, UNCHANGED};
 use super::format::{Assignment, LogDirs, Target};
 use super::log_dirs::Placement;
 use super::progress::{self, State, summary};
-use super::{Execute, changes, check, current, make, remove_throttles};
+use super::{Execute, changes, check, current, generate, remove_throttles};
 use crate::connect::{GRACE, waiting_for};
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::counted;
@@ -21,14 +21,14 @@ use crate::precheck;
 
 /// How often --wait polls.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How long brokers may take to learn of a change, and how often they are polled meanwhile.
-const SPREAD_LIMIT: Duration = Duration::from_secs(5);
-const SPREAD_INTERVAL: Duration = Duration::from_millis(100);
-/// How often --wait reports progress when no partition has arrived.
+/// How long a change may take to reach the brokers' metadata, and how often they are polled meanwhile.
+const PROPAGATION_TIMEOUT: Duration = Duration::from_secs(5);
+const PROPAGATION_POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How often --wait reports progress when no partition has completed.
 const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 
-/// What the cluster is like before anything is changed.
-struct Before {
+/// The cluster's state before the reassignment.
+struct InitialState {
     current: Assignment,
     moving: BTreeMap<TopicPartition, Reassignment>,
     /// The registered brokers, and whether each is fenced.
@@ -42,7 +42,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
         Ok(before) => before,
         Err(failure) => {
             problems.push(failure);
-            return precheck::refuse(problems, UNCHANGED).map(|()| 0);
+            return precheck::fail_on(problems, UNCHANGED).map(|()| 0);
         }
     };
     let registered = before.brokers.keys().copied().collect();
@@ -51,11 +51,11 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
     let relocated = before.placement.pending(&target.log_dirs);
     let is_relocated = |at: &TopicPartition| relocated.values().any(|paths| paths.contains_key(at));
     let is_changed = |at: &TopicPartition| reassigned.contains_key(at) || is_relocated(at);
-    // Some may be on their way there since an earlier call.
-    let mut concerned = target;
-    concerned.replicas.retain(|at, _| is_changed(at) || before.moving.contains_key(at));
+    // An earlier call may already have started some of these reassignments.
+    let mut affected = target;
+    affected.replicas.retain(|at, _| is_changed(at) || before.moving.contains_key(at));
     let sources = before.sources();
-    let copies = concerned.replicas.iter();
+    let copies = affected.replicas.iter();
     let copies =
         copies.filter_map(|(at, replicas)| Some((at, (sources.get(at)?.as_slice(), replicas.as_slice()))));
     let copies: BTreeMap<_, _> = copies.collect();
@@ -65,9 +65,9 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
             Failure { message: format!("--throttle cannot be set: {}", failure.message), ..failure }
         }));
     }
-    precheck::refuse(problems, UNCHANGED)?;
-    if concerned.replicas.is_empty() {
-        note("nothing has to move");
+    precheck::fail_on(problems, UNCHANGED)?;
+    if affected.replicas.is_empty() {
+        note("nothing to reassign");
         return Ok(0);
     }
     if let Some(path) = &args.save_current {
@@ -82,7 +82,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
             if !relocated.is_empty() {
                 gate::limit_relocations(client, rate).await?;
             }
-            note(&format!("each broker may copy {rate} bytes a second for this"));
+            note(&format!("throttled to {rate} bytes per second per broker"));
         }
         start(client, &reassigned, &relocated).await
     };
@@ -93,24 +93,24 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
         );
         Failure { message, next: "ottla reassign status".to_owned(), ..failure }
     })?;
-    note(&format!("moving {}", counted(concerned.replicas.len(), "partition")));
+    note(&format!("moving {}", counted(affected.replicas.len(), "partition")));
     if !args.wait.wait {
         note(&match args.plan.as_ref().filter(|_| !relocated.is_empty()) {
-            Some(path) => format!("see how far they are: ottla reassign verify {}", path.display()),
-            None => "see how far they are: ottla reassign status".to_owned(),
+            Some(path) => format!("to see the progress: ottla reassign verify {}", path.display()),
+            None => "to see the progress: ottla reassign status".to_owned(),
         });
         return Ok(0);
     }
-    wait(client, &concerned, args.wait.timeout).await?;
-    remove_throttles(client, &concerned.replicas).await?;
+    wait(client, &affected, args.wait.timeout).await?;
+    remove_throttles(client, &affected.replicas).await?;
     Ok(0)
 }
 
-/// The plan, and the problems of its file.
+/// The plan, and the problems found in its file.
 async fn target(client: &Client<Machine>, args: &Execute) -> Result<(Target, Vec<Failure>), Failure> {
     let Some(path) = &args.plan else {
         let topics = args.wanted.topics()?;
-        let replicas = make(client, &current(client).await?, &args.wanted, &topics).await?;
+        let replicas = generate(client, &current(client).await?, &args.wanted, &topics).await?;
         return Ok((Target { replicas, ..Target::default() }, Vec::new()));
     };
     let (content, problems) = file::read(path)?;
@@ -128,15 +128,15 @@ fn is_same_file(a: &Path, b: &Path) -> bool {
     matches!((a.canonicalize(), b.canonicalize()), (Ok(a), Ok(b)) if a == b)
 }
 
-async fn observe(client: &Client<Machine>, target: &Target) -> Result<Before, Failure> {
+async fn observe(client: &Client<Machine>, target: &Target) -> Result<InitialState, Failure> {
     let current = current(client).await?;
     let moving = client.list_partition_reassignments().await?;
     let brokers = client.describe_cluster().await?.brokers;
     let brokers = brokers.into_iter().map(|(broker, is_fenced)| (broker.id, is_fenced)).collect();
-    Ok(Before { current, moving, brokers, placement: Placement::of(client, &target.log_dirs).await? })
+    Ok(InitialState { current, moving, brokers, placement: Placement::of(client, &target.log_dirs).await? })
 }
 
-impl Before {
+impl InitialState {
     /// The replicas that have each partition's records.
     fn sources(&self) -> Assignment {
         let mut sources = self.current.clone();
@@ -161,70 +161,70 @@ async fn start(
     reassigned: &Assignment,
     relocated: &LogDirs,
 ) -> Result<(), Failure> {
-    // First, so that a new replica begins in its directory and is not copied twice.
+    // Set the log directories first, so that a new replica is created in the right one and is not copied twice.
     gate::direct_replicas(client, relocated).await?;
     let targets = reassigned.iter().map(|(at, replicas)| (at.clone(), Some(replicas.clone()))).collect();
     let errors: Vec<_> =
         precheck::errors(client.alter_partition_reassignments(&targets, true).await).collect();
     let accepted =
         format!("{} of {} reassignments were accepted", reassigned.len() - errors.len(), reassigned.len());
-    precheck::refuse(errors, &accepted)
+    precheck::fail_on(errors, &accepted)
 }
 
-/// Waits until the partitions are where they shall be, at most `timeout`.
+/// Waits until the reassignment completes, at most `timeout`.
 async fn wait(client: &Client<Machine>, wanted: &Target, timeout: Option<Duration>) -> Result<(), Failure> {
-    let mut left_count = None;
-    let arrived = arrival(client, wanted, timeout, &mut left_count);
+    let mut remaining_count = None;
+    let completed = poll_until_complete(client, wanted, timeout, &mut remaining_count);
     let limit = timeout.map_or(Duration::MAX, |timeout| timeout.saturating_add(GRACE));
-    let message = match (env::timeout(client.env(), limit, arrived).await.transpose()?, left_count) {
+    let message = match (env::timeout(client.env(), limit, completed).await.transpose()?, remaining_count) {
         (Some(true), _) => {
-            note("all partitions have arrived");
+            note("reassignment completed");
             return Ok(());
         }
-        (_, Some(count)) => format!("{} did not arrive within --timeout", counted(count, "partition")),
+        (_, Some(count)) => format!("{} did not finish moving within --timeout", counted(count, "partition")),
         (_, None) => format!("--timeout has passed, {}", waiting_for(client, "the reassignment's status")),
     };
-    Err(Failure::timeout(format!("{message}; the reassignment goes on"), "ottla reassign status"))
+    Err(Failure::timeout(format!("{message}; the reassignment continues"), "ottla reassign status"))
 }
 
-/// Polls until all partitions have arrived, or returns `false` at `timeout`. Keeps `left_count` up to date.
-async fn arrival(
+/// Polls until the reassignment completes, or returns `false` at `timeout`. Keeps `remaining_count` up to date.
+async fn poll_until_complete(
     client: &Client<Machine>,
     wanted: &Target,
     timeout: Option<Duration>,
-    left_count: &mut Option<usize>,
+    remaining_count: &mut Option<usize>,
 ) -> Result<bool, Failure> {
     let env = client.env();
-    let ends_at = env.now() + timeout.unwrap_or(Duration::MAX);
+    let deadline = env.now() + timeout.unwrap_or(Duration::MAX);
     let mut reported = (wanted.replicas.len(), env.now());
     let mut idle_since = None;
     loop {
         let moving = client.list_partition_reassignments().await?;
         let mut moving_count = wanted.replicas.keys().filter(|at| moving.contains_key(at)).count();
-        let mut unlike_count = 0;
+        let mut different_count = 0;
         if moving_count == 0 {
             let progress = progress::of(client, wanted).await?;
             let count = |state| progress.iter().filter(|progress| progress.state == state).count();
-            (moving_count, unlike_count) = (count(State::Moving), count(State::Different));
+            (moving_count, different_count) = (count(State::Moving), count(State::Different));
         }
-        *left_count = Some(moving_count + unlike_count);
+        *remaining_count = Some(moving_count + different_count);
         let now = env.now();
-        if moving_count + unlike_count == 0 {
+        if moving_count + different_count == 0 {
             return Ok(true);
         }
-        if now >= ends_at {
+        if now >= deadline {
             return Ok(false);
         }
         if moving_count == 0 {
             // The broker that responded may not have learned of the start or the end yet.
-            if now.saturating_since(*idle_since.get_or_insert(now)) >= SPREAD_LIMIT {
-                let unlike = counted(unlike_count, "partition");
+            if now.saturating_since(*idle_since.get_or_insert(now)) >= PROPAGATION_TIMEOUT {
+                let different = counted(different_count, "partition");
                 let message = format!(
-                    "{unlike} not where planned: another client cancelled or replaced the reassignment"
+                    "{different} not assigned as planned: another client cancelled or replaced the reassignment"
                 );
                 return Err(Failure { exit: DIFFERENT, ..Failure::new(message, "ottla topics describe") });
             }
-            env.sleep(SPREAD_INTERVAL).await;
+            env.sleep(PROPAGATION_POLL_INTERVAL).await;
             continue;
         }
         idle_since = None;
@@ -232,6 +232,6 @@ async fn arrival(
             note(&summary(&progress::of(client, wanted).await?));
             reported = (moving_count, now);
         }
-        env.sleep_until((now + POLL_INTERVAL).min(ends_at)).await;
+        env.sleep_until((now + POLL_INTERVAL).min(deadline)).await;
     }
 }

@@ -1,4 +1,4 @@
-//! The files of `ottla reassign`: read within a size limit, in any encoding. [`super::format`] has their content.
+//! Reads and writes the files of `ottla reassign`, with a size limit and in any encoding. [`super::format`] parses them.
 
 use std::io::Read;
 use std::path::Path;
@@ -13,25 +13,25 @@ use crate::precheck;
 const FILE_BYTES_MAX: u64 = 32 << 20;
 /// The command that writes a valid plan.
 const MAKE_PLAN: &str = "ottla reassign plan --all-topics --save plan.json";
-/// How every refusal ends.
+/// The suffix of every validation error.
 pub const UNCHANGED: &str = "nothing was changed";
 
-/// What a file lists, and a failure for each of its wrong entries. `-` is standard input.
+/// Reads a file, and returns its content and a failure for each invalid entry. `-` is standard input.
 pub fn read(path: &Path) -> Result<(Content, Vec<Failure>), Failure> {
-    let wrong = |reason: String| Failure::new(format!("{}: {reason}", path.display()), MAKE_PLAN);
-    let bytes = read_bytes(path).map_err(|error| wrong(error.to_string()))?;
+    let invalid = |reason: String| Failure::new(format!("{}: {reason}", path.display()), MAKE_PLAN);
+    let bytes = read_bytes(path).map_err(|error| invalid(error.to_string()))?;
     if bytes.len() as u64 > FILE_BYTES_MAX {
-        return Err(wrong(format!(
+        return Err(invalid(format!(
             "the file is larger than the limit of {} MiB; split it",
             FILE_BYTES_MAX >> 20
         )));
     }
     let Parsed { content, heading, problems } =
-        text::decode(&bytes).and_then(|text| format::parse(&text)).map_err(wrong)?;
+        text::decode(&bytes).and_then(|text| format::parse(&text)).map_err(invalid)?;
     if let Some(heading) = heading {
         note(&format!("{}: using the plan under '{heading}'", path.display()));
     }
-    Ok((content, problems.into_iter().map(wrong).collect()))
+    Ok((content, problems.into_iter().map(invalid).collect()))
 }
 
 /// At most one byte more than the limit: a pipe or a device has no size, and may never end.
@@ -46,19 +46,19 @@ fn read_bytes(path: &Path) -> std::io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// What a file without wrong entries lists.
+/// Reads a file, and fails if any entry is invalid.
 pub fn read_valid(path: &Path) -> Result<Content, Failure> {
     let (content, problems) = read(path)?;
-    precheck::refuse(problems, UNCHANGED)?;
+    precheck::fail_on(problems, UNCHANGED)?;
     Ok(content)
 }
 
-/// The plan in `content`, which is that of `path`.
+/// The plan in `content`, which was read from `path`.
 pub fn plan(path: &Path, content: Content) -> Result<Target, Failure> {
     match content {
         Content::Plan(target) => Ok(target),
         Content::Topics(_) => Err(Failure::new(
-            format!("{} lists topics to move, not where their partitions shall be", path.display()),
+            format!("{} is a list of topics to move, not a plan", path.display()),
             format!("ottla reassign plan --topics-file {} --save plan.json", path.display()),
         )),
     }

@@ -1,25 +1,25 @@
 //! The text that `kafka-reassign-partitions` reads and writes: a plan, a list of topics to move, or the tool's printed
-//! output with plans under its headings. Knows neither files nor the cluster.
+//! output with plans under its headings. This module does no I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{NodeId, PartitionIndex, TopicPartition};
 use serde_json::{Value, json};
 
-/// The only version that there is.
+/// The only version of the format.
 const VERSION: i64 = 1;
-/// The log directory that a broker chooses by itself.
+/// Lets the broker choose the log directory.
 const ANY_LOG_DIR: &str = "any";
-/// What Kafka's tool prints above the assignment as it is: with `--generate` and with `--execute`.
+/// The heading that Kafka's tool prints above the current assignment, with `--generate` and with `--execute`.
 const CURRENT_HEADING: &str = "Current partition replica assignment";
 /// What Kafka's tool prints above the plan that `--generate` makes.
 const PROPOSED_HEADING: &str = "Proposed partition reassignment configuration";
-/// The most JSON objects, one a partition, and the most values in a file. They bound the memory for parsing it.
+/// The most JSON objects (one per partition) and values in a file. They bound the memory for parsing it.
 const OBJECTS_MAX: usize = 200_000;
 const VALUES_MAX: usize = 2_500_000;
 /// The most replicas of a partition: a replication factor is 16 bits wide.
 const REPLICAS_MAX: usize = i16::MAX as usize;
-/// How much of a wrong entry an error repeats.
+/// How much of an invalid entry an error quotes.
 const EXCERPT_CHARS: usize = 120;
 
 /// The replicas of partitions, the preferred leader first.
@@ -27,7 +27,7 @@ pub type Assignment = BTreeMap<TopicPartition, Vec<NodeId>>;
 /// The paths of the log directories of replicas, by broker.
 pub type LogDirs = BTreeMap<NodeId, BTreeMap<TopicPartition, String>>;
 
-/// Where partitions shall be.
+/// The target assignment of partitions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Target {
     pub replicas: Assignment,
@@ -46,9 +46,9 @@ pub enum Content {
 #[derive(Debug, PartialEq, Eq)]
 pub struct Parsed {
     pub content: Content,
-    /// The heading of Kafka's tool that the content stands under.
+    /// The heading of Kafka's tool above the content.
     pub heading: Option<&'static str>,
-    /// Every wrong entry. The content must not be acted on unless this is empty.
+    /// An error for each invalid entry. The content must not be used unless this is empty.
     pub problems: Vec<String>,
 }
 
@@ -119,7 +119,7 @@ fn documents(text: &str) -> Result<Vec<Document>, String> {
             continue;
         }
         let (other, after) = start.split_once('\n').unwrap_or((start, ""));
-        // A misplaced bracket must not drop the entries behind it.
+        // A misplaced bracket must not silently drop the entries after it.
         if other.contains("\"topic\"") {
             return Err(format!(
                 "line {line} has an entry outside the JSON object {{\"partitions\":[...]}}; check the brackets"
@@ -195,7 +195,7 @@ fn topic(entry: &Value) -> Option<&str> {
     entry["topic"].as_str().filter(|name| name.len() <= NAME_BYTES_MAX)
 }
 
-/// The log directories of an entry, one a replica; none when it leaves them out.
+/// The log directories of an entry, one per replica; empty if it omits them.
 fn log_dirs(entry: &Value, replica_count: usize) -> Result<Vec<&str>, String> {
     let paths = match &entry["log_dirs"] {
         Value::Null => return Ok(Vec::new()),
@@ -237,7 +237,7 @@ fn excerpt(value: &Value) -> String {
     }
 }
 
-// The path also holds where the fuzz target includes this file.
+// The explicit path also works when the fuzz target includes this file.
 #[cfg(test)]
 #[path = "format/tests.rs"]
 mod tests;

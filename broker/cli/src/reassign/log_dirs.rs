@@ -53,7 +53,7 @@ impl Placement {
         self.future.get(&id)?.get(at)
     }
 
-    /// Whether a replica is in the directory at `path`, or on its way there.
+    /// Whether a replica is in the directory at `path`, or is moving there.
     pub fn state(&self, id: NodeId, at: &TopicPartition, path: &String) -> State {
         match (self.current(id, at), self.future(id, at)) {
             (_, Some(future)) if future == path => State::Moving,
@@ -62,17 +62,17 @@ impl Placement {
         }
     }
 
-    /// Those of `wanted` that are not in their directory yet.
+    /// The replicas of `wanted` that are not in their directory yet.
     pub fn pending(&self, wanted: &LogDirs) -> LogDirs {
         select(wanted, |id, at, path| (self.state(id, at, path) != State::Done).then_some(path))
     }
 
-    /// Where the replicas of `wanted` are now, of those that exist.
+    /// The current directories of the replicas of `wanted` that exist.
     pub fn origins(&self, wanted: &LogDirs) -> LogDirs {
         select(wanted, |id, at, _| self.current(id, at))
     }
 
-    /// Where the replicas of `wanted` are now, of those that are moving to another directory.
+    /// The current directories of the replicas of `wanted` that are moving to another directory.
     pub fn origins_of_moving(&self, wanted: &LogDirs) -> LogDirs {
         select(wanted, |id, at, _| self.future(id, at).and(self.current(id, at)))
     }

@@ -1,4 +1,4 @@
-//! How far partitions are on their way to the replicas that they shall have.
+//! The progress of reassignments.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,39 +13,39 @@ use crate::failure::{Failure, note};
 use crate::output::{Row, View, counted, join};
 use crate::size::format_bytes;
 
-/// Whether a partition is where it shall be.
+/// The state of a partition relative to its target assignment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
     Done,
     Moving,
-    /// It is elsewhere, and stays there.
+    /// It has another assignment and is not being reassigned.
     Different,
 }
 
-/// One partition on its way.
+/// The progress of one partition.
 #[derive(Clone, Debug)]
 pub struct Progress {
     pub at: TopicPartition,
-    /// The replicas that it shall have.
+    /// The target replicas.
     pub target: Vec<NodeId>,
-    /// Those that it has; empty when there is no such partition.
+    /// The current replicas; empty if the partition does not exist.
     pub replicas: Vec<NodeId>,
-    /// The replicas that it gets and that are not in sync yet.
+    /// The replicas being added that are not in sync yet.
     pub missing: Vec<NodeId>,
     pub state: State,
-    /// What those lack of the leader's log; `None` when a broker does not say.
+    /// The bytes of the leader's log that those replicas still have to copy; `None` if a broker did not report its size.
     pub bytes_left: Option<i64>,
 }
 
-/// What brokers say of their logs.
+/// The log sizes that the brokers reported.
 #[derive(Default)]
 struct Sizes {
     known: BTreeMap<TopicPartition, BTreeMap<NodeId, i64>>,
-    /// Those that do not answer.
-    silent: BTreeSet<NodeId>,
+    /// The brokers that did not respond.
+    unresponsive: BTreeSet<NodeId>,
 }
 
-/// How far each of `wanted` is.
+/// The progress of each partition in `plan`.
 pub async fn of(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>, Failure> {
     let wanted = &plan.replicas;
     let moving = client.list_partition_reassignments().await?;
@@ -83,12 +83,12 @@ pub async fn of(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>
         };
         let bytes_left = || {
             let known = sizes.known.get(at)?;
-            let whole = known.get(&partition(at)?.leader)?;
-            if missing.iter().any(|id| sizes.silent.contains(id)) {
+            let leader_bytes = known.get(&partition(at)?.leader)?;
+            if missing.iter().any(|id| sizes.unresponsive.contains(id)) {
                 return None;
             }
-            // A broker that does not have the log yet has nothing of it.
-            let left = missing.iter().map(|id| (whole - known.get(id).unwrap_or(&0)).max(0));
+            // A broker that has not created the log yet has size 0.
+            let left = missing.iter().map(|id| (leader_bytes - known.get(id).unwrap_or(&0)).max(0));
             Some(left.sum())
         };
         let bytes_left = if state == State::Moving { bytes_left() } else { Some(0) };
@@ -111,7 +111,7 @@ pub async fn leader_sizes(
     Ok(leaders.into_iter().filter_map(of_leader).collect())
 }
 
-/// The sizes of all logs on those of `nodes` that are there.
+/// The sizes of all logs on the live brokers among `nodes`.
 async fn sizes(client: &Client<Machine>, nodes: BTreeSet<NodeId>) -> Result<Sizes, Failure> {
     let alive = client.refresh().await?;
     let nodes: Vec<NodeId> = nodes.into_iter().filter(|id| alive.brokers.contains_key(id)).collect();
@@ -119,10 +119,10 @@ async fn sizes(client: &Client<Machine>, nodes: BTreeSet<NodeId>) -> Result<Size
     for (id, outcome) in client.describe_log_dirs(&nodes).await {
         let dirs = match outcome {
             Ok(dirs) => dirs,
-            // Whoever waits for a partition to move does not give up for that.
+            // Missing sizes must not abort the wait for a reassignment.
             Err(error) => {
                 note(&format!("the sizes of the replicas on broker {id} are unknown: {error}"));
-                sizes.silent.insert(id);
+                sizes.unresponsive.insert(id);
                 continue;
             }
         };

@@ -58,7 +58,7 @@ impl Config {
         directories.map_err(|error| self.failure(&error))
     }
 
-    /// Why `ottla-broker` cannot run on these directories, which Apache Kafka can.
+    /// Why `ottla-broker` cannot run on these directories although Apache Kafka can, if that is the case.
     pub(super) fn unsupported(&self, directories: &Directories, roles: Roles) -> Option<String> {
         directories.check_supported(&self.properties, roles).err().map(|error| self.failure(&error).message)
     }

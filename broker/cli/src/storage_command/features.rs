@@ -28,7 +28,10 @@ pub(super) fn feature(text: &str) -> Result<(String, i16), String> {
     let (name, level) = text.split_once('=').ok_or("write it as name=level")?;
     let (name, level) = (name.trim(), level.trim().parse().map_err(|_| "the level is not a number")?);
     let Some((_, levels)) = FEATURES.iter().find(|(known, _)| *known == name) else {
-        return Err(format!("unknown feature; known are {}", FEATURES.map(|(name, _)| name).join(", ")));
+        return Err(format!(
+            "unknown feature; the known features are {}",
+            FEATURES.map(|(name, _)| name).join(", ")
+        ));
     };
     if !levels.contains(&level) {
         let (lowest, highest) = (levels.start(), levels.end());
@@ -83,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unsupported_levels_are_refused() {
+    fn unsupported_levels_are_rejected() {
         assert_eq!(feature(" group.version = 0 "), Ok(("group.version".to_owned(), 0)));
         for bad in ["group.version=1", "metadata.version=31", "unknown=1", "group.version", "group.version=x"]
         {

@@ -13,7 +13,7 @@ use super::quorum::QuorumArgs;
 use super::{FORMAT_HELP, features, scram};
 use crate::failure::{Failure, Outcome, note};
 
-/// Format the log directories of a node, once.
+/// Format the log directories of a node before its first start.
 #[derive(Debug, Args)]
 #[command(infer_long_args = true, args_override_self = true)]
 #[command(
@@ -37,7 +37,7 @@ pub struct FormatArgs {
     /// The node's id, instead of the one in the configuration
     #[arg(long, required_unless_present = "config", value_parser = clap::value_parser!(i32).range(0..))]
     node_id: Option<i32>,
-    /// The cluster's id, stored as typed; a random one when left out
+    /// The cluster id, stored as typed; defaults to that of an already formatted directory, or else a random one
     #[arg(short = 't', long, value_name = "ID")]
     cluster_id: Option<String>,
     #[command(flatten)]
@@ -48,7 +48,7 @@ pub struct FormatArgs {
     /// The level of a feature; may be repeated
     #[arg(short, long, value_name = "NAME=LEVEL", value_parser = features::feature)]
     feature: Vec<(String, i16)>,
-    /// Leave directories that are formatted already for this cluster and node
+    /// Skip directories that are already formatted for this cluster and node
     #[arg(short = 'g', long)]
     ignore_formatted: bool,
     /// A SCRAM user that a new cluster starts with, as 'SCRAM-SHA-512=[name=admin,password=secret]'; may be repeated
@@ -93,7 +93,7 @@ pub(super) async fn run(env: Machine, args: FormatArgs) -> Outcome {
         note(&format!("formatted {} for node {node_id} of cluster {cluster_id}", dir.display()));
     }
     if formatted.is_empty() {
-        note("all log directories are formatted already");
+        note("all log directories are already formatted");
         if !credentials.is_empty() {
             note("warning: --add-scram has no effect on a formatted node; use: ottla users set");
         }

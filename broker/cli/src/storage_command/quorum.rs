@@ -1,4 +1,4 @@
-//! The first voters of a metadata quorum, from the options of `ottla storage format` and the configuration.
+//! The initial voters of a metadata quorum, from the options of `ottla storage format` and the configuration.
 
 use clap::Args;
 use model::node_properties::{Endpoint, HostAndPort, Roles};
@@ -9,7 +9,7 @@ use super::FORMAT_HELP;
 use super::config::Config;
 use crate::failure::{Failure, note};
 
-/// The options that say how the quorum starts.
+/// The options that define the initial voters.
 #[derive(Debug, Args)]
 pub(super) struct QuorumArgs {
     /// Make this node the only voter of a new quorum
@@ -18,10 +18,10 @@ pub(super) struct QuorumArgs {
     /// The voters of a new quorum, the same list for each of them: id@host:port:directory-id,…
     #[arg(short = 'I', long, value_name = "VOTERS", value_parser = voters)]
     initial_controllers: Vec<Voters>,
-    /// Begin no quorum: the node joins the one that controller.quorum.bootstrap.servers leads to
+    /// Do not bootstrap a quorum: the node joins the existing one at controller.quorum.bootstrap.servers
     #[arg(short = 'N', long, conflicts_with_all = ["standalone", "initial_controllers"])]
     no_initial_controllers: bool,
-    /// How controllers are reached, as NAME://host:port, instead of the configuration's listeners
+    /// The controller listener, as NAME://host:port, instead of the one in the configuration
     #[arg(long, value_name = "LISTENER", value_parser = listener)]
     controller_listener: Option<Endpoint>,
 }
@@ -73,13 +73,13 @@ impl QuorumArgs {
                 return Ok(InitialControllers::Elsewhere);
             }
             return usage(
-                "say who votes: --standalone for this node alone, --initial-controllers for several that begin together, or \
-                 --no-initial-controllers to join a quorum that exists",
+                "specify the initial voters: --standalone for this node alone, --initial-controllers for several nodes, or \
+                 --no-initial-controllers to join an existing quorum",
             );
         }
         if config.has_static_voters() {
             return usage(
-                "controller.quorum.voters names the voters already: remove it, or leave out the option",
+                "controller.quorum.voters already lists the voters; remove it, or omit --standalone and --initial-controllers",
             );
         }
         let own = voters.iter().find(|voter| voter.node_id == node_id);

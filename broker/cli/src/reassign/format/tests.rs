@@ -50,7 +50,7 @@ fn topics_to_move_are_read() {
 }
 
 #[test]
-fn files_that_are_unreadable_ambiguous_or_too_large_are_refused() {
+fn files_that_are_unreadable_ambiguous_or_too_large_are_rejected() {
     for (text, expected) in [
         (String::new(), "no line starts with '{'"),
         ("{}".to_owned(), "neither a list"),
@@ -73,7 +73,7 @@ fn files_that_are_unreadable_ambiguous_or_too_large_are_refused() {
 }
 
 #[test]
-fn every_wrong_entry_is_named() {
+fn every_invalid_entry_is_reported() {
     let text = r#"{"partitions":[
         {"topic":"a","partition":0,"replicas":["1"]},
         {"topic":"a","partition":1,"replicas":[]},
