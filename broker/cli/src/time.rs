@@ -1,25 +1,28 @@
-//! Times and durations as people write them.
+//! Parses and formats times and durations.
 
 use std::time::Duration;
 
+use jiff::SignedDuration;
+use jiff::civil::{self, DateTime};
+use jiff::fmt::friendly::SpanParser;
 use model::TimestampMs;
 
-/// `500ms`, `10s`, `5m`, `2h`, `7d`, or a plain number of seconds.
+const EPOCH: DateTime = civil::datetime(1970, 1, 1, 0, 0, 0, 0);
+const DAY_SECONDS: i64 = 86_400;
+/// The Gregorian calendar repeats every 400 years.
+const CALENDAR_CYCLE_MS: i64 = 146_097 * DAY_SECONDS * 1_000;
+
+/// `500ms`, `10s`, `5m`, `2h`, `1h30m`, `7d`, or a plain number of seconds.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
-    let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
-    let (number, unit) = text.split_at(digits);
-    let millis: u64 = match unit {
-        "ms" => 1,
-        "s" | "" => 1_000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        _ => 0,
+    // jiff's durations have no default unit, and no unit longer than an hour.
+    let duration = match (text.parse::<u64>(), text.strip_suffix('d').map(str::parse::<u64>)) {
+        (Ok(seconds), _) => Some(Duration::from_secs(seconds)),
+        (_, Some(Ok(days))) => days.checked_mul(DAY_SECONDS as u64).map(Duration::from_secs),
+        _ => SpanParser::new().parse_unsigned_duration(text).ok(),
     };
-    match number.parse::<u64>().ok().and_then(|number| number.checked_mul(millis)) {
-        Some(total) if millis > 0 => Ok(Duration::from_millis(total)),
-        _ => Err("write it as 500ms, 10s, 5m, 2h or 7d".to_owned()),
-    }
+    duration
+        .filter(|duration| u64::try_from(duration.as_millis()).is_ok())
+        .ok_or_else(|| "write it as 500ms, 10s, 5m, 2h or 7d".to_owned())
 }
 
 /// A point in time: `2026-11-22T18:30:00Z` (or with `+01:00`, or without a time of day), milliseconds since 1970, or
@@ -36,9 +39,11 @@ pub fn parse_time(text: &str, now: TimestampMs) -> Result<TimestampMs, String> {
     parse_iso(text).map(TimestampMs).ok_or_else(invalid)
 }
 
+/// The fields are split here because jiff's parser rejects two forms that the command line accepts: numbers without
+/// leading zeros, and a day past the end of the month, which carries over into the next.
 fn parse_iso(text: &str) -> Option<i64> {
     let (date, time) = text.split_once(['T', ' ']).unwrap_or((text, "00:00:00Z"));
-    let mut date = date.splitn(3, '-').map(|part| part.parse::<i64>().ok());
+    let mut date = date.splitn(3, '-').map(|part| part.parse::<i16>().ok());
     let (year, month, day) = (date.next()??, date.next()??, date.next()??);
     let (clock, offset_minutes) = match time.find(['Z', '+', '-']) {
         Some(at) if &time[at..] == "Z" => (&time[..at], 0),
@@ -50,18 +55,15 @@ fn parse_iso(text: &str) -> Option<i64> {
         None => (time, 0),
     };
     let (clock, fraction) = clock.split_once('.').unwrap_or((clock, "0"));
-    let mut clock = clock.splitn(3, ':').map(|part| part.parse::<i64>().ok());
+    let mut clock = clock.splitn(3, ':').map(|part| part.parse::<i8>().ok());
     let (hour, minute, second) = (clock.next()??, clock.next()??, clock.next().unwrap_or(Some(0))?);
     let millis = format!("{fraction:0<3}").get(..3)?.parse::<i64>().ok()?;
-    let in_range = (1970..=9999).contains(&year)
-        && (1..=12).contains(&month)
-        && (1..=31).contains(&day)
-        && (0..24).contains(&hour)
-        && (0..60).contains(&minute)
-        && (0..60).contains(&second);
-    let seconds =
-        days_from_civil(year, month, day) * 86_400 + hour * 3_600 + (minute - offset_minutes) * 60 + second;
-    in_range.then_some(seconds * 1_000 + millis)
+    if year < EPOCH.year() || !(1..=31).contains(&day) {
+        return None;
+    }
+    let first_of_month = DateTime::new(year, month.try_into().ok()?, 1, hour, minute, second, 0).ok()?;
+    let seconds = first_of_month.duration_since(EPOCH).as_secs() + i64::from(day - 1) * DAY_SECONDS;
+    Some((seconds - offset_minutes * 60) * 1_000 + millis)
 }
 
 /// `2026-11-22T18:30:00.000Z`; `-` for no timestamp.
@@ -69,33 +71,10 @@ pub fn format_time(time: TimestampMs) -> String {
     if time.0 < 0 {
         return "-".to_owned();
     }
-    let (days, millis) = (time.0.div_euclid(86_400_000), time.0.rem_euclid(86_400_000));
-    let (year, month, day) = civil_from_days(days);
-    let (seconds, millis) = (millis / 1_000, millis % 1_000);
-    let (hour, minute, second) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{millis:03}Z")
-}
-
-/// Days from 1970-01-01 to a date of the Gregorian calendar, counting years from March so that leap days come last.
-fn days_from_civil(year: i64, month: i64, day: i64) -> i64 {
-    let year = if month <= 2 { year - 1 } else { year };
-    let era = year.div_euclid(400);
-    let year_of_era = year.rem_euclid(400);
-    let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-    era * 146_097 + year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year - 719_468
-}
-
-/// The date that is so many days after 1970-01-01.
-fn civil_from_days(days: i64) -> (i64, i64, i64) {
-    let days = days + 719_468;
-    let era = days.div_euclid(146_097);
-    let day_of_era = days.rem_euclid(146_097);
-    let year_of_era = (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let month_from_march = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * month_from_march + 2) / 5 + 1;
-    let month = if month_from_march < 10 { month_from_march + 3 } else { month_from_march - 9 };
-    (era * 400 + year_of_era + i64::from(month <= 2), month, day)
+    // A record may have any timestamp, but jiff's calendar ends with the year 9999.
+    let in_cycle = EPOCH + SignedDuration::from_millis(time.0 % CALENDAR_CYCLE_MS);
+    let year = i64::from(in_cycle.year()) + 400 * (time.0 / CALENDAR_CYCLE_MS);
+    format!("{year}-{}", in_cycle.strftime("%m-%dT%H:%M:%S%.3fZ"))
 }
 
 #[cfg(test)]
@@ -122,18 +101,49 @@ mod tests {
         for bad in ["", "yesterday", "2026-13-01", "2026-11-22T25:00:00Z", "-x"] {
             assert!(parse_time(bad, TimestampMs(0)).is_err(), "{bad}");
         }
-        for day in (0..1_000_000).step_by(997) {
-            let (year, month, date) = civil_from_days(day);
-            assert_eq!(days_from_civil(year, month, date), day);
+    }
+
+    #[test]
+    fn lenient_forms_of_a_time_are_accepted() {
+        for (text, expected) in [
+            ("2026-1-5 8:5", "2026-01-05T08:05:00.000Z"),
+            ("2026-02-31", "2026-03-03T00:00:00.000Z"),
+            ("2026-11-22T18:30:00.5", "2026-11-22T18:30:00.500Z"),
+            ("2026-11-22T18:30:00.123999Z", "2026-11-22T18:30:00.123Z"),
+            ("2026-11-22T18:30-5:30", "2026-11-23T00:00:00.000Z"),
+            ("9999-12-31T23:59:59-01:00", "10000-01-01T00:59:59.000Z"),
+        ] {
+            assert_eq!(parse_time(text, TimestampMs(0)).map(format_time).as_deref(), Ok(expected), "{text}");
+        }
+        for bad in ["1969-12-31", "10000-01-01", "2026-01-32", "2026-01-00", "2026-11-22T23:59:60Z"] {
+            assert!(parse_time(bad, TimestampMs(0)).is_err(), "{bad}");
         }
     }
 
     #[test]
+    fn any_record_timestamp_can_be_formatted() {
+        assert_eq!(format_time(TimestampMs::NONE), "-");
+        assert_eq!(format_time(TimestampMs(i64::MAX)), "292278994-08-17T07:12:55.807Z");
+    }
+
+    #[test]
     fn durations() {
-        assert_eq!(parse_duration("500ms"), Ok(Duration::from_millis(500)));
-        assert_eq!(parse_duration("90"), Ok(Duration::from_secs(90)));
-        assert_eq!(parse_duration("2h"), Ok(Duration::from_secs(7200)));
-        for bad in ["", "s", "1w", "-1s", "99999999999999999999d"] {
+        for (text, millis) in [
+            ("0", 0),
+            ("90", 90_000),
+            ("500ms", 500),
+            ("007s", 7_000),
+            ("1m", 60_000),
+            ("2h", 7_200_000),
+            ("1h30m", 5_400_000),
+            ("7d", 604_800_000),
+            ("99999999d", 99_999_999 * 86_400_000),
+            ("9223372036854775807ms", i64::MAX as u64),
+            ("18446744073709551615ms", u64::MAX),
+        ] {
+            assert_eq!(parse_duration(text), Ok(Duration::from_millis(millis)), "{text}");
+        }
+        for bad in ["", "s", "1w", "1M", "-1s", "1s ago", "18446744073709551615s", "99999999999999999999d"] {
             assert!(parse_duration(bad).is_err(), "{bad}");
         }
     }
