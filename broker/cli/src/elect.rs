@@ -62,11 +62,11 @@ pub async fn run(env: Machine, args: Elect) -> Outcome {
     let election = if args.unclean { ElectionType::Unclean } else { ElectionType::Preferred };
     let outcomes: BTreeMap<TopicPartition, Result<(), client::ClientError>> =
         client.elect_leaders(election, named.as_ref()).await?.into_iter().collect();
-    let elected = outcomes.iter().filter(|(_, outcome)| outcome.is_ok()).map(|(at, _)| at.clone()).collect();
+    let elected = outcomes.iter().filter(|(_, outcome)| outcome.is_ok()).map(|(tp, _)| tp.clone()).collect();
     let partitions = wait_for_leaders(&client, &elected, election).await?;
     let mut is_complete = true;
-    let row = |(at, outcome): (&TopicPartition, &Result<(), client::ClientError>)| {
-        let leader = partitions.get(at).map(|partition| partition.leader);
+    let row = |(tp, outcome): (&TopicPartition, &Result<(), client::ClientError>)| {
+        let leader = partitions.get(tp).map(|partition| partition.leader);
         let result = match outcome {
             Ok(()) => "elected".to_owned(),
             Err(error) if error.code() == Some(ErrorCode::ElectionNotNeeded) => "not needed".to_owned(),
@@ -76,15 +76,15 @@ pub async fn run(env: Machine, args: Elect) -> Outcome {
             }
         };
         Row {
-            name: at.to_string(),
+            name: tp.to_string(),
             json: json!({
-                "topic": at.topic,
-                "partition": at.partition.0,
+                "topic": tp.topic,
+                "partition": tp.partition.0,
                 "leader": leader.map(|id| id.0),
                 "elected": outcome.is_ok(),
                 "result": result,
             }),
-            cells: vec![at.topic.clone(), at.partition.to_string(), leader_text(leader), result],
+            cells: vec![tp.topic.clone(), tp.partition.to_string(), leader_text(leader), result],
         }
     };
     let rows: Vec<Row> = outcomes.iter().map(row).collect();
@@ -118,8 +118,8 @@ async fn wait_for_leaders(
     let deadline = client.env().now() + PROPAGATION_TIMEOUT;
     loop {
         let partitions = all_partitions(client).await?;
-        let is_known = |at: &TopicPartition| {
-            partitions.get(at).is_none_or(|partition| match election {
+        let is_known = |tp: &TopicPartition| {
+            partitions.get(tp).is_none_or(|partition| match election {
                 ElectionType::Preferred => partition.replicas.first() == Some(&partition.leader),
                 ElectionType::Unclean => partition.leader != NodeId::NONE,
             })
@@ -137,29 +137,29 @@ async fn show_leaderless(
     named: Option<&BTreeSet<TopicPartition>>,
 ) -> Outcome {
     let mut partitions = all_partitions(client).await?;
-    partitions.retain(|at, partition| {
-        partition.leader == NodeId::NONE && named.is_none_or(|named| named.contains(at))
+    partitions.retain(|tp, partition| {
+        partition.leader == NodeId::NONE && named.is_none_or(|named| named.contains(tp))
     });
-    let topics: BTreeSet<String> = partitions.keys().map(|at| at.topic.clone()).collect();
+    let topics: BTreeSet<String> = partitions.keys().map(|tp| tp.topic.clone()).collect();
     let mut complete = BTreeMap::new();
     for (name, topic) in client.describe_topics(&topics.into_iter().collect::<Vec<_>>()).await {
         for partition in topic?.partitions {
             complete.insert(TopicPartition::new(&name, partition.index), partition.complete_replicas());
         }
     }
-    let row = |(at, partition): (&TopicPartition, &Partition)| {
-        let complete = complete.get(at).map_or(&[][..], Vec::as_slice);
+    let row = |(tp, partition): (&TopicPartition, &Partition)| {
+        let complete = complete.get(tp).map_or(&[][..], Vec::as_slice);
         Row {
-            name: at.to_string(),
+            name: tp.to_string(),
             cells: vec![
-                at.topic.clone(),
-                at.partition.to_string(),
+                tp.topic.clone(),
+                tp.partition.to_string(),
                 output::join(&partition.replicas),
                 output::join(complete),
             ],
             json: json!({
-                "topic": at.topic,
-                "partition": at.partition.0,
+                "topic": tp.topic,
+                "partition": tp.partition.0,
                 "replicas": partition.replicas.iter().map(|id| id.0).collect::<Vec<_>>(),
                 "completeReplicas": complete.iter().map(|id| id.0).collect::<Vec<_>>(),
             }),

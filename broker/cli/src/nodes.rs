@@ -335,11 +335,11 @@ async fn unregister(client: &Client<Machine>, args: &Unregister) -> Outcome {
     for (name, topic) in client.describe_topics(&names).await {
         let topic = topic?;
         for partition in topic.partitions.iter().filter(|partition| partition.replicas.contains(&id)) {
-            let at = TopicPartition::new(&name, partition.index);
+            let tp = TopicPartition::new(&name, partition.index);
             // No other replica has all records.
             let is_last = partition.complete_replicas() == [id];
             rows.push(Row {
-                name: at.to_string(),
+                name: tp.to_string(),
                 cells: vec![
                     name.clone(),
                     partition.index.to_string(),
@@ -355,7 +355,7 @@ async fn unregister(client: &Client<Machine>, args: &Unregister) -> Outcome {
                 }),
             });
             if is_last {
-                lost.insert(at);
+                lost.insert(tp);
             }
         }
     }

@@ -200,10 +200,10 @@ async fn current(client: &Client<Machine>) -> Result<Assignment, Failure> {
     let mut current = Assignment::new();
     for topic in metadata.topics.values() {
         for partition in &topic.partitions {
-            let at = TopicPartition::new(&topic.name, partition.index);
+            let tp = TopicPartition::new(&topic.name, partition.index);
             let replicas =
-                moving.get(&at).map_or_else(|| partition.replicas.clone(), |moving| moving.target());
-            current.insert(at, replicas);
+                moving.get(&tp).map_or_else(|| partition.replicas.clone(), |moving| moving.target());
+            current.insert(tp, replicas);
         }
     }
     Ok(current)
@@ -211,7 +211,7 @@ async fn current(client: &Client<Machine>) -> Result<Assignment, Failure> {
 
 /// The entries of `wanted` that differ from `current`.
 fn changes(current: &Assignment, wanted: Assignment) -> Assignment {
-    wanted.into_iter().filter(|(at, replicas)| current.get(at) != Some(replicas)).collect()
+    wanted.into_iter().filter(|(tp, replicas)| current.get(tp) != Some(replicas)).collect()
 }
 
 /// An error for each of `topics` that does not exist.
@@ -257,22 +257,22 @@ async fn generate(
     problems.extend(unknown_topics(client, topics).await.map(Failure::from));
     precheck::fail_on(problems, UNCHANGED)?;
     let topics: BTreeSet<&String> = topics.iter().collect();
-    let in_scope = |at: &TopicPartition| wanted.all_topics || topics.contains(&at.topic);
+    let in_scope = |tp: &TopicPartition| wanted.all_topics || topics.contains(&tp.topic);
     let mut scope: Assignment = current
         .iter()
-        .filter(|(at, _)| in_scope(at))
-        .map(|(at, replicas)| (at.clone(), replicas.clone()))
+        .filter(|(tp, _)| in_scope(tp))
+        .map(|(tp, replicas)| (tp.clone(), replicas.clone()))
         .collect();
     let sizes = progress::leader_sizes(client, scope.keys()).await?;
-    let placed = scope.iter().map(|(at, replicas)| {
+    let placed = scope.iter().map(|(tp, replicas)| {
         let replication_factor = wanted.replication_factor.map_or(replicas.len(), usize::from);
-        let bytes = sizes.get(at).and_then(|size| u64::try_from(*size).ok()).unwrap_or_default();
-        (at.clone(), Placed { replicas: replicas.clone(), replication_factor, bytes })
+        let bytes = sizes.get(tp).and_then(|size| u64::try_from(*size).ok()).unwrap_or_default();
+        (tp.clone(), Placed { replicas: replicas.clone(), replication_factor, bytes })
     });
     let moves = balance(&placed.collect(), &nodes);
-    let moves = moves.map_err(|TooFewBrokers { at, replication_factor, brokers }| {
+    let moves = moves.map_err(|TooFewBrokers { at: tp, replication_factor, brokers }| {
         let message =
-            format!("{at} needs {replication_factor} replicas, but only {brokers} brokers are available");
+            format!("{tp} needs {replication_factor} replicas, but only {brokers} brokers are available");
         Failure::new(message, "ottla reassign plan --all-topics --replication-factor 1")
     })?;
     scope.extend(moves.targets);
@@ -286,24 +286,24 @@ async fn plan(client: &Client<Machine>, args: &Plan) -> Outcome {
     let sizes = progress::leader_sizes(client, changes.keys()).await?;
     let mut copied_count = 0;
     let mut copied_bytes = 0;
-    let row = |(at, replicas): (&TopicPartition, &Vec<NodeId>)| {
-        let before = &current[at];
+    let row = |(tp, replicas): (&TopicPartition, &Vec<NodeId>)| {
+        let before = &current[tp];
         let added = replicas.iter().filter(|id| !before.contains(id)).count();
-        let bytes = sizes.get(at).map(|size| size * added as i64);
+        let bytes = sizes.get(tp).map(|size| size * added as i64);
         copied_count += added;
         copied_bytes += bytes.unwrap_or(0);
         Row {
-            name: at.to_string(),
+            name: tp.to_string(),
             cells: vec![
-                at.topic.clone(),
-                at.partition.to_string(),
+                tp.topic.clone(),
+                tp.partition.to_string(),
                 join(before),
                 join(replicas),
                 format_bytes(bytes),
             ],
             json: json!({
-                "topic": at.topic,
-                "partition": at.partition.0,
+                "topic": tp.topic,
+                "partition": tp.partition.0,
                 "currentReplicas": before.iter().map(|id| id.0).collect::<Vec<_>>(),
                 "replicas": replicas.iter().map(|id| id.0).collect::<Vec<_>>(),
                 "bytesToCopy": bytes,
@@ -337,7 +337,7 @@ async fn remove_throttles(client: &Client<Machine>, partitions: &Assignment) -> 
     if !client.list_partition_reassignments().await?.is_empty() {
         return Ok(());
     }
-    let topics: BTreeSet<&str> = partitions.keys().map(|at| at.topic.as_str()).collect();
+    let topics: BTreeSet<&str> = partitions.keys().map(|tp| tp.topic.as_str()).collect();
     if gate::unlimit_copies(client, topics.into_iter()).await? {
         note("throttles removed");
     }
@@ -346,7 +346,7 @@ async fn remove_throttles(client: &Client<Machine>, partitions: &Assignment) -> 
 
 async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
     let moving = client.list_partition_reassignments().await?;
-    let replicas = moving.into_iter().map(|(at, moving)| (at, moving.target())).collect();
+    let replicas = moving.into_iter().map(|(tp, moving)| (tp, moving.target())).collect();
     let progress = progress::of(client, &Target { replicas, ..Target::default() }).await?;
     output::print(&progress::view(&progress), args.output)?;
     note(&summary(&progress));
@@ -371,23 +371,23 @@ async fn cancel(client: &Client<Machine>, args: &Cancel) -> Outcome {
     };
     precheck::fail_on(unknown_topics(client, &topics).await, UNCHANGED)?;
     let in_scope =
-        |at: &TopicPartition| args.all_topics || topics.contains(&at.topic) || plan.replicas.contains_key(at);
+        |tp: &TopicPartition| args.all_topics || topics.contains(&tp.topic) || plan.replicas.contains_key(tp);
     let moving = client.list_partition_reassignments().await?;
     let mut moving: Assignment =
-        moving.into_iter().filter(|(at, _)| in_scope(at)).map(|(at, moving)| (at, moving.target())).collect();
+        moving.into_iter().filter(|(tp, _)| in_scope(tp)).map(|(tp, moving)| (tp, moving.target())).collect();
     let origins = Placement::of(client, &plan.log_dirs).await?.origins_of_moving(&plan.log_dirs);
     if moving.is_empty() && origins.is_empty() {
         note("no matching reassignment is in progress");
         return Ok(0);
     }
-    let targets = moving.keys().map(|at| (at.clone(), None)).collect();
+    let targets = moving.keys().map(|tp| (tp.clone(), None)).collect();
     let outcomes = client.alter_partition_reassignments(&targets, true).await;
-    let done = report_outcomes(outcomes, |at| format!("{at} reverts to its original replicas"), |_, _| None)?;
+    let done = report_outcomes(outcomes, |tp| format!("{tp} reverts to its original replicas"), |_, _| None)?;
     gate::direct_replicas(client, &origins).await?;
     for (id, paths) in origins {
-        for (at, path) in paths {
-            note(&format!("{at} stays in {path} on broker {id}"));
-            moving.entry(at).or_default();
+        for (tp, path) in paths {
+            note(&format!("{tp} stays in {path} on broker {id}"));
+            moving.entry(tp).or_default();
         }
     }
     remove_throttles(client, &moving).await?;

@@ -300,11 +300,21 @@ impl<E: Env> Connection<E> {
     }
 
     /// Sends a request that gets no response (Produce with `acks=0`).
-    pub fn send_unanswered<R: wire::Request>(&self, request: &R, version: i16) -> Result<(), ClientError> {
+    pub fn send_without_response<R: wire::Request>(
+        &self,
+        request: &R,
+        version: i16,
+    ) -> Result<(), ClientError> {
         let slot = self.handle.try_slot()?;
         let mut state = self.handle.shared.state.lock();
         let chunks = self.handle.encode(request, version, state.next_correlation_id)?;
         state.push(chunks, Some(slot))
+    }
+
+    /// The former name of [`Connection::send_without_response`].
+    #[deprecated(note = "renamed to `send_without_response`")]
+    pub fn send_unanswered<R: wire::Request>(&self, request: &R, version: i16) -> Result<(), ClientError> {
+        self.send_without_response(request, version)
     }
 
     /// Waits for a response. If `limit` passes first, the connection is closed.

@@ -69,7 +69,7 @@ pub struct FetcherConfig {
     /// The largest decompressed size of a batch.
     pub decompressed_bytes_max: usize,
     /// How long a partition may fail with retriable errors, such as having no leader, before that is reported as
-    /// [`ClientError::Deadline`]. `None` retries for ever.
+    /// [`ClientError::Deadline`]. `None` retries forever.
     pub retry_timeout: Option<Duration>,
 }
 

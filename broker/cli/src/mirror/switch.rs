@@ -13,7 +13,7 @@ use crate::output::{self, counted};
 use crate::precheck;
 use crate::topics::report_outcomes;
 
-/// Make a link's topics writable at once, without the source and without a worker. This cannot be undone.
+/// Make a link's topics writable immediately, without the source and without a worker. This cannot be undone.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla mirror fail-over kafka.dr -b standby:9092

@@ -21,9 +21,9 @@ pub fn problems(
 ) -> Vec<Failure> {
     let mut problems = unknown_partitions(target, current);
     let mut unknown: BTreeMap<NodeId, BTreeSet<&TopicPartition>> = BTreeMap::new();
-    for (at, replicas) in &target.replicas {
+    for (tp, replicas) in &target.replicas {
         for id in replicas.iter().filter(|id| !brokers.contains(id)) {
-            unknown.entry(*id).or_default().insert(at);
+            unknown.entry(*id).or_default().insert(tp);
         }
     }
     problems.extend(unknown.into_iter().map(|(id, partitions)| {
@@ -38,7 +38,7 @@ pub fn problems(
         let next = format!("ottla nodes describe {id}");
         match placement.dirs.get(id) {
             Some(Ok(dirs)) => {
-                let moved = paths.iter().filter(|(at, path)| placement.state(*id, at, path) != State::Done);
+                let moved = paths.iter().filter(|(tp, path)| placement.state(*id, tp, path) != State::Done);
                 problems.extend(unusable_log_dirs(*id, dirs, moved).map(|message| Failure::new(message, &next)));
             }
             Some(Err(error)) => problems.push(error.clone().into()),
@@ -53,12 +53,12 @@ pub fn problems(
 
 fn unknown_partitions(target: &Target, current: &Assignment) -> Vec<Failure> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    for at in current.keys() {
-        *counts.entry(&at.topic).or_default() += 1;
+    for tp in current.keys() {
+        *counts.entry(&tp.topic).or_default() += 1;
     }
     let mut unknown: BTreeMap<&str, Vec<&TopicPartition>> = BTreeMap::new();
-    for at in target.replicas.keys().filter(|at| !current.contains_key(at)) {
-        unknown.entry(&at.topic).or_default().push(at);
+    for tp in target.replicas.keys().filter(|tp| !current.contains_key(tp)) {
+        unknown.entry(&tp.topic).or_default().push(tp);
     }
     let problem = |(topic, partitions): (&str, Vec<&TopicPartition>)| match counts.get(topic) {
         None => Failure::new(format!("there is no topic '{topic}'"), "ottla topics list"),
@@ -81,8 +81,8 @@ fn unusable_log_dirs<'a>(
     moved: impl Iterator<Item = (&'a TopicPartition, &'a String)>,
 ) -> impl Iterator<Item = String> {
     let mut by_path: BTreeMap<&String, Vec<&TopicPartition>> = BTreeMap::new();
-    for (at, path) in moved {
-        by_path.entry(path).or_default().push(at);
+    for (tp, path) in moved {
+        by_path.entry(path).or_default().push(tp);
     }
     by_path.into_iter().filter_map(move |(path, partitions)| {
         let reason = match dirs.iter().find(|dir| dir.path == *path) {
@@ -106,7 +106,7 @@ mod tests {
     /// The problems of some entries, where topic `a` has four partitions, broker 1 has `a-0` in a cordoned directory,
     /// and broker 2 is fenced.
     fn messages(entries: &str) -> Vec<String> {
-        let at = |index| TopicPartition::new("a", PartitionIndex(index));
+        let tp = |index| TopicPartition::new("a", PartitionIndex(index));
         let dir = |path: &str| LogDir {
             path: path.to_owned(),
             error: None,
@@ -116,14 +116,14 @@ mod tests {
             replicas: Vec::new(),
         };
         let replicas =
-            vec![LogDirReplica { partition: at(0), size_bytes: 0, offset_lag: 0, is_future: false }];
+            vec![LogDirReplica { partition: tp(0), size_bytes: 0, offset_lag: 0, is_future: false }];
         let dirs = vec![
             dir("/good"),
             LogDir { is_cordoned: true, replicas, ..dir("/cordoned") },
             LogDir { error: Some(ClientError::ShutDown), ..dir("/failed") },
         ];
         let placement = Placement::new([(NodeId(1), Ok(dirs))].into());
-        let current = (0..4).map(|index| (at(index), vec![NodeId(1)])).collect();
+        let current = (0..4).map(|index| (tp(index), vec![NodeId(1)])).collect();
         let Content::Plan(target) = parse(&format!(r#"{{"partitions":[{entries}]}}"#)).unwrap().content
         else {
             panic!("not a plan");

@@ -49,15 +49,15 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
     problems.extend(check::problems(&target, &before.current, &registered, &before.placement));
     let reassigned = changes(&before.current, target.replicas.clone());
     let relocated = before.placement.pending(&target.log_dirs);
-    let is_relocated = |at: &TopicPartition| relocated.values().any(|paths| paths.contains_key(at));
-    let is_changed = |at: &TopicPartition| reassigned.contains_key(at) || is_relocated(at);
+    let is_relocated = |tp: &TopicPartition| relocated.values().any(|paths| paths.contains_key(tp));
+    let is_changed = |tp: &TopicPartition| reassigned.contains_key(tp) || is_relocated(tp);
     // An earlier call may already have started some of these reassignments.
     let mut affected = target;
-    affected.replicas.retain(|at, _| is_changed(at) || before.moving.contains_key(at));
+    affected.replicas.retain(|tp, _| is_changed(tp) || before.moving.contains_key(tp));
     let sources = before.sources();
     let copies = affected.replicas.iter();
     let copies =
-        copies.filter_map(|(at, replicas)| Some((at, (sources.get(at)?.as_slice(), replicas.as_slice()))));
+        copies.filter_map(|(tp, replicas)| Some((tp, (sources.get(tp)?.as_slice(), replicas.as_slice()))));
     let copies: BTreeMap<_, _> = copies.collect();
     if let Some(rate) = args.throttle.filter(|_| !copies.is_empty()) {
         problems.extend(gate::validate_copy_limits(client, &copies, rate).await.into_iter().map(|error| {
@@ -72,7 +72,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
     }
     if let Some(path) = &args.save_current {
         let mut replicas = before.current.clone();
-        replicas.retain(|at, _| is_changed(at));
+        replicas.retain(|tp, _| is_changed(tp));
         file::write(path, &Target { replicas, log_dirs: before.placement.origins(&relocated) })?;
     }
     before.warn_of_fenced_brokers(&reassigned);
@@ -140,16 +140,16 @@ impl InitialState {
     /// The replicas that have each partition's records.
     fn sources(&self) -> Assignment {
         let mut sources = self.current.clone();
-        for (at, moving) in &self.moving {
+        for (tp, moving) in &self.moving {
             let replicas = moving.replicas.iter().copied().filter(|id| !moving.adding.contains(id));
-            sources.insert(at.clone(), replicas.collect());
+            sources.insert(tp.clone(), replicas.collect());
         }
         sources
     }
 
     fn warn_of_fenced_brokers(&self, reassigned: &Assignment) {
         let added =
-            reassigned.iter().flat_map(|(at, ids)| ids.iter().filter(|id| !self.current[at].contains(id)));
+            reassigned.iter().flat_map(|(tp, ids)| ids.iter().filter(|id| !self.current[tp].contains(id)));
         for id in added.filter(|id| self.brokers[id]).collect::<BTreeSet<_>>() {
             note(&format!("warning: broker {id} is fenced; the reassignment cannot finish until it is back"));
         }
@@ -163,7 +163,7 @@ async fn start(
 ) -> Result<(), Failure> {
     // Set the log directories first, so that a new replica is created in the right one and is not copied twice.
     gate::direct_replicas(client, relocated).await?;
-    let targets = reassigned.iter().map(|(at, replicas)| (at.clone(), Some(replicas.clone()))).collect();
+    let targets = reassigned.iter().map(|(tp, replicas)| (tp.clone(), Some(replicas.clone()))).collect();
     let errors: Vec<_> =
         precheck::errors(client.alter_partition_reassignments(&targets, true).await).collect();
     let accepted =
@@ -200,7 +200,7 @@ async fn poll_until_complete(
     let mut idle_since = None;
     loop {
         let moving = client.list_partition_reassignments().await?;
-        let mut moving_count = wanted.replicas.keys().filter(|at| moving.contains_key(at)).count();
+        let mut moving_count = wanted.replicas.keys().filter(|tp| moving.contains_key(tp)).count();
         let mut different_count = 0;
         if moving_count == 0 {
             let progress = progress::of(client, wanted).await?;

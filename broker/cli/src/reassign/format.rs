@@ -54,11 +54,11 @@ pub struct Parsed {
 
 /// A plan as Kafka's tool writes it.
 pub fn print(target: &Target) -> Value {
-    let partition = |(at, replicas): (&TopicPartition, &Vec<NodeId>)| {
-        let log_dir = |id| target.log_dirs.get(id).and_then(|paths| paths.get(at)).map(String::as_str);
+    let partition = |(tp, replicas): (&TopicPartition, &Vec<NodeId>)| {
+        let log_dir = |id| target.log_dirs.get(id).and_then(|paths| paths.get(tp)).map(String::as_str);
         json!({
-            "topic": at.topic,
-            "partition": at.partition.0,
+            "topic": tp.topic,
+            "partition": tp.partition.0,
             "replicas": replicas.iter().map(|id| id.0).collect::<Vec<_>>(),
             "log_dirs": replicas.iter().map(|id| log_dir(id).unwrap_or(ANY_LOG_DIR)).collect::<Vec<_>>(),
         })
@@ -152,31 +152,31 @@ fn choose(mut documents: Vec<Document>) -> Result<Document, String> {
 fn target(entries: &[Value], problems: &mut Vec<String>) -> Target {
     let mut target = Target::default();
     for (index, entry) in entries.iter().enumerate() {
-        let Some((at, replicas)) = partition(entry) else {
+        let Some((tp, replicas)) = partition(entry) else {
             let form = r#"{"topic":"orders","partition":0,"replicas":[1,2]}"#;
             problems.push(format!("entry {} does not have the form {form}: {}", index + 1, excerpt(entry)));
             continue;
         };
         if replicas.len() > REPLICAS_MAX {
-            problems.push(format!("{at} has more than the limit of {REPLICAS_MAX} replicas"));
+            problems.push(format!("{tp} has more than the limit of {REPLICAS_MAX} replicas"));
             continue;
         }
         if replicas.is_empty() {
-            problems.push(format!("{at} has no replicas"));
+            problems.push(format!("{tp} has no replicas"));
         }
         let mut seen = BTreeSet::new();
         let repeated: BTreeSet<&NodeId> = replicas.iter().filter(|id| !seen.insert(**id)).collect();
-        problems.extend(repeated.into_iter().map(|id| format!("{at} lists broker {id} more than once")));
+        problems.extend(repeated.into_iter().map(|id| format!("{tp} lists broker {id} more than once")));
         match log_dirs(entry, replicas.len()) {
             Ok(paths) => {
                 for (id, path) in replicas.iter().zip(paths).filter(|(_, path)| *path != ANY_LOG_DIR) {
-                    target.log_dirs.entry(*id).or_default().insert(at.clone(), path.to_owned());
+                    target.log_dirs.entry(*id).or_default().insert(tp.clone(), path.to_owned());
                 }
             }
-            Err(reason) => problems.push(format!("{at} {reason}")),
+            Err(reason) => problems.push(format!("{tp} {reason}")),
         }
-        if target.replicas.insert(at.clone(), replicas).is_some() {
-            problems.push(format!("{at} is listed more than once"));
+        if target.replicas.insert(tp.clone(), replicas).is_some() {
+            problems.push(format!("{tp} is listed more than once"));
         }
     }
     target
@@ -185,8 +185,8 @@ fn target(entries: &[Value], problems: &mut Vec<String>) -> Target {
 fn partition(entry: &Value) -> Option<(TopicPartition, Vec<NodeId>)> {
     let number = |value: &Value| i32::try_from(value.as_i64()?).ok();
     let replicas = entry["replicas"].as_array()?.iter().map(|id| number(id).map(NodeId));
-    let at = TopicPartition::new(topic(entry)?, PartitionIndex(number(&entry["partition"])?));
-    Some((at, replicas.collect::<Option<Vec<_>>>()?))
+    let tp = TopicPartition::new(topic(entry)?, PartitionIndex(number(&entry["partition"])?));
+    Some((tp, replicas.collect::<Option<Vec<_>>>()?))
 }
 
 /// The name in an entry, unless it is longer than a topic's can be.

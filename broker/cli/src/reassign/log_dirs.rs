@@ -44,18 +44,18 @@ impl Placement {
     }
 
     /// The directory that holds a replica.
-    pub fn current(&self, id: NodeId, at: &TopicPartition) -> Option<&String> {
-        self.current.get(&id)?.get(at)
+    pub fn current(&self, id: NodeId, tp: &TopicPartition) -> Option<&String> {
+        self.current.get(&id)?.get(tp)
     }
 
     /// The directory that a replica is moving to.
-    pub fn future(&self, id: NodeId, at: &TopicPartition) -> Option<&String> {
-        self.future.get(&id)?.get(at)
+    pub fn future(&self, id: NodeId, tp: &TopicPartition) -> Option<&String> {
+        self.future.get(&id)?.get(tp)
     }
 
     /// Whether a replica is in the directory at `path`, or is moving there.
-    pub fn state(&self, id: NodeId, at: &TopicPartition, path: &String) -> State {
-        match (self.current(id, at), self.future(id, at)) {
+    pub fn state(&self, id: NodeId, tp: &TopicPartition, path: &String) -> State {
+        match (self.current(id, tp), self.future(id, tp)) {
             (_, Some(future)) if future == path => State::Moving,
             (Some(current), None) if current == path => State::Done,
             _ => State::Different,
@@ -64,17 +64,17 @@ impl Placement {
 
     /// The replicas of `wanted` that are not in their directory yet.
     pub fn pending(&self, wanted: &LogDirs) -> LogDirs {
-        select(wanted, |id, at, path| (self.state(id, at, path) != State::Done).then_some(path))
+        select(wanted, |id, tp, path| (self.state(id, tp, path) != State::Done).then_some(path))
     }
 
     /// The current directories of the replicas of `wanted` that exist.
     pub fn origins(&self, wanted: &LogDirs) -> LogDirs {
-        select(wanted, |id, at, _| self.current(id, at))
+        select(wanted, |id, tp, _| self.current(id, tp))
     }
 
     /// The current directories of the replicas of `wanted` that are moving to another directory.
     pub fn origins_of_moving(&self, wanted: &LogDirs) -> LogDirs {
-        select(wanted, |id, at, _| self.future(id, at).and(self.current(id, at)))
+        select(wanted, |id, tp, _| self.future(id, tp).and(self.current(id, tp)))
     }
 }
 
@@ -85,9 +85,9 @@ fn select<'a>(
 ) -> LogDirs {
     let mut selected = LogDirs::new();
     for (id, paths) in wanted {
-        for (at, wanted) in paths {
-            if let Some(path) = path(*id, at, wanted) {
-                selected.entry(*id).or_default().insert(at.clone(), path.clone());
+        for (tp, wanted) in paths {
+            if let Some(path) = path(*id, tp, wanted) {
+                selected.entry(*id).or_default().insert(tp.clone(), path.clone());
             }
         }
     }

@@ -25,7 +25,7 @@ pub enum State {
 /// The progress of one partition.
 #[derive(Clone, Debug)]
 pub struct Progress {
-    pub at: TopicPartition,
+    pub tp: TopicPartition,
     /// The target replicas.
     pub target: Vec<NodeId>,
     /// The current replicas; empty if the partition does not exist.
@@ -50,40 +50,40 @@ pub async fn of(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>
     let wanted = &plan.replicas;
     let moving = client.list_partition_reassignments().await?;
     let metadata = client.all_topics().await?;
-    let partition = |at: &TopicPartition| metadata.topics.get(&at.topic)?.partition(at.partition);
-    let missing = |at: &TopicPartition, moving: &Reassignment| -> Vec<NodeId> {
-        let isr = partition(at).map(|partition| partition.isr.as_slice()).unwrap_or_default();
+    let partition = |tp: &TopicPartition| metadata.topics.get(&tp.topic)?.partition(tp.partition);
+    let missing = |tp: &TopicPartition, moving: &Reassignment| -> Vec<NodeId> {
+        let isr = partition(tp).map(|partition| partition.isr.as_slice()).unwrap_or_default();
         moving.adding.iter().copied().filter(|id| !isr.contains(id)).collect()
     };
     let mut nodes = BTreeSet::new();
-    for (at, moving) in moving.iter().filter(|(at, _)| wanted.contains_key(at)) {
-        nodes.extend(missing(at, moving));
-        nodes.extend(partition(at).map(|partition| partition.leader));
+    for (tp, moving) in moving.iter().filter(|(tp, _)| wanted.contains_key(tp)) {
+        nodes.extend(missing(tp, moving));
+        nodes.extend(partition(tp).map(|partition| partition.leader));
     }
     let sizes = sizes(client, nodes).await?;
     let placement = Placement::of(client, &plan.log_dirs).await?;
     if let Some(error) = placement.dirs.values().find_map(|dirs| dirs.as_ref().err()) {
         return Err(error.clone().into());
     }
-    let log_dirs_state = |at: &TopicPartition| {
+    let log_dirs_state = |tp: &TopicPartition| {
         let states =
-            plan.log_dirs.iter().filter_map(|(id, paths)| Some(placement.state(*id, at, paths.get(at)?)));
+            plan.log_dirs.iter().filter_map(|(id, paths)| Some(placement.state(*id, tp, paths.get(tp)?)));
         let states: Vec<State> = states.collect();
         [State::Moving, State::Different]
             .into_iter()
             .find(|state| states.contains(state))
             .unwrap_or(State::Done)
     };
-    let one = |(at, target): (&TopicPartition, &Vec<NodeId>)| {
-        let replicas = partition(at).map(|partition| partition.replicas.clone()).unwrap_or_default();
-        let (state, missing) = match moving.get(at) {
-            Some(moving) => (State::Moving, missing(at, moving)),
-            None if replicas == *target => (log_dirs_state(at), Vec::new()),
+    let one = |(tp, target): (&TopicPartition, &Vec<NodeId>)| {
+        let replicas = partition(tp).map(|partition| partition.replicas.clone()).unwrap_or_default();
+        let (state, missing) = match moving.get(tp) {
+            Some(moving) => (State::Moving, missing(tp, moving)),
+            None if replicas == *target => (log_dirs_state(tp), Vec::new()),
             None => (State::Different, Vec::new()),
         };
         let bytes_left = || {
-            let known = sizes.known.get(at)?;
-            let leader_bytes = known.get(&partition(at)?.leader)?;
+            let known = sizes.known.get(tp)?;
+            let leader_bytes = known.get(&partition(tp)?.leader)?;
             if missing.iter().any(|id| sizes.unresponsive.contains(id)) {
                 return None;
             }
@@ -92,7 +92,7 @@ pub async fn of(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>
             Some(left.sum())
         };
         let bytes_left = if state == State::Moving { bytes_left() } else { Some(0) };
-        Progress { at: at.clone(), target: target.clone(), replicas, missing, state, bytes_left }
+        Progress { tp: tp.clone(), target: target.clone(), replicas, missing, state, bytes_left }
     };
     Ok(wanted.iter().map(one).collect())
 }
@@ -104,10 +104,10 @@ pub async fn leader_sizes(
 ) -> Result<BTreeMap<TopicPartition, i64>, Failure> {
     let metadata = client.all_topics().await?;
     let leaders: BTreeMap<&TopicPartition, NodeId> =
-        partitions.filter_map(|at| Some((at, metadata.leader(&at.topic, at.partition)?.0))).collect();
+        partitions.filter_map(|tp| Some((tp, metadata.leader(&tp.topic, tp.partition)?.0))).collect();
     let sizes = sizes(client, leaders.values().copied().collect()).await?;
     let of_leader =
-        |(at, leader): (&TopicPartition, NodeId)| Some((at.clone(), *sizes.known.get(at)?.get(&leader)?));
+        |(tp, leader): (&TopicPartition, NodeId)| Some((tp.clone(), *sizes.known.get(tp)?.get(&leader)?));
     Ok(leaders.into_iter().filter_map(of_leader).collect())
 }
 
@@ -150,10 +150,10 @@ pub fn view(progress: &[Progress]) -> View {
             State::Different => "different",
         };
         Row {
-            name: progress.at.to_string(),
+            name: progress.tp.to_string(),
             cells: vec![
-                progress.at.topic.clone(),
-                progress.at.partition.to_string(),
+                progress.tp.topic.clone(),
+                progress.tp.partition.to_string(),
                 join(&progress.replicas),
                 join(&progress.target),
                 state.to_owned(),
@@ -161,8 +161,8 @@ pub fn view(progress: &[Progress]) -> View {
                 format_bytes(progress.bytes_left),
             ],
             json: json!({
-                "topic": progress.at.topic,
-                "partition": progress.at.partition.0,
+                "topic": progress.tp.topic,
+                "partition": progress.tp.partition.0,
                 "currentReplicas": ids(&progress.replicas),
                 "replicas": ids(&progress.target),
                 "state": state,

@@ -126,13 +126,13 @@ impl<E: Env> Client<E> {
         paths: &BTreeMap<TopicPartition, String>,
     ) -> Result<Vec<(TopicPartition, Result<(), ClientError>)>, ClientError> {
         let mut dirs: BTreeMap<&String, Vec<AlterReplicaLogDirTopic>> = BTreeMap::new();
-        for (at, path) in paths {
+        for (tp, path) in paths {
             let topics = dirs.entry(path).or_default();
             match topics.last_mut() {
-                Some(topic) if topic.name == at.topic => topic.partitions.push(at.partition.0),
+                Some(topic) if topic.name == tp.topic => topic.partitions.push(tp.partition.0),
                 _ => topics.push(AlterReplicaLogDirTopic {
-                    name: at.topic.clone(),
-                    partitions: vec![at.partition.0],
+                    name: tp.topic.clone(),
+                    partitions: vec![tp.partition.0],
                 }),
             }
         }
@@ -141,10 +141,10 @@ impl<E: Env> Client<E> {
         let response = self.call(Route::Broker(broker), i16::MAX, |_| request.clone(), |_| Ok(())).await?;
         let outcomes = response.results.iter().flat_map(|topic| {
             topic.partitions.iter().map(|partition| {
-                let at = TopicPartition::new(&topic.topic_name, PartitionIndex(partition.partition_index));
-                let subject = || format!("replica of {at} on broker {broker}");
+                let tp = TopicPartition::new(&topic.topic_name, PartitionIndex(partition.partition_index));
+                let subject = || format!("replica of {tp} on broker {broker}");
                 let outcome = ClientError::check(subject, partition.error_code, None);
-                (at, outcome)
+                (tp, outcome)
             })
         });
         Ok(outcomes.collect())

@@ -30,8 +30,8 @@ impl<E: Env> Client<E> {
     ) -> Result<Outcomes<TopicPartition, ()>, ClientError> {
         let topic_partitions = partitions.map(|partitions| {
             let mut by_topic: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
-            for at in partitions {
-                by_topic.entry(&at.topic).or_default().push(at.partition.0);
+            for tp in partitions {
+                by_topic.entry(&tp.topic).or_default().push(tp.partition.0);
             }
             let topics = by_topic.into_iter();
             topics
@@ -49,10 +49,10 @@ impl<E: Env> Client<E> {
         let response = self.call(Route::Controller, i16::MAX, |_| request.clone(), check).await?;
         let outcomes = response.replica_election_results.into_iter().flat_map(|topic| {
             topic.partition_result.into_iter().map(move |result| {
-                let at = TopicPartition::new(topic.topic.clone(), PartitionIndex(result.partition_id));
-                let subject = || format!("partition {at}");
+                let tp = TopicPartition::new(topic.topic.clone(), PartitionIndex(result.partition_id));
+                let subject = || format!("partition {tp}");
                 let checked = ClientError::check(subject, result.error_code, result.error_message.as_deref());
-                (at, checked)
+                (tp, checked)
             })
         });
         Ok(outcomes.collect())

@@ -1,4 +1,4 @@
-//! Mirror marks, which reserve a topic for one mirror link. Only Ottla serves these APIs.
+//! Mirror marks, which reserve a topic for one mirror link. Only Ottla supports these APIs.
 
 use std::collections::BTreeMap;
 
@@ -52,7 +52,7 @@ impl<E: Env> Client<E> {
     /// Lists the topics that have a mirror mark and that the principal may describe, from one broker's metadata.
     ///
     /// # Errors
-    /// [`ClientError::Unsupported`] if the broker does not serve mirror marks.
+    /// [`ClientError::Unsupported`] if the broker does not support mirror marks.
     pub async fn describe_mirror_topics(&self) -> Result<Vec<MirrorTopic>, ClientError> {
         let check = |response: &DescribeMirrorTopicsResponse| {
             let subject = || "mirror topics".to_owned();

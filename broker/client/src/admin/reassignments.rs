@@ -60,10 +60,10 @@ impl<E: Env> Client<E> {
         let what = "AlterPartitionReassignments";
         self.each(what, Route::Controller, keys.to_vec(), |keys, limit| async move {
             let mut topics: BTreeMap<&str, Vec<ReassignablePartition>> = BTreeMap::new();
-            for at in &keys {
-                topics.entry(&at.topic).or_default().push(ReassignablePartition {
-                    partition_index: at.partition.0,
-                    replicas: targets[at].as_deref().map(node_ids),
+            for tp in &keys {
+                topics.entry(&tp.topic).or_default().push(ReassignablePartition {
+                    partition_index: tp.partition.0,
+                    replicas: targets[tp].as_deref().map(node_ids),
                 });
             }
             let topics = topics.into_iter();
@@ -79,12 +79,12 @@ impl<E: Env> Client<E> {
             ClientError::check(subject, response.error_code, response.error_message.as_deref())?;
             let outcomes = response.responses.into_iter().flat_map(|topic| {
                 topic.partitions.into_iter().map(move |partition| {
-                    let at =
+                    let tp =
                         TopicPartition::new(topic.name.clone(), PartitionIndex(partition.partition_index));
                     let message = partition.error_message.as_deref();
                     let checked =
-                        ClientError::check(|| format!("partition {at}"), partition.error_code, message);
-                    (at, checked)
+                        ClientError::check(|| format!("partition {tp}"), partition.error_code, message);
+                    (tp, checked)
                 })
             });
             Ok(outcomes.collect())
@@ -107,13 +107,13 @@ impl<E: Env> Client<E> {
         let response = self.call(Route::Controller, i16::MAX, |_| request.clone(), check).await?;
         let moving = response.topics.into_iter().flat_map(|topic| {
             topic.partitions.into_iter().map(move |partition| {
-                let at = TopicPartition::new(topic.name.clone(), PartitionIndex(partition.partition_index));
+                let tp = TopicPartition::new(topic.name.clone(), PartitionIndex(partition.partition_index));
                 let reassignment = Reassignment {
                     replicas: nodes(partition.replicas),
                     adding: nodes(partition.adding_replicas),
                     removing: nodes(partition.removing_replicas),
                 };
-                (at, reassignment)
+                (tp, reassignment)
             })
         });
         Ok(moving.collect())

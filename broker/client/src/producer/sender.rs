@@ -295,7 +295,7 @@ fn send<E: Env>(
     let version_max = if sent.names.contains_key(&Uuid::ZERO) { NAMED_VERSION_MAX } else { i16::MAX };
     let version = connection.version_of::<ProduceRequest>(version_max);
     if acks == Acks::None {
-        let result = version.and_then(|version| connection.send_unanswered(&request, version));
+        let result = version.and_then(|version| connection.send_without_response(&request, version));
         return async move { Event::Responded(sent, result.map(|()| ProduceResponse::default())) }.boxed();
     }
     let response = version.and_then(|version| connection.send(&request, version));
