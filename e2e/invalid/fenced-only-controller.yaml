@@ -1,4 +1,4 @@
-# refused: spec.fencedBroker: this broker is the only controller too
+# refused: spec.fencedBroker: this broker is also the only controller
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

@@ -1,4 +1,4 @@
-# refused: spec.fencedBroker: no broker has this id
+# refused: spec.fencedBroker: no broker has this node ID
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

@@ -1,4 +1,4 @@
-# refused: spec.image: this is not the name of an image
+# refused: spec.image: invalid image reference
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

@@ -1,4 +1,4 @@
-# refused: spec.listeners[0].name: 'controller' and 'replication' are the nodes' own listeners
+# refused: spec.listeners[0].name: 'controller' and 'replication' are reserved for Ottla's own listeners
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

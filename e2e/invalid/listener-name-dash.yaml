@@ -1,4 +1,4 @@
-# refused: spec.listeners[0].name: use lower-case letters and digits, a letter first
+# refused: spec.listeners[0].name: use lower-case letters and digits, starting with a letter
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

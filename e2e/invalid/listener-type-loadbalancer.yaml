@@ -1,4 +1,4 @@
-# refused: spec.listeners[1].type: listeners of this type are not built yet in this version of Ottla: use internal or nodeport
+# refused: spec.listeners[1].type: listeners of this type are not supported in this version of Ottla: use internal or nodeport
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

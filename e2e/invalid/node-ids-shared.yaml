@@ -1,4 +1,4 @@
-# refused: spec.pools: two pools have a node id in common: give one of them another firstNodeId
+# refused: spec.pools: the node IDs of two pools overlap: change the firstNodeId of one of them
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

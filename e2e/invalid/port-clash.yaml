@@ -1,4 +1,4 @@
-# refused: spec.listeners: two listeners have the same port: give each its own
+# refused: spec.listeners: two listeners have the same port: give each listener its own port
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

@@ -1,4 +1,4 @@
-# refused: spec.listeners[0].port: 9090, 9091, 9404 and 9405 are Ottla's own ports
+# refused: spec.listeners[0].port: ports 9090, 9091, 9404 and 9405 are reserved by Ottla
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

@@ -1,4 +1,4 @@
-# refused: spec.rack.topologyKey: this is no name of a label
+# refused: spec.rack.topologyKey: invalid label key
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

@@ -1,4 +1,4 @@
-# refused: spec.pools: no pool has the role broker: add it to one
+# refused: spec.pools: no pool has the broker role: add it to at least one pool
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

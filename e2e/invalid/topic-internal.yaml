@@ -1,4 +1,4 @@
-# refused: spec.topicName: this topic is Kafka's own: use another name
+# refused: spec.topicName: this is an internal topic of Kafka: use another name
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic
 metadata: {name: orders}

@@ -1,4 +1,4 @@
-# refused: spec.pools: the nodes with the role controller vote on the cluster's metadata, which needs 1, 3 or 5 of them
+# refused: spec.pools: the KRaft quorum needs 1, 3 or 5 nodes with the controller role
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

@@ -1,4 +1,4 @@
-# refused: spec.changes.windows[0].cron: use five fields, as in '0 2 * * sat' for every Saturday at two
+# refused: spec.changes.windows[0].cron: use five fields, as in '0 2 * * sat' for every Saturday at 02:00
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

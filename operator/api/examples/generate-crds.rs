@@ -1,4 +1,4 @@
-//! Makes `crds/` from the types: `cargo run -p ottla-api --example generate-crds`.
+//! Generates `crds/` from the types: `cargo run -p ottla-api --example generate-crds`.
 
 use std::path::Path;
 
@@ -8,8 +8,8 @@ fn main() -> anyhow::Result<()> {
     for crd in ottla_api::crds() {
         let name = crd["metadata"]["name"].as_str().unwrap_or_default();
         let text = format!(
-            "# Made from the types in operator/api: cargo run -p ottla-api --example generate-crds\n{}",
-            // kubectl and Helm read YAML 1.1, where this word alone is false.
+            "# Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds\n{}",
+            // kubectl and Helm read YAML 1.1, where an unquoted `Off` is false.
             serde_yaml::to_string(&crd)?.replace("- Off\n", "- \"Off\"\n")
         );
         std::fs::write(dir.join(format!("{name}.yaml")), text)?;

@@ -1,8 +1,8 @@
 //! The values of `spec.config`.
 //!
 //! The API server evaluates CEL rules only on maps whose values have a type, and its only type for more than one kind
-//! of scalar is int-or-string. A `KafkaCluster` has rules on its config keys, so it takes integers and strings and
-//! refuses the rest with the form that works. A `KafkaTopic` has no such rules, and takes every form.
+//! of scalar is int-or-string. A `KafkaCluster` has rules on its config keys, so it accepts integers and strings and
+//! rejects the rest with advice on quoting. A `KafkaTopic` has no such rules, and accepts every form.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -40,7 +40,7 @@ impl ConfigValue {
                 items.map(|items| Self::Text(items.join(","))).ok_or(message)
             }
             _ => Self::from_scalar(value).ok_or(
-                "a single value is wanted: write the whole key on one line, as in 'retention.ms: 1000'",
+                "expected a single value: write the whole key on one line, as in 'retention.ms: 1000'",
             ),
         }
     }

@@ -1,4 +1,4 @@
-//! The CustomResourceDefinitions, made from the types. `crds/` at the top holds them as files.
+//! The CustomResourceDefinitions (CRDs), generated from the types. The top-level `crds/` holds them as files.
 
 use schemars::JsonSchema;
 use serde_json::{Value, json};
@@ -27,7 +27,7 @@ fn kafka_cluster() -> Value {
     ]);
     let mut schema = resource::<KafkaClusterSpec, KafkaClusterStatus>("A Kafka cluster.");
     schema["x-kubernetes-validations"] = validations(kafka_cluster::CLUSTER, &[]).into();
-    definition("KafkaCluster", "okc", schema, columns)
+    crd("KafkaCluster", "okc", schema, columns)
 }
 
 fn kafka_topic() -> Value {
@@ -42,10 +42,10 @@ fn kafka_topic() -> Value {
     ]);
     let mut schema = resource::<KafkaTopicSpec, KafkaTopicStatus>("A topic of a Kafka cluster.");
     schema["x-kubernetes-validations"] = validations(kafka_topic::TOPIC, kafka_topic::TOPIC_CHANGES).into();
-    let mut definition = definition("KafkaTopic", "okt", schema, columns);
+    let mut crd = crd("KafkaTopic", "okt", schema, columns);
     // As in `kubectl get okt --field-selector spec.cluster=demo`.
-    definition["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
-    definition
+    crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
+    crd
 }
 
 fn kafka_user() -> Value {
@@ -59,9 +59,9 @@ fn kafka_user() -> Value {
     ]);
     let mut schema = resource::<KafkaUserSpec, KafkaUserStatus>("A user of a Kafka cluster.");
     schema["x-kubernetes-validations"] = validations(kafka_user::USER, kafka_user::USER_CHANGES).into();
-    let mut definition = definition("KafkaUser", "oku", schema, columns);
-    definition["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
-    definition
+    let mut crd = crd("KafkaUser", "oku", schema, columns);
+    crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
+    crd
 }
 
 fn kafka_mirror_link() -> Value {
@@ -80,10 +80,10 @@ fn kafka_mirror_link() -> Value {
     let description = "Replication of topics and group offsets from one Kafka cluster to another.";
     let mut schema = resource::<KafkaMirrorLinkSpec, KafkaMirrorLinkStatus>(description);
     schema["x-kubernetes-validations"] = validations(kafka_mirror_link::LINK, &[]).into();
-    definition("KafkaMirrorLink", "okml", schema, columns)
+    crd("KafkaMirrorLink", "okml", schema, columns)
 }
 
-fn definition(kind: &str, short_name: &str, schema: Value, columns: Value) -> Value {
+fn crd(kind: &str, short_name: &str, schema: Value, columns: Value) -> Value {
     let (group, version) = API_VERSION.split_once('/').expect("a group and a version");
     let singular = kind.to_lowercase();
     let plural = format!("{singular}s");
@@ -116,14 +116,14 @@ fn definition(kind: &str, short_name: &str, schema: Value, columns: Value) -> Va
 
 fn resource<Spec: JsonSchema, Status: JsonSchema>(description: &str) -> Value {
     let mut status = schema_of::<Status>();
-    // So that its own defaults hold before the operator has looked.
+    // Makes the API server apply the defaults of the status fields before the first reconciliation.
     status["default"] = json!({});
     json!({
         "description": description,
         "type": "object",
         "required": ["spec"],
         "properties": {
-            // Bounds what rules about the name may cost.
+            // Bounds the estimated cost of CEL rules on the name.
             "metadata": {"type": "object", "properties": {"name": {"type": "string", "maxLength": 253}}},
             "spec": schema_of::<Spec>(),
             "status": status,
@@ -136,7 +136,7 @@ fn column(name: &str, kind: &str, path: &str, priority: i32) -> Value {
     json!({"name": name, "type": kind, "jsonPath": path, "priority": priority})
 }
 
-/// A column with a field of the condition `Ready`.
+/// A column that shows a field of the `Ready` condition.
 fn condition(name: &str, field: &str, priority: i32) -> Value {
     column(name, "string", &format!(r#".status.conditions[?(@.type=="Ready")].{field}"#), priority)
 }
@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_files_are_fresh_and_small() {
+    fn crd_files_are_up_to_date_and_below_the_size_limit() {
         let dir = Path::new("../../crds");
         for crd in crds() {
             let file = dir.join(format!("{}.yaml", crd["metadata"]["name"].as_str().unwrap()));
@@ -156,7 +156,7 @@ mod tests {
             let found: Value = serde_yaml::from_str(&text).unwrap();
             let hint = "run: cargo run -p ottla-api --example generate-crds";
             assert!(found == crd, "{} is stale; {hint}", file.display());
-            // What `kubectl apply` can keep in an annotation.
+            // The size limit of the annotation in which `kubectl apply` stores the object.
             assert!(crd.to_string().len() < 256 << 10, "{} is too large", file.display());
         }
     }

@@ -1,5 +1,5 @@
-//! Manifest files: the one reader of every command that takes one. It accepts what `kubectl apply -f` accepts, and
-//! reports the line and field of whatever is wrong. docs/manifests.md describes it for users.
+//! The manifest reader that every command shares. It accepts what `kubectl apply -f` accepts, and reports the line and
+//! field of each error. docs/manifests.md describes it for users.
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -19,7 +19,7 @@ const SECRET: (&str, &str) = ("v1", "Secret");
 /// The contents of a manifest file, not yet parsed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ManifestFile {
-    /// What messages call the file.
+    /// The file's name in messages.
     pub name: String,
     /// Its bytes, in any supported encoding.
     pub bytes: Vec<u8>,
@@ -54,7 +54,7 @@ impl ManifestFile {
     /// Parses and validates the file.
     ///
     /// # Errors
-    /// Everything that is wrong with the first faulty object, or that the file has no resource of Ottla.
+    /// All errors of the first invalid object, or that the file contains no Ottla resource.
     pub fn parse(&self) -> Result<Manifest, Vec<FileError>> {
         let file: Arc<str> = self.name.as_str().into();
         let error = |line, message| vec![FileError { file: self.name.clone(), line, field: None, message }];
@@ -86,7 +86,7 @@ pub fn read_documents(file: &str, text: &str) -> Result<Vec<Document>, Vec<FileE
     ManifestFile { name: file.to_owned(), bytes: text.into() }.parse().map(|manifest| manifest.documents)
 }
 
-/// What a manifest file contains.
+/// The contents of a manifest file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Manifest {
     /// Ottla's resources in the order of the file; at least one.
@@ -100,9 +100,9 @@ pub struct Manifest {
 /// A resource of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Document {
-    /// The resource, which breaks no rule by itself.
+    /// The resource, which has passed validation.
     pub resource: AnyResource,
-    /// Where it is written.
+    /// Its location in the file.
     pub place: Place,
 }
 
@@ -135,7 +135,7 @@ impl std::fmt::Display for Skipped {
     }
 }
 
-/// Where a resource is written.
+/// The location of an object in a manifest file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
     file: Arc<str>,
@@ -143,13 +143,13 @@ pub struct Place {
 }
 
 impl Place {
-    /// The object that is written here.
+    /// The object as JSON.
     pub fn to_json(&self) -> serde_json::Value {
         self.node.to_json()
     }
 
-    /// An error at a field, as in `spec.pools[0].replicas`; its line is the field's, or that of the nearest field
-    /// around it.
+    /// An error at a field such as `spec.pools[0].replicas`. If the file lacks the field, the error has the line of the
+    /// nearest enclosing field.
     pub fn error_at(&self, path: &str, message: impl Into<String>) -> FileError {
         let field = (!path.is_empty()).then(|| path.to_owned());
         FileError {
@@ -161,11 +161,11 @@ impl Place {
     }
 
     fn errors(&self, violations: Vec<Violation>) -> Vec<FileError> {
-        violations.into_iter().map(|broken| self.error_at(&broken.path, broken.message)).collect()
+        violations.into_iter().map(|violation| self.error_at(&violation.path, violation.message)).collect()
     }
 }
 
-/// What is wrong with a file. Prints as `FILE:LINE: FIELD: MESSAGE`, the form that editors jump to.
+/// An error in a file. Prints as `FILE:LINE: FIELD: MESSAGE`, the form that editors can jump to.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{file}:{line}: {}{message}", field.as_ref().map(|field| format!("{field}: ")).unwrap_or_default())]
 pub struct FileError {
@@ -173,7 +173,7 @@ pub struct FileError {
     pub file: String,
     /// The line, from 1.
     pub line: u64,
-    /// The field, as in `spec.pools[0].replicas`, when it is one.
+    /// The path of the field, such as `spec.pools[0].replicas`, if the error concerns one.
     pub field: Option<String>,
     /// What is wrong, and what to write instead.
     pub message: String,

@@ -197,7 +197,7 @@ const fn one() -> u8 {
     1
 }
 
-/// One volume is not written: what an approved plan stands for is the same as before there could be more.
+/// The default of one volume is not serialized, so that the hashes of plans approved before the field existed stay valid.
 fn is_one(count: &u8) -> bool {
     *count == 1
 }
@@ -293,7 +293,7 @@ pub struct Window {
 }
 
 impl Window {
-    /// Its length; `None` when it is not written as it has to be.
+    /// The length of the window in minutes; `None` if it is malformed or shorter than 10 minutes.
     pub fn minutes(&self) -> Option<i64> {
         minutes(&self.duration).filter(|minutes| *minutes >= 10)
     }
@@ -335,7 +335,7 @@ pub struct Rebalance {
 }
 
 impl Default for Rebalance {
-    /// Half of what a small disk or a link of 1 Gbit/s can do.
+    /// The default throttle is half the throughput of a small disk or a 1 Gbit/s link.
     fn default() -> Self {
         let bytes_per_second = "50Mi".parse().expect("a quantity");
         Self { mode: RebalanceMode::default(), bytes_per_second }

@@ -30,7 +30,7 @@ pub struct KafkaMirrorLinkSpec {
     /// What is copied, and how.
     #[serde(flatten)]
     pub settings: LinkSettings,
-    /// The pods that copy.
+    /// The worker pods, which copy the data.
     #[serde(default)]
     pub workers: Workers,
 }
@@ -169,7 +169,7 @@ pub struct Workers {
     /// Resource requests and limits of each worker.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
-    /// The most that all workers together read from the source each second.
+    /// Limit on the bytes per second that all workers together read from the source.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_bytes_per_second: Option<Quantity>,
 }

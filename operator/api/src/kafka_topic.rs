@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::config_value::{AnyConfigValue, without_nulls};
 use crate::rule::{Rule, Transition, check, validations};
-use crate::schema::{misfits, schema_of};
+use crate::schema::{schema_of, schema_violations};
 use crate::{ConfigValue, DeletionPolicy, KafkaTopic, Violation};
 
 /// Desired state of a Kafka topic.
@@ -87,7 +87,7 @@ impl Drift {
         *self == Drift::default()
     }
 
-    /// What becomes of a change of this key.
+    /// The drift mode of this key.
     pub fn mode_of(&self, key: &str) -> DriftMode {
         self.keys.get(key).copied().unwrap_or(self.mode)
     }
@@ -107,28 +107,28 @@ const fn one_partition() -> i32 {
 
 pub(crate) const TOPIC: &[Rule<KafkaTopic>] = &[Rule {
     field: "metadata.name",
-    message: "names of topics have at most 249 characters: give the topic a shorter one in spec.topicName",
+    message: "a topic name has at most 249 characters: set a shorter one in spec.topicName",
     cel: "has(self.spec.topicName) || size(self.metadata.name) <= 249",
     holds: |topic| topic.spec.topic_name.is_some() || topic.metadata.name.len() <= 249,
 }];
 
-/// A mistake in either can be mended as long as there is no topic.
+/// These fields can be corrected as long as the topic has not been created.
 pub(crate) const TOPIC_CHANGES: &[Transition] = &[
     Transition {
         field: "spec.cluster",
-        message: "a topic cannot move to another cluster: use the old one, or create another KafkaTopic",
+        message: "a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic",
         cel: "self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.topicId)",
     },
     Transition {
         field: "spec.clusterNamespace",
-        message: "a topic cannot move to another cluster: use the old one, or create another KafkaTopic",
+        message: "a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic",
         cel: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
               (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || \
               !has(oldSelf.status) || !has(oldSelf.status.topicId)",
     },
     Transition {
         field: "spec.topicName",
-        message: "a topic cannot be renamed: use the old name, or create another KafkaTopic",
+        message: "a topic cannot be renamed: restore the previous name, or create another KafkaTopic",
         cel: "(has(self.spec.topicName) ? self.spec.topicName : self.metadata.name) == \
               (has(oldSelf.spec.topicName) ? oldSelf.spec.topicName : self.metadata.name) || \
               !has(oldSelf.status) || !has(oldSelf.status.topicId)",
@@ -148,7 +148,7 @@ const SPEC: &[Rule<KafkaTopicSpec>] = &[
     },
     Rule {
         field: "topicName",
-        message: "this topic is Kafka's own: use another name",
+        message: "this is an internal topic of Kafka: use another name",
         cel: "!has(self.topicName) || \
               !(self.topicName in ['__consumer_offsets', '__transaction_state', '__share_group_state'])",
         holds: |spec| !spec.topic_name.as_deref().is_some_and(is_internal_topic),
@@ -158,9 +158,9 @@ const SPEC: &[Rule<KafkaTopicSpec>] = &[
 /// The schema of a topic's spec.
 pub(crate) static SCHEMA: LazyLock<Value> = LazyLock::new(schema_of::<KafkaTopicSpec>);
 
-/// The rules that a topic breaks.
+/// Validates a topic.
 pub(crate) fn violations(topic: &KafkaTopic) -> Vec<Violation> {
-    let mut violations = misfits(&SCHEMA, "spec", &topic.spec);
+    let mut violations = schema_violations(&SCHEMA, "spec", &topic.spec);
     check(TOPIC, "", topic, &mut violations);
     check(SPEC, "spec", &topic.spec, &mut violations);
     violations

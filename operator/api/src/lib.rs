@@ -1,7 +1,7 @@
-//! The custom resources of `ottla.dev/v1alpha1`: types, defaults, validation, and files of them.
+//! The custom resources of `ottla.dev/v1alpha1`: types, defaults, validation, and the manifest reader.
 //!
-//! Invariant: what is not built yet is refused by a rule that says so, never ignored; the same rules hold on
-//! Kubernetes and on a laptop.
+//! Invariant: a feature that is not implemented is rejected by a rule that says so, never ignored. The same rules apply
+//! on Kubernetes and under `ottla up`.
 
 mod config_value;
 mod crd;

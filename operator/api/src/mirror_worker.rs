@@ -37,7 +37,7 @@ pub struct WorkerConfig {
     /// What is copied, and how.
     #[serde(flatten)]
     pub settings: LinkSettings,
-    /// The most that all workers together read from the source each second.
+    /// Limit on the bytes per second that all workers together read from the source.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_bytes_per_second: Option<Quantity>,
     /// Approves the deletion of the diverged topics that [`Recopy::approval`] stands for.
@@ -123,7 +123,7 @@ impl WorkerConfig {
         self.mirror_maker2_names().map(|names| names.target_topics()).unwrap_or_default()
     }
 
-    /// What is wrong beyond the schema. Regular expressions are checked by `mirror::check_filters`.
+    /// Checks what the schema cannot express. Regular expressions are checked by `mirror::check_filters`.
     pub fn violations(&self) -> Vec<Violation> {
         const CHARACTERS: &str = "may contain only letters, digits, '.', '_' and '-'";
         let mut violations = Vec::new();

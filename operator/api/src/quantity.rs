@@ -10,13 +10,13 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use crate::ConfigValue;
 use crate::rule::validation;
 
-/// What the API server takes for a quantity, and [`thousandths`] too.
+/// The quantities that both the CRDs and [`thousandths`] accept.
 pub(crate) const QUANTITY_PATTERN: &str = "^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$";
 
 /// The message of the rule that marks a schema as a quantity's.
 pub(crate) const NOT_A_QUANTITY: &str = "not a quantity of bytes, such as 10Gi, 500M or 1073741824";
 
-/// In thousandths, since `m` is one.
+/// Each suffix with its factor in thousandths, so that `m` is an integer too.
 const SUFFIXES: &[(&str, u128)] = &[
     ("Ki", 1000 << 10),
     ("Mi", 1000 << 20),
@@ -61,7 +61,7 @@ impl FromStr for Quantity {
     }
 }
 
-/// A quantity of anything, in thousandths, rounded up; `None` when the text is none.
+/// Parses a quantity into thousandths of its unit, rounded up; `None` if it is malformed.
 pub(crate) fn thousandths(text: &str) -> Option<u128> {
     let (number, unit) =
         SUFFIXES.iter().find_map(|(suffix, unit)| Some((text.strip_suffix(suffix)?, *unit)))?;
@@ -92,7 +92,7 @@ impl Serialize for Quantity {
 
 impl<'de> Deserialize<'de> for Quantity {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        // A number without quotes is one, too.
+        // An unquoted number is also a quantity.
         ConfigValue::deserialize(deserializer)?.to_string().parse().map_err(de::Error::custom)
     }
 }
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quantities_are_kubernetes() {
+    fn quantities_parse_as_in_kubernetes() {
         let bytes = |text: &str| text.parse::<Quantity>().map(|quantity| quantity.bytes());
         assert_eq!(bytes("10Gi"), Ok(10 << 30));
         assert_eq!(bytes("1.5k"), Ok(1500));

@@ -1,4 +1,4 @@
-//! What all resources have in common.
+//! The parts that all resource kinds share.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::{
 /// The group and version of all resources.
 pub const API_VERSION: &str = "ottla.dev/v1alpha1";
 
-/// The part of Kubernetes' object metadata that has a meaning here.
+/// The part of Kubernetes' object metadata that Ottla uses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ObjectMeta {
@@ -30,7 +30,7 @@ pub struct ObjectMeta {
     pub annotations: BTreeMap<String, String>,
 }
 
-/// A resource: its name and what is wanted of it.
+/// A resource: its metadata and its spec.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Resource<S> {
@@ -40,7 +40,7 @@ pub struct Resource<S> {
     pub kind: String,
     /// Name and labels.
     pub metadata: ObjectMeta,
-    /// What is wanted.
+    /// The desired state.
     pub spec: S,
 }
 
@@ -67,18 +67,18 @@ pub enum AnyResource {
 }
 
 impl KafkaCluster {
-    /// How many nodes all pools have together.
+    /// The total number of nodes in all pools.
     pub fn node_count(&self) -> u32 {
         self.spec.pools.iter().map(|pool| pool.replicas).sum()
     }
 
-    /// How many of them keep records.
+    /// The number of nodes with the broker role.
     pub fn broker_count(&self) -> u32 {
         let brokers = self.spec.pools.iter().filter(|pool| pool.roles.contains(&Role::Broker));
         brokers.map(|pool| pool.replicas).sum()
     }
 
-    /// The rules that the cluster breaks by itself.
+    /// Validates the cluster, without looking up other resources.
     pub fn violations(&self) -> Vec<Violation> {
         kafka_cluster::violations(self)
     }
@@ -90,14 +90,14 @@ impl KafkaTopic {
         self.spec.topic_name.as_ref().unwrap_or(&self.metadata.name)
     }
 
-    /// The rules that the topic breaks by itself.
+    /// Validates the topic, without looking up other resources.
     pub fn violations(&self) -> Vec<Violation> {
         kafka_topic::violations(self)
     }
 }
 
 impl AnyResource {
-    /// The rules that the resource breaks by itself.
+    /// Validates the resource, without looking up other resources.
     pub fn violations(&self) -> Vec<Violation> {
         let (metadata, violations) = match self {
             AnyResource::KafkaCluster(cluster) => (&cluster.metadata, cluster.violations()),
@@ -109,9 +109,10 @@ impl AnyResource {
     }
 }
 
-/// Kubernetes checks `metadata.name` itself, so this has no CEL twin.
+/// The API server checks `metadata.name` itself, so this rule has no CEL counterpart.
 fn name_violation(name: &str) -> Option<Violation> {
-    let message = "use lower-case letters, digits, '-' and '.', at most 253, the first and last no sign";
+    let message =
+        "use at most 253 lower-case letters, digits, '-' and '.', starting and ending with a letter or digit";
     (!is_object_name(name)).then(|| Violation::new("metadata.name", message))
 }
 

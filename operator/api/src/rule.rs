@@ -1,41 +1,41 @@
-//! Rules of the resources, each said twice side by side: in CEL, as the API server checks it, and in Rust, as a laptop
-//! does. `e2e/invalid` holds both against the same mistakes.
+//! Validation rules. Each is written twice, side by side: in CEL for the API server, and in Rust for local validation.
+//! The manifests in `e2e/invalid` test both forms.
 
 use serde_json::{Value, json};
 
 use crate::Violation;
 
-/// A rule for a `T`, wherever one stands in a resource.
+/// A rule for every `T` in a resource.
 pub(crate) struct Rule<T> {
-    /// The field that is to blame when the rule is broken, from `T` on; empty for all of it.
+    /// The path of the field that a violation is reported at, relative to `T`; empty for `T` itself.
     pub(crate) field: &'static str,
     /// What is wrong, and what to write instead.
     pub(crate) message: &'static str,
-    /// What must hold, with `self` as the `T`.
+    /// The condition in CEL, where `self` is the `T`.
     pub(crate) cel: &'static str,
-    /// The same.
+    /// The same condition in Rust.
     pub(crate) holds: fn(&T) -> bool,
 }
 
-/// A rule for how a value may change, which the API server alone can check: a laptop sees no old value.
+/// A CEL transition rule. Only the API server can check it, because local validation has no old value.
 pub(crate) struct Transition {
-    /// The field that is to blame, as in [`Rule`].
+    /// The field that a violation is reported at, as in [`Rule`].
     pub(crate) field: &'static str,
     /// What is wrong, and what to do instead.
     pub(crate) message: &'static str,
-    /// What must hold, with `oldSelf` as the value before.
+    /// The condition in CEL, where `oldSelf` is the previous value.
     pub(crate) cel: &'static str,
 }
 
-/// The message of a rule that refuses a feature until it is built.
-macro_rules! not_built {
+/// The message of a rule that rejects a feature that is not implemented yet.
+macro_rules! unsupported {
     ($what:literal, $instead:literal) => {
-        concat!($what, " not built yet in this version of Ottla: ", $instead)
+        concat!($what, " not supported in this version of Ottla: ", $instead)
     };
 }
-pub(crate) use not_built;
+pub(crate) use unsupported;
 
-/// Adds the rules that `value`, which stands at `path`, breaks.
+/// Adds a violation for each rule that `value`, located at `path`, breaks.
 pub(crate) fn check<T>(rules: &[Rule<T>], path: &str, value: &T, violations: &mut Vec<Violation>) {
     for rule in rules.iter().filter(|rule| !(rule.holds)(value)) {
         let path = match (path, rule.field) {
@@ -54,7 +54,7 @@ pub(crate) fn validations<T>(rules: &[Rule<T>], transitions: &[Transition]) -> V
     rules.chain(transitions).collect()
 }
 
-/// One rule as the API server wants it.
+/// One entry of `x-kubernetes-validations`.
 pub(crate) fn validation(field: &str, message: &str, cel: &str) -> Value {
     // With another reason the message would show the whole object, or nothing at all, as the invalid value.
     let mut validation = json!({"rule": cel, "message": message, "reason": "FieldValueForbidden"});

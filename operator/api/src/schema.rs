@@ -1,6 +1,6 @@
-//! The schemas of the types, as the definitions hold them and as a laptop checks values.
+//! The OpenAPI schemas of the types, used in the CRDs and for local validation.
 //!
-//! The types themselves pass over unknown fields, so that an operator can read what was written for a newer one.
+//! The types themselves ignore unknown fields, so that an operator can read resources written for a newer release.
 
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
@@ -8,9 +8,9 @@ use serde_json::{Map, Value};
 
 mod check;
 
-pub(crate) use check::{field_path, misfits};
+pub(crate) use check::{field_path, schema_violations};
 
-/// The structural schema of a type: nothing referred to, one `type` each.
+/// The structural schema of a type: no references, and one `type` per field.
 pub(crate) fn schema_of<T: JsonSchema>() -> Value {
     let settings = SchemaSettings::draft2020_12().with(|settings| {
         settings.meta_schema = None;
@@ -24,7 +24,7 @@ pub(crate) fn schema_of<T: JsonSchema>() -> Value {
 fn make_structural(schema: &mut Value) {
     let Value::Object(fields) = schema else { return };
     fields.remove("title");
-    // A null is a field that is not there.
+    // The API server treats null as an absent field.
     if let Some(Value::Array(types)) = fields.get("type") {
         let one = types.iter().find(|name| *name != "null").cloned();
         fields.extend(one.map(|one| ("type".to_owned(), one)));
@@ -32,7 +32,7 @@ fn make_structural(schema: &mut Value) {
     if let Some(Value::Array(variants)) = fields.remove("oneOf") {
         merge_variants(fields, &variants);
     }
-    // Formats that only Rust knows; the bounds stand beside them.
+    // Formats such as `uint16` are specific to Rust; `minimum` and `maximum` already express them.
     if fields.get("format").and_then(Value::as_str).is_some_and(|format| !matches!(format, "int32" | "int64"))
     {
         fields.remove("format");
@@ -52,13 +52,13 @@ fn is_empty(value: &Value) -> bool {
     value.as_array().is_some_and(Vec::is_empty) || value.as_object().is_some_and(Map::is_empty)
 }
 
-/// An enum whose values have texts of their own becomes a plain one; the texts join the enum's.
+/// Turns a `oneOf` of documented variants into a plain `enum`, and appends their descriptions to the enum's.
 fn merge_variants(fields: &mut Map<String, Value>, variants: &[Value]) {
     let mut description = fields.get("description").and_then(Value::as_str).unwrap_or_default().to_owned();
     let mut values = Vec::new();
     for variant in variants {
         let value = &variant["const"];
-        assert!(value.is_string(), "enums are lists of words, not {variant}");
+        assert!(value.is_string(), "an enum variant must be a string, not {variant}");
         if let (Some(value), Some(text)) = (value.as_str(), variant["description"].as_str()) {
             description.push_str(&format!("\n{value}: {text}"));
         }

@@ -1,4 +1,4 @@
-//! What the operator says of a resource. Shaped so that generic tools (kstatus, `kubectl wait`) see its health.
+//! The status of clusters and topics, shaped so that generic tools (kstatus, `kubectl wait`) can read their health.
 
 use std::collections::BTreeMap;
 
@@ -175,24 +175,30 @@ pub struct PlanStatus {
 }
 
 impl PlanStatus {
-    /// The plan for people: of each thing that happens a word for its kind, and what it is.
+    /// The plan for display: one line per change, as a label for its kind and a description.
     pub fn lines(&self) -> Vec<(&'static str, String)> {
-        let restarts =
-            self.restarts.iter().map(|one| ("restart", format!("{}: {}", one.pod, one.reasons.join(", "))));
+        let restarts = self
+            .restarts
+            .iter()
+            .map(|restart| ("restart", format!("{}: {}", restart.pod, restart.reasons.join(", "))));
         let live = self.without_restart.iter().map(|change| ("live", change.clone()));
         let moves = self.moves.iter().filter(|moves| moves.partitions > 0).map(|moves| {
             let (count, mebibytes) = (moves.partitions, moves.bytes.div_ceil(1 << 20));
-            let words = format!("{mebibytes} MiB of {count} partition(s)");
+            let summary = format!("{mebibytes} MiB of {count} partition(s)");
             (
                 "move",
-                if moves.names.is_empty() { words } else { format!("{words}: {}", moves.names.join("; ")) },
+                if moves.names.is_empty() {
+                    summary
+                } else {
+                    format!("{summary}: {}", moves.names.join("; "))
+                },
             )
         });
         let unavailable = self
             .unavailable
             .iter()
-            .map(|partition| ("unavailable", format!("{partition}, while a broker of it restarts")));
-        let clients = self.clients.iter().map(|noticed| ("clients", noticed.clone()));
+            .map(|partition| ("unavailable", format!("{partition}, while one of its brokers restarts")));
+        let clients = self.clients.iter().map(|effect| ("clients", effect.clone()));
         live.chain(moves).chain(unavailable).chain(clients).chain(restarts).collect()
     }
 }

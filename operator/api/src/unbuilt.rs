@@ -1,4 +1,4 @@
-//! Objects of what is not built yet.
+//! A placeholder for objects of features that are not implemented yet.
 
 use std::borrow::Cow;
 
@@ -6,8 +6,8 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Serialize;
 use serde::de::{Deserialize, Deserializer, IgnoredAny};
 
-/// An object that is not built yet: with any fields, so that whoever writes it is told of the field and not of
-/// what is in it. A rule refuses the field.
+/// An object of a feature that is not implemented yet. It accepts any fields, so that the user gets one error from the
+/// rule that rejects the field, and none about its contents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Unbuilt {}
 

@@ -1,4 +1,4 @@
-//! A rule that a resource breaks.
+//! A validation error in a resource.
 
 use std::fmt;
 

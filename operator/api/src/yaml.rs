@@ -10,7 +10,7 @@ mod text;
 
 pub(crate) use node::{Content, Node};
 
-/// What one file may contain.
+/// The limits of one file.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limits {
     /// The size of the file, and of all its scalars with every alias expanded.

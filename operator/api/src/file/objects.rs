@@ -43,31 +43,34 @@ impl Objects {
     /// Adds a document or an item of a list. `implied` is the item type of a list such as `KafkaTopicList`.
     pub(super) fn add(&mut self, place: Place, implied: Option<Type<'_>>) -> Result<(), Vec<FileError>> {
         let node = place.node.clone();
-        let of = type_of(&place, &node, implied).map_err(|error| vec![error])?;
+        let object_type = type_of(&place, &node, implied).map_err(|error| vec![error])?;
         // Otherwise the last of two objects without a separator would hide the first.
         resource::check_keys(&place, &node, "")?;
         let items = node.get("items");
-        // For kubectl, whatever has items is a list.
-        let is_list =
-            if of.is_ours() { of.kind.ends_with("List") } else { items.is_some() || of.kind == "List" };
+        // kubectl treats any object with `items` as a list.
+        let is_list = if object_type.is_ours() {
+            object_type.kind.ends_with("List")
+        } else {
+            items.is_some() || object_type.kind == "List"
+        };
         if is_list {
             if items.is_some_and(|items| !matches!(items.content, Content::Sequence(_))) {
-                return Err(vec![place.error_at("items", "a list is wanted: start each object with '- '")]);
+                return Err(vec![place.error_at("items", "expected a list: start each object with '- '")]);
             }
-            let item_kind = of.kind.strip_suffix("List").filter(|kind| !kind.is_empty());
-            let implied = item_kind.map(|kind| Type { kind, ..of });
+            let item_kind = object_type.kind.strip_suffix("List").filter(|kind| !kind.is_empty());
+            let implied = item_kind.map(|kind| Type { kind, ..object_type });
             return items.into_iter().flat_map(Node::items).try_for_each(|item| {
                 self.add(Place { file: Arc::clone(&place.file), node: item.clone() }, implied)
             });
         }
-        if of.is_ours() {
-            self.documents.push(Document { resource: resource::read(&place, of)?, place });
+        if object_type.is_ours() {
+            self.documents.push(Document { resource: resource::read(&place, object_type)?, place });
             return Ok(());
         }
-        if (of.api_version, of.kind) == SECRET {
+        if (object_type.api_version, object_type.kind) == SECRET {
             self.secrets.push(place.clone());
         }
-        let (api_version, kind) = (of.api_version.to_owned(), of.kind.to_owned());
+        let (api_version, kind) = (object_type.api_version.to_owned(), object_type.kind.to_owned());
         let entry = self.skipped.entry((api_version.clone(), kind.clone()));
         entry.or_insert(Skipped { file: place.file, line: node.line, api_version, kind, count: 0 }).count +=
             1;

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::objects::Type;
 use super::{FileError, Place};
-use crate::schema::{field_path, misfits};
+use crate::schema::{field_path, schema_violations};
 use crate::yaml::Node;
 use crate::{API_VERSION, AnyResource, Resource, kafka_cluster, kafka_mirror_link, kafka_topic, kafka_user};
 
@@ -47,19 +47,19 @@ static ENVELOPE: LazyLock<Value> = LazyLock::new(|| {
 });
 
 /// Reads and validates the object at `place`.
-pub(super) fn read(place: &Place, of: Type<'_>) -> Result<AnyResource, Vec<FileError>> {
+pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, Vec<FileError>> {
     let at = |path: &str, message: String| Err(vec![place.error_at(path, message)]);
-    if of.api_version != API_VERSION {
+    if object_type.api_version != API_VERSION {
         let message =
-            format!("'{}' is not a version of Ottla's resources: use {API_VERSION}", of.api_version);
+            format!("'{}' is not a version of Ottla's resources: use {API_VERSION}", object_type.api_version);
         return at("apiVersion", message);
     }
-    let resource = match of.kind {
-        "KafkaCluster" => AnyResource::KafkaCluster(typed(place, of, &kafka_cluster::SCHEMA)?),
-        "KafkaTopic" => AnyResource::KafkaTopic(typed(place, of, &kafka_topic::SCHEMA)?),
-        "KafkaUser" => AnyResource::KafkaUser(typed(place, of, &kafka_user::SCHEMA)?),
+    let resource = match object_type.kind {
+        "KafkaCluster" => AnyResource::KafkaCluster(typed(place, object_type, &kafka_cluster::SCHEMA)?),
+        "KafkaTopic" => AnyResource::KafkaTopic(typed(place, object_type, &kafka_topic::SCHEMA)?),
+        "KafkaUser" => AnyResource::KafkaUser(typed(place, object_type, &kafka_user::SCHEMA)?),
         "KafkaMirrorLink" => {
-            AnyResource::KafkaMirrorLink(Box::new(typed(place, of, &kafka_mirror_link::SCHEMA)?))
+            AnyResource::KafkaMirrorLink(Box::new(typed(place, object_type, &kafka_mirror_link::SCHEMA)?))
         }
         other => {
             return at(
@@ -77,7 +77,7 @@ pub(super) fn read(place: &Place, of: Type<'_>) -> Result<AnyResource, Vec<FileE
 /// Reads an object whose spec has this schema.
 fn typed<S: DeserializeOwned>(
     place: &Place,
-    of: Type<'_>,
+    object_type: Type<'_>,
     schema: &Value,
 ) -> Result<Resource<S>, Vec<FileError>> {
     // Helm charts often repeat a label, so only the fields of the metadata itself have to be unique.
@@ -92,16 +92,16 @@ fn typed<S: DeserializeOwned>(
     if object["metadata"].is_null() {
         object["metadata"] = json!({});
     }
-    let mut violations = misfits(&ENVELOPE, "", &object);
-    violations.extend(misfits(schema, "spec", &object["spec"]));
+    let mut violations = schema_violations(&ENVELOPE, "", &object);
+    violations.extend(schema_violations(schema, "spec", &object["spec"]));
     if !violations.is_empty() {
         return Err(place.errors(violations));
     }
     let invalid = |path: &str, error: serde_json::Error| vec![place.error_at(path, error.to_string())];
     let metadata = serde_json::from_value(object["metadata"].take());
     let mut resource = Resource {
-        api_version: of.api_version.to_owned(),
-        kind: of.kind.to_owned(),
+        api_version: object_type.api_version.to_owned(),
+        kind: object_type.kind.to_owned(),
         metadata: metadata.map_err(|error| invalid("metadata", error))?,
         spec: serde_json::from_value(object["spec"].take()).map_err(|error| invalid("spec", error))?,
     };

@@ -26,14 +26,14 @@ fn errors_of(text: &str) -> Vec<String> {
     read_documents("f.yaml", text).unwrap_err().iter().map(ToString::to_string).collect()
 }
 
-/// The message of the good file with one edit.
+/// The errors of [`GOOD`] after one replacement.
 fn edited(from: &str, to: &str) -> Vec<String> {
     assert!(GOOD.contains(from), "{from}");
     errors_of(&GOOD.replacen(from, to, 1))
 }
 
 #[test]
-fn a_good_file_is_read() {
+fn a_valid_file_is_read() {
     let documents = read_documents("f.yaml", GOOD).unwrap();
     assert_eq!(documents.len(), 2);
     let AnyResource::KafkaCluster(cluster) = &documents[0].resource else { panic!("{documents:?}") };
@@ -52,9 +52,9 @@ fn errors_name_file_line_and_field() {
     assert!(error.contains("partitions"), "{error}");
     let [error] = &edited("partitions: 3\n", "partitions: many\n")[..] else { panic!() };
     assert!(error.starts_with("f.yaml:17: spec.partitions: "), "{error}");
-    assert!(error.ends_with("a whole number is wanted"), "{error}");
+    assert!(error.ends_with("expected an integer"), "{error}");
     let [error] = &edited("port: 9092", "port: 99999")[..] else { panic!() };
-    assert!(error.starts_with("f.yaml:9: spec.listeners[0].port: 99999: use 1 to 65535"), "{error}");
+    assert!(error.starts_with("f.yaml:9: spec.listeners[0].port: must be 1 to 65535, but is 99999"), "{error}");
     let [error] = &edited("size: 1Gi", "size: big")[..] else { panic!() };
     assert!(error.starts_with("f.yaml:7: spec.pools[0].storage"), "{error}");
     assert!(error.contains("10Gi"), "{error}");
@@ -63,17 +63,17 @@ fn errors_name_file_line_and_field() {
 }
 
 #[test]
-fn rules_are_named_with_what_to_do() {
-    let check = |from: &str, to: &str, start: &str, says: &str| {
+fn rule_violations_include_advice() {
+    let check = |from: &str, to: &str, start: &str, fragment: &str| {
         let errors = edited(from, to);
-        assert!(errors[0].starts_with(start) && errors[0].contains(says), "{errors:?}");
+        assert!(errors[0].starts_with(start) && errors[0].contains(fragment), "{errors:?}");
     };
     check("replicas: 1", "replicas: 2", "f.yaml:6: spec.pools: ", "1, 3 or 5");
     check(
         "type: internal}",
         "type: gateway}\n  - {name: b, port: 9093, type: internal}",
         "f.yaml:9: spec.listeners[0].type: ",
-        "not built yet",
+        "not supported",
     );
     check("num.partitions: 3", "node.id: 3", "f.yaml:10: spec.config.node.id: ", "set by Ottla");
     check("partitions: 3\n", "partitions: 0\n", "f.yaml:17: spec.partitions: ", "1 to");
@@ -87,7 +87,7 @@ fn rules_are_named_with_what_to_do() {
         "cluster: demo",
         "cluster: demo\n  topicName: __consumer_offsets",
         "f.yaml:17: spec.topicName: ",
-        "Kafka's own",
+        "internal topic",
     );
     check(
         "num.partitions: 3",
@@ -99,7 +99,7 @@ fn rules_are_named_with_what_to_do() {
         "num.partitions: 3",
         "listener.name.internal.max.connections: 3",
         "f.yaml:10: spec.config: ",
-        "not built yet",
+        "not supported",
     );
     check("kind: KafkaTopic", "kind: KafkaMirror", "f.yaml:13: kind: ", "or KafkaMirrorLink");
     check("name: orders", "name: Orders", "f.yaml:14: metadata.name: ", "lower-case");
@@ -107,18 +107,18 @@ fn rules_are_named_with_what_to_do() {
 }
 
 #[test]
-fn all_broken_rules_of_a_document_are_told() {
+fn all_violations_of_a_document_are_reported() {
     let text = GOOD.replace("replicas: 1", "replicas: 2").replace("port: 9092", "port: 9090");
     assert_eq!(errors_of(&text).len(), 2);
 }
 
 #[test]
-fn errors_speak_of_the_file_and_not_of_its_parser() {
+fn errors_use_manifest_terms_and_not_parser_terms() {
     let check = |from: &str, to: &str, expected: &str| assert_eq!(edited(from, to), [expected]);
     check(
         "\"false\"",
         "false",
-        "f.yaml:10: spec.config.auto.create.topics.enable: a string or an integer is wanted: put it in quotes, as \
+        "f.yaml:10: spec.config.auto.create.topics.enable: expected a string or an integer: put it in quotes, as \
          \"false\"",
     );
     check(
@@ -129,19 +129,19 @@ fn errors_speak_of_the_file_and_not_of_its_parser() {
     check(
         "type: internal}",
         "type: internal, tls: {}}",
-        "f.yaml:9: spec.listeners[0].tls: true or false is wanted",
+        "f.yaml:9: spec.listeners[0].tls: expected true or false",
     );
     check(
         "type: internal}",
         "type: internal, authentication: {type: scram}}",
-        "f.yaml:9: spec.listeners[0].authentication.type: 'scram' is unknown: use scram-sha-512, scram-sha-256, plain, \
+        "f.yaml:9: spec.listeners[0].authentication.type: unknown value 'scram': use one of scram-sha-512, scram-sha-256, plain, \
          tls, oauth",
     );
 }
 
-/// `cargo verify crds` shows that an API server refuses the same files with these words.
+/// `cargo verify crds` checks that an API server rejects the same files with the same messages.
 #[test]
-fn a_laptop_refuses_what_kubernetes_refuses() {
+fn local_validation_rejects_what_the_api_server_rejects() {
     let rules: String = crate::crds().map(|crd| crd.to_string()).concat();
     let mut count = 0;
     for entry in std::fs::read_dir("../../e2e/invalid").unwrap() {
@@ -149,29 +149,29 @@ fn a_laptop_refuses_what_kubernetes_refuses() {
         let name = file.file_stem().unwrap().to_string_lossy().into_owned();
         let text = std::fs::read_to_string(&file).unwrap();
         let expected = text.lines().next().and_then(|line| line.strip_prefix("# refused: "));
-        let (field, words) = expected.and_then(|line| line.split_once(": ")).expect(&name);
+        let (field, message) = expected.and_then(|line| line.split_once(": ")).expect(&name);
         let errors = match read_documents(&name, &text) {
             Ok(_) => panic!("{name} is accepted"),
             Err(errors) => errors,
         };
         // As in `spec.config[node.id]`, which is `spec.config.node.id` here.
         let field = match field.split_once(".config[") {
-            Some((around, key)) => format!("{around}.config.{}", key.trim_end_matches(']')),
+            Some((parent, key)) => format!("{parent}.config.{}", key.trim_end_matches(']')),
             None => field.to_owned(),
         };
-        // What is inside of something wrong is not looked at.
-        let around = field.rsplit_once('.').map(|(around, _)| around);
-        let is_told =
-            |error: &&FileError| error.field.as_deref() == around || error.to_string().contains(&field);
-        let told = errors.iter().find(is_told);
-        assert!(told.is_some(), "{name} is refused, but not at {field}: {errors:?}");
+        // The fields inside an invalid value are not checked, so the error may be at the enclosing field.
+        let parent = field.rsplit_once('.').map(|(parent, _)| parent);
+        let is_at_field =
+            |error: &&FileError| error.field.as_deref() == parent || error.to_string().contains(&field);
+        let reported = errors.iter().find(is_at_field);
+        assert!(reported.is_some(), "{name} is refused, but not at {field}: {errors:?}");
         // Where the API server gives general advice on quotes, the message here shows the value itself in quotes.
-        if words.ends_with("in quotes") {
-            assert!(told.is_some_and(|e| e.message.contains("in quotes, as \"")), "{name}: {errors:?}");
-        } else if rules.contains(words) {
+        if message.ends_with("in quotes") {
+            assert!(reported.is_some_and(|e| e.message.contains("in quotes, as \"")), "{name}: {errors:?}");
+        } else if rules.contains(message) {
             assert!(
-                told.is_some_and(|e| e.message.contains(words)),
-                "{name} is not told «{words}»: {errors:?}"
+                reported.is_some_and(|e| e.message.contains(message)),
+                "{name} has no error with «{message}»: {errors:?}"
             );
         }
         count += 1;
@@ -180,7 +180,7 @@ fn a_laptop_refuses_what_kubernetes_refuses() {
 }
 
 #[test]
-fn a_laptop_accepts_what_kubernetes_accepts() {
+fn local_validation_accepts_what_the_api_server_accepts() {
     for dir in ["e2e/valid", "examples"] {
         for entry in std::fs::read_dir(format!("../../{dir}")).unwrap() {
             let file = entry.unwrap().path();

@@ -3,14 +3,14 @@
 use super::resource::check_spec;
 use super::{FileError, ManifestFile, Place};
 use crate::mirror_worker::{SCHEMA, WorkerConfig};
-use crate::schema::misfits;
+use crate::schema::schema_violations;
 use crate::yaml::{self, LIMITS};
 
 impl ManifestFile {
-    /// Parses and validates the file as the configuration of `ottla-mirror`. The place locates further errors.
+    /// Parses and validates the file as the configuration of `ottla-mirror`. The returned `Place` locates later errors.
     ///
     /// # Errors
-    /// Everything that is wrong with it.
+    /// All errors in the file.
     pub fn parse_worker_config(&self) -> Result<(WorkerConfig, Place), Vec<FileError>> {
         let error = |line, message| vec![FileError { file: self.name.clone(), line, field: None, message }];
         let mut nodes =
@@ -30,9 +30,9 @@ impl ManifestFile {
         }
         check_spec(&place, &place.node, "")?;
         let value = place.node.to_json();
-        let misfits = misfits(&SCHEMA, "", &value);
-        if !misfits.is_empty() {
-            return Err(place.errors(misfits));
+        let violations = schema_violations(&SCHEMA, "", &value);
+        if !violations.is_empty() {
+            return Err(place.errors(violations));
         }
         let config: WorkerConfig =
             serde_json::from_value(value).map_err(|error| vec![place.error_at("", error.to_string())])?;

@@ -1,4 +1,4 @@
-//! The rules of a `KafkaCluster`, in order of its fields. Bounds stand at the types.
+//! The validation rules of a `KafkaCluster`, in the order of its fields. Simple bounds are attributes of the types.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -11,15 +11,15 @@ use super::{
     Role, Storage, Window, security_rules,
 };
 use crate::quantity::thousandths;
-use crate::rule::{Rule, Transition, check, not_built, validation, validations};
-use crate::schema::{misfits, schema_of};
+use crate::rule::{Rule, Transition, check, unsupported, validation, validations};
+use crate::schema::{schema_of, schema_violations};
 use crate::{ConfigValue, KafkaCluster, Violation};
 
-/// Names of Services and pods are made of these, and have at most 63 characters.
+/// The names of Services and pods are built from these names, and are limited to 63 characters.
 pub(crate) const CLUSTER: &[Rule<KafkaCluster>] = &[
     Rule {
         field: "metadata.name",
-        message: "use at most 40 lower-case letters, digits and '-', a letter first: Services are named after it",
+        message: "use at most 40 lower-case letters, digits and '-', starting with a letter: Services are named after the cluster",
         cel: "self.metadata.name.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')",
         holds: |cluster| {
             let name = &cluster.metadata.name;
@@ -28,7 +28,7 @@ pub(crate) const CLUSTER: &[Rule<KafkaCluster>] = &[
     },
     Rule {
         field: "spec.pools",
-        message: "the names of the cluster and of a pool have more than 51 characters together: shorten one",
+        message: "the cluster name and a pool name have more than 51 characters together: shorten one",
         cel: "self.spec.pools.all(pool, size(self.metadata.name) + size(pool.name) <= 51)",
         holds: |cluster| {
             cluster.spec.pools.iter().all(|pool| cluster.metadata.name.len() + pool.name.len() <= 51)
@@ -39,13 +39,13 @@ pub(crate) const CLUSTER: &[Rule<KafkaCluster>] = &[
 const SPEC: &[Rule<KafkaClusterSpec>] = &[
     Rule {
         field: "pools",
-        message: "no pool has the role broker: add it to one, somebody has to keep the records",
+        message: "no pool has the broker role: add it to at least one pool",
         cel: "self.pools.exists(pool, 'broker' in pool.roles)",
         holds: |spec| spec.pools.iter().any(|pool| pool.roles.contains(&Role::Broker)),
     },
     Rule {
         field: "pools",
-        message: "the nodes with the role controller vote on the cluster's metadata, which needs 1, 3 or 5 of them",
+        message: "the KRaft quorum needs 1, 3 or 5 nodes with the controller role: change the replicas or roles of a pool",
         cel: "self.pools.filter(pool, 'controller' in pool.roles).map(pool, pool.replicas).sum() in [1, 3, 5]",
         holds: |spec| {
             let controllers = spec.pools.iter().filter(|pool| pool.roles.contains(&Role::Controller));
@@ -54,7 +54,7 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
     },
     Rule {
         field: "pools",
-        message: "two pools have a node id in common: give one of them another firstNodeId",
+        message: "the node IDs of two pools overlap: change the firstNodeId of one of them",
         cel: "self.pools.all(one, self.pools.exists_one(other, other.firstNodeId < one.firstNodeId + one.replicas && \
               one.firstNodeId < other.firstNodeId + other.replicas))",
         holds: |spec| {
@@ -66,7 +66,7 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
     },
     Rule {
         field: "listeners",
-        message: "two listeners have the same port: give each its own",
+        message: "two listeners have the same port: give each listener its own port",
         cel: "self.listeners.all(one, self.listeners.exists_one(other, other.port == one.port))",
         holds: |spec| {
             let ports: BTreeSet<u16> = spec.listeners.iter().map(|listener| listener.port).collect();
@@ -75,19 +75,19 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
     },
     Rule {
         field: "listeners",
-        message: "no listener is of type internal: add one, brokers use it among themselves",
+        message: "no listener is of type internal: add one, for clients inside the Kubernetes cluster",
         cel: "self.listeners.exists(listener, listener.type == 'internal')",
         holds: |spec| spec.listeners.iter().any(|listener| listener.kind == ListenerType::Internal),
     },
     Rule {
         field: "config",
-        message: not_built!("settings of one listener (listener.name.…) are", "remove them"),
+        message: unsupported!("per-listener settings (listener.name.…) are", "remove them"),
         cel: "!has(self.config) || self.config.all(key, !key.startsWith('listener.name.'))",
         holds: |spec| !spec.config.keys().any(|key| key.starts_with("listener.name.")),
     },
     Rule {
         field: "image",
-        message: "this is not the name of an image: write it as in registry.example.com/ottla:0.1.0",
+        message: "invalid image reference: use a form such as registry.example.com/ottla:0.1.0",
         cel: "!has(self.image) || self.image.matches('^[A-Za-z0-9._/:@-]+$')",
         holds: |spec| {
             let mut characters = spec.image.iter().flat_map(|image| image.chars());
@@ -96,7 +96,7 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
     },
     Rule {
         field: "fencedBroker",
-        message: "no broker has this id: use the number that the name of its pod ends in",
+        message: "no broker has this node ID: use the number at the end of the broker's pod name",
         cel: "!has(self.fencedBroker) || self.pools.exists(pool, 'broker' in pool.roles && \
               pool.firstNodeId <= self.fencedBroker && self.fencedBroker < pool.firstNodeId + pool.replicas)",
         holds: |spec| {
@@ -106,7 +106,7 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
     },
     Rule {
         field: "fencedBroker",
-        message: "this broker is the only controller too, and no other can do without it: have three controllers first",
+        message: "this broker is also the only controller, which the cluster cannot run without: scale to three controllers first",
         cel: "!has(self.fencedBroker) || self.pools.exists(pool, 'controller' in pool.roles && \
               (pool.replicas > 1 || pool.firstNodeId != self.fencedBroker))",
         holds: |spec| {
@@ -123,13 +123,13 @@ fn node_ids(pool: &Pool) -> Range<i64> {
 
 const SPEC_CHANGES: &[Transition] = &[Transition {
     field: "pools",
-    message: "a pool has node ids of another one that was there before, whose volumes have data: give it another \
-                  firstNodeId, or the old name",
+    message: "a pool reuses the node IDs of an existing pool, whose volumes hold data: give it another \
+                  firstNodeId, or restore the old pool name",
     cel: "self.pools.all(pool, oldSelf.pools.all(old, old.name == pool.name || \
               pool.firstNodeId >= old.firstNodeId + old.replicas || old.firstNodeId >= pool.firstNodeId + pool.replicas))",
 }];
 
-/// Keys that follow from the rest of the resource, and what to do instead.
+/// Config keys that Ottla derives from the rest of the resource, each with advice on what to do instead.
 const OWNED_KEYS: &[(&str, &str)] = &[
     ("process.roles", "use spec.pools[].roles"),
     ("node.id", "use spec.pools[].firstNodeId"),
@@ -159,7 +159,7 @@ const OWNED_KEYS: &[(&str, &str)] = &[
 
 pub(super) const POOL: &[Rule<Pool>] = &[Rule {
     field: "name",
-    message: "use lower-case letters, digits and '-', neither first nor last",
+    message: "use lower-case letters, digits and '-', starting and ending with a letter or digit",
     cel: "self.name.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')",
     holds: |pool| is_label(&pool.name),
 }];
@@ -167,19 +167,19 @@ pub(super) const POOL: &[Rule<Pool>] = &[Rule {
 pub(super) const POOL_CHANGES: &[Transition] = &[
     Transition {
         field: "firstNodeId",
-        message: "a node's id cannot be changed, its volume belongs to it: use the old one",
+        message: "firstNodeId is immutable, because volumes are tied to node IDs: restore the previous value",
         cel: "self.firstNodeId == oldSelf.firstNodeId",
     },
     Transition {
         field: "roles",
-        message: not_built!("other roles for nodes that are there are", "use the old ones"),
+        message: unsupported!("changing the roles of an existing pool is", "restore the previous roles"),
         cel: "size(self.roles) == size(oldSelf.roles) && self.roles.all(role, role in oldSelf.roles)",
     },
 ];
 
 pub(super) const STORAGE: &[Rule<Storage>] = &[Rule {
     field: "size",
-    message: "less than 64Mi is no volume for a broker: is the unit missing, as in 10Gi?",
+    message: "a volume must be at least 64Mi: is the unit missing, as in 10Gi?",
     cel: "!isQuantity(string(self.size)) || quantity(string(self.size)).compareTo(quantity('64Mi')) >= 0",
     holds: |storage| storage.size.bytes() >= 64 << 20,
 }];
@@ -187,18 +187,18 @@ pub(super) const STORAGE: &[Rule<Storage>] = &[Rule {
 pub(super) const STORAGE_CHANGES: &[Transition] = &[
     Transition {
         field: "size",
-        message: "volumes can grow, not shrink: use the old size or more",
+        message: "volumes cannot shrink: use the previous size or a larger one",
         cel: "!isQuantity(string(self.size)) || !isQuantity(string(oldSelf.size)) || \
               quantity(string(self.size)).compareTo(quantity(string(oldSelf.size))) >= 0",
     },
     Transition {
         field: "class",
-        message: "a volume cannot change its storage class: use the old one",
+        message: "the storage class is immutable: restore the previous value",
         cel: "has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)",
     },
     Transition {
         field: "volumes",
-        message: "the nodes of a pool keep their number of volumes: add a pool with the new one, and remove this one",
+        message: "the number of volumes is immutable: add a pool with the new number, then remove this pool",
         cel: "(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)",
     },
 ];
@@ -217,7 +217,7 @@ pub(super) const RESOURCES: &[Rule<Resources>] = &[Rule {
     },
 }];
 
-/// Adds the rules that the requests and limits at `path` break.
+/// Adds the violations of the requests and limits at `path`.
 pub(crate) fn check_resources(path: &str, resources: &Resources, violations: &mut Vec<Violation>) {
     check(RESOURCES, path, resources, violations);
     check(AMOUNTS, &format!("{path}.requests"), &resources.requests, violations);
@@ -254,7 +254,7 @@ pub(super) const AMOUNTS: &[Rule<Amounts>] = &[
 pub(super) const LISTENER: &[Rule<Listener>] = &[
     Rule {
         field: "name",
-        message: "use lower-case letters and digits, a letter first",
+        message: "use lower-case letters and digits, starting with a letter",
         cel: "self.name.matches('^[a-z][a-z0-9]*$')",
         holds: |listener| {
             let name = &listener.name;
@@ -264,19 +264,19 @@ pub(super) const LISTENER: &[Rule<Listener>] = &[
     },
     Rule {
         field: "name",
-        message: "'controller' and 'replication' are the nodes' own listeners: use another name",
+        message: "'controller' and 'replication' are reserved for Ottla's own listeners: use another name",
         cel: "!(self.name in ['controller', 'replication'])",
         holds: |listener| !["controller", "replication"].contains(&listener.name.as_str()),
     },
     Rule {
         field: "port",
-        message: "9090, 9091, 9404 and 9405 are Ottla's own ports: use another one",
+        message: "ports 9090, 9091, 9404 and 9405 are reserved by Ottla: use another port",
         cel: "!(self.port in [9090, 9091, 9404, 9405])",
         holds: |listener| ![9090, 9091, 9404, 9405].contains(&listener.port),
     },
     Rule {
         field: "type",
-        message: not_built!("listeners of this type are", "use internal or nodeport"),
+        message: unsupported!("listeners of this type are", "use internal or nodeport"),
         cel: "self.type in ['internal', 'nodeport']",
         holds: |listener| matches!(listener.kind, ListenerType::Internal | ListenerType::NodePort),
     },
@@ -298,7 +298,7 @@ pub(super) const LISTENER: &[Rule<Listener>] = &[
 
 pub(super) const RACK: &[Rule<Rack>] = &[Rule {
     field: "topologyKey",
-    message: "this is no name of a label: use one that the Kubernetes nodes have, as in topology.kubernetes.io/zone",
+    message: "invalid label key: use a label of the Kubernetes nodes, such as topology.kubernetes.io/zone",
     cel: "self.topologyKey.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?\
           [A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$') && self.topologyKey.indexOf('/') <= 253",
     holds: |rack| is_label_key(&rack.topology_key),
@@ -307,7 +307,7 @@ pub(super) const RACK: &[Rule<Rack>] = &[Rule {
 pub(super) const WINDOW: &[Rule<Window>] = &[
     Rule {
         field: "cron",
-        message: "use five fields, as in '0 2 * * sat' for every Saturday at two",
+        message: "use five fields, as in '0 2 * * sat' for every Saturday at 02:00",
         cel: "self.cron.matches('^[^ ]+( [^ ]+){4}$')",
         holds: |window| {
             window.cron.split(' ').count() == 5 && window.cron.split(' ').all(|field| !field.is_empty())
@@ -323,7 +323,7 @@ pub(super) const WINDOW: &[Rule<Window>] = &[
 
 pub(super) const REBALANCE: &[Rule<Rebalance>] = &[Rule {
     field: "bytesPerSecond",
-    message: "with less than 1Mi a second partitions hardly move: is the unit missing, as in 50Mi?",
+    message: "the replication throttle must be at least 1Mi per second: is the unit missing, as in 50Mi?",
     cel: "!isQuantity(string(self.bytesPerSecond)) || \
           quantity(string(self.bytesPerSecond)).compareTo(quantity('1Mi')) >= 0",
     holds: |rebalance| rebalance.bytes_per_second.bytes() >= 1 << 20,
@@ -332,11 +332,11 @@ pub(super) const REBALANCE: &[Rule<Rebalance>] = &[Rule {
 /// The schema of a cluster's spec.
 pub(crate) static SCHEMA: LazyLock<Value> = LazyLock::new(schema_of::<KafkaClusterSpec>);
 
-/// The rules that a cluster breaks.
+/// Validates a cluster.
 pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     let spec = &cluster.spec;
-    let mut broken = misfits(&SCHEMA, "spec", spec);
-    let violations = &mut broken;
+    let mut found = schema_violations(&SCHEMA, "spec", spec);
+    let violations = &mut found;
     check(CLUSTER, "", cluster, violations);
     check(SPEC, "spec", spec, violations);
     if let Some(rack) = &spec.rack {
@@ -347,7 +347,7 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
         check(WINDOW, &format!("spec.changes.windows[{index}]"), window, violations);
     }
     for (key, advice) in OWNED_KEYS.iter().filter(|(key, _)| spec.config.contains_key(*key)) {
-        violations.push(Violation::new(format!("spec.config.{key}"), owned(advice)));
+        violations.push(Violation::new(format!("spec.config.{key}"), owned_key_message(advice)));
     }
     for (index, pool) in spec.pools.iter().enumerate() {
         let path = format!("spec.pools[{index}]");
@@ -362,20 +362,20 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
         check(LISTENER, &format!("spec.listeners[{index}]"), listener, violations);
     }
     security_rules::check_spec(spec, violations);
-    broken
+    found
 }
 
-fn owned(advice: &str) -> String {
+fn owned_key_message(advice: &str) -> String {
     format!("this key is set by Ottla: {advice}")
 }
 
-/// As Kubernetes names things.
+/// Whether `name` is an RFC 1123 label, apart from its length.
 pub(super) fn is_label(name: &str) -> bool {
     let inside = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     !name.is_empty() && name.bytes().all(inside) && !name.starts_with('-') && !name.ends_with('-')
 }
 
-/// As labels are named: at most 63 characters, and a domain of somebody's before them, if there is one.
+/// Whether `key` is a Kubernetes label key: an optional DNS prefix, and a name of at most 63 characters.
 fn is_label_key(key: &str) -> bool {
     let (domain, name) = key.split_once('/').map_or((None, key), |(domain, name)| (Some(domain), name));
     let is_end = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
@@ -388,11 +388,11 @@ fn is_label_key(key: &str) -> bool {
         && is_end(name.last())
 }
 
-/// The rules of a spec with those of its keys.
+/// The CEL rules of the spec, including those for the config keys that Ottla sets.
 pub(super) fn spec_validations() -> Vec<Value> {
     let owned_key = |(key, advice): &(&str, &str)| {
         let cel = format!("!has(self.config) || !('{key}' in self.config)");
-        validation(&format!("config['{key}']"), &owned(advice), &cel)
+        validation(&format!("config['{key}']"), &owned_key_message(advice), &cel)
     };
     let mut all = validations(SPEC, SPEC_CHANGES);
     all.extend(validations(security_rules::SPEC, &[]));

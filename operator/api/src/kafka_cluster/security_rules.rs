@@ -220,7 +220,7 @@ pub(super) const CERTIFICATE_AUTHORITIES: &[Rule<CertificateAuthorities>] = &[Ru
     holds: |it| it.overlap_minutes().is_some(),
 }];
 
-/// Adds the rules that the security settings of `spec` break.
+/// Adds the violations of the security settings in `spec`.
 pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation>) {
     check(SPEC, "spec", spec, violations);
     for (index, listener) in spec.listeners.iter().enumerate() {

@@ -9,7 +9,7 @@ use super::{
     MirrorMode, Side, Workers,
 };
 use crate::rule::{Rule, Transition, check};
-use crate::schema::{misfits, schema_of};
+use crate::schema::{schema_of, schema_violations};
 use crate::{KafkaMirrorLink, Violation, kafka_cluster, kafka_user};
 
 /// The schema of a link's spec.
@@ -79,12 +79,12 @@ pub(super) const SPEC: &[Rule<KafkaMirrorLinkSpec>] = &[
 pub(super) const SPEC_CHANGES: &[Transition] = &[
     Transition {
         field: "mode",
-        message: "a link cannot change its mode: use the old one, or create another KafkaMirrorLink",
+        message: "a link cannot change its mode: restore the previous value, or create another KafkaMirrorLink",
         cel: "self.mode == oldSelf.mode",
     },
     Transition {
         field: "target",
-        message: "a link cannot move to another target: use the old one, or create another KafkaMirrorLink",
+        message: "a link cannot move to another target: restore the previous value, or create another KafkaMirrorLink",
         cel: "(has(self.target.cluster) ? self.target.cluster : '') == \
               (has(oldSelf.target.cluster) ? oldSelf.target.cluster : '') && \
               (has(self.target.clusterNamespace) ? self.target.clusterNamespace : '') == \
@@ -216,10 +216,10 @@ fn fields(it: &LinkAuthentication) -> [bool; 4] {
     [it.username.is_some(), it.password.is_some(), it.certificate.is_some(), it.key.is_some()]
 }
 
-/// The rules that a link breaks. Its regular expressions are checked by `mirror::check_filters`.
+/// Validates a link. Its regular expressions are checked by `mirror::check_filters`.
 pub(crate) fn violations(link: &KafkaMirrorLink) -> Vec<Violation> {
     let spec = &link.spec;
-    let mut violations = misfits(&SCHEMA, "spec", spec);
+    let mut violations = schema_violations(&SCHEMA, "spec", spec);
     check(LINK, "", link, &mut violations);
     check(SPEC, "spec", spec, &mut violations);
     for side in Side::BOTH {

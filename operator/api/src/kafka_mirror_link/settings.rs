@@ -225,7 +225,7 @@ pub struct MirrorMaker2 {
     /// How the copies are named.
     #[serde(default)]
     pub naming: Naming,
-    /// What stands between the alias and the topic's name.
+    /// The separator between the alias and the topic name.
     #[serde(default = "dot")]
     #[schemars(length(min = 1, max = 8))]
     pub separator: String,
@@ -301,7 +301,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_confirmation_covers_only_what_it_stands_beside() {
+    fn writers_stopped_applies_only_to_the_promotion_that_it_is_set_with() {
         let overrides = "[{name: a, state: Promoted, writersStopped: true}, {name: b, state: Promoted}]";
         for (fields, expected) in [
             ("writersStopped: true", [true, false, false]),

@@ -44,14 +44,14 @@ pub struct KafkaMirrorLinkStatus {
     /// Kafka cluster ID of the source.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source_cluster_id: Option<String>,
-    /// What keeps something from being copied or promoted: the 20 most important problems.
+    /// Problems that block copying or promotion. Only the 20 most important are listed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub problems: Vec<LinkProblem>,
     /// The number of problems, including those that are not listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem_count: Option<i64>,
-    /// What to know before or after a switch, although it stops no copy.
+    /// Warnings that do not stop the copy, but matter before or after a promotion or failover.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub warnings: Vec<LinkProblem>,
@@ -101,7 +101,7 @@ pub struct RecopyStatus {
     pub approval: String,
     /// The number of records that exist only on the target, and would be lost.
     pub records_lost: i64,
-    /// The same for each topic.
+    /// The number of such records in each topic.
     #[serde(default)]
     pub topics: BTreeMap<String, i64>,
 }

@@ -8,7 +8,7 @@ use super::{
     SecretMetadata, UserAuthentication, UserAuthenticationType, UserQuotas,
 };
 use crate::rule::{Rule, Transition, check};
-use crate::schema::misfits;
+use crate::schema::schema_violations;
 use crate::{KafkaUser, Violation};
 
 pub(crate) const USER: &[Rule<KafkaUser>] = &[
@@ -35,19 +35,19 @@ pub(crate) const USER: &[Rule<KafkaUser>] = &[
 pub(crate) const USER_CHANGES: &[Transition] = &[
     Transition {
         field: "spec.cluster",
-        message: "a user cannot move to another cluster: use the old one, or create another KafkaUser",
+        message: "a user cannot move to another cluster: restore the previous value, or create another KafkaUser",
         cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || self.spec.cluster == oldSelf.spec.cluster",
     },
     Transition {
         field: "spec.clusterNamespace",
-        message: "a user cannot move to another cluster: use the old one, or create another KafkaUser",
+        message: "a user cannot move to another cluster: restore the previous value, or create another KafkaUser",
         cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
               (has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
               (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '')",
     },
     Transition {
         field: "spec.userName",
-        message: "a user cannot be renamed: use the old name, or create another KafkaUser",
+        message: "a user cannot be renamed: restore the previous name, or create another KafkaUser",
         cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
               (has(self.spec.userName) ? self.spec.userName : self.metadata.name) == \
               (has(oldSelf.spec.userName) ? oldSelf.spec.userName : self.metadata.name)",
@@ -198,10 +198,10 @@ pub(super) const ACL_RESOURCE: &[Rule<AclResource>] = &[
     },
 ];
 
-/// The rules that a user breaks.
+/// Validates a user.
 pub(crate) fn violations(user: &KafkaUser) -> Vec<Violation> {
     let spec = &user.spec;
-    let mut violations = misfits(&SCHEMA, "spec", spec);
+    let mut violations = schema_violations(&SCHEMA, "spec", spec);
     check(USER, "", user, &mut violations);
     check(SPEC, "spec", spec, &mut violations);
     if let Some(authentication) = &spec.authentication {

@@ -1,10 +1,10 @@
-//! What a worker says about its share of a link: at `/status`, and in the link's state topic.
+//! A worker's report on its share of a link, served at `/status` and written to the link's state topic.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-/// The most problems, and the most warnings, in a report.
+/// The maximum number of problems, and of warnings, in a report.
 pub const PROBLEMS_MAX: usize = 20;
 
 /// The report of one worker, or of all workers of a link after [`Report::merge`].
@@ -33,11 +33,11 @@ pub struct Report {
     pub topics: BTreeMap<String, TopicReport>,
     /// When the offsets of all groups were last copied, in milliseconds since 1970.
     pub groups_synced_at_ms: Option<i64>,
-    /// What keeps something from being copied or promoted, the most important first.
+    /// Problems that block copying or promotion, the most important first.
     pub problems: Vec<Problem>,
     /// The number of problems, including those left out.
     pub problem_count: u64,
-    /// What should be known before a switch, although the copy goes on.
+    /// Warnings that do not stop the copy, but matter for a promotion or failover.
     pub warnings: Vec<Problem>,
     /// Diverged topics that wait for an approval.
     pub recopy: Option<Recopy>,

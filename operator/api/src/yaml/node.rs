@@ -60,7 +60,7 @@ impl Node {
         entry.map(|entry| &entry.value).filter(|value| !value.is_null())
     }
 
-    /// The line of the field at `path`, as in `spec.pools[0].replicas`, or of the nearest field around it.
+    /// The line of the field at `path`, such as `spec.pools[0].replicas`, or else of the nearest enclosing field.
     pub(crate) fn line_of(&self, mut path: &str) -> u64 {
         let (mut node, mut line) = (self, self.line);
         while let Some((inner, inner_line, rest)) = node.step(path) {
@@ -83,7 +83,7 @@ impl Node {
         candidates.max_by_key(|(.., rest)| path.len() - rest.len())
     }
 
-    /// The same as JSON. A key whose value is null is left out, as the API server drops it.
+    /// Converts the value to JSON. A key whose value is null is left out, as the API server drops it.
     pub(crate) fn to_json(&self) -> Value {
         match &self.content {
             Content::Null => Value::Null,

@@ -12,9 +12,9 @@ fn error_within(limits: Limits, bytes: impl AsRef<[u8]>) -> String {
 }
 
 #[track_caller]
-fn assert_refused(bytes: impl AsRef<[u8]>, line: u64, says: &str) {
+fn assert_refused(bytes: impl AsRef<[u8]>, line: u64, fragment: &str) {
     let error = error_within(LIMITS, bytes);
-    assert!(error.starts_with(&format!("{line}: ")) && error.contains(says), "{error}");
+    assert!(error.starts_with(&format!("{line}: ")) && error.contains(fragment), "{error}");
 }
 
 /// The expected values are those that kubectl 1.34 prints for the same input.

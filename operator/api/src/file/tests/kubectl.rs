@@ -28,8 +28,8 @@ fn topic_config(config: &str) -> BTreeMap<String, String> {
 }
 
 #[track_caller]
-fn assert_refused(errors: &[String], start: &str, says: &str) {
-    assert!(errors.len() == 1 && errors[0].starts_with(start) && errors[0].contains(says), "{errors:?}");
+fn assert_refused(errors: &[String], start: &str, fragment: &str) {
+    assert!(errors.len() == 1 && errors[0].starts_with(start) && errors[0].contains(fragment), "{errors:?}");
 }
 
 #[test]
@@ -50,7 +50,7 @@ fn lists_are_flattened() {
         }
     }
     assert_eq!(resources(&format!("{cluster:#}\n{topic}\n")), resources(GOOD));
-    assert_refused(&errors_of(&list(topic.clone()).to_string()), "f.yaml:1: items: ", "a list is wanted");
+    assert_refused(&errors_of(&list(topic.clone()).to_string()), "f.yaml:1: items: ", "expected a list");
     assert_refused(&errors_of(&json!([topic]).to_string()), "f.yaml:1: ", "'kind: List'");
 }
 
@@ -63,7 +63,7 @@ fn errors_in_lists_and_json_have_their_line() {
     {
         let line =
             text.lines().position(|line| line.contains("partitions") && line.ends_with(": 0")).unwrap();
-        assert_refused(&errors_of(&text), &format!("f.yaml:{}: spec.partitions: ", line + 1), "use 1 to");
+        assert_refused(&errors_of(&text), &format!("f.yaml:{}: spec.partitions: ", line + 1), "must be 1 to");
     }
 }
 
@@ -210,7 +210,7 @@ fn the_last_of_thousands_of_topics_is_read() {
 }
 
 #[test]
-fn a_flood_of_errors_is_cut_short() {
+fn the_number_of_errors_is_limited() {
     let fields: String = (0..1000).map(|number| format!("  field{number}: 1\n")).collect();
     assert_eq!(errors_of(&format!("{GOOD}{fields}")).len(), 50);
 }
