@@ -11,7 +11,7 @@ use tokio::net::TcpListener;
 use tokio::time::sleep;
 
 use crate::broker::Broker;
-use crate::cluster::Cluster;
+use crate::safety::Cluster;
 use crate::metrics;
 use crate::volume::Volume;
 

@@ -6,7 +6,7 @@
 //! whom, is fixed in `docs/decisions/0005-what-a-pod-knows.md`; it talks to no Kubernetes.
 
 mod broker;
-mod cluster;
+mod safety;
 mod configuration;
 mod endpoint;
 mod exit;

@@ -18,7 +18,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
 
 use crate::broker::Broker;
-use crate::cluster::Cluster;
+use crate::safety::Cluster;
 use crate::configuration::{self, Configuration, Written};
 use crate::endpoint::Endpoint;
 use crate::exit::{ExitCode, Failure};

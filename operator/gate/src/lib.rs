@@ -5,20 +5,20 @@
 
 mod lag;
 mod leaders;
-mod leave;
+mod decommission;
 mod log_dirs;
-mod moves;
+mod reassignment;
 mod stop;
 mod view;
-mod votes;
+mod voters;
 
 pub use lag::lagging;
 pub use leaders::return_leaders;
-pub use leave::{Forgotten, MayLeave, Standing, forget, may_leave, standing};
+pub use decommission::{Forgotten, MayLeave, Standing, forget, may_leave, standing};
 pub use log_dirs::{RELOCATION_RATE, direct_replicas, limit_relocations};
-pub use moves::{
+pub use reassignment::{
     Layout, Partition, RATES, cordon, end_moves, layout, limit_copies, replication_factor, start_moves,
     unlimit_copies, validate_copy_limits,
 };
 pub use stop::{MayRest, MayStop, Obstacle, Refusal, Stop, may_begin_anew, may_rest, may_stop, unkept};
-pub use votes::{Vote, change_votes};
+pub use voters::{Vote, change_votes};

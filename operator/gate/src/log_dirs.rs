@@ -6,7 +6,7 @@ use client::{AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource};
 use env::Env;
 use model::{ErrorCode, NodeId, TopicPartition};
 
-use crate::moves::alter;
+use crate::reassignment::alter;
 
 /// The rate at which each broker copies between its directories.
 pub const RELOCATION_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
