@@ -1,4 +1,4 @@
-# Every field that has a meaning today.
+# Every field that is implemented.
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata:

@@ -1,4 +1,4 @@
-# No field that could be left out; sizes are numbers, too.
+# Only the required fields. A size may also be a number.
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: smallest}

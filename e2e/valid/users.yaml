@@ -1,4 +1,4 @@
-# Every field of a KafkaUser, and the fewest.
+# KafkaUsers with every field, and with only the required fields.
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaUser
 metadata: {name: orders}

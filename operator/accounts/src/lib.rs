@@ -30,7 +30,7 @@ impl Catalog {
         Ok(Self { credentials, quotas: client.describe_client_quotas().await? })
     }
 
-    /// All that Kafka stores for one principal.
+    /// Everything that Kafka stores for one principal.
     ///
     /// # Errors
     /// Its ACLs cannot be read.

@@ -1,4 +1,4 @@
-//! The node's configuration: what the pod was told, together with what it knows of itself, as `server.properties`.
+//! Renders the node's `server.properties` from the pod's annotations and its own name and address.
 
 use std::path::Path;
 
@@ -6,47 +6,48 @@ use render::{LocalFacts, NodeSpec, Placement, Pod, server_properties};
 
 use crate::exit::{ExitCode, Failure};
 
-/// All that follows from the pod's annotations.
+/// The node's configuration, derived from the pod's annotations.
 #[derive(Debug)]
 pub struct Configuration {
-    /// What the node shall be.
+    /// The node spec annotation.
     pub spec: NodeSpec,
-    /// Where it is.
+    /// The placement annotation.
     pub placement: Placement,
-    /// What that means in this pod.
+    /// The placement, resolved for this pod.
     pub facts: LocalFacts,
     /// The text of `server.properties`.
     pub properties: String,
 }
 
-/// What became of the file.
+/// The outcome of writing the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Written {
-    /// There was none.
+    /// The file did not exist.
     New,
-    /// It is as it was.
+    /// The file already had this content.
     Same,
-    /// It said something else: a broker that runs goes on with that until it starts again.
+    /// The file had other content, which a running broker keeps using until it restarts.
     Changed,
 }
 
 impl Configuration {
     /// Reads the projected annotations and renders. Writes nothing.
     pub fn read(node_spec: &Path, placement: &Path, pod: &Pod<'_>) -> Result<Self, Failure> {
-        let wrong = |path: &Path, reason: &dyn std::fmt::Display| {
+        let invalid = |path: &Path, reason: &dyn std::fmt::Display| {
             Failure::new(ExitCode::Configuration, format_args!("{}: {reason}", path.display()))
         };
         let spec_text = read_annotation(node_spec)?;
-        let spec = NodeSpec::from_json(&spec_text).map_err(|error| wrong(node_spec, &error))?;
+        let spec = NodeSpec::from_json(&spec_text).map_err(|error| invalid(node_spec, &error))?;
         let placement_text = read_annotation(placement)?;
-        let from = placement;
-        let placement = Placement::from_json(&placement_text).map_err(|error| wrong(from, &error))?;
-        let facts = placement.local_facts(pod).map_err(|error| wrong(from, &error))?;
-        let properties = server_properties(&spec, &facts).map_err(|error| wrong(from, &error))?;
+        let placement_path = placement;
+        let placement =
+            Placement::from_json(&placement_text).map_err(|error| invalid(placement_path, &error))?;
+        let facts = placement.local_facts(pod).map_err(|error| invalid(placement_path, &error))?;
+        let properties = server_properties(&spec, &facts).map_err(|error| invalid(placement_path, &error))?;
         Ok(Self { spec, placement, facts, properties })
     }
 
-    /// Puts the broker into a rack.
+    /// Sets `broker.rack`, and renders the properties again.
     pub fn set_rack(&mut self, rack: String) -> Result<(), Failure> {
         self.facts.rack = Some(rack);
         self.properties = server_properties(&self.spec, &self.facts)
@@ -56,20 +57,20 @@ impl Configuration {
 }
 
 fn read_annotation(path: &Path) -> Result<String, Failure> {
-    let wrong = |reason: &dyn std::fmt::Display| {
+    let invalid = |reason: &dyn std::fmt::Display| {
         Failure::new(ExitCode::Configuration, format_args!("{}: {reason}", path.display()))
     };
-    let text = std::fs::read_to_string(path).map_err(|error| wrong(&error))?;
+    let text = std::fs::read_to_string(path).map_err(|error| invalid(&error))?;
     // An annotation that a pod does not have is projected as an empty file.
     if text.trim().is_empty() {
-        return Err(wrong(
-            &"the pod lacks this annotation: delete the pod, so that it is made as its StatefulSet says",
+        return Err(invalid(
+            &"the pod lacks this annotation: delete the pod, so that its StatefulSet recreates it",
         ));
     }
     Ok(text)
 }
 
-/// Writes the file as a whole, and only when it is not so already.
+/// Replaces the file atomically, unless it already has this content.
 pub fn write(path: &Path, text: &str) -> Result<Written, Failure> {
     let written = match std::fs::read(path) {
         Ok(old) if old == text.as_bytes() => return Ok(Written::Same),
@@ -104,8 +105,8 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named_with_its_file() {
-        for (spec, placement, pod, says) in [
+    fn errors_name_their_file() {
+        for (spec, placement, pod, expected) in [
             ("", PLACEMENT, "demo-0", "node-spec: the pod lacks this annotation"),
             ("{", PLACEMENT, "demo-0", "node-spec: not a node spec: "),
             (SPEC, "", "demo-0", "placement: the pod lacks this annotation"),
@@ -115,19 +116,19 @@ mod tests {
         ] {
             let failure = read(spec, placement, pod).unwrap_err();
             assert_eq!(failure.code, ExitCode::Configuration, "{failure}");
-            assert!(failure.to_string().contains(says), "{failure}");
+            assert!(failure.to_string().contains(expected), "{failure}");
         }
     }
 
     #[test]
-    fn the_file_is_written_only_when_it_says_something_else() {
+    fn the_file_is_written_only_when_its_content_differs() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("server.properties");
         for (text, expected) in [("a", Written::New), ("a", Written::Same), ("b", Written::Changed)] {
             assert_eq!(write(&path, text).unwrap(), expected);
             assert_eq!(std::fs::read_to_string(&path).unwrap(), text);
         }
-        assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 1, "something was left beside it");
+        assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 1, "a temporary file was left behind");
         assert!(write(&dir.path().join("none/server.properties"), "a").is_err());
     }
 }

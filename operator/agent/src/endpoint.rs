@@ -1,5 +1,5 @@
-//! The HTTP endpoint: `/startupz` and `/readyz` for probes, `/metrics` for Prometheus. The broker's container says by
-//! `POST /stopping` that it is about to stop, and asks by `GET /stoppable` whether it should wait for others.
+//! The HTTP endpoint: `/startupz` and `/readyz` for probes, `/metrics` for Prometheus. The broker container's preStop
+//! hook announces a shutdown with `POST /stopping`, and polls `GET /stoppable` while other replicas have to catch up.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -11,30 +11,30 @@ use tokio::net::TcpListener;
 use tokio::time::sleep;
 
 use crate::broker::Broker;
-use crate::safety::Cluster;
 use crate::metrics;
+use crate::safety::SafetyChecks;
 use crate::volume::Volume;
 
-/// How often a broker that is about to stop is asked whether it has begun to.
+/// How often a broker that is about to stop is polled to see whether its shutdown has begun.
 const STOP_INTERVAL: Duration = Duration::from_millis(50);
 
-/// What the answers come from.
+/// The state behind the HTTP endpoint.
 pub struct Endpoint {
     broker: Broker,
-    cluster: Cluster,
+    checks: SafetyChecks,
     volumes: Vec<Volume>,
-    /// The broker will be told to stop, but does not know yet.
+    /// The preStop hook has run, but the broker has not received SIGTERM yet.
     is_stopping: AtomicBool,
-    /// What was logged last.
+    /// The readiness that was last logged.
     was_ready: AtomicBool,
 }
 
 impl Endpoint {
-    /// An endpoint for a pod with this broker, cluster and volumes.
-    pub fn new(broker: Broker, cluster: Cluster, volumes: Vec<Volume>) -> Self {
+    /// An endpoint for a pod with this broker and these volumes.
+    pub fn new(broker: Broker, checks: SafetyChecks, volumes: Vec<Volume>) -> Self {
         Self {
             broker,
-            cluster,
+            checks,
             volumes,
             is_stopping: AtomicBool::new(false),
             was_ready: AtomicBool::new(false),
@@ -52,11 +52,11 @@ impl Endpoint {
 
     async fn respond(self: Arc<Self>, method: &Method, path: &str, peer: SocketAddr) -> Response {
         match (method, path) {
-            // The endpoint is there once the configuration is.
+            // The endpoint starts only after the configuration is written.
             (&Method::GET, "/startupz") => probe(None),
-            (&Method::GET, "/readyz") => probe(self.unready_because().await),
+            (&Method::GET, "/readyz") => probe(self.unready_reason().await),
             (&Method::GET, "/metrics") => {
-                let is_ready = self.unready_because().await.is_none();
+                let is_ready = self.unready_reason().await.is_none();
                 let spaces =
                     self.volumes.iter().filter_map(|volume| Some((volume.number, volume.space().ok()?)));
                 let page = metrics::page(is_ready, &spaces.collect::<Vec<_>>());
@@ -67,23 +67,25 @@ impl Endpoint {
                 text(StatusCode::OK, "ok\n")
             }
             (&Method::GET, "/stoppable") if peer.ip().to_canonical().is_loopback() => {
-                probe(match self.broker.unready_because().await {
-                    // Nobody is served by it.
+                probe(match self.broker.unready_reason().await {
+                    // A broker that is not ready serves no clients, so it may stop.
                     Some(_) => None,
-                    None => self.cluster.must_stay_because().await,
+                    None => self.checks.stop_blocker().await,
                 })
             }
-            (_, "/stopping") => text(StatusCode::FORBIDDEN, "only the pod itself may POST this\n"),
-            (_, "/startupz" | "/readyz" | "/metrics") => text(StatusCode::METHOD_NOT_ALLOWED, "only GET\n"),
-            _ => text(StatusCode::NOT_FOUND, "there are /startupz, /readyz and /metrics\n"),
+            (_, "/stopping") => text(StatusCode::FORBIDDEN, "only a POST from within the pod is allowed\n"),
+            (_, "/startupz" | "/readyz" | "/metrics") => {
+                text(StatusCode::METHOD_NOT_ALLOWED, "only GET is allowed\n")
+            }
+            _ => text(StatusCode::NOT_FOUND, "not found; the paths are /startupz, /readyz and /metrics\n"),
         }
     }
 
-    async fn unready_because(&self) -> Option<String> {
+    async fn unready_reason(&self) -> Option<String> {
         let reason = match self.is_stopping.load(Relaxed) {
             true => Some("the broker is about to stop".to_owned()),
-            false => match self.broker.unready_because().await {
-                None => self.cluster.lags_because().await,
+            false => match self.broker.unready_reason().await {
+                None => self.checks.lag_reason().await,
                 reason => reason,
             },
         };
@@ -96,15 +98,15 @@ impl Endpoint {
         reason
     }
 
-    /// Not ready from now on; once the broker has its SIGTERM it says so itself. What it says counts again from then,
-    /// since its container is also stopped alone, to be started again, when it fails its liveness probe.
+    /// Reports the pod as not ready until the broker, after SIGTERM, does so itself. From then on the broker's own
+    /// readiness counts again, because a failed liveness probe restarts only its container and not the agent.
     fn begin_stop(self: Arc<Self>) {
         if self.is_stopping.swap(true, Relaxed) {
             return;
         }
         tracing::info!("the broker is about to stop");
         tokio::spawn(async move {
-            while self.broker.unready_because().await.is_none() {
+            while self.broker.unready_reason().await.is_none() {
                 sleep(STOP_INTERVAL).await;
             }
             self.is_stopping.store(false, Relaxed);

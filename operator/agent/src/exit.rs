@@ -1,15 +1,15 @@
-//! How `run` ends: one exit code for each kind of trouble, and one line that says what to do.
+//! The failures of `run`: one exit code for each kind, and one line that says what to do.
 
-/// Why the process ends; the numbers are its exit codes. 0 is the end that was asked for. A number that `ottla-broker`
-/// has too means the same there.
+/// The exit codes of a failure; a requested shutdown exits with 0. A code that `ottla-broker` also uses has the same
+/// meaning there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ExitCode {
-    /// None of the others.
+    /// Any other failure.
     Other = 1,
-    /// The command line is wrong.
+    /// The command line is invalid.
     Usage = 2,
-    /// What the pod was told cannot be understood or followed.
+    /// The pod's annotations are invalid or cannot be applied.
     Configuration = 10,
     /// The port is in use.
     Listen = 11,
@@ -17,11 +17,11 @@ pub enum ExitCode {
     Identity = 12,
     /// The volume cannot be read, written or formatted.
     Volume = 15,
-    /// The volume is empty, but the cluster has served already.
+    /// The volume is empty, but the node has been running before.
     DataMissing = 21,
-    /// The volume holds files that are nobody's of ours.
+    /// The volume holds files that do not belong to a broker.
     ForeignFiles = 22,
 }
 
-/// What ended the process, as one line.
+/// An exit code with its one-line message.
 pub type Failure = process::Failure<ExitCode>;

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use render::{ListenerFile, LocalFacts, NodeSpec};
 
 /// How long a new pod waits.
-pub const PATIENCE: Duration = Duration::from_secs(30);
+pub const TIMEOUT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The first listener whose certificate is about to get the address that it advertises, and that address.
@@ -23,11 +23,11 @@ pub fn uncovered<'a>(spec: &'a NodeSpec, facts: &LocalFacts) -> Option<(&'a str,
     })
 }
 
-/// Waits until no listener is [`uncovered`], or for `patience`.
-pub async fn wait(spec: &NodeSpec, facts: &LocalFacts, patience: Duration) {
+/// Waits until no listener is [`uncovered`], or until `timeout` has passed.
+pub async fn wait(spec: &NodeSpec, facts: &LocalFacts, timeout: Duration) {
     let started = Instant::now();
     while let Some((listener, address)) = uncovered(spec, facts) {
-        if started.elapsed() >= patience {
+        if started.elapsed() >= timeout {
             tracing::warn!(
                 listener,
                 %address,

@@ -1,12 +1,11 @@
 //! `ottla-agent`: the sidecar in every broker pod.
 //!
-//! `run` checks that the volume is this cluster's and this node's, renders `server.properties`, and then answers probes
-//! until it is told to end. `pre-stop` tells it that the pod goes, and waits for other replicas that have to catch up
-//! first. The broker needs it to start and no longer: it serves on while the agent is away. What reaches it, and from
-//! whom, is fixed in `docs/decisions/0005-what-a-pod-knows.md`; it talks to no Kubernetes.
+//! `run` checks that the volumes belong to this cluster and node, renders `server.properties`, and then serves probes
+//! until SIGTERM. `pre-stop` notifies it that the pod is terminating, and waits for other replicas that have to catch up
+//! first. The broker needs the agent only to start, and keeps running while the agent is down. The agent never calls the
+//! Kubernetes API; `docs/decisions/0005-what-a-pod-knows.md` defines its inputs.
 
 mod broker;
-mod safety;
 mod configuration;
 mod endpoint;
 mod exit;
@@ -15,6 +14,7 @@ mod metrics;
 mod pre_stop;
 mod rack;
 mod run;
+mod safety;
 mod volume;
 
 use std::process::ExitCode;

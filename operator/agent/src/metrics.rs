@@ -1,10 +1,10 @@
-//! The agent's own series, in Prometheus' text form. The broker has its own page.
+//! The agent's metrics in the Prometheus text format. The broker has its own endpoint.
 
 use std::fmt::Write;
 
 use crate::volume::Space;
 
-/// The page. `spaces` has the volumes, by their numbers, that the system tells of.
+/// Renders the metrics. `spaces` holds the volumes whose size could be read, with their numbers.
 pub fn page(is_broker_ready: bool, spaces: &[(u8, Space)]) -> String {
     let mut text = String::new();
     let mut gauge = |name: &str, help: &str, samples: Vec<(String, u64)>| {
@@ -20,10 +20,10 @@ pub fn page(is_broker_ready: bool, spaces: &[(u8, Space)]) -> String {
         let labels = |number| format!("{{volume=\"{}\"}}", render::volume_name(number));
         spaces.iter().map(|(number, space)| (labels(*number), value(space))).collect()
     };
-    gauge("ottla_agent_up", "1 while the agent of the pod answers.", one(1));
+    gauge("ottla_agent_up", "1 while the pod's agent is running.", one(1));
     gauge(
         "ottla_agent_broker_ready",
-        "1 when the broker of the pod can serve clients.",
+        "1 if the pod's broker is ready, otherwise 0.",
         one(is_broker_ready.into()),
     );
     gauge(
@@ -33,7 +33,7 @@ pub fn page(is_broker_ready: bool, spaces: &[(u8, Space)]) -> String {
     );
     gauge(
         "ottla_agent_volume_available_bytes",
-        "What can still be written to the volume.",
+        "Free disk space on the volume.",
         each(|space| space.available_bytes),
     );
     text
@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_is_as_prometheus_reads_it() {
+    fn metrics_are_in_the_prometheus_text_format() {
         let space = Space { size_bytes: 100, available_bytes: 7 };
         let text = page(true, &[(0, space), (1, space)]);
         let samples: Vec<&str> = text.lines().filter(|line| !line.starts_with('#')).collect();
@@ -58,7 +58,7 @@ mod tests {
         ];
         assert_eq!(samples, expected);
         assert!(text.starts_with(
-            "# HELP ottla_agent_up 1 while the agent of the pod answers.\n# TYPE ottla_agent_up gauge\n"
+            "# HELP ottla_agent_up 1 while the pod's agent is running.\n# TYPE ottla_agent_up gauge\n"
         ));
         assert!(!page(false, &[]).contains("volume"));
     }

@@ -1,8 +1,8 @@
-//! The rack of the pod's broker: the value of a label of the Kubernetes node, which the operator reads and writes on the
-//! pod, and the kubelet shows here as a file.
+//! The rack of the pod's broker. The operator copies a label of the Kubernetes node to an annotation of the pod, and the
+//! kubelet projects that annotation into a file.
 //!
-//! That comes a moment after the pod's start, and not without an operator. So that brokers start without one, the last
-//! rack is remembered on the volume, and taken when there is no news for a while: a volume seldom leaves its zone.
+//! The annotation arrives shortly after the pod starts, and only while the operator is running. So that brokers can start
+//! without the operator, the last rack is cached on the volume and used after a timeout: a volume rarely changes zones.
 
 use std::fs;
 use std::path::PathBuf;
@@ -10,79 +10,79 @@ use std::time::{Duration, Instant};
 
 use tokio::time::sleep;
 
-/// How long a new pod waits for news when there is a rack to begin with.
-pub const PATIENCE: Duration = Duration::from_secs(20);
-const LOOK_INTERVAL: Duration = Duration::from_millis(100);
+/// How long a new pod waits for the annotation before it falls back to the cached rack.
+pub const TIMEOUT: Duration = Duration::from_secs(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Where a rack is looked for.
+/// The sources of a broker's rack.
 #[derive(Debug)]
-pub struct Racks {
-    /// The label that names it.
+pub struct RackSource {
+    /// The key of the node label.
     pub label: String,
-    /// What the pod is told.
-    pub told: PathBuf,
-    /// The last one, beside its label: that of another label is another kind of place.
-    pub remembered: PathBuf,
-    /// How long to wait for news when there is a last one.
-    pub patience: Duration,
+    /// The file with the projected annotation.
+    pub annotation: PathBuf,
+    /// The file with the last rack, as `label=rack`. A rack that was cached for another label is not used.
+    pub cached: PathBuf,
+    /// How long to wait for the annotation before using the cached rack.
+    pub timeout: Duration,
 }
 
-impl Racks {
-    /// What the pod waits for, and what a person can do.
+impl RackSource {
+    /// The message shown while the pod waits for its rack.
     pub fn reason(&self) -> String {
         format!(
-            "the broker waits for its rack, the label {} of the Kubernetes node, which the operator writes on the pod: \
-             see that the operator runs, and what the status of the KafkaCluster says",
+            "waiting for the broker's rack, the label {} of the Kubernetes node, which the operator copies to the pod: \
+             check that the operator is running, and check the status of the KafkaCluster",
             self.label
         )
     }
 
-    /// The rack, once there is one.
+    /// Waits until the rack is known.
     pub async fn wait(&self) -> String {
         let started = Instant::now();
-        let mut has_complained = false;
+        let mut has_warned = false;
         loop {
             let waited = started.elapsed();
             if let Some(rack) = self.find(waited) {
                 return rack;
             }
-            if waited >= self.patience && !has_complained {
-                has_complained = true;
+            if waited >= self.timeout && !has_warned {
+                has_warned = true;
                 tracing::warn!("{}", self.reason());
             }
-            sleep(LOOK_INTERVAL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     fn find(&self, waited: Duration) -> Option<String> {
         // Without the annotation the file is empty.
-        let told = fs::read_to_string(&self.told).unwrap_or_default();
-        if !told.trim().is_empty() {
-            return Some(told.trim().to_owned());
+        let annotation = fs::read_to_string(&self.annotation).unwrap_or_default();
+        if !annotation.trim().is_empty() {
+            return Some(annotation.trim().to_owned());
         }
-        if waited < self.patience {
+        if waited < self.timeout {
             return None;
         }
-        let remembered = fs::read_to_string(&self.remembered).ok()?;
-        // A line without its end was not written to the end.
-        let (label, rack) = remembered.strip_suffix('\n')?.split_once('=')?;
+        let cached = fs::read_to_string(&self.cached).ok()?;
+        // A line without a line feed was only partially written.
+        let (label, rack) = cached.strip_suffix('\n')?.split_once('=')?;
         (label == self.label).then(|| {
             tracing::warn!(
                 rack,
-                "the operator does not say in which rack the broker is: it is taken for the last one"
+                "the operator has not set the pod's rack annotation; using the broker's last known rack"
             );
             rack.to_owned()
         })
     }
 
-    /// Keeps a rack for the next start. Without it that start only has to wait.
-    pub fn remember(&self, rack: &str) {
+    /// Caches the rack for the next start. If that fails, the next start only has to wait for the operator.
+    pub fn cache(&self, rack: &str) {
         let line = format!("{}={rack}\n", self.label);
-        if fs::read_to_string(&self.remembered).is_ok_and(|found| found == line) {
+        if fs::read_to_string(&self.cached).is_ok_and(|found| found == line) {
             return;
         }
-        if let Err(error) = fs::write(&self.remembered, line) {
-            tracing::warn!(%error, path = %self.remembered.display(), "remember the rack");
+        if let Err(error) = fs::write(&self.cached, line) {
+            tracing::warn!(%error, path = %self.cached.display(), "failed to cache the rack on the volume; the next start may have to wait for the operator");
         }
     }
 }
@@ -92,30 +92,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn news_count_at_once_and_the_last_rack_after_a_while() {
+    fn the_annotation_applies_at_once_and_the_cached_rack_after_the_timeout() {
         let dir = tempfile::tempdir().unwrap();
         let path = |name: &str| dir.path().join(name);
-        let of = |label: &str| Racks {
+        let of = |label: &str| RackSource {
             label: label.to_owned(),
-            told: path("told"),
-            remembered: path("rack"),
-            patience: PATIENCE,
+            annotation: path("told"),
+            cached: path("rack"),
+            timeout: TIMEOUT,
         };
-        let racks = of("zone");
-        // Before the first news there is nothing to start with, however long it takes.
-        assert_eq!(racks.find(PATIENCE * 100), None);
+        let source = of("zone");
+        // Without an annotation or a cached rack there is no result, however long the wait.
+        assert_eq!(source.find(TIMEOUT * 100), None);
         fs::write(path("told"), "").unwrap();
-        assert_eq!(racks.find(PATIENCE * 100), None);
+        assert_eq!(source.find(TIMEOUT * 100), None);
 
-        racks.remember("a");
-        assert_eq!(racks.find(PATIENCE / 2), None);
-        assert_eq!(racks.find(PATIENCE).as_deref(), Some("a"));
-        assert_eq!(of("region").find(PATIENCE), None);
+        source.cache("a");
+        assert_eq!(source.find(TIMEOUT / 2), None);
+        assert_eq!(source.find(TIMEOUT).as_deref(), Some("a"));
+        assert_eq!(of("region").find(TIMEOUT), None);
         fs::write(path("told"), "b").unwrap();
-        assert_eq!(racks.find(Duration::ZERO).as_deref(), Some("b"));
+        assert_eq!(source.find(Duration::ZERO).as_deref(), Some("b"));
 
         fs::write(path("told"), "").unwrap();
         fs::write(path("rack"), "zone=eu-we").unwrap();
-        assert_eq!(racks.find(PATIENCE), None, "it was cut off");
+        assert_eq!(source.find(TIMEOUT), None, "a partially written line was used");
     }
 }

@@ -1,4 +1,4 @@
-//! `ottla-agent run`: from what the pod was told to a broker that may start, and the answers to probes from then on.
+//! `ottla-agent run`: prepares the volumes and the configuration so that the broker can start, then serves probes.
 
 use std::fs::File;
 use std::io::Write;
@@ -18,48 +18,48 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
 
 use crate::broker::Broker;
-use crate::safety::Cluster;
 use crate::configuration::{self, Configuration, Written};
 use crate::endpoint::Endpoint;
 use crate::exit::{ExitCode, Failure};
 use crate::listeners;
-use crate::rack::{self, Racks};
-use crate::volume::{Decision, Owner, Tenant, Volume};
+use crate::rack::{self, RackSource};
+use crate::safety::SafetyChecks;
+use crate::volume::{Decision, ExpectedOwner, Owner, Volume};
 
-/// The agent's port unless told otherwise.
+/// The agent's default port.
 pub const PORT_DEFAULT: u16 = 9405;
 
-/// How long the pod outlives its broker. Clients that have just heard where a partition was led still connect to it: as long
-/// as the pod has its address they are refused at once, and ask again; after that they would wait for seconds.
+/// How long the pod outlives its broker. Clients with stale metadata still connect to it. While the pod has its IP
+/// address, they are refused at once and refresh their metadata; afterwards they would wait seconds for a timeout.
 const LINGER: Duration = Duration::from_secs(1);
 
 const FENCED: &str =
-    "the broker is fenced by spec.fencedBroker: it does not start, and its volume is left as it is";
+    "the broker is fenced by spec.fencedBroker: it will not start, and its volumes are left unchanged";
 
-/// Check the volumes, render server.properties, then answer probes until SIGTERM.
+/// Check the volumes, render server.properties, then serve probes until SIGTERM.
 ///
-/// Exit codes: 0 ended as asked; 2 wrong command line; 10 the pod's annotations cannot be followed; 11 port in use; 12
-/// volume of another cluster or node; 15 volume cannot be read, written or formatted; 21 volume empty although the
-/// cluster has served already; 22 volume with files of something else; 1 anything else. The reason is one line on
-/// standard error and the container's termination message. A volume that is refused is not written to.
+/// Exit codes: 0 shut down on request; 2 invalid command line; 10 invalid pod annotations; 11 port in use; 12 volume
+/// belongs to another cluster or node; 15 volume cannot be read, written or formatted; 21 volume is empty although the
+/// node has been running before; 22 volume holds unrelated files; 1 any other failure. The reason is written as one line
+/// to standard error and to the container's termination message. A rejected volume is not written to.
 #[derive(Debug, clap::Args)]
 pub struct Run {
-    /// The annotation ottla.dev/node-spec as a file.
+    /// File with the ottla.dev/node-spec annotation.
     #[arg(long, value_name = "FILE", default_value = "/etc/ottla/node-spec", env = "OTTLA_NODE_SPEC")]
     node_spec: PathBuf,
-    /// The annotation ottla.dev/placement as a file.
+    /// File with the ottla.dev/placement annotation.
     #[arg(long, value_name = "FILE", default_value = "/etc/ottla/placement", env = "OTTLA_PLACEMENT")]
     placement: PathBuf,
-    /// The annotation ottla.dev/rack as a file; it may get there only after the start.
+    /// File with the ottla.dev/rack annotation, which may be set only after the pod has started.
     #[arg(long, value_name = "FILE", default_value = "/etc/ottla/rack", env = "OTTLA_RACK")]
     rack: PathBuf,
-    /// The pod's name, which ends in the node's id.
+    /// Name of the pod, which ends in the node ID.
     #[arg(long, value_name = "NAME", env = "POD_NAME")]
     pod_name: String,
-    /// The address of the Kubernetes node.
+    /// IP address of the Kubernetes node.
     #[arg(long, value_name = "ADDRESS", env = "HOST_IP")]
     host_ip: IpAddr,
-    /// Kafka's log directories, one on each volume, separated by commas; the first one has the metadata too.
+    /// Kafka log directories, one per volume, separated by commas. The first one also holds the metadata log.
     #[arg(
         long,
         value_name = "DIR",
@@ -68,10 +68,10 @@ pub struct Run {
         env = "OTTLA_DATA_DIR"
     )]
     data_dir: Vec<PathBuf>,
-    /// The directory of the certificates by which nodes know each other.
+    /// Directory with the certificates that nodes use to authenticate each other.
     #[arg(long, value_name = "DIR", default_value = "/etc/ottla-certificates", env = "OTTLA_CERTIFICATES")]
     certificates: PathBuf,
-    /// Where the broker's configuration is written.
+    /// File to write the broker's configuration to.
     #[arg(
         long,
         value_name = "FILE",
@@ -79,10 +79,10 @@ pub struct Run {
         env = "OTTLA_PROPERTIES"
     )]
     properties: PathBuf,
-    /// The port of probes and metrics.
+    /// Port for probes and metrics.
     #[arg(long, value_name = "PORT", default_value_t = PORT_DEFAULT, env = "OTTLA_AGENT_PORT")]
     port: u16,
-    /// Where the reason of a refusal is written too, when the file is there.
+    /// File that also receives the reason for a failure, if it exists.
     #[arg(long, value_name = "FILE", default_value = "/dev/termination-log", env = "OTTLA_TERMINATION_LOG")]
     termination_log: PathBuf,
     #[command(flatten)]
@@ -94,7 +94,7 @@ impl Run {
     pub fn main(self) -> ProcessExitCode {
         let termination_log = self.termination_log.clone();
         let Err(failure) = self.run() else { return ProcessExitCode::SUCCESS };
-        // Not every container has a file for it, and there is nobody else to tell.
+        // The file may not exist in this container, and standard error gets the same message.
         let _ = File::options()
             .write(true)
             .truncate(true)
@@ -111,34 +111,34 @@ impl Run {
         self.log.start().map_err(|error| Failure::new(ExitCode::Usage, format_args!("{error:#}")))?;
         let other =
             |error: std::io::Error| Failure::new(ExitCode::Other, format_args!("cannot start: {error}"));
-        let ended = env::machine::run(1, |machine| async move {
+        let result = env::machine::run(1, |machine| async move {
             let mut terminate = signal(SignalKind::terminate()).map_err(other)?;
             let mut interrupt = signal(SignalKind::interrupt()).map_err(other)?;
             tokio::select! {
                 biased;
-                () = told_to_end(&mut terminate, &mut interrupt) => {
-                    tracing::info!("told to end");
+                () = shutdown_signal(&mut terminate, &mut interrupt) => {
+                    tracing::info!("received a termination signal; shutting down");
                     sleep(LINGER).await;
                     Ok(())
                 }
                 failure = self.serve(machine) => Err(failure),
             }
         });
-        ended.map_err(other)?
+        result.map_err(other)?
     }
 
-    /// Prepares the node and answers probes; ends only by a failure.
+    /// Prepares the node and serves probes. Returns only on a failure.
     async fn serve(&self, machine: Machine) -> Failure {
         match self.prepare(machine).await {
             Err(failure) => failure,
             Ok((endpoint, listener)) => {
                 Arc::new(endpoint).serve(listener).await;
-                Failure::new(ExitCode::Other, "the endpoint has ended")
+                Failure::new(ExitCode::Other, "the HTTP endpoint stopped unexpectedly")
             }
         }
     }
 
-    /// Everything that must be right before a broker may start. What is wrong is found before anything is written.
+    /// Does everything that is needed before the broker may start. All checks run before anything is written.
     async fn prepare(&self, machine: Machine) -> Result<(Endpoint, TcpListener), Failure> {
         let started = Instant::now();
         let log_dirs = self.data_dir.iter().map(|dir| utf8(dir)).collect::<Result<Vec<_>, _>>()?;
@@ -152,47 +152,48 @@ impl Run {
         let Configuration { placement, facts, .. } = &configuration;
         if placement.fenced_node == Some(facts.node_id.0) {
             tracing::info!("{FENCED}");
-            return self.hold_back(FENCED.to_owned(), std::future::pending()).await;
+            return self.block_startup(FENCED.to_owned(), std::future::pending()).await;
         }
         let volumes = (0..=u8::MAX).zip(&self.data_dir).map(|(number, dir)| Volume::new(number, dir));
         let volumes = volumes.collect::<Result<Vec<_>, _>>()?;
-        let tenant = Tenant {
+        let expected = ExpectedOwner {
             pod_name: &self.pod_name,
             owner: Owner { cluster_id: placement.cluster_id.clone(), node_id: facts.node_id.0 },
-            // This pod has had a formatted volume before, when its configuration is there.
+            // If the properties file exists, this pod has already had a formatted volume.
             is_formed: placement.formed_nodes.contains(&facts.node_id.0) || self.properties.exists(),
         };
         let mut empty = Vec::new();
         for volume in &volumes {
-            if tenant.decide(volume.number, &volume.contents().await?)? == Decision::Format {
+            if expected.decide(volume.number, &volume.contents().await?)? == Decision::Format {
                 empty.push(volume);
             }
         }
-        let racks = configuration.spec.rack.clone().map(|label| Racks {
+        let rack_source = configuration.spec.rack.clone().map(|label| RackSource {
             label,
-            told: self.rack.clone(),
-            remembered: volumes[0].rack(),
-            // A pod that has begun already is where it was.
-            patience: if self.properties.exists() { Duration::ZERO } else { rack::PATIENCE },
+            annotation: self.rack.clone(),
+            cached: volumes[0].rack(),
+            // A restarted agent is still on the same Kubernetes node, so the cached rack is current.
+            timeout: if self.properties.exists() { Duration::ZERO } else { rack::TIMEOUT },
         });
-        let rack = match &racks {
-            Some(racks) => Some(self.hold_back(racks.reason(), racks.wait()).await?),
+        let rack = match &rack_source {
+            Some(rack_source) => Some(self.block_startup(rack_source.reason(), rack_source.wait()).await?),
             None => None,
         };
         if let Some((name, address)) = listeners::uncovered(&configuration.spec, facts) {
             let reason =
                 format!("waiting for the operator to add {address} to the certificate of listener {name}");
             // A restarted agent must not delay the probes of a running broker.
-            let patience = if self.properties.exists() { Duration::ZERO } else { listeners::PATIENCE };
-            self.hold_back(reason, listeners::wait(&configuration.spec, facts, patience)).await?;
+            let timeout = if self.properties.exists() { Duration::ZERO } else { listeners::TIMEOUT };
+            self.block_startup(reason, listeners::wait(&configuration.spec, facts, timeout)).await?;
         }
         let listener = self.bind().await?;
         for volume in &empty {
-            let first = format!("{}@", facts.node_id);
-            let is_initial = placement.initial_controllers.iter().any(|voter| voter.starts_with(&first));
-            let votes = is_initial && volume.number == 0;
-            let voters = if votes { placement.initial_controllers.as_slice() } else { &[] };
-            volume.format(&tenant.owner, voters).await?;
+            let voter_prefix = format!("{}@", facts.node_id);
+            let is_initial =
+                placement.initial_controllers.iter().any(|voter| voter.starts_with(&voter_prefix));
+            let is_voter = is_initial && volume.number == 0;
+            let voters = if is_voter { placement.initial_controllers.as_slice() } else { &[] };
+            volume.format(&expected.owner, voters).await?;
         }
         let http_port = placement.http_port;
         let is_broker = configuration.spec.roles.contains(&NodeRole::Broker);
@@ -200,36 +201,37 @@ impl Run {
         let name = &configuration.spec.inter_broker_listener;
         // On a secured listener, a silent connection would count as a failed authentication.
         let is_secured = configuration.spec.security.listeners.contains_key(name);
-        let watched = placement.listeners.get(name).filter(|_| is_broker);
-        let watched = watched.map(|listener| if is_secured { http_port } else { listener.port });
+        let watched_port = placement.listeners.get(name).filter(|_| is_broker);
+        let watched_port = watched_port.map(|listener| if is_secured { http_port } else { listener.port });
         if let Some(files) = facts.certificates.as_ref().filter(|_| is_broker) {
             let text = render::admin_client_properties(&format!("127.0.0.1:{port}"), files);
             configuration::write(&self.properties.with_file_name("client.properties"), &text)?;
         }
-        let cluster = Cluster::new(self.known(machine, facts)?, facts.node_id, port, watched);
-        if let (Some(racks), Some(rack)) = (racks, rack) {
-            racks.remember(&rack);
+        let checks =
+            SafetyChecks::new(self.with_node_certificate(machine, facts)?, facts.node_id, port, watched_port);
+        if let (Some(rack_source), Some(rack)) = (rack_source, rack) {
+            rack_source.cache(&rack);
             configuration.set_rack(rack)?;
         }
         if configuration::write(&self.properties, &configuration.properties)? == Written::Changed {
             tracing::warn!(
                 path = %self.properties.display(),
-                "the configuration has changed since this pod began; the broker takes it when it starts again"
+                "the configuration has changed since this pod started; it takes effect when the broker restarts"
             );
         }
         tracing::info!(
-            cluster_id = tenant.owner.cluster_id,
-            node_id = tenant.owner.node_id,
+            cluster_id = expected.owner.cluster_id,
+            node_id = expected.owner.node_id,
             has_formatted = !empty.is_empty(),
             port = self.port,
             start_ms = started.elapsed().as_millis() as u64,
-            "the broker may start"
+            "the volumes and the configuration are ready; the broker may start"
         );
-        Ok((Endpoint::new(Broker::new(http_port), cluster, volumes), listener))
+        Ok((Endpoint::new(Broker::new(http_port), checks, volumes), listener))
     }
 
-    /// The machine as one that the cluster's nodes know.
-    fn known(&self, machine: Machine, facts: &LocalFacts) -> Result<Machine, Failure> {
+    /// Adds the node's certificate to `machine`, so that the other nodes accept its connections.
+    fn with_node_certificate(&self, machine: Machine, facts: &LocalFacts) -> Result<Machine, Failure> {
         let Some(files) = &facts.certificates else { return Ok(machine) };
         let policy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };
         let settings = TlsSettings::from_files(
@@ -244,15 +246,15 @@ impl Run {
         Ok(machine)
     }
 
-    /// Keeps the broker from starting until something is there; probes are told the reason meanwhile.
-    async fn hold_back<T>(&self, reason: String, until: impl Future<Output = T>) -> Result<T, Failure> {
+    /// Keeps the broker from starting until `until` completes. Meanwhile, probes fail with `reason`.
+    async fn block_startup<T>(&self, reason: String, until: impl Future<Output = T>) -> Result<T, Failure> {
         let listener = self.bind().await?;
         let respond = move |_, _| std::future::ready(probe(Some(reason.clone())));
         tokio::select! {
             biased;
             awaited = until => Ok(awaited),
             () = process::http::serve(listener, respond) => {
-                Err(Failure::new(ExitCode::Other, "the endpoint has ended"))
+                Err(Failure::new(ExitCode::Other, "the HTTP endpoint stopped unexpectedly"))
             }
         }
     }
@@ -265,12 +267,13 @@ impl Run {
 }
 
 fn utf8(path: &Path) -> Result<&str, Failure> {
-    let wrong =
-        || Failure::new(ExitCode::Configuration, format_args!("{}: the name is not UTF-8", path.display()));
-    path.to_str().ok_or_else(wrong)
+    let invalid = || {
+        Failure::new(ExitCode::Configuration, format_args!("{}: the path is not valid UTF-8", path.display()))
+    };
+    path.to_str().ok_or_else(invalid)
 }
 
-async fn told_to_end(terminate: &mut Signal, interrupt: &mut Signal) {
+async fn shutdown_signal(terminate: &mut Signal, interrupt: &mut Signal) {
     tokio::select! {
         _ = terminate.recv() => {}
         _ = interrupt.recv() => {}

@@ -1,8 +1,8 @@
-//! A volume of the pod: whose it is, whether it may be used, and its one formatting.
+//! Checks who owns a volume of the pod and whether it may be used, and formats it once.
 //!
-//! Only `ottla` knows what lies in a log directory; it is asked, and it formats. A volume that is refused is not
-//! written to. An empty one is formatted beside its place and moved there as a whole, so that a pod that ends meanwhile
-//! leaves an empty volume or a formatted one.
+//! The `ottla` program inspects and formats log directories; the agent does not know their layout. A rejected volume is
+//! not written to. An empty one is formatted in a sibling directory that is then renamed, so that a pod that terminates
+//! meanwhile leaves either an empty volume or a formatted one.
 
 use std::fs::{self, File};
 use std::io;
@@ -14,10 +14,10 @@ use tokio::process::Command;
 
 use crate::exit::{ExitCode, Failure};
 
-/// What `ottla storage info` exits with when a directory is not formatted.
+/// The exit code of `ottla storage info` for an unformatted directory.
 const NOT_FORMATTED: i32 = 3;
 
-/// Whom a volume belongs to.
+/// The cluster and node that a volume belongs to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Owner {
     /// The cluster's id.
@@ -26,44 +26,44 @@ pub struct Owner {
     pub node_id: i32,
 }
 
-/// What lies in a log directory.
+/// The contents of a log directory.
 #[derive(Debug)]
 pub enum Contents {
     /// Nothing, or there is no directory.
     Nothing,
     /// A node's logs.
     Logs(Owner),
-    /// Something else; one of its files.
+    /// Unrelated files; holds the name of one.
     Foreign(String),
 }
 
-/// What is to be done with a volume that is not refused.
+/// What to do with an accepted volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
-    /// It is this node's.
+    /// It belongs to this node.
     Use,
-    /// It is empty, and so is the cluster.
+    /// It is empty, and the node is new.
     Format,
 }
 
-/// The pod that has the volume.
+/// The pod that mounts the volume, and the identity that the volume must have.
 #[derive(Debug)]
-pub struct Tenant<'a> {
-    /// Its name.
+pub struct ExpectedOwner<'a> {
+    /// The pod's name.
     pub pod_name: &'a str,
-    /// Whom the volume must belong to.
+    /// The cluster and node that the volume must belong to.
     pub owner: Owner,
-    /// Whether the cluster has been in use: then an empty volume has lost its data.
+    /// Whether the node has been running before, in which case an empty volume means lost data.
     pub is_formed: bool,
 }
 
-impl Tenant<'_> {
-    /// Decides what becomes of the volume of this number.
+impl ExpectedOwner<'_> {
+    /// Decides whether to use or to format the volume with this number.
     ///
     /// # Errors
-    /// When it is refused, with what a person can do.
+    /// The volume is rejected. The message says what to do.
     pub fn decide(&self, number: u8, contents: &Contents) -> Result<Decision, Failure> {
-        let claim = format!("{}-{}", render::volume_name(number), self.pod_name);
+        let pvc = format!("{}-{}", render::volume_name(number), self.pod_name);
         let Owner { cluster_id, node_id } = &self.owner;
         match contents {
             Contents::Logs(owner) if *owner == self.owner => Ok(Decision::Use),
@@ -71,23 +71,23 @@ impl Tenant<'_> {
             Contents::Nothing => Err(Failure::new(
                 ExitCode::DataMissing,
                 format_args!(
-                    "the volume of claim {claim} is empty, but cluster {cluster_id} has been in use, so the data of \
-                     node {node_id} is elsewhere or lost: give the claim the volume that has it. If it is lost, delete \
-                     claim and pod: the node begins anew as soon as other nodes have all that it had. Without other \
-                     nodes, and to begin anew without the data, delete the KafkaCluster and its claims, and apply it again"
+                    "the volume of PVC {pvc} is empty, but cluster {cluster_id} has been in use, so the data of \
+                     node {node_id} is elsewhere or lost: bind the PVC to the volume that has it. If it is lost, delete \
+                     the PVC and the pod: the node starts empty as soon as other nodes have all its data. Without other \
+                     nodes, to start over without the data, delete the KafkaCluster and its PVCs, and apply it again"
                 ),
             )),
             Contents::Logs(found) => {
-                let or_begin = match self.is_formed {
+                let or_start_empty = match self.is_formed {
                     true => "",
-                    false => ", or delete claim and pod to begin with an empty one",
+                    false => ", or delete the PVC and the pod to start with an empty volume",
                 };
                 Err(Failure::new(
                     ExitCode::Identity,
                     format_args!(
-                        "the volume of claim {claim} belongs to node {} of cluster {}, but this is node {node_id} of \
-                         cluster {cluster_id}; nothing was written to it: give the claim the volume of this \
-                         node{or_begin}",
+                        "the volume of PVC {pvc} belongs to node {} of cluster {}, but this is node {node_id} of \
+                         cluster {cluster_id}; nothing was written to it: bind the PVC to the volume of this \
+                         node{or_start_empty}",
                         found.node_id, found.cluster_id
                     ),
                 ))
@@ -95,8 +95,8 @@ impl Tenant<'_> {
             Contents::Foreign(file) => Err(Failure::new(
                 ExitCode::ForeignFiles,
                 format_args!(
-                    "the volume of claim {claim} has files that are not of a broker, such as '{file}'; nothing was \
-                     written to it: give the claim the volume of node {node_id} of cluster {cluster_id}, or an empty one"
+                    "the volume of PVC {pvc} has files that do not belong to a broker, such as '{file}'; nothing was \
+                     written to it: bind the PVC to the volume of node {node_id} of cluster {cluster_id}, or to an empty one"
                 ),
             )),
         }
@@ -106,31 +106,32 @@ impl Tenant<'_> {
 /// A log directory on a volume.
 #[derive(Clone, Debug)]
 pub struct Volume {
-    /// Which of the pod's, from 0 on.
+    /// The volume's index in the pod, from 0.
     pub number: u8,
     dir: PathBuf,
-    /// The program that knows log directories.
+    /// The path of the `ottla` program.
     ottla: PathBuf,
 }
 
-/// Bytes of a volume's file system.
+/// The disk space of a volume's file system.
 #[derive(Clone, Copy, Debug)]
 pub struct Space {
-    /// All of them.
+    /// The total size.
     pub size_bytes: u64,
-    /// Those that can still be written.
+    /// The free space.
     pub available_bytes: u64,
 }
 
 impl Volume {
-    /// The log directory `dir`; `ottla` is taken from beside this program.
+    /// The volume with the log directory `dir`. `ottla` is expected in the same directory as this program.
     pub fn new(number: u8, dir: &Path) -> Result<Self, Failure> {
-        let here = std::env::current_exe()
-            .map_err(|error| Failure::new(ExitCode::Other, format_args!("where this program is: {error}")))?;
+        let here = std::env::current_exe().map_err(|error| {
+            Failure::new(ExitCode::Other, format_args!("cannot find the path of this program: {error}"))
+        })?;
         Ok(Self { number, dir: dir.to_owned(), ottla: here.with_file_name("ottla") })
     }
 
-    /// Looks at what is there and changes nothing.
+    /// Inspects the volume without changing it.
     pub async fn contents(&self) -> Result<Contents, Failure> {
         /// A line of `ottla storage info -o jsonl`.
         #[derive(Deserialize)]
@@ -143,7 +144,7 @@ impl Volume {
         info.args(["storage", "info", "-o", "jsonl", "--log-dir"]).arg(&self.dir);
         let output = self.run(info, &[0, NOT_FORMATTED]).await?;
         let found: LogDir = serde_json::from_slice(&output.stdout).map_err(|error| {
-            self.failure(format_args!("'ottla storage info' was not understood: {error}"))
+            self.failure(format_args!("cannot parse the output of 'ottla storage info': {error}"))
         })?;
         if let (Some(cluster_id), Some(node_id)) = (found.cluster_id, found.node_id) {
             return Ok(Contents::Logs(Owner { cluster_id, node_id }));
@@ -154,9 +155,10 @@ impl Volume {
         })
     }
 
-    /// A file that is not of a broker, in the log directory or, as other programs use volumes, beside it.
+    /// Finds a file that does not belong to a broker, in the log directory or at the root of the volume, where other
+    /// programs put theirs.
     fn foreign_file(&self) -> io::Result<Option<String>> {
-        let own = [self.dir.clone(), self.unfinished(), self.rack()];
+        let own = [self.dir.clone(), self.staging_dir(), self.rack()];
         for dir in [Some(&*self.dir), self.dir.parent()].into_iter().flatten() {
             let entries = match fs::read_dir(dir) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
@@ -164,7 +166,7 @@ impl Volume {
             };
             for entry in entries {
                 let entry = entry?;
-                // What mkfs makes of every ext4.
+                // mkfs creates this directory on every ext4 file system.
                 if entry.file_name() != "lost+found" && !own.contains(&entry.path()) {
                     return Ok(Some(entry.file_name().to_string_lossy().into_owned()));
                 }
@@ -173,25 +175,26 @@ impl Volume {
         Ok(None)
     }
 
-    /// Where the broker's last rack is remembered.
+    /// The file that caches the broker's last rack.
     pub fn rack(&self) -> PathBuf {
         self.dir.with_file_name("rack")
     }
 
-    /// Where the directory is formatted before it takes its place.
-    fn unfinished(&self) -> PathBuf {
+    /// The directory that is formatted and then renamed to the log directory.
+    fn staging_dir(&self) -> PathBuf {
         let name = self.dir.file_name().unwrap_or_default();
         self.dir.with_file_name(format!("{}.formatting", name.display()))
     }
 
-    /// Formats the empty directory for `owner`: one of these first voters of a new cluster, or, without any, a node that joins.
+    /// Formats the empty directory for `owner`: as one of the `initial_controllers` of a new cluster or, if there are
+    /// none, as a node that joins later.
     pub async fn format(&self, owner: &Owner, initial_controllers: &[String]) -> Result<(), Failure> {
         let parent = self.dir.parent().filter(|parent| parent.is_dir());
         let Some(parent) = parent else { return Err(self.failure("no volume is mounted there")) };
-        let unfinished = self.unfinished();
+        let staging_dir = self.staging_dir();
         let mut format = Command::new(&self.ottla);
-        // One that was formatted, but not moved, is as good as new.
-        format.args(["storage", "format", "--ignore-formatted", "--log-dir"]).arg(&unfinished);
+        // A directory that an earlier attempt formatted but did not rename can be reused.
+        format.args(["storage", "format", "--ignore-formatted", "--log-dir"]).arg(&staging_dir);
         format.arg(format!("--cluster-id={}", owner.cluster_id));
         format.arg(format!("--node-id={}", owner.node_id));
         match initial_controllers {
@@ -199,13 +202,13 @@ impl Volume {
             _ => format.arg(format!("--initial-controllers={}", initial_controllers.join(","))),
         };
         self.run(format, &[0]).await?;
-        // Takes the place of an empty directory, and of nothing else.
-        fs::rename(&unfinished, &self.dir)
+        // The rename can replace only an empty directory.
+        fs::rename(&staging_dir, &self.dir)
             .and_then(|()| File::open(parent)?.sync_all())
             .map_err(|error| self.failure(error))
     }
 
-    /// How large the volume is, and how much of it is left.
+    /// The size and free space of the volume.
     pub fn space(&self) -> io::Result<Space> {
         let found = rustix::fs::statvfs(&self.dir)?;
         Ok(Space {
@@ -214,16 +217,20 @@ impl Volume {
         })
     }
 
-    async fn run(&self, mut command: Command, good: &[i32]) -> Result<Output, Failure> {
+    async fn run(&self, mut command: Command, accepted_codes: &[i32]) -> Result<Output, Failure> {
         let output = command.stdin(Stdio::null()).kill_on_drop(true).output().await.map_err(|error| {
             let program = self.ottla.display();
             Failure::new(ExitCode::Other, format_args!("cannot run {program}: {error}"))
         })?;
-        if output.status.code().is_some_and(|code| good.contains(&code)) {
+        if output.status.code().is_some_and(|code| accepted_codes.contains(&code)) {
             return Ok(output);
         }
-        let said = String::from_utf8_lossy(&output.stderr);
-        let line = said.lines().last().unwrap_or("it said nothing").trim_start_matches("ottla: ");
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        let line = stderr
+            .lines()
+            .last()
+            .unwrap_or("'ottla storage' failed without an error message")
+            .trim_start_matches("ottla: ");
         Err(self.failure(line.split("; try: ").next().unwrap_or(line)))
     }
 
@@ -240,10 +247,10 @@ mod tests {
         Owner { cluster_id: cluster_id.to_owned(), node_id }
     }
 
-    /// What node 0 of cluster `ours` does with a volume; a refusal as its exit code and text.
+    /// The decision of node 0 of cluster `ours` on a volume; a rejection as its exit code and message.
     fn decide(contents: &Contents, is_formed: bool) -> Result<Decision, (ExitCode, String)> {
-        let tenant = Tenant { pod_name: "demo-nodes-0", owner: owner("ours", 0), is_formed };
-        tenant.decide(0, contents).map_err(|failure| (failure.code, failure.to_string()))
+        let expected = ExpectedOwner { pod_name: "demo-nodes-0", owner: owner("ours", 0), is_formed };
+        expected.decide(0, contents).map_err(|failure| (failure.code, failure.to_string()))
     }
 
     #[test]
@@ -255,10 +262,10 @@ mod tests {
     }
 
     #[test]
-    fn others_are_refused_with_what_they_are_and_what_to_do() {
+    fn other_volumes_are_rejected_with_their_contents_and_advice() {
         let logs = |cluster_id, node_id| Contents::Logs(owner(cluster_id, node_id));
         let foreign = Contents::Foreign("PG_VERSION".to_owned());
-        for (contents, is_formed, code, says) in [
+        for (contents, is_formed, code, fragments) in [
             (
                 Contents::Nothing,
                 true,
@@ -271,14 +278,14 @@ mod tests {
                 ExitCode::Identity,
                 vec!["cluster theirs", "cluster ours", "the volume of this node"],
             ),
-            (logs("theirs", 0), false, ExitCode::Identity, vec!["or delete claim and pod"]),
+            (logs("theirs", 0), false, ExitCode::Identity, vec!["or delete the PVC and the pod"]),
             (logs("ours", 7), false, ExitCode::Identity, vec!["belongs to node 7", "this is node 0"]),
             (foreign, false, ExitCode::ForeignFiles, vec!["'PG_VERSION'", "an empty one"]),
         ] {
             let (found, text) = decide(&contents, is_formed).unwrap_err();
             assert_eq!(found, code, "{text}");
-            for part in says {
-                assert!(text.contains(part) && text.contains("claim data-demo-nodes-0"), "{text}");
+            for part in fragments {
+                assert!(text.contains(part) && text.contains("PVC data-demo-nodes-0"), "{text}");
             }
             assert!(!text.contains('\n') && !text.contains("  "), "{text}");
         }

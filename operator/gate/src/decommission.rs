@@ -1,4 +1,4 @@
-//! Whether nodes may leave their cluster for good.
+//! Checks whether nodes may be removed from their cluster permanently.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,10 +9,10 @@ use model::NodeId;
 
 use crate::view::is_caught_up;
 
-/// How long brokers may take to hear of a change.
-const SPREAD: Duration = Duration::from_secs(2);
+/// How long a metadata change may take to reach all brokers.
+const PROPAGATION_DELAY: Duration = Duration::from_secs(2);
 
-/// The proof that a node keeps nothing for its cluster: it has no replica of any partition, gets none, and does not vote.
+/// The proof that a node can be removed: it has no replica, is not the target of a reassignment, and is not a voter.
 #[derive(Debug)]
 pub struct MayLeave {
     node: NodeId,
@@ -25,20 +25,20 @@ impl MayLeave {
     }
 }
 
-/// The proof that nothing in a cluster remembers a node: its volume is of no use any more.
+/// The proof that a node is unregistered and has no replicas, so that its volumes can be deleted.
 #[derive(Debug)]
 pub struct Forgotten {
     node: NodeId,
 }
 
 impl Forgotten {
-    /// The node that was.
+    /// The removed node.
     pub fn node(&self) -> NodeId {
         self.node
     }
 }
 
-/// Those of `nodes` that may leave, and how many partitions each of the others has.
+/// Returns a proof for each of `nodes` that can be removed, and the number of replicas on each of the others.
 pub async fn may_leave<E: Env>(
     client: &Client<E>,
     nodes: &BTreeSet<NodeId>,
@@ -46,41 +46,41 @@ pub async fn may_leave<E: Env>(
     let metadata = client.all_topics().await?;
     let voters = client.describe_quorum().await?.voters;
     let partitions = metadata.topics.values().flat_map(|topic| &topic.partitions);
-    let mut held: BTreeMap<NodeId, usize> = BTreeMap::new();
+    let mut replica_counts: BTreeMap<NodeId, usize> = BTreeMap::new();
     for id in partitions.flat_map(|partition| &partition.replicas).filter(|id| nodes.contains(id)) {
-        *held.entry(*id).or_default() += 1;
+        *replica_counts.entry(*id).or_default() += 1;
     }
     for voter in voters.iter().filter(|voter| nodes.contains(&voter.id)) {
-        held.entry(voter.id).or_default();
+        replica_counts.entry(voter.id).or_default();
     }
-    let free = nodes.iter().filter(|id| !held.contains_key(id));
-    Ok((free.map(|id| MayLeave { node: *id }).collect(), held))
+    let free = nodes.iter().filter(|id| !replica_counts.contains_key(id));
+    Ok((free.map(|id| MayLeave { node: *id }).collect(), replica_counts))
 }
 
-/// What a cluster knows of a node.
+/// A node's state in the cluster metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It is heard.
+    /// It is an unfenced broker, or an observer of the quorum that has caught up.
     Serves,
-    /// It has served, and is not heard any more.
+    /// It is a registered broker that is fenced.
     Silent,
     /// It is not registered.
     Unknown,
 }
 
-/// What the cluster knows of a node. A controller that is no broker is not registered, but may be heard.
+/// Looks up a node's state. A controller-only node has no broker registration, but may be an active observer.
 pub async fn standing<E: Env>(client: &Client<E>, node: NodeId) -> Result<Standing, ClientError> {
     let brokers = client.describe_cluster().await?.brokers;
     if let Some((_, is_fenced)) = brokers.iter().find(|(broker, _)| broker.id == node) {
         return Ok(if *is_fenced { Standing::Silent } else { Standing::Serves });
     }
     let quorum = client.describe_quorum().await?;
-    let follows = quorum.observers.iter().filter(|one| one.id == node).any(is_caught_up(&quorum));
+    let follows = quorum.observers.iter().filter(|observer| observer.id == node).any(is_caught_up(&quorum));
     Ok(if follows { Standing::Serves } else { Standing::Unknown })
 }
 
-/// Removes a node's registration, if there is one; `None` while the node is heard, or when it has got partitions in the
-/// last moment.
+/// Unregisters a node, if it is registered. Returns `None` while the node is active, or if it was assigned replicas at
+/// the last moment.
 pub async fn forget<E: Env>(client: &Client<E>, proof: MayLeave) -> Result<Option<Forgotten>, ClientError> {
     let node = proof.node;
     match standing(client, node).await? {
@@ -88,8 +88,8 @@ pub async fn forget<E: Env>(client: &Client<E>, proof: MayLeave) -> Result<Optio
         Standing::Silent => client.unregister_broker(node).await?,
         Standing::Unknown => {}
     }
-    // Nobody gives anything to a broker that is not registered. What it got before, every broker has heard of by then.
-    client.env().sleep(SPREAD).await;
+    // An unregistered broker is assigned no replicas. After this delay, every broker knows of any earlier assignment.
+    client.env().sleep(PROPAGATION_DELAY).await;
     let (free, _) = may_leave(client, &[node].into()).await?;
     Ok((!free.is_empty()).then_some(Forgotten { node }))
 }

@@ -1,11 +1,11 @@
-//! Whether a broker has all that it shall have.
+//! Checks whether a broker's replicas are in sync.
 
 use client::{Client, ClientError};
 use env::Env;
 use model::{NodeId, TopicPartition};
 
-/// A partition of which `node` has a replica that is not in sync, though there is a leader to copy from. What a
-/// reassignment adds to a broker is not missed before it is there.
+/// Finds a partition that has a leader and an out-of-sync replica on `node`. Replicas that a reassignment is still adding
+/// do not count.
 pub async fn lagging<E: Env>(
     client: &Client<E>,
     node: NodeId,
@@ -23,7 +23,9 @@ pub async fn lagging<E: Env>(
     if lagging.is_empty() {
         return Ok(None);
     }
-    let moving = client.list_partition_reassignments().await?;
-    let is_added = |at: &TopicPartition| moving.get(at).is_some_and(|move_| move_.adding.contains(&node));
+    let reassignments = client.list_partition_reassignments().await?;
+    let is_added = |at: &TopicPartition| {
+        reassignments.get(at).is_some_and(|reassignment| reassignment.adding.contains(&node))
+    };
     Ok(lagging.into_iter().find(|at| !is_added(at)))
 }

@@ -1,10 +1,10 @@
-//! Leaders of partitions after a restart.
+//! Preferred leader election, for use after a restart.
 
 use client::{Client, ClientError, ElectionType};
 use env::Env;
 
-/// Gives partitions back to their preferred leaders, as far as these are in sync. Others follow when the brokers balance
-/// their leaders.
+/// Elects the preferred leader of every partition where it is in sync. The other partitions follow with the brokers'
+/// automatic leader rebalancing.
 pub async fn return_leaders<E: Env>(client: &Client<E>) -> Result<(), ClientError> {
     client.elect_leaders(ElectionType::Preferred, None).await.map(drop)
 }

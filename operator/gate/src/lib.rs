@@ -1,20 +1,20 @@
-//! Whether something may be taken away from a cluster: its brokers are asked, and where they agree there is a proof,
-//! which the function that does it takes.
+//! Safety checks for disruptive actions on a cluster. A check queries the brokers and, if the action is safe, returns a
+//! proof that the function that performs the action requires.
 //!
-//! Invariant: nobody else can make a proof. Each is good for one act; before the next one the brokers are asked again.
+//! Invariant: only this crate can construct a proof. Each is valid for one action; the next action needs a new check.
 
+mod decommission;
 mod lag;
 mod leaders;
-mod decommission;
 mod log_dirs;
 mod reassignment;
 mod stop;
 mod view;
 mod voters;
 
+pub use decommission::{Forgotten, MayLeave, Standing, forget, may_leave, standing};
 pub use lag::lagging;
 pub use leaders::return_leaders;
-pub use decommission::{Forgotten, MayLeave, Standing, forget, may_leave, standing};
 pub use log_dirs::{RELOCATION_RATE, direct_replicas, limit_relocations};
 pub use reassignment::{
     Layout, Partition, RATES, cordon, end_moves, layout, limit_copies, replication_factor, start_moves,

@@ -1,4 +1,4 @@
-//! Replicas that go to a certain log directory of their broker (KIP-113).
+//! Assignment of replicas to the log directories of their broker (KIP-113).
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,10 @@ use model::{ErrorCode, NodeId, TopicPartition};
 
 use crate::reassignment::alter;
 
-/// The rate at which each broker copies between its directories.
+/// The config key of the throttle for copies between a broker's log directories.
 pub const RELOCATION_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 
-/// Tells brokers in which directories replicas shall be: those that they have move there, those that they get begin there.
+/// Assigns replicas to log directories. An existing replica moves to its directory, and a future one is created there.
 pub async fn direct_replicas<E: Env>(
     client: &Client<E>,
     destinations: &BTreeMap<NodeId, BTreeMap<TopicPartition, String>>,
@@ -30,7 +30,8 @@ pub async fn direct_replicas<E: Env>(
     Ok(())
 }
 
-/// Lets every broker copy `bytes_per_second` at most between its directories, until [`crate::end_moves`].
+/// Throttles each broker's copies between its log directories to `bytes_per_second`, until
+/// [`crate::finish_reassignments`].
 pub async fn limit_relocations<E: Env>(client: &Client<E>, bytes_per_second: u64) -> Result<(), ClientError> {
     let (name, value) = (RELOCATION_RATE.to_owned(), Some(bytes_per_second.to_string()));
     let rate = AlterConfig { name, op: AlterConfigOp::Set, value };

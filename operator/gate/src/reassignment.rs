@@ -1,7 +1,7 @@
-//! Partitions that move between brokers, and limits for what is copied meanwhile.
+//! Partition reassignment and its replication throttles.
 //!
-//! The limits are the configs that Kafka has for them: a rate of every broker, and on each topic the replicas that it holds
-//! for. Kafka's own tools, and `ottla reassign`, see and remove the same ones.
+//! The throttles are Kafka's own configs: a rate for all brokers, and on each topic the list of throttled replicas.
+//! Kafka's tools and `ottla reassign` see and remove the same ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,34 +14,33 @@ use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 
 use crate::RELOCATION_RATE;
 
-/// The rates of all brokers, for leaders and for followers.
+/// The config keys of the leader and follower throttle rates.
 pub const RATES: [&str; 2] = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
-const LEADERS: &str = "leader.replication.throttled.replicas";
-const FOLLOWERS: &str = "follower.replication.throttled.replicas";
+const LEADER_THROTTLED_REPLICAS: &str = "leader.replication.throttled.replicas";
+const FOLLOWER_THROTTLED_REPLICAS: &str = "follower.replication.throttled.replicas";
 const CORDONED: &str = "cordoned.log.dirs";
 
-/// Where partitions are.
+/// The placement and sizes of all partitions.
 #[derive(Clone, Debug, Default)]
 pub struct Layout {
-    /// The brokers that serve, each with its rack.
+    /// The unfenced brokers, each with its rack.
     pub brokers: BTreeMap<NodeId, Option<String>>,
-    /// The same of all that are registered.
+    /// All registered brokers, each with its rack.
     pub registered: BTreeMap<NodeId, Option<String>>,
     /// All partitions.
     pub partitions: BTreeMap<TopicPartition, Partition>,
-    /// The brokers that have several log directories: the path of each, with the replicas that are in it or on their way there.
+    /// For each broker with several log directories: the path of each, with the replicas that are in it or moving to it.
     pub log_dirs: BTreeMap<NodeId, BTreeMap<String, BTreeSet<TopicPartition>>>,
-    /// What is left to copy of replicas that are on their way to another directory of their broker.
+    /// The bytes left to copy for each replica that is moving to another log directory of its broker.
     pub relocations: BTreeMap<(TopicPartition, NodeId), u64>,
-    /// The room in each log directory, by its broker and path, where that is told.
+    /// The free space in each log directory, by broker and path, if the broker reports it.
     usable_bytes: BTreeMap<(NodeId, String), u64>,
-    /// The bytes of each replica.
+    /// The size of each replica in bytes.
     sizes: BTreeMap<(TopicPartition, NodeId), u64>,
 }
 
 impl Layout {
-    /// Whether a broker's replica fits into one of its log directories, with a tenth more for indexes and what is written
-    /// meanwhile.
+    /// Whether a broker's replica fits into one of its log directories, with 10% headroom for indexes and new records.
     pub fn has_room(&self, at: &TopicPartition, broker: NodeId, path: &str) -> bool {
         let size_bytes = self.sizes.get(&(at.clone(), broker)).copied().unwrap_or_default();
         let usable = self.usable_bytes.get(&(broker, path.to_owned()));
@@ -52,21 +51,21 @@ impl Layout {
 /// A partition in a [`Layout`].
 #[derive(Clone, Debug)]
 pub struct Partition {
-    /// The replicas that it has, or will have when it has moved, the preferred leader first.
+    /// Its replicas, or the target replicas during a reassignment, with the preferred leader first.
     pub replicas: Vec<NodeId>,
-    /// Those that have its records already.
+    /// The replicas without those that a reassignment is adding.
     pub origin: Vec<NodeId>,
-    /// Those that are in sync.
+    /// The ISR.
     pub in_sync: Vec<NodeId>,
-    /// The one that the others copy from.
+    /// The leader.
     pub leader: NodeId,
     /// The size of its leader's log.
     pub bytes: u64,
-    /// What is left to copy, if it moves.
+    /// The bytes left to copy, if it is being reassigned.
     pub left_bytes: Option<u64>,
 }
 
-/// Asks where all partitions are, and how large.
+/// Reads the placement and size of all partitions.
 pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
     let mut layout = Layout::default();
     for (broker, is_fenced) in client.describe_cluster().await?.brokers {
@@ -75,8 +74,9 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
             layout.brokers.insert(broker.id, broker.rack);
         }
     }
-    // First of all: a broker that hears late of the end of a move still tells of the replicas that it had meanwhile.
-    let moving = client.list_partition_reassignments().await?;
+    // Read before the metadata: a broker that learns late that a reassignment has ended still reports its interim
+    // replicas.
+    let reassigning = client.list_partition_reassignments().await?;
     let ids: Vec<NodeId> = layout.brokers.keys().copied().collect();
     let mut sizes: BTreeMap<(TopicPartition, NodeId), u64> = BTreeMap::new();
     for (id, dirs) in client.describe_log_dirs(&ids).await {
@@ -117,10 +117,10 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
                 bytes,
                 left_bytes: None,
             };
-            if let Some(moving) = moving.get(&at) {
-                entry.replicas = moving.target();
-                entry.origin.retain(|id| !moving.adding.contains(id));
-                let missing = moving.adding.iter().filter(|id| !partition.isr.contains(id));
+            if let Some(reassigning) = reassigning.get(&at) {
+                entry.replicas = reassigning.target();
+                entry.origin.retain(|id| !reassigning.adding.contains(id));
+                let missing = reassigning.adding.iter().filter(|id| !partition.isr.contains(id));
                 entry.left_bytes = Some(missing.map(|id| bytes.saturating_sub(size(id))).sum());
             }
             layout.partitions.insert(at, entry);
@@ -129,16 +129,18 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
     Ok(Layout { sizes, ..layout })
 }
 
-/// How many replicas each partition of a topic has, given with the replicas listed of it; `None` when partitions differ, or
-/// while it changes.
+/// The replication factor of a topic, given the replicas of its partitions. `None` if the partitions differ, or while a
+/// reassignment changes it.
 pub fn replication_factor<'a>(
     topic: &str,
     partitions: impl IntoIterator<Item = (PartitionIndex, &'a [NodeId])>,
-    moving: &BTreeMap<TopicPartition, Reassignment>,
+    reassigning: &BTreeMap<TopicPartition, Reassignment>,
 ) -> Option<i16> {
     let counts = partitions.into_iter().flat_map(|(index, replicas)| {
-        match moving.get(&TopicPartition::new(topic, index)) {
-            Some(moving) => [moving.target().len(), moving.replicas.len() - moving.adding.len()],
+        match reassigning.get(&TopicPartition::new(topic, index)) {
+            Some(reassigning) => {
+                [reassigning.target().len(), reassigning.replicas.len() - reassigning.adding.len()]
+            }
             None => [replicas.len(); 2],
         }
     });
@@ -146,8 +148,8 @@ pub fn replication_factor<'a>(
     counts.first().filter(|_| counts.len() == 1).and_then(|count| i16::try_from(*count).ok())
 }
 
-/// Begins to move partitions to the replicas given, preferred leader first. Each broker copies `bytes_per_second` at most,
-/// for those too that move already.
+/// Starts reassigning partitions to the `targets`, each with the preferred leader first. Throttles every broker to
+/// `bytes_per_second`, which also applies to ongoing reassignments.
 pub async fn start_moves<E: Env>(
     client: &Client<E>,
     layout: &Layout,
@@ -171,39 +173,40 @@ pub async fn start_moves<E: Env>(
     started.into_iter().try_for_each(|(_, outcome)| outcome)
 }
 
-/// Removes the limits of [`start_moves`], once nothing moves any more, and has partitions led by their preferred leaders.
+/// Removes the throttles of [`start_reassignments`] and elects the preferred leaders. Call it when all reassignments are
+/// done.
 pub async fn end_moves<E: Env>(client: &Client<E>) -> Result<(), ClientError> {
     let metadata = client.all_topics().await?;
     unlimit_copies(client, metadata.topics.keys().map(String::as_str)).await?;
     crate::return_leaders(client).await
 }
 
-/// Lets every broker send and fetch at most `bytes_per_second` for replicas that come. Of each partition `copies` has the
-/// replicas that have its records, and those that it shall have.
+/// Throttles what each broker sends and fetches for new replicas to `bytes_per_second`. `copies` holds the original and
+/// the target replicas of each partition.
 pub async fn limit_copies<E: Env>(
     client: &Client<E>,
     copies: &BTreeMap<&TopicPartition, (&[NodeId], &[NodeId])>,
     bytes_per_second: u64,
 ) -> Result<(), ClientError> {
-    alter(client, &limits(copies, bytes_per_second)).await
+    alter(client, &throttle_configs(copies, bytes_per_second)).await
 }
 
-/// The errors that [`limit_copies`] would meet. Changes nothing.
+/// Returns the errors that [`set_throttles`] would meet. Changes nothing.
 pub async fn validate_copy_limits<E: Env>(
     client: &Client<E>,
     copies: &BTreeMap<&TopicPartition, (&[NodeId], &[NodeId])>,
     bytes_per_second: u64,
 ) -> Vec<ClientError> {
-    let outcomes = client.incremental_alter_configs(&limits(copies, bytes_per_second), true).await;
+    let outcomes = client.incremental_alter_configs(&throttle_configs(copies, bytes_per_second), true).await;
     outcomes.into_iter().filter_map(|(_, outcome)| outcome.err()).collect()
 }
 
-fn limits(
+fn throttle_configs(
     copies: &BTreeMap<&TopicPartition, (&[NodeId], &[NodeId])>,
     bytes_per_second: u64,
 ) -> BTreeMap<ConfigResource, Vec<AlterConfig>> {
     let change = |name: &str, op, value| AlterConfig { name: name.to_owned(), op, value: Some(value) };
-    // By topic: who sends, and who fetches.
+    // By topic: the throttled leader replicas and the throttled follower replicas.
     let mut replicas: BTreeMap<&str, [Vec<String>; 2]> = BTreeMap::new();
     for (at, (origin, target)) in copies {
         let name = |id: &NodeId| format!("{}:{id}", at.partition);
@@ -215,8 +218,8 @@ fn limits(
         }
     }
     let of_topic = |(topic, lists): (&str, [Vec<String>; 2])| {
-        // Beside those of others that are under way.
-        let lists = [LEADERS, FOLLOWERS].into_iter().zip(lists);
+        // Appends, so that the throttles of ongoing reassignments stay.
+        let lists = [LEADER_THROTTLED_REPLICAS, FOLLOWER_THROTTLED_REPLICAS].into_iter().zip(lists);
         let lists = lists.map(|(name, list)| change(name, AlterConfigOp::Append, list.join(",")));
         (ConfigResource::topic(topic), lists.collect())
     };
@@ -224,20 +227,23 @@ fn limits(
     replicas.into_iter().map(of_topic).chain([(ConfigResource::broker(None), rates.into())]).collect()
 }
 
-/// Removes the limits of all brokers and of `topics`; whether there were any.
+/// Removes the throttles of all brokers and of `topics`. Returns whether there were any.
 pub async fn unlimit_copies<E: Env>(
     client: &Client<E>,
     topics: impl Iterator<Item = &str>,
 ) -> Result<bool, ClientError> {
     let resources: Vec<ConfigResource> =
         topics.map(ConfigResource::topic).chain([ConfigResource::broker(None)]).collect();
-    let keys: Vec<String> =
-        RATES.into_iter().chain([LEADERS, FOLLOWERS, RELOCATION_RATE]).map(str::to_owned).collect();
+    let keys: Vec<String> = RATES
+        .into_iter()
+        .chain([LEADER_THROTTLED_REPLICAS, FOLLOWER_THROTTLED_REPLICAS, RELOCATION_RATE])
+        .map(str::to_owned)
+        .collect();
     let mut deletions = BTreeMap::new();
     for (resource, entries) in client.describe_configs(&resources, Some(&keys), false).await {
         let entries = match entries {
             Ok(entries) => entries,
-            // A topic takes its limits along.
+            // A deleted topic has no throttles left.
             Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => continue,
             Err(error) => return Err(error),
         };
@@ -256,14 +262,19 @@ pub async fn unlimit_copies<E: Env>(
     Ok(!deletions.is_empty())
 }
 
-/// Has the controller place no new partitions on these brokers (KIP-1066), or, if that is not `wanted`, do so again.
-pub async fn cordon<E: Env>(client: &Client<E>, brokers: &[NodeId], wanted: bool) -> Result<(), ClientError> {
+/// Cordons these brokers, so that the controller places no new partitions on them (KIP-1066). Uncordons them if
+/// `cordoned` is false.
+pub async fn cordon<E: Env>(
+    client: &Client<E>,
+    brokers: &[NodeId],
+    cordoned: bool,
+) -> Result<(), ClientError> {
     let resources: Vec<ConfigResource> = brokers.iter().map(|id| ConfigResource::broker(Some(*id))).collect();
     for (resource, entries) in client.describe_configs(&resources, Some(&[CORDONED.to_owned()]), false).await
     {
         let is_cordoned =
             entries?.iter().any(|entry| entry.value.as_ref().is_some_and(|dirs| !dirs.is_empty()));
-        let (op, value) = match (is_cordoned, wanted) {
+        let (op, value) = match (is_cordoned, cordoned) {
             (false, true) => (AlterConfigOp::Set, Some("*".to_owned())),
             (true, false) => (AlterConfigOp::Delete, None),
             _ => continue,
@@ -287,30 +298,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_topic_has_as_many_replicas_as_each_partition_has_and_keeps() {
+    fn the_replication_factor_is_known_only_if_uniform_and_stable() {
         let ids = [1, 2, 3, 4].map(NodeId);
-        let moving = |adding: &[NodeId], removing: &[NodeId]| {
-            let moving =
+        let reassigning = |adding: &[NodeId], removing: &[NodeId]| {
+            let reassigning =
                 Reassignment { replicas: ids.to_vec(), adding: adding.into(), removing: removing.into() };
             let at = TopicPartition::new("t", PartitionIndex(1));
             let partitions = [(PartitionIndex(0), &ids[..3]), (PartitionIndex(1), &ids[..])];
-            replication_factor("t", partitions, &[(at, moving)].into())
+            replication_factor("t", partitions, &[(at, reassigning)].into())
         };
-        assert_eq!(moving(&ids[3..], &ids[..1]), Some(3));
-        assert_eq!(moving(&ids[3..], &[]), None);
-        assert_eq!(moving(&[], &ids[..1]), None);
+        assert_eq!(reassigning(&ids[3..], &ids[..1]), Some(3));
+        assert_eq!(reassigning(&ids[3..], &[]), None);
+        assert_eq!(reassigning(&[], &ids[..1]), None);
         assert_eq!(replication_factor("t", [], &BTreeMap::new()), None);
     }
 
     #[test]
-    fn limits_name_who_sends_and_who_fetches() {
+    fn throttles_list_the_leader_and_follower_replicas() {
         let at = |partition| TopicPartition::new("t", PartitionIndex(partition));
-        let (moving, reordered) = (at(4), at(5));
+        let (reassigning, reordered) = (at(4), at(5));
         let ids = [1, 2, 3].map(NodeId);
-        let copies =
-            [(&moving, (&ids[..2], &ids[1..])), (&reordered, (&ids[..], &ids[..]))].into_iter().collect();
-        let limits = limits(&copies, 1000);
-        let told: Vec<String> = limits
+        let copies = [(&reassigning, (&ids[..2], &ids[1..])), (&reordered, (&ids[..], &ids[..]))]
+            .into_iter()
+            .collect();
+        let throttle_configs = throttle_configs(&copies, 1000);
+        let configs: Vec<String> = throttle_configs
             .iter()
             .flat_map(|(resource, changes)| changes.iter().map(move |change| (resource, change)))
             .map(|(resource, change)| {
@@ -318,7 +330,7 @@ mod tests {
             })
             .collect();
         assert_eq!(
-            told,
+            configs,
             [
                 "topic t leader.replication.throttled.replicas 4:1,4:2",
                 "topic t follower.replication.throttled.replicas 4:3",

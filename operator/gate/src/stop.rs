@@ -1,4 +1,4 @@
-//! Whether nodes may stop, to start again soon.
+//! Checks whether nodes may stop for a restart.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -9,18 +9,18 @@ use model::{NodeId, TopicPartition};
 
 use crate::view::{self, View};
 
-/// What is to stop.
+/// A request to stop nodes.
 #[derive(Clone, Debug)]
 pub struct Stop {
-    /// The nodes, all at once.
+    /// The nodes, which stop at the same time.
     pub nodes: BTreeSet<NodeId>,
-    /// Whether some of them are brokers: controllers have no partitions, and can be asked about none.
+    /// Whether any of them is a broker. Controllers have no partitions, and do not serve requests for topic metadata.
     pub keep_records: bool,
-    /// Whether their processes run: else there is nothing to lose.
+    /// Whether their processes are running. If not, stopping them is always safe.
     pub run: bool,
-    /// Whether any node of the cluster is ready, as far as is known without asking.
+    /// Whether any node of the cluster is ready, as far as the caller knows.
     pub is_any_ready: bool,
-    /// Whether partitions may become unavailable that have no more replicas than a write needs.
+    /// Whether partitions that have no more replicas than `min.insync.replicas` may become unavailable.
     pub allows_unavailable: bool,
 }
 
@@ -31,7 +31,7 @@ pub struct MayStop {
 }
 
 impl MayStop {
-    /// The nodes that it is about.
+    /// The nodes that may stop.
     pub fn nodes(&self) -> &BTreeSet<NodeId> {
         &self.nodes
     }
@@ -40,49 +40,50 @@ impl MayStop {
 /// Why nodes may not stop now.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// What would not be there without them.
+    /// Stopping them is unsafe.
     Obstacle(Obstacle),
-    /// The brokers do not say.
+    /// The brokers could not be queried.
     Unknown(ClientError),
 }
 
-/// What would not be there without some nodes. Written out it says what has to happen first.
+/// What makes it unsafe to stop some nodes. Its message says what has to happen first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Obstacle {
-    /// A partition would refuse writes.
+    /// A partition would fall below `min.insync.replicas` and reject writes.
     Partition {
-        /// Which one.
+        /// The partition.
         at: TopicPartition,
-        /// How many replicas in sync it would have.
+        /// The size of its ISR after the stop.
         left: usize,
-        /// How many a write needs.
+        /// Its `min.insync.replicas`.
         needed: usize,
         /// The replicas that are not in sync now.
         missing: BTreeSet<NodeId>,
     },
-    /// A partition has no more replicas than a write needs: it is unavailable whenever one of its brokers stops.
+    /// A partition has no more replicas than `min.insync.replicas`, so it is unavailable whenever one of its brokers
+    /// stops.
     Unkept {
-        /// Which one.
+        /// The first such partition.
         at: TopicPartition,
-        /// How many replicas it has.
+        /// Its replication factor.
         replicas: usize,
-        /// How many partitions there are like it.
+        /// The number of such partitions.
         count: usize,
     },
-    /// A partition lacks replicas, which may be the only ones when all start again.
+    /// A partition has out-of-sync replicas, which may be the only ones available when the cluster starts again.
     Behind {
-        /// Which one.
+        /// The partition.
         at: TopicPartition,
         /// The replicas that are not in sync.
         missing: BTreeSet<NodeId>,
     },
     /// The metadata quorum would have no majority.
     Quorum {
-        /// The controllers that would be left.
+        /// The number of caught-up voters after the stop.
         left: usize,
-        /// All controllers that vote.
+        /// The number of voters.
         voters: usize,
-        /// Those that have not caught up.
+        /// The voters that have not caught up.
         missing: BTreeSet<NodeId>,
     },
 }
@@ -91,17 +92,20 @@ impl fmt::Display for Obstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Obstacle::Partition { at, left, needed, missing } => {
-                write!(f, "partition {at} would have {left} of {needed} replicas that a write needs")?;
+                write!(
+                    f,
+                    "partition {at} would have {left} in-sync replica(s), fewer than min.insync.replicas ({needed})"
+                )?;
                 wait_for(f, "broker", missing)
             }
             Obstacle::Unkept { at, replicas, count } => {
-                write!(f, "partition {at} has {replicas} replica(s), as many as a write needs")?;
+                write!(f, "partition {at} has {replicas} replica(s), no more than min.insync.replicas")?;
                 if *count > 1 {
-                    write!(f, ", and so have {} others", count - 1)?;
+                    write!(f, ", as do {} other partition(s)", count - 1)?;
                 }
                 f.write_str(
-                    ": give the topic more replicas, or set spec.changes.allowUnavailable to true if it may be \
-                     unavailable for a moment",
+                    ": raise the replication factor, or set spec.changes.allowUnavailable to true if it may be \
+                     briefly unavailable",
                 )
             }
             Obstacle::Behind { at, missing } => {
@@ -109,40 +113,43 @@ impl fmt::Display for Obstacle {
                 wait_for(f, "broker", missing)
             }
             Obstacle::Quorum { left, voters, missing } => {
-                write!(f, "the metadata quorum would have {left} of {voters} controllers")?;
+                write!(
+                    f,
+                    "the metadata quorum would lose its majority, with {left} of {voters} controllers left"
+                )?;
                 wait_for(f, "controller", missing)
             }
         }
     }
 }
 
-fn wait_for(f: &mut fmt::Formatter<'_>, what: &str, missing: &BTreeSet<NodeId>) -> fmt::Result {
+fn wait_for(f: &mut fmt::Formatter<'_>, role: &str, missing: &BTreeSet<NodeId>) -> fmt::Result {
     if missing.is_empty() {
         return Ok(());
     }
     let ids = missing.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-    write!(f, ": {what} {ids} has to catch up first")
+    write!(f, ": {role} {ids} has to catch up first")
 }
 
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Refusal::Obstacle(obstacle) => obstacle.fmt(f),
-            Refusal::Unknown(error) => write!(f, "the brokers cannot be asked: {error}"),
+            Refusal::Unknown(error) => write!(f, "failed to query the brokers: {error}"),
         }
     }
 }
 
-/// Asks the brokers whether nodes may stop: every partition keeps the replicas in sync that a write needs, and the
-/// metadata quorum a majority that has caught up. `client` is `None` when there is no address to ask.
+/// Checks with the brokers whether nodes may stop: every partition must keep `min.insync.replicas` in-sync replicas, and
+/// the metadata quorum a caught-up majority. `client` is `None` if there is no address to connect to.
 ///
-/// Where no node is ready and none can be reached, nobody is served, and any may stop.
+/// If no node is ready and none can be reached, the cluster is already down, and any node may stop.
 pub async fn may_stop<E: Env>(client: Option<&Client<E>>, stop: &Stop) -> Result<MayStop, Refusal> {
     let proof = MayStop { nodes: stop.nodes.clone() };
     if !stop.run {
         return Ok(proof);
     }
-    let unknown = || ClientError::NotAvailable("none is ready".to_owned());
+    let unknown = || ClientError::NotAvailable("no broker is ready".to_owned());
     let view = match client {
         Some(client) => View::read(client, stop).await,
         None => Err(unknown()),
@@ -152,17 +159,17 @@ pub async fn may_stop<E: Env>(client: Option<&Client<E>>, stop: &Stop) -> Result
             Some(obstacle) => Err(Refusal::Obstacle(obstacle)),
             None => Ok(proof),
         },
-        Err(error) if !stop.is_any_ready && (client.is_none() || is_silence(&error)) => Ok(proof),
+        Err(error) if !stop.is_any_ready && (client.is_none() || is_unreachable(&error)) => Ok(proof),
         Err(error) => Err(Refusal::Unknown(error)),
     }
 }
 
-/// The proof that all nodes of a cluster may stop, to start again at any time.
+/// The proof that the whole cluster may be shut down.
 #[derive(Debug)]
 pub struct MayRest(());
 
-/// Asks the brokers, if any is ready, whether all replicas on `nodes`, the brokers that still run, are in sync: then none of
-/// them has to copy anything when they come back. `allows_unavailable` says that this does not matter.
+/// Checks whether all replicas on `nodes`, the brokers that are still running, are in sync, so that none has to catch up
+/// when the cluster starts again. The check is skipped without a `client`, or with `allows_unavailable`.
 pub async fn may_rest<E: Env>(
     client: Option<&Client<E>>,
     nodes: &BTreeSet<NodeId>,
@@ -181,13 +188,15 @@ pub async fn may_rest<E: Env>(
     Ok(MayRest(()))
 }
 
-/// Asks the brokers whether a node may begin anew whose volume is lost: each partition that it had is led by another, and the
-/// quorum has a majority without it.
+/// Checks whether a node that lost its volume may start with an empty one: each of its partitions must have another
+/// leader, and the quorum must have a majority without it.
 pub async fn may_begin_anew<E: Env>(client: &Client<E>, node: NodeId) -> Result<(), Refusal> {
     let metadata = client.all_topics().await.map_err(Refusal::Unknown)?;
     for (name, topic) in &metadata.topics {
-        let had = topic.partitions.iter().filter(|partition| partition.replicas.contains(&node));
-        if let Some(lost) = had.into_iter().find(|one| [node, NodeId::NONE].contains(&one.leader)) {
+        let hosted = topic.partitions.iter().filter(|partition| partition.replicas.contains(&node));
+        if let Some(lost) =
+            hosted.into_iter().find(|partition| [node, NodeId::NONE].contains(&partition.leader))
+        {
             let at = TopicPartition::new(name.clone(), lost.index);
             return Err(Refusal::Obstacle(Obstacle::Behind { at, missing: BTreeSet::new() }));
         }
@@ -202,33 +211,38 @@ pub async fn may_begin_anew<E: Env>(client: &Client<E>, node: NodeId) -> Result<
     may_stop(Some(client), &stop).await.map(drop)
 }
 
-/// The partitions that cannot be written whenever one of `nodes` is away, since they have no more replicas than that needs.
+/// The partitions that are unwritable whenever one of `nodes` is down, because they have no more replicas than
+/// `min.insync.replicas`.
 pub async fn unkept<E: Env>(
     client: &Client<E>,
     nodes: &BTreeSet<NodeId>,
 ) -> Result<Vec<TopicPartition>, ClientError> {
     let partitions = view::partitions(client, nodes).await?;
-    Ok(partitions.into_iter().filter(|one| !one.can_be_kept()).map(|one| one.at).collect())
+    Ok(partitions
+        .into_iter()
+        .filter(|partition| !partition.has_spare_replica())
+        .map(|partition| partition.at)
+        .collect())
 }
 
-/// Whether nobody has answered.
-fn is_silence(error: &ClientError) -> bool {
+/// Whether no broker could be connected to.
+fn is_unreachable(error: &ClientError) -> bool {
     match error {
-        ClientError::Deadline { last, .. } => is_silence(last),
+        ClientError::Deadline { last, .. } => is_unreachable(last),
         ClientError::Connect { .. } => true,
         _ => false,
     }
 }
 
 impl View {
-    /// What is in the way, the most important first.
+    /// The obstacle to a stop, if any. The quorum takes precedence over partitions.
     pub(crate) fn obstacle(&self, stop: &Stop) -> Option<Obstacle> {
         self.quorum_obstacle(stop).or_else(|| self.partition_obstacle(stop))
     }
 
     fn quorum_obstacle(&self, stop: &Stop) -> Option<Obstacle> {
         let voters = self.voters.len();
-        // A single controller is away for a moment; brokers go on without it. One that lags is not missed.
+        // Brokers keep running while a single controller restarts. Stopping a voter that lags does not weaken the quorum.
         let counts = |(id, is_caught_up): (&NodeId, &bool)| *is_caught_up && stop.nodes.contains(id);
         if voters <= 1 || !self.voters.iter().any(counts) {
             return None;
@@ -242,12 +256,14 @@ impl View {
     }
 
     fn partition_obstacle(&self, stop: &Stop) -> Option<Obstacle> {
-        let mut unkept = Vec::new();
-        // What is not in sync on a node is not missed when that stops.
-        for partition in self.partitions.iter().filter(|one| !one.in_sync.is_disjoint(&stop.nodes)) {
+        let mut without_spare = Vec::new();
+        // Stopping an out-of-sync replica does not shrink the ISR.
+        for partition in
+            self.partitions.iter().filter(|partition| !partition.in_sync.is_disjoint(&stop.nodes))
+        {
             let left = partition.in_sync.difference(&stop.nodes).count();
-            if !partition.can_be_kept() {
-                unkept.push(partition);
+            if !partition.has_spare_replica() {
+                without_spare.push(partition);
             } else if left < partition.needed {
                 let absent = partition.replicas.difference(&partition.in_sync);
                 return Some(Obstacle::Partition {
@@ -258,8 +274,12 @@ impl View {
                 });
             }
         }
-        let first = unkept.first().filter(|_| !stop.allows_unavailable)?;
-        Some(Obstacle::Unkept { at: first.at.clone(), replicas: first.replicas.len(), count: unkept.len() })
+        let first = without_spare.first().filter(|_| !stop.allows_unavailable)?;
+        Some(Obstacle::Unkept {
+            at: first.at.clone(),
+            replicas: first.replicas.len(),
+            count: without_spare.len(),
+        })
     }
 }
 

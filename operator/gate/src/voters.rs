@@ -1,4 +1,4 @@
-//! Who votes on a cluster's metadata.
+//! Changes the voters of the KRaft quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -9,47 +9,48 @@ use model::NodeId;
 
 use crate::view::is_caught_up;
 
-/// What was done, or is waited for, so that the right controllers vote.
+/// The outcome of one step towards the desired set of voters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Vote {
-    /// A controller has got its vote.
+    /// A controller was added to the quorum.
     Given(NodeId),
-    /// A controller has lost its vote.
+    /// A controller was removed from the quorum.
     Taken(NodeId),
-    /// These have to catch up first.
+    /// These controllers have to catch up first.
     WaitsFor(BTreeSet<NodeId>),
 }
 
 impl fmt::Display for Vote {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Vote::Given(id) => write!(f, "controller {id} votes from now on"),
-            Vote::Taken(id) => write!(f, "controller {id} votes no more"),
+            Vote::Given(id) => write!(f, "controller {id} was added to the quorum"),
+            Vote::Taken(id) => write!(f, "controller {id} was removed from the quorum"),
             Vote::WaitsFor(ids) => {
                 let ids = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-                write!(f, "votes change once controller {ids} has caught up")
+                write!(f, "waiting for controller {ids} to catch up before changing the quorum's voters")
             }
         }
     }
 }
 
-/// Does the next step so that the controllers `wanted` vote, each given with where it listens, and no others; `None` when it
-/// is so.
+/// Takes the next step towards a quorum of exactly the `desired` controllers, each given with its listener. Returns
+/// `None` if the quorum already matches.
 ///
-/// One vote changes at a time, first those that come, and once all of them follow: a quorum of two is worse than one of one.
-/// None is taken unless most of the rest have caught up.
+/// One voter changes at a time. Additions come first, and start only when all new controllers have caught up, because a
+/// quorum of two is less available than a quorum of one. A voter is removed only if a majority of the others has caught
+/// up.
 pub async fn change_votes<E: Env>(
     client: &Client<E>,
-    wanted: &BTreeMap<NodeId, ControllerListener>,
+    desired: &BTreeMap<NodeId, ControllerListener>,
 ) -> Result<Option<Vote>, ClientError> {
     let quorum = client.describe_quorum().await?;
-    Ok(Some(match step(&quorum, &wanted.keys().copied().collect()) {
+    Ok(Some(match step(&quorum, &desired.keys().copied().collect()) {
         None => return Ok(None),
-        Some(Step::Give(QuorumReplica { id, directory_id, .. })) => {
-            client.add_voter(*id, *directory_id, &[wanted[id].clone()]).await?;
+        Some(Step::Add(QuorumReplica { id, directory_id, .. })) => {
+            client.add_voter(*id, *directory_id, &[desired[id].clone()]).await?;
             Vote::Given(*id)
         }
-        Some(Step::Take(QuorumReplica { id, directory_id, .. })) => {
+        Some(Step::Remove(QuorumReplica { id, directory_id, .. })) => {
             client.remove_voter(*id, *directory_id).await?;
             Vote::Taken(*id)
         }
@@ -59,40 +60,43 @@ pub async fn change_votes<E: Env>(
 
 #[derive(Debug)]
 enum Step<'a> {
-    Give(&'a QuorumReplica),
-    Take(&'a QuorumReplica),
+    Add(&'a QuorumReplica),
+    Remove(&'a QuorumReplica),
     Wait(BTreeSet<NodeId>),
 }
 
-fn step<'a>(quorum: &'a Quorum, wanted: &BTreeSet<NodeId>) -> Option<Step<'a>> {
+fn step<'a>(quorum: &'a Quorum, desired: &BTreeSet<NodeId>) -> Option<Step<'a>> {
     let is_caught_up = is_caught_up(quorum);
-    let votes = |id: &NodeId| quorum.voters.iter().any(|voter| voter.id == *id);
-    let follows = |id: &NodeId| quorum.observers.iter().any(|one| one.id == *id && is_caught_up(one));
-    let missing: BTreeSet<NodeId> = wanted.iter().filter(|id| !votes(id) && !follows(id)).copied().collect();
-    // One whose disk was replaced follows with the new one, and the vote is still the old one's.
-    let mut followers = quorum.observers.iter().filter(|one| wanted.contains(&one.id));
-    if let Some(comes) = followers.find(|one| is_caught_up(one)) {
-        return Some(match quorum.voters.iter().find(|voter| voter.id == comes.id) {
-            Some(lost) => take(quorum, lost),
+    let is_voter = |id: &NodeId| quorum.voters.iter().any(|voter| voter.id == *id);
+    let is_observer =
+        |id: &NodeId| quorum.observers.iter().any(|replica| replica.id == *id && is_caught_up(replica));
+    let missing: BTreeSet<NodeId> =
+        desired.iter().filter(|id| !is_voter(id) && !is_observer(id)).copied().collect();
+    // A controller whose disk was replaced is an observer with its new directory id, while the old id is still a voter.
+    let mut observers = quorum.observers.iter().filter(|replica| desired.contains(&replica.id));
+    if let Some(joining) = observers.find(|replica| is_caught_up(replica)) {
+        return Some(match quorum.voters.iter().find(|voter| voter.id == joining.id) {
+            Some(lost) => remove(quorum, lost),
             None if !missing.is_empty() && quorum.voters.len() % 2 == 1 => Step::Wait(missing),
-            None => Step::Give(comes),
+            None => Step::Add(joining),
         });
     }
     if !missing.is_empty() {
         return Some(Step::Wait(missing));
     }
-    // Who does not count goes first, and the active one last: the quorum elects once.
-    let leaving = quorum.voters.iter().filter(|voter| !wanted.contains(&voter.id));
+    // Lagging voters are removed first and the leader last, so that there is only one election.
+    let leaving = quorum.voters.iter().filter(|voter| !desired.contains(&voter.id));
     let last = leaving.max_by_key(|voter| (!is_caught_up(voter), voter.id != quorum.leader, voter.id));
-    last.map(|voter| take(quorum, voter))
+    last.map(|voter| remove(quorum, voter))
 }
 
-/// Takes a vote if the others can go on without it.
-fn take<'a>(quorum: &'a Quorum, voter: &'a QuorumReplica) -> Step<'a> {
+/// Removes a voter if a majority of the others has caught up.
+fn remove<'a>(quorum: &'a Quorum, voter: &'a QuorumReplica) -> Step<'a> {
     let is_caught_up = is_caught_up(quorum);
     let rest = quorum.voters.iter().filter(|other| other.id != voter.id);
-    let behind: BTreeSet<NodeId> = rest.clone().filter(|one| !is_caught_up(one)).map(|one| one.id).collect();
-    if behind.len() * 2 < rest.count() { Step::Take(voter) } else { Step::Wait(behind) }
+    let behind: BTreeSet<NodeId> =
+        rest.clone().filter(|replica| !is_caught_up(replica)).map(|replica| replica.id).collect();
+    if behind.len() * 2 < rest.count() { Step::Remove(voter) } else { Step::Wait(behind) }
 }
 
 #[cfg(test)]
@@ -103,7 +107,7 @@ mod tests {
 
     use super::*;
 
-    /// Late enough for every replica to have been up to date once.
+    /// Late enough that a replica that last caught up at time 0 counts as lagging.
     const NOW: TimestampMs = TimestampMs(1_000_000);
 
     fn replica(id: i32, disk: u8, is_caught_up: bool) -> QuorumReplica {
@@ -130,60 +134,60 @@ mod tests {
         }
     }
 
-    fn told(quorum: &Quorum, wanted: &[i32]) -> String {
-        match step(quorum, &wanted.iter().copied().map(NodeId).collect()) {
+    fn next_step(quorum: &Quorum, desired: &[i32]) -> String {
+        match step(quorum, &desired.iter().copied().map(NodeId).collect()) {
             None => "done".to_owned(),
-            Some(Step::Give(replica)) => format!("give {}", replica.id),
-            Some(Step::Take(replica)) => format!("take {}", replica.id),
+            Some(Step::Add(replica)) => format!("add {}", replica.id),
+            Some(Step::Remove(replica)) => format!("remove {}", replica.id),
             Some(Step::Wait(ids)) => format!("wait for {ids:?}"),
         }
     }
 
     #[test]
-    fn votes_follow_the_controllers_and_their_disks() {
+    fn voters_follow_the_desired_controllers_and_their_directory_ids() {
         let all: Vec<QuorumReplica> = (0..3).map(|id| replica(id, 1, true)).collect();
-        assert_eq!(told(&quorum(all.clone(), vec![replica(7, 1, true)]), &[0, 1, 2]), "done");
-        assert_eq!(told(&quorum(all.clone(), vec![]), &[0]), "take 2");
-        assert_eq!(told(&quorum(all.clone(), vec![]), &[1, 2, 3]), "wait for {NodeId(3)}");
-        assert_eq!(told(&quorum(all.clone(), vec![replica(3, 1, true)]), &[1, 2, 3]), "give 3");
-        assert_eq!(told(&quorum(all.clone(), vec![]), &[1]), "take 2");
-        assert_eq!(told(&quorum(all[..2].to_vec(), vec![]), &[1]), "take 0");
-        // A new disk under the old name.
+        assert_eq!(next_step(&quorum(all.clone(), vec![replica(7, 1, true)]), &[0, 1, 2]), "done");
+        assert_eq!(next_step(&quorum(all.clone(), vec![]), &[0]), "remove 2");
+        assert_eq!(next_step(&quorum(all.clone(), vec![]), &[1, 2, 3]), "wait for {NodeId(3)}");
+        assert_eq!(next_step(&quorum(all.clone(), vec![replica(3, 1, true)]), &[1, 2, 3]), "add 3");
+        assert_eq!(next_step(&quorum(all.clone(), vec![]), &[1]), "remove 2");
+        assert_eq!(next_step(&quorum(all[..2].to_vec(), vec![]), &[1]), "remove 0");
+        // A replaced disk: the same node id with a new directory id.
         let lost = vec![all[0].clone(), all[1].clone(), replica(2, 1, false)];
-        assert_eq!(told(&quorum(lost.clone(), vec![replica(2, 2, true)]), &[0, 1, 2]), "take 2");
-        assert_eq!(told(&quorum(all[..2].to_vec(), vec![replica(2, 2, true)]), &[0, 1, 2]), "give 2");
-        // A quorum of two stops with either of them.
+        assert_eq!(next_step(&quorum(lost.clone(), vec![replica(2, 2, true)]), &[0, 1, 2]), "remove 2");
+        assert_eq!(next_step(&quorum(all[..2].to_vec(), vec![replica(2, 2, true)]), &[0, 1, 2]), "add 2");
+        // A quorum of two fails if either voter fails.
         assert_eq!(
-            told(&quorum(all[..1].to_vec(), vec![all[1].clone()]), &[0, 1, 2]),
+            next_step(&quorum(all[..1].to_vec(), vec![all[1].clone()]), &[0, 1, 2]),
             "wait for {NodeId(2)}"
         );
-        assert_eq!(told(&quorum(all[..1].to_vec(), all[1..].to_vec()), &[0, 1, 2]), "give 1");
-        // One that is gone is no hindrance to leave.
+        assert_eq!(next_step(&quorum(all[..1].to_vec(), all[1..].to_vec()), &[0, 1, 2]), "add 1");
+        // A voter that is down does not block its own removal.
         let one_dead = vec![all[0].clone(), replica(1, 1, false), all[2].clone()];
-        assert_eq!(told(&quorum(one_dead, vec![]), &[0]), "take 1");
-        // Whoever is left has to be a majority.
-        assert_eq!(told(&quorum(lost, vec![]), &[0, 2]), "wait for {NodeId(2)}");
+        assert_eq!(next_step(&quorum(one_dead, vec![]), &[0]), "remove 1");
+        // A majority of the remaining voters must have caught up.
+        assert_eq!(next_step(&quorum(lost, vec![]), &[0, 2]), "wait for {NodeId(2)}");
     }
 
     proptest! {
-        /// From any quorum to any other, by single votes that a majority has always caught up for.
+        /// Any quorum can become any other, one voter at a time, with a caught-up majority at every step.
         #[test]
         fn any_quorum_becomes_any_other(before in btree_set(0..9i32, 1..6), after in btree_set(0..9i32, 1..6)) {
-            let wanted: BTreeSet<NodeId> = after.iter().copied().map(NodeId).collect();
+            let desired: BTreeSet<NodeId> = after.iter().copied().map(NodeId).collect();
             let mut voters: Vec<QuorumReplica> = before.iter().map(|id| replica(*id, 1, true)).collect();
             for _ in 0..before.len() + after.len() {
-                let votes = |id: &i32| voters.iter().any(|voter| voter.id.0 == *id);
-                let observers = (0..9).filter(|id| !votes(id)).map(|id| replica(id, 1, true)).collect();
+                let is_voter = |id: &i32| voters.iter().any(|voter| voter.id.0 == *id);
+                let observers = (0..9).filter(|id| !is_voter(id)).map(|id| replica(id, 1, true)).collect();
                 let now = quorum(voters.clone(), observers);
-                match step(&now, &wanted) {
+                match step(&now, &desired) {
                     None => break,
-                    Some(Step::Give(replica)) => voters.push(replica.clone()),
-                    Some(Step::Take(replica)) => voters.retain(|voter| voter.id != replica.id),
+                    Some(Step::Add(replica)) => voters.push(replica.clone()),
+                    Some(Step::Remove(replica)) => voters.retain(|voter| voter.id != replica.id),
                     Some(Step::Wait(ids)) => prop_assert!(false, "waits for {:?}", ids),
                 }
                 prop_assert!(!voters.is_empty());
             }
-            prop_assert_eq!(voters.iter().map(|voter| voter.id).collect::<BTreeSet<_>>(), wanted);
+            prop_assert_eq!(voters.iter().map(|voter| voter.id).collect::<BTreeSet<_>>(), desired);
         }
     }
 }

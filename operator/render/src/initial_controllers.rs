@@ -1,12 +1,12 @@
-//! Who votes in a new quorum.
+//! The initial voters of a new quorum.
 
 use model::{NodeId, Uuid};
 
 use crate::Address;
 
-/// The voters of a new quorum as `ottla storage format --initial-controllers` takes them, `id@host:port:directory-id`
-/// each. The ids of their directories follow from the cluster's, so that every node is formatted with the same list and
-/// nothing has to be kept. Empty when `cluster_id` is no UUID, which no directory can be formatted for.
+/// The voters of a new quorum for `ottla storage format --initial-controllers`, each as `id@host:port:directory-id`. The
+/// directory ids are derived from the cluster id, so that every node is formatted with the same list and nothing has to
+/// be stored. Empty if `cluster_id` is not a UUID, since no directory can be formatted with it.
 pub fn initial_controllers(cluster_id: &str, controllers: &[(NodeId, Address)]) -> Vec<String> {
     let Ok(cluster_id) = cluster_id.parse::<Uuid>() else { return Vec::new() };
     let voter =
@@ -14,7 +14,7 @@ pub fn initial_controllers(cluster_id: &str, controllers: &[(NodeId, Address)]) 
     controllers.iter().map(voter).collect()
 }
 
-/// As unlikely to be another directory's as the cluster's id is to be another cluster's.
+/// A directory id that is as unlikely to collide as the cluster id is.
 fn directory_id(Uuid(mut bytes): Uuid, node: NodeId) -> Uuid {
     for (byte, of_node) in bytes.iter_mut().zip(node.0.wrapping_add(1).to_be_bytes()) {
         *byte ^= of_node;

@@ -1,10 +1,10 @@
-//! From a [`NodeSpec`] and [`LocalFacts`] to the text of `server.properties`.
+//! Renders `server.properties` from a [`NodeSpec`] and [`LocalFacts`].
 //!
-//! What a node shall be is decided in one place and rendered in another, perhaps an older one: the spec travels as
-//! JSON and says itself which reader it needs. What only the place knows (addresses, directories, the node's id) are
-//! the facts. The same inputs always give the same text, on Kubernetes and on a laptop.
+//! The operator writes the spec and the agent, which may be of an older release, renders it. The spec therefore travels
+//! as JSON and states the reader version that it needs. The facts are what is known only where the node runs: addresses,
+//! directories and the node id. The same inputs always give the same text, on Kubernetes and under `ottla up`.
 //!
-//! Knows no Kubernetes types, no files and no network.
+//! This crate uses no Kubernetes types, files or network.
 
 mod initial_controllers;
 mod local_facts;

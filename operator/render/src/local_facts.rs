@@ -1,4 +1,4 @@
-//! What only the place where a node runs can say about it.
+//! The settings of a node that are known only where it runs.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,7 +10,7 @@ use crate::ListenerPaths;
 /// A host and a port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {
-    /// A name or an address; an IPv6 address without brackets.
+    /// A host name or IP address; an IPv6 address has no brackets.
     pub host: String,
     /// The port.
     pub port: u16,
@@ -22,7 +22,7 @@ impl Address {
         Self { host: host.into(), port }
     }
 
-    /// Reads `host:port`, an IPv6 address in brackets; `None` when it is not of that form.
+    /// Parses `host:port`, with an IPv6 address in brackets; `None` if the text has another form.
     pub fn parse(text: &str) -> Option<Self> {
         let (host, port) = text.rsplit_once(':')?;
         let host = match host.strip_prefix('[') {
@@ -43,28 +43,28 @@ impl fmt::Display for Address {
     }
 }
 
-/// Where a listener is.
+/// The addresses of a listener.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListenerFacts {
-    /// What the node binds.
+    /// The address that the node binds.
     pub bind: Address,
-    /// What others are told.
+    /// The address that the node advertises.
     pub advertised: Address,
 }
 
-/// By what a node knows others, as files in PEM.
+/// The PEM files with which nodes authenticate each other.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CertificateFiles {
-    /// What it shows: a private key and its certificate.
+    /// The node's private key and certificate.
     pub keystore: String,
-    /// The authorities that it believes.
+    /// The CA certificates that the node trusts.
     pub truststore: String,
 }
 
 impl CertificateFiles {
     /// The name of the keystore in a pod's directory of certificates, and in their Secret.
     pub const KEYSTORE: &str = "node.pem";
-    /// The same of the truststore.
+    /// The name of the truststore in the same places.
     pub const TRUSTSTORE: &str = "authorities.pem";
 
     /// The files of a pod with this directory of certificates.
@@ -76,25 +76,25 @@ impl CertificateFiles {
     }
 }
 
-/// What only the place where a node runs can say about it.
+/// The settings of a node that are known only where it runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LocalFacts {
     /// The node's id.
     pub node_id: NodeId,
-    /// The directories of its logs: absolute paths without commas, which would separate two.
+    /// Its log directories: absolute paths without commas, since `log.dirs` is a comma-separated list.
     pub log_dirs: Vec<String>,
     /// The listeners of the spec, by their names there, [`crate::CONTROLLER_LISTENER`] on a controller, and
     /// [`crate::REPLICATION_LISTENER`] where nodes have certificates.
     pub listeners: BTreeMap<String, ListenerFacts>,
     /// The controllers of the cluster, as this node reaches them.
     pub controllers: Vec<Address>,
-    /// By what nodes know each other. `None` for an unsecured cluster on one machine: nodes talk in plain text, brokers by a listener
-    /// of clients.
+    /// The node's certificate files. `None` for an unsecured cluster on one machine, whose nodes connect in plaintext and
+    /// whose brokers replicate over a client listener.
     pub certificates: Option<CertificateFiles>,
     /// Where the files of secured listeners are.
     pub listener_paths: ListenerPaths,
     /// The broker's rack, where it has one.
     pub rack: Option<String>,
-    /// Where metrics and health are served; nowhere when `None`.
+    /// The address for metrics and health checks; `None` disables them.
     pub http: Option<Address>,
 }

@@ -1,4 +1,4 @@
-//! What the nodes of one pool shall be, as JSON that an older reader understands or refuses.
+//! The desired configuration of a pool's nodes, as versioned JSON that an older reader either understands or rejects.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,8 +9,7 @@ use crate::NodeSecurity;
 
 /// The newest version that this crate writes and reads.
 ///
-/// A field that an older reader may leave out of account is added without a new version; a change that it must not
-/// overlook comes with one.
+/// A field that an older reader may ignore is added without a new version. A change that it must not ignore needs one.
 pub const NODE_SPEC_VERSION: u32 = 2;
 
 /// The version of a spec without [`NodeSpec::security`], which readers of this version would ignore.
@@ -19,26 +18,26 @@ const UNSECURED_VERSION: u32 = 1;
 /// The listener of the metadata quorum; no listener of a cluster has this name.
 pub const CONTROLLER_LISTENER: &str = "controller";
 
-/// The listener by which brokers replicate where nodes have certificates; no listener of a cluster has this name.
+/// The inter-broker listener of nodes that have certificates; no listener of a cluster has this name.
 pub const REPLICATION_LISTENER: &str = "replication";
 
-/// What the nodes of one pool shall be.
+/// The desired configuration of a pool's nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct NodeSpec {
-    /// The oldest version whose readers understand it.
+    /// The oldest reader version that understands this spec.
     pub version: u32,
     /// The cluster's name.
     pub cluster_name: String,
-    /// What the nodes do.
+    /// The nodes' `process.roles`.
     pub roles: BTreeSet<NodeRole>,
     /// The names of the brokers' listeners, as in the resource, in its order; at least one.
     pub listeners: Vec<String>,
-    /// The one of them that brokers use among themselves where nodes have no certificates.
+    /// The listener that is the inter-broker listener if the nodes have no certificates.
     pub inter_broker_listener: String,
-    /// How many brokers the whole cluster has; bounds the replicas of Kafka's own topics.
+    /// The number of brokers in the whole cluster, which limits the replication factor of the internal topics.
     pub broker_count: u32,
-    /// The label of the Kubernetes nodes that names a broker's rack, if it is to have one.
+    /// The key of the Kubernetes node label that gives a broker's rack, if rack awareness is on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rack: Option<String>,
     /// Keys of `server.properties` that the user set.
@@ -49,23 +48,23 @@ pub struct NodeSpec {
     pub security: NodeSecurity,
 }
 
-/// What a node does.
+/// The role of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum NodeRole {
-    /// Keeps partitions and serves clients.
+    /// Stores partitions and serves clients.
     Broker,
-    /// Votes on the cluster's metadata.
+    /// Is a voter in the KRaft quorum.
     Controller,
 }
 
-/// Why a text is not a spec that this version can follow.
+/// Why a node spec cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum NodeSpecError {
-    /// Not JSON, or a field is missing or of the wrong kind.
+    /// Not JSON, or a field is missing or has the wrong type.
     #[error("not a node spec: {0}")]
     Malformed(#[from] serde_json::Error),
-    /// Written for newer readers.
+    /// The spec needs a newer reader. The operator recognizes this message in the termination message of an agent.
     #[error(
         "node spec version {found} is newer than {NODE_SPEC_VERSION}, the newest that this version understands"
     )]
@@ -76,7 +75,7 @@ pub enum NodeSpecError {
 }
 
 impl NodeSpec {
-    /// The spec of the nodes of `pool`, which is one of the cluster's pools. The cluster breaks no rule.
+    /// The spec of the nodes of `pool`, which is one of the cluster's pools. The cluster must be valid.
     pub fn of_pool(cluster: &KafkaCluster, pool: &Pool) -> NodeSpec {
         let spec = &cluster.spec;
         let internal = spec.listeners.iter().find(|listener| listener.kind == ListenerType::Internal);
@@ -96,13 +95,12 @@ impl NodeSpec {
         }
     }
 
-    /// How many replicas must be in sync for a write with `acks=all`, where the config does not say: all but one of three.
+    /// The default `min.insync.replicas`: 2 with three or more brokers, otherwise 1.
     pub fn in_sync_count_min(&self) -> u32 {
         self.broker_count.clamp(1, 3).saturating_sub(1).max(1)
     }
 
-    /// Reads a spec, written by this version, an older or a newer one; fields that are not known are left out of
-    /// account.
+    /// Parses a spec written by this release, an older one or a newer one. Unknown fields are ignored.
     ///
     /// # Errors
     /// [`NodeSpecError`].
@@ -113,14 +111,14 @@ impl NodeSpec {
         }
     }
 
-    /// The spec as JSON, the same text for the same spec.
+    /// The spec as JSON. Equal specs give the same text.
     pub fn to_json(&self) -> String {
-        serde_json::to_string(self).expect("plain values with text keys")
+        serde_json::to_string(self).expect("a node spec serializes to JSON")
     }
 }
 
-/// The version of a JSON text that is newer than `known`. To be asked first, since a newer version may not have the
-/// fields of this one.
+/// The version of a JSON text, if it is newer than `known`. Check it first, because a newer version may lack this
+/// version's fields.
 pub(crate) fn newer_version(text: &str, known: u32) -> serde_json::Result<Option<u32>> {
     #[derive(Deserialize)]
     struct Version {
@@ -146,7 +144,7 @@ mod tests {
     const JSON: &str = r#"{"version":1,"clusterName":"demo","roles":["broker"],"listeners":["a"],"interBrokerListener":"a","brokerCount":1,"config":{"x":"y"}}"#;
 
     #[test]
-    fn the_text_is_fixed_and_comes_back() {
+    fn the_json_is_stable_and_round_trips() {
         let with_rack = JSON.replace(r#""config""#, r#""rack":"zone","config""#);
         for text in [JSON, &with_rack] {
             assert_eq!(NodeSpec::from_json(text).unwrap().to_json(), text);

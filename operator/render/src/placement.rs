@@ -1,5 +1,5 @@
-//! What the operator tells the agents of a pool about where their nodes are, as JSON that an older reader understands
-//! or refuses; with what a pod knows of itself it gives the [`LocalFacts`].
+//! The addresses and cluster identity that the operator passes to the agents of a pool, as versioned JSON that an older
+//! reader either understands or rejects. Together with the pod's own name and address, it gives the [`LocalFacts`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -12,52 +12,53 @@ use crate::{
     Address, CONTROLLER_LISTENER, CertificateFiles, ListenerFacts, LocalFacts, REPLICATION_LISTENER,
 };
 
-/// The version that this crate writes, and the newest that it reads; as [`crate::NODE_SPEC_VERSION`].
+/// The version that this crate writes, and the newest that it reads. It changes by the rule of
+/// [`crate::NODE_SPEC_VERSION`].
 pub const PLACEMENT_VERSION: u32 = 3;
 
-/// Where the nodes of one pool are.
+/// The addresses and cluster identity of a pool's nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Placement {
-    /// The oldest version whose readers understand it.
+    /// The oldest reader version that understands this placement.
     pub version: u32,
-    /// Kafka's id of the cluster.
+    /// The Kafka cluster id.
     pub cluster_id: String,
-    /// The nodes that have served already: an empty volume of theirs has lost its data.
+    /// The nodes that have been running before, for which an empty volume means lost data.
     #[serde(default)]
     pub formed_nodes: BTreeSet<i32>,
-    /// The node whose process shall not start.
+    /// The node whose broker must not start (`spec.fencedBroker`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fenced_node: Option<i32>,
-    /// What a pod's name becomes its host name with, as `demo-pods.ns.svc`.
+    /// The DNS suffix that turns a pod's name into its host name, such as `demo-pods.ns.svc`.
     pub domain: String,
     /// The port of the metadata quorum.
     pub controller_port: u16,
-    /// The port by which brokers replicate.
+    /// The port of the inter-broker listener.
     pub replication_port: u16,
-    /// The port of metrics and health.
+    /// The port for metrics and health checks.
     pub http_port: u16,
     /// The listeners of the spec, by their names.
     pub listeners: BTreeMap<String, ListenerPlacement>,
     /// The controllers, `host:port` each.
     pub controllers: Vec<String>,
-    /// What `ottla storage format --initial-controllers` takes, `id@…` each; a node that is not among them joins.
+    /// The value of `ottla storage format --initial-controllers`, each as `id@…`. Any other node joins the quorum later.
     #[serde(default)]
     pub initial_controllers: Vec<String>,
 }
 
-/// Where a listener is.
+/// The ports of a listener.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ListenerPlacement {
     /// The port that the node binds.
     pub port: u16,
-    /// What clients are told: the node's port of the Kubernetes node, by node id; the pod's name when there is none.
+    /// The advertised NodePort of each node, by node id. If empty, the listener advertises the pod's host name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node_ports: BTreeMap<i32, u16>,
 }
 
-/// What a pod knows of itself.
+/// The pod in which a node runs.
 #[derive(Clone, Debug)]
 pub struct Pod<'a> {
     /// Its name, which ends in the node's id.
@@ -66,17 +67,17 @@ pub struct Pod<'a> {
     pub host_ip: IpAddr,
     /// The directories of the node's logs, one on each volume.
     pub log_dirs: &'a [&'a str],
-    /// By what it knows other nodes.
+    /// Its node certificate and the CAs that it trusts.
     pub certificates: CertificateFiles,
 }
 
-/// Why a placement cannot be followed.
+/// Why a placement cannot be read or applied to a pod.
 #[derive(Debug, thiserror::Error)]
 pub enum PlacementError {
-    /// Not JSON, or a field is missing or of the wrong kind.
+    /// Not JSON, or a field is missing or has the wrong type.
     #[error("not a placement: {0}")]
     Malformed(#[from] serde_json::Error),
-    /// Written for newer readers.
+    /// The placement needs a newer reader.
     #[error(
         "placement version {found} is newer than {PLACEMENT_VERSION}, the newest that this version understands"
     )]
@@ -84,15 +85,15 @@ pub enum PlacementError {
         /// Its version.
         found: u32,
     },
-    /// The pod's name says no node id.
+    /// The pod's name does not end in a node id.
     #[error("the pod's name '{0}' does not end in '-' and a number, as those of a StatefulSet do")]
     PodName(String),
-    /// A controller's address cannot be read.
+    /// A controller's address cannot be parsed.
     #[error("controllers: '{0}' is not of the form host:port")]
     Controller(String),
-    /// Clients come by a port of the Kubernetes nodes, but this node has none.
+    /// The listener is exposed through NodePorts, but this node has none.
     #[error(
-        "listeners.{listener}.nodePorts has no port for node {node_id}, so clients could not be told one"
+        "listeners.{listener}.nodePorts has no port for node {node_id}, so the broker has no address to advertise"
     )]
     NoNodePort {
         /// The listener.
@@ -114,12 +115,13 @@ impl Placement {
         }
     }
 
-    /// The placement as JSON, the same text for the same placement.
+    /// The placement as JSON. Equal placements give the same text.
     pub fn to_json(&self) -> String {
-        serde_json::to_string(self).expect("plain values with text keys")
+        serde_json::to_string(self).expect("a placement serializes to JSON")
     }
 
-    /// What `pod` says about its node. It binds all addresses of the pod. In which rack it is, the pod is told later.
+    /// The facts of the node in `pod`. The node binds all addresses of the pod. The rack is not set, because it arrives
+    /// later.
     ///
     /// # Errors
     /// [`PlacementError`] when the placement does not fit the pod.
@@ -161,7 +163,7 @@ impl Placement {
     }
 }
 
-/// The name of a pod's volume, with which that of its claim begins; they count from 0.
+/// The name of the pod's volume with this index, from 0. It is also the prefix of the PVC's name.
 pub fn volume_name(volume: u8) -> String {
     match volume {
         0 => "data".to_owned(),
@@ -169,7 +171,7 @@ pub fn volume_name(volume: u8) -> String {
     }
 }
 
-/// A pod's ordinal is its node's id: the StatefulSet counts from the pool's first.
+/// A pod's ordinal is its node id, because the StatefulSet's ordinals start at the pool's `firstNodeId`.
 fn node_id(pod_name: &str) -> Result<NodeId, PlacementError> {
     let ordinal = pod_name.rsplit_once('-').map(|(_, ordinal)| ordinal);
     ordinal

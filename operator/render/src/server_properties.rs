@@ -1,7 +1,7 @@
 //! The text of `server.properties`.
 //!
-//! Three sections, each in a fixed order: what follows from the spec and the place and cannot be overridden; what the
-//! user set; what is recommended beyond Kafka's defaults and not set by the user.
+//! It has three sections, each in a fixed order: the keys derived from the spec and the facts, which cannot be
+//! overridden; the keys that the user set; and Ottla's recommended values for keys that the user did not set.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -11,7 +11,7 @@ use crate::{
     REPLICATION_LISTENER,
 };
 
-/// Why there is no text: spec and facts do not fit each other.
+/// Why the spec and the facts cannot be rendered together.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RenderError {
     /// The facts lack an address.
@@ -21,7 +21,9 @@ pub enum RenderError {
     #[error("no controller is known")]
     NoController,
     /// The directory cannot be written as an element of a list.
-    #[error("the directory '{0}' cannot be used: its name has a comma or white space at an end")]
+    #[error(
+        "the directory '{0}' cannot be used: its path contains a comma, or starts or ends with white space"
+    )]
     LogDir(String),
     /// The spec is secured, but the nodes would connect to each other as anonymous clients.
     #[error("a secured cluster needs certificates for its nodes")]
@@ -63,7 +65,7 @@ pub fn server_properties(spec: &NodeSpec, facts: &LocalFacts) -> Result<String, 
     Ok(text)
 }
 
-/// What follows from the spec and the place.
+/// The keys derived from the spec and the facts.
 fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, RenderError> {
     let is_broker = spec.roles.contains(&NodeRole::Broker);
     let is_controller = spec.roles.contains(&NodeRole::Controller);
@@ -95,10 +97,10 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
             None => Err(RenderError::NoAddress(name.to_owned())),
         })
         .collect::<Result<_, _>>()?;
-    let of_nodes = replication.into_iter().chain([CONTROLLER_LISTENER]);
+    let node_listeners = replication.into_iter().chain([CONTROLLER_LISTENER]);
     let protocol = if facts.certificates.is_some() { "SSL" } else { "PLAINTEXT" };
     let protocols = spec.listeners.iter().map(|name| (name.as_str(), spec.security.protocol(name)));
-    let protocols = protocols.chain(of_nodes.clone().map(|name| (name, protocol)));
+    let protocols = protocols.chain(node_listeners.clone().map(|name| (name, protocol)));
 
     let mut entries = vec![
         ("process.roles", roles.join(",")),
@@ -134,15 +136,15 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
         }
         // Also without an authorizer: while authorization is rolled out, such a broker forwards the operator's requests to a
         // controller that has one.
-        entries.push(("ottla.internal.listeners".to_owned(), list(of_nodes.clone().map(upper))));
-        entries.extend(of_nodes.flat_map(|listener| by_certificates(listener, files)));
+        entries.push(("ottla.internal.listeners".to_owned(), list(node_listeners.clone().map(upper))));
+        entries.extend(node_listeners.flat_map(|listener| mutual_tls_entries(listener, files)));
     }
     entries.extend(spec.security.entries(&facts.listener_paths));
     Ok(entries)
 }
 
-/// A listener for nodes alone. The authority signs for nobody else, so that names need not be looked at.
-fn by_certificates(listener: &str, files: &CertificateFiles) -> impl Iterator<Item = (String, String)> {
+/// The mutual TLS keys of a listener for nodes only. The CA signs only node certificates, so host names are not verified.
+fn mutual_tls_entries(listener: &str, files: &CertificateFiles) -> impl Iterator<Item = (String, String)> {
     let keys = [
         ("keystore.type", "PEM"),
         ("keystore.location", &files.keystore),
@@ -154,13 +156,13 @@ fn by_certificates(listener: &str, files: &CertificateFiles) -> impl Iterator<It
     keys.map(|(key, value)| (format!("listener.name.{listener}.ssl.{key}"), value.to_owned())).into_iter()
 }
 
-/// Topics as safe as the cluster is large: three replicas of which two must be in sync, where there are brokers for them.
-/// Kafka's defaults want three brokers for its own topics, and give all others one replica. Several nodes also notice
-/// sooner than by Kafka's defaults that one of them has gone.
+/// Ottla's defaults: a replication factor of 3 with `min.insync.replicas` 2, as far as there are enough brokers. Kafka's
+/// defaults need three brokers for the internal topics, and give other topics one replica. A cluster of several brokers
+/// also gets shorter timeouts, to detect a failed node sooner.
 fn recommended(spec: &NodeSpec) -> BTreeMap<&'static str, String> {
     let replicas = spec.broker_count.clamp(1, 3);
     let in_sync = spec.in_sync_count_min();
-    let of_several = [
+    let multi_broker = [
         ("default.replication.factor", replicas),
         ("min.insync.replicas", in_sync),
         ("broker.heartbeat.interval.ms", 500),
@@ -169,8 +171,8 @@ fn recommended(spec: &NodeSpec) -> BTreeMap<&'static str, String> {
         ("controller.quorum.election.backoff.max.ms", 500),
         ("controller.quorum.fetch.timeout.ms", 1_000),
     ];
-    let of_several = of_several.into_iter().filter(|_| spec.broker_count > 1);
-    let of_all = [
+    let multi_broker = multi_broker.into_iter().filter(|_| spec.broker_count > 1);
+    let common = [
         ("offsets.topic.replication.factor", replicas),
         ("transaction.state.log.replication.factor", replicas),
         ("transaction.state.log.min.isr", in_sync),
@@ -178,7 +180,7 @@ fn recommended(spec: &NodeSpec) -> BTreeMap<&'static str, String> {
         ("share.coordinator.state.topic.min.isr", in_sync),
     ]
     .into_iter();
-    of_all.chain(of_several).map(|(key, number)| (key, number.to_string())).collect()
+    common.chain(multi_broker).map(|(key, number)| (key, number.to_string())).collect()
 }
 
 /// A listener's name as Kafka writes it.
@@ -190,8 +192,8 @@ fn list(items: impl Iterator<Item = String>) -> String {
     items.collect::<Vec<_>>().join(",")
 }
 
-/// A key or value as Java reads it back: the file is Latin-1, `\` starts an escape, white space before a value and
-/// separators in a key count.
+/// Escapes a key or value for Java's `Properties`: the file is Latin-1, `\` starts an escape, and leading white space in
+/// a value and separators in a key are significant.
 pub(crate) fn escaped(text: &str, is_key: bool) -> String {
     let mut out = String::with_capacity(text.len());
     for (index, c) in text.char_indices() {

@@ -1,4 +1,4 @@
-//! What a cluster looks like, and what may stop in it.
+//! Which nodes may stop in a given cluster state.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ fn stop(nodes: &[i32]) -> Stop {
     Stop { nodes: ids(nodes), keep_records: true, run: true, is_any_ready: true, allows_unavailable: false }
 }
 
-fn answer(view: &View, stop: &Stop) -> String {
+fn verdict(view: &View, stop: &Stop) -> String {
     view.obstacle(stop).map_or_else(|| "yes".to_owned(), |obstacle| obstacle.to_string())
 }
 
@@ -30,30 +30,28 @@ fn answer(view: &View, stop: &Stop) -> String {
 fn a_broker_stops_only_while_its_partitions_can_be_written() {
     let view = View { partitions: vec![partition(3, &[1, 2, 3], &[1, 2], 2)], voters: BTreeMap::new() };
     assert_eq!(
-        answer(&view, &stop(&[1])),
-        "partition orders-3 would have 1 of 2 replicas that a write needs: broker 3 has to catch up first"
+        verdict(&view, &stop(&[1])),
+        "partition orders-3 would have 1 in-sync replica(s), fewer than min.insync.replicas (2): broker 3 has to catch up first"
     );
-    // It is not in sync: nobody misses it.
-    assert_eq!(answer(&view, &stop(&[3])), "yes");
+    // Broker 3 is not in the ISR, so stopping it changes nothing.
+    assert_eq!(verdict(&view, &stop(&[3])), "yes");
     let view = View { partitions: vec![partition(3, &[1, 2, 3], &[1, 2, 3], 2)], voters: BTreeMap::new() };
-    assert_eq!(answer(&view, &stop(&[1])), "yes");
+    assert_eq!(verdict(&view, &stop(&[1])), "yes");
     assert_eq!(
-        answer(&view, &stop(&[1, 2])),
-        "partition orders-3 would have 1 of 2 replicas that a write needs"
+        verdict(&view, &stop(&[1, 2])),
+        "partition orders-3 would have 1 in-sync replica(s), fewer than min.insync.replicas (2)"
     );
 }
 
 #[test]
-fn what_no_restart_can_keep_is_named_until_it_may_be_unavailable() {
+fn a_partition_without_a_spare_replica_blocks_unless_unavailability_is_allowed() {
     let partitions = vec![partition(0, &[1], &[1], 1), partition(1, &[1, 2], &[1, 2], 2)];
     let view = View { partitions, voters: BTreeMap::new() };
-    let refused = answer(&view, &stop(&[1]));
-    assert!(
-        refused.starts_with(
-            "partition orders-0 has 1 replica(s), as many as a write needs, and so have 1 others"
-        )
-    );
-    assert_eq!(answer(&view, &Stop { allows_unavailable: true, ..stop(&[1]) }), "yes");
+    let refused = verdict(&view, &stop(&[1]));
+    assert!(refused.starts_with(
+        "partition orders-0 has 1 replica(s), no more than min.insync.replicas, as do 1 other partition(s)"
+    ));
+    assert_eq!(verdict(&view, &Stop { allows_unavailable: true, ..stop(&[1]) }), "yes");
 }
 
 #[test]
@@ -64,17 +62,17 @@ fn a_controller_stops_only_while_a_majority_has_caught_up() {
     };
     let one_behind = voters(&[(1, true), (2, true), (3, false)]);
     assert_eq!(
-        answer(&one_behind, &stop(&[1])),
-        "the metadata quorum would have 1 of 3 controllers: controller 3 has to catch up first"
+        verdict(&one_behind, &stop(&[1])),
+        "the metadata quorum would lose its majority, with 1 of 3 controllers left: controller 3 has to catch up first"
     );
-    assert_eq!(answer(&one_behind, &stop(&[3])), "yes");
-    assert_eq!(answer(&one_behind, &stop(&[4])), "yes");
-    assert_eq!(answer(&voters(&[(1, true), (2, true), (3, true)]), &stop(&[1])), "yes");
-    assert_eq!(answer(&voters(&[(1, true)]), &stop(&[1])), "yes");
+    assert_eq!(verdict(&one_behind, &stop(&[3])), "yes");
+    assert_eq!(verdict(&one_behind, &stop(&[4])), "yes");
+    assert_eq!(verdict(&voters(&[(1, true), (2, true), (3, true)]), &stop(&[1])), "yes");
+    assert_eq!(verdict(&voters(&[(1, true)]), &stop(&[1])), "yes");
 }
 
 #[test]
-fn an_answer_that_is_late_is_no_silence() {
+fn a_request_timeout_does_not_count_as_unreachable() {
     let connect =
         ClientError::Connect { address: "a:1".to_owned(), reason: "refused".to_owned(), is_refused: true };
     let deadline = |last| ClientError::Deadline {
@@ -82,20 +80,20 @@ fn an_answer_that_is_late_is_no_silence() {
         limit: std::time::Duration::ZERO,
         last: Box::new(last),
     };
-    assert!(is_silence(&deadline(connect.clone())));
+    assert!(is_unreachable(&deadline(connect.clone())));
     let late = ClientError::RequestTimeout {
         address: "a:1".to_owned(),
         api: "Metadata",
         limit: std::time::Duration::ZERO,
     };
-    assert!(!is_silence(&deadline(late)));
+    assert!(!is_unreachable(&deadline(late)));
 }
 
 proptest! {
-    /// Whatever a cluster looks like: after a stop that is allowed, every partition that can be written without the nodes
-    /// still can be, and the quorum still has a majority.
+    /// In any cluster state, an allowed stop leaves writable every partition that has a spare replica, and leaves the
+    /// quorum its majority.
     #[test]
-    fn an_allowed_stop_takes_nothing_away(
+    fn an_allowed_stop_preserves_availability(
         replicas in vec((btree_set(0..5i32, 1..=5), any::<u8>(), 1..=3usize), 1..20),
         caught_up in vec(any::<bool>(), 1..=5),
         stopping in btree_set(0..5i32, 1..=3),
@@ -113,7 +111,7 @@ proptest! {
             for one in &view.partitions {
                 let left = one.in_sync.difference(&stop.nodes).count();
                                 let is_untouched = left == one.in_sync.len();
-                prop_assert!(left >= one.needed || is_untouched || (!one.can_be_kept() && allows_unavailable), "{one:?}");
+                prop_assert!(left >= one.needed || is_untouched || (!one.has_spare_replica() && allows_unavailable), "{one:?}");
             }
             let is_left = |(id, is_caught_up): &(&NodeId, &bool)| **is_caught_up && !stop.nodes.contains(id);
             let before = view.voters.values().filter(|is_caught_up| **is_caught_up).count();

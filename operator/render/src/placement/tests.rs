@@ -1,4 +1,4 @@
-//! What the nodes of a pod become, up to the whole `server.properties`.
+//! Tests from a placement and a pod to the complete `server.properties`.
 
 use super::*;
 use crate::{NodeSpec, server_properties};
@@ -17,7 +17,7 @@ fn pod(name: &str) -> Pod<'_> {
 }
 
 #[test]
-fn the_text_is_fixed_and_comes_back() {
+fn the_json_is_stable_and_round_trips() {
     assert_eq!(placement().to_json(), JSON);
 }
 
@@ -80,19 +80,20 @@ transaction.state.log.replication.factor=1
 
 #[test]
 fn each_node_has_its_own_port_at_the_address_of_its_machine() {
-    let six = Pod { host_ip: "fd00::7".parse().unwrap(), ..pod("demo-nodes-1") };
-    let facts = placement().local_facts(&six).unwrap();
+    let ipv6 = Pod { host_ip: "fd00::7".parse().unwrap(), ..pod("demo-nodes-1") };
+    let facts = placement().local_facts(&ipv6).unwrap();
     assert_eq!(facts.node_id, NodeId(1));
     assert_eq!(facts.listeners["external"].advertised.to_string(), "[fd00::7]:31095");
     assert_eq!(facts.listeners["internal"].advertised.to_string(), "demo-nodes-1.demo-pods.ns.svc:9092");
 
     let missing = placement().local_facts(&pod("demo-nodes-2")).unwrap_err();
-    let expected = "listeners.external.nodePorts has no port for node 2, so clients could not be told one";
+    let expected =
+        "listeners.external.nodePorts has no port for node 2, so the broker has no address to advertise";
     assert_eq!(missing.to_string(), expected);
 }
 
 #[test]
-fn what_does_not_fit_is_named() {
+fn errors_name_the_invalid_pod_name_or_controller() {
     for name in ["demo", "demo-nodes", "demo-", "demo-+1", "demo-99999999999", ""] {
         let error = placement().local_facts(&pod(name)).unwrap_err();
         assert!(matches!(&error, PlacementError::PodName(found) if found == name), "{error}");

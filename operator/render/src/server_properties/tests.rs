@@ -1,4 +1,4 @@
-//! Golden texts: a change here is a change of every node's configuration.
+//! Golden texts: a change here changes the configuration of every node.
 
 use api::{AnyResource, KafkaCluster, read_documents};
 use model::NodeId;
@@ -79,11 +79,11 @@ transaction.state.log.replication.factor=1
 }
 
 #[test]
-fn the_user_wins_over_recommendations_but_not_over_what_the_node_is() {
+fn user_config_overrides_recommendations_but_not_derived_keys() {
     let mut spec = spec(
         r#"{offsets.topic.replication.factor: 7, num.partitions: 3, auto.create.topics.enable: "false"}"#,
     );
-    // Refused in a resource; a spec from elsewhere may still have it.
+    // Validation rejects this key in a resource, but a spec from another source may still have it.
     spec.config.insert("node.id".to_owned(), "9".to_owned());
     let text = server_properties(&spec, &LocalFacts { http: None, ..facts() }).unwrap();
     let (_, rest) = text.split_once("log.dirs=/var/lib/demo\n").expect("no HTTP endpoint");
@@ -116,7 +116,7 @@ fn a_broker_has_a_rack_and_a_controller_none() {
 }
 
 #[test]
-fn larger_clusters_keep_more_replicas_and_roles_can_be_apart() {
+fn larger_clusters_get_more_replicas_and_roles_can_be_separate() {
     let mut spec = spec("{}");
     let mut expect = |brokers: u32, replicas: u32, in_sync: u32| {
         spec.broker_count = brokers;
@@ -137,7 +137,7 @@ fn larger_clusters_keep_more_replicas_and_roles_can_be_apart() {
 }
 
 #[test]
-fn what_does_not_fit_is_named() {
+fn inconsistent_specs_and_facts_are_rejected() {
     let check = |change: fn(&mut NodeSpec, &mut LocalFacts), expected: RenderError| {
         let (mut spec, mut facts) = (spec("{}"), facts());
         change(&mut spec, &mut facts);
