@@ -17,7 +17,7 @@ use render::{
 use tokio::process::Command;
 
 use crate::binaries::Binaries;
-use crate::broker::{self, Broker};
+use crate::child::{self, Broker};
 use crate::data_dir::{DataDir, NodeDir};
 use crate::ports::{HOST, Ports};
 use crate::resources::{Resources, Topic};
@@ -210,7 +210,7 @@ impl Cluster {
         let note = |text| tell(Event::Note(text));
         let mut warnings = BTreeSet::new();
         for node in &self.nodes {
-            warnings.extend(broker::start_warnings(env, &node.dir.log(), deadline).await);
+            warnings.extend(child::start_warnings(env, &node.dir.log(), deadline).await);
         }
         warnings.iter().flat_map(|warning| self.place_warning(warning)).for_each(note);
         let topics = topics::reconcile(&client, &self.resources.topics, &data_dir.state.topics, note).await?;

@@ -9,7 +9,7 @@
 //! It schedules nothing and knows no other machine.
 
 mod binaries;
-mod broker;
+mod child;
 mod cluster;
 mod data_dir;
 mod error;

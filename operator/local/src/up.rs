@@ -8,7 +8,7 @@ use futures::FutureExt;
 use futures::future::{join_all, select_all};
 use serde::Serialize;
 
-use crate::broker::{self, Broker};
+use crate::child::{self, Broker};
 use crate::cluster::{Cluster, Node, Times};
 use crate::data_dir::DataDir;
 use crate::links::{self, Link, ReadyLink, Worker};
@@ -215,7 +215,7 @@ pub async fn up(
     let follow = |(label, log): (String, PathBuf)| {
         let env = &env;
         async move {
-            broker::follow(env, &log, |lines| {
+            child::follow(env, &log, |lines| {
                 let lines = lines.lines().map(|line| format!("{label}: {line}\n"));
                 tell(Event::Log(lines.collect()));
             })

@@ -8,7 +8,7 @@ use env::{Env, machine::Machine};
 use model::Instant;
 
 use super::ReadyWorker;
-use crate::broker::Broker;
+use crate::child::Broker;
 use crate::{UpError, binaries, data_dir};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
