@@ -1,15 +1,15 @@
-//! The programs that run as children: beside the one that runs now, else on the `PATH`.
+//! Finds the programs that run as child processes: in the directory of this program, or else on the `PATH`.
 
 use std::path::{Path, PathBuf};
 
 use crate::UpError;
 
-/// Where the programs are.
+/// The paths of the programs.
 #[derive(Debug)]
 pub(crate) struct Binaries {
     /// The broker.
     pub(crate) broker: PathBuf,
-    /// The command line, which formats.
+    /// The `ottla` CLI, which formats the log directories.
     pub(crate) cli: PathBuf,
 }
 
@@ -20,7 +20,7 @@ impl Binaries {
     }
 }
 
-/// The worker, which only a file with a link needs.
+/// Finds the mirror worker, which only a manifest with a link needs.
 pub(crate) fn find_mirror() -> Result<PathBuf, UpError> {
     find("ottla-mirror", &dirs())
 }

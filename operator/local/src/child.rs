@@ -1,8 +1,8 @@
 //! A broker, or a link's worker, as a child process.
 //!
-//! It is told to stop when its standard input ends, whose other end only this process holds: however `up` ends, even
-//! by SIGKILL, its broker stops too. It has a process group of its own, so that a terminal's Ctrl-C reaches `up`
-//! alone, which then stops it in order.
+//! The child stops when its standard input is closed, and only this process holds the other end of that pipe. So the
+//! child stops however `up` exits, even by SIGKILL. It has its own process group, so that Ctrl-C in a terminal reaches
+//! only `up`, which then shuts it down cleanly.
 
 use std::ffi::OsStr;
 use std::fs::{File, Metadata};
@@ -21,23 +21,23 @@ use crate::UpError;
 use crate::data_dir::NodeDir;
 
 /// How long a broker may take to stop before it is killed.
-const STOP_LIMIT: Duration = Duration::from_secs(30);
+const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How much of a log's end is looked at for its last lines.
+/// How much of the end of a log is read to find its last lines.
 const LOG_END_BYTES: u64 = 16 << 10;
 
-/// How many lines of the log are shown of a broker that ended.
+/// How many log lines are shown for a broker that has exited.
 const LAST_LINE_COUNT: usize = 20;
 
-/// A running broker, which is killed when this is dropped before [`Broker::stop`].
-pub(crate) struct Broker {
+/// A running broker or worker. It is killed if this is dropped before [`ChildProcess::stop`].
+pub(crate) struct ChildProcess {
     child: Child,
     pid: u32,
     log: PathBuf,
     _stdin: ChildStdin,
 }
 
-impl Broker {
+impl ChildProcess {
     /// Starts a node's broker with its log in the node's directory.
     pub(crate) fn start(program: &Path, node: &NodeDir, properties: &Path) -> Result<Self, UpError> {
         Self::spawn(program, &[properties.as_os_str()], node.new_log()?)
@@ -49,7 +49,7 @@ impl Broker {
         arguments: &[&OsStr],
         (log, output): (PathBuf, File),
     ) -> Result<Self, UpError> {
-        let cannot = |error: &io::Error| {
+        let spawn_error = |error: &io::Error| {
             UpError::other(
                 format!("cannot start {}: {error}", program.display()),
                 format!("ls -l {}", program.display()),
@@ -59,14 +59,14 @@ impl Broker {
             .args(["--stop-on-stdin-eof", "--log-format", "text"])
             .args(arguments)
             .stdin(Stdio::piped())
-            .stdout(output.try_clone().map_err(|error| cannot(&error))?)
+            .stdout(output.try_clone().map_err(|error| spawn_error(&error))?)
             .stderr(output)
             .process_group(0)
             .kill_on_drop(true)
             .spawn()
-            .map_err(|error| cannot(&error))?;
+            .map_err(|error| spawn_error(&error))?;
         let (Some(stdin), Some(pid)) = (child.stdin.take(), child.id()) else {
-            unreachable!("a child with a pipe that nobody has waited for")
+            unreachable!("a child that was just spawned has a pid and a piped stdin")
         };
         Ok(Self { child, pid, log, _stdin: stdin })
     }
@@ -75,36 +75,36 @@ impl Broker {
         self.pid
     }
 
-    /// Ends when the process ends by itself, with why.
-    pub(crate) async fn ended(&mut self) -> UpError {
+    /// Waits until the process exits by itself, and returns its exit status as an error.
+    pub(crate) async fn wait_for_exit(&mut self) -> UpError {
         let status = match self.child.wait().await {
             Ok(status) => status.to_string(),
-            Err(error) => format!("its end cannot be seen: {error}"),
+            Err(error) => format!("failed to wait for the process: {error}"),
         };
         UpError::BrokerEnded { status, log: self.log.clone(), last_lines: last_lines(&self.log) }
     }
 
-    /// SIGTERM; SIGKILL when that does not help in time, or when `hurry` ends first. Says whether it stopped by
-    /// itself; one that has ended already did.
-    pub(crate) async fn stop(mut self, env: &Machine, hurry: impl Future<Output = ()>) -> bool {
-        // Until somebody has waited for it, the id is this child's.
+    /// Sends SIGTERM, and SIGKILL after [`STOP_TIMEOUT`] or as soon as `force` completes. Returns false if the process
+    /// had to be killed.
+    pub(crate) async fn stop(mut self, env: &Machine, force: impl Future<Output = ()>) -> bool {
+        // The pid cannot be reused until the child has been waited for.
         if let Some(pid) = self.child.id().and_then(|id| Pid::from_raw(id.cast_signed())) {
-            // It may end by itself in this moment.
+            // This fails if the process has just exited.
             let _ = kill_process(pid, Signal::TERM);
         }
         tokio::select! {
             biased;
             _ = self.child.wait() => return true,
-            () = hurry => {}
-            () = env.sleep(STOP_LIMIT) => {}
+            () = force => {}
+            () = env.sleep(STOP_TIMEOUT) => {}
         }
-        // Waits for the end too; it fails only when there is nothing to kill.
+        // `kill` also waits for the exit, and fails only if the process is already gone.
         let _ = self.child.kill().await;
         false
     }
 }
 
-/// What a broker warned of before it said that it is ready, which it does within moments of serving.
+/// The warnings that a broker logged before its `ready` line, which follows shortly after it starts to serve requests.
 pub(crate) async fn start_warnings(env: &Machine, log: &Path, deadline: Instant) -> Vec<String> {
     const INTERVAL: Duration = Duration::from_millis(2);
     loop {
@@ -124,11 +124,11 @@ pub(crate) async fn start_warnings(env: &Machine, log: &Path, deadline: Instant)
     }
 }
 
-/// Hands on what is appended to a log, and to those that take its place, for ever.
+/// Follows a log file forever, like `tail -F`: passes on the appended lines, also after the file is replaced.
 pub(crate) async fn follow(
     env: &Machine,
     log: &Path,
-    mut to: impl FnMut(String),
+    mut on_lines: impl FnMut(String),
 ) -> std::convert::Infallible {
     const INTERVAL: Duration = Duration::from_millis(50);
     let id = |file: Metadata| (file.dev(), file.ino());
@@ -142,7 +142,7 @@ pub(crate) async fn follow(
             && let Some(end) = text.iter().rposition(|byte| *byte == b'\n')
         {
             let rest = text.split_off(end + 1);
-            to(String::from_utf8_lossy(&text).trim_end().to_owned());
+            on_lines(String::from_utf8_lossy(&text).trim_end().to_owned());
             text = rest;
         }
         if is_replaced {
@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_end_of_a_long_log() {
+    fn only_the_last_lines_of_a_long_log_are_returned() {
         let log = tempfile::NamedTempFile::new().unwrap();
         let text: String = (0..10_000).map(|index| format!("line {index}\n")).collect();
         std::fs::write(log.path(), text).unwrap();

@@ -1,4 +1,4 @@
-//! One cluster of a file: its nodes' files, and the way from started brokers to ready topics and users.
+//! One cluster of a manifest: prepares its nodes' files, waits for the brokers, and reconciles topics and users.
 
 use std::collections::BTreeSet;
 use std::net::TcpListener;
@@ -17,7 +17,7 @@ use render::{
 use tokio::process::Command;
 
 use crate::binaries::Binaries;
-use crate::child::{self, Broker};
+use crate::child::{self, ChildProcess};
 use crate::data_dir::{DataDir, NodeDir};
 use crate::ports::{HOST, Ports};
 use crate::resources::{Resources, Topic};
@@ -25,11 +25,11 @@ use crate::security::{self, Security};
 use crate::up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, millis};
 use crate::{UpError, topics, users};
 
-/// The waits between looks at a broker that starts.
-const LOOK_INTERVAL_MIN: Duration = Duration::from_millis(2);
-const LOOK_INTERVAL_MAX: Duration = Duration::from_millis(50);
+/// The bounds of the interval at which a starting broker is polled.
+const POLL_INTERVAL_MIN: Duration = Duration::from_millis(2);
+const POLL_INTERVAL_MAX: Duration = Duration::from_millis(50);
 
-/// When things happened, and how long the rest may take.
+/// When `up` was called, when the brokers were started, and how long they may take to become ready.
 #[derive(Clone, Copy)]
 pub(crate) struct Times {
     pub(crate) called: Instant,
@@ -37,10 +37,10 @@ pub(crate) struct Times {
     pub(crate) limit: Duration,
 }
 
-/// A file's cluster, with all that its brokers need.
-pub(crate) struct Cluster {
+/// A cluster that runs on this machine, with everything that its brokers need.
+pub(crate) struct LocalCluster {
     pub(crate) resources: Resources,
-    /// Of the first node; in all but its roles, the same as of the others.
+    /// The spec of the first node. Those of the other nodes differ only in what depends on their roles.
     spec: NodeSpec,
     binaries: Binaries,
     security: Security,
@@ -49,10 +49,10 @@ pub(crate) struct Cluster {
     pub(crate) nodes: Vec<Node>,
 }
 
-/// One of its nodes.
+/// A node of a [`LocalCluster`].
 pub(crate) struct Node {
     pub(crate) id: NodeId,
-    /// Whether it keeps records, and clients can connect to it.
+    /// Whether it has the broker role.
     is_broker: bool,
     pub(crate) dir: NodeDir,
     ports: Ports,
@@ -61,22 +61,22 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    pub(crate) fn ready(&self, broker: &Broker) -> ReadyNode {
+    pub(crate) fn ready(&self, broker: &ChildProcess) -> ReadyNode {
         let metrics = format!("http://{HOST}:{}/metrics", self.ports.http);
         ReadyNode { id: self.id.0, pid: broker.pid(), log: self.dir.log(), metrics }
     }
 }
 
-impl Cluster {
-    /// Takes the data directory and the ports, renders the configurations, formats the volumes. The ports stay bound in
-    /// `held`, so that another cluster cannot take them.
+impl LocalCluster {
+    /// Locks the data directory, reserves the ports, renders the configurations and formats the volumes. The ports stay
+    /// bound in `held`, so that another cluster cannot take them.
     pub(crate) async fn prepare(
         env: &Machine,
         options: &UpOptions,
         resources: Resources,
         path: &Path,
         held: &mut Vec<TcpListener>,
-        tell: &(dyn Fn(Event) + Send + Sync),
+        emit: &(dyn Fn(Event) + Send + Sync),
     ) -> Result<(Self, DataDir), UpError> {
         let cluster = &resources.cluster;
         let binaries = Binaries::find()?;
@@ -91,11 +91,11 @@ impl Cluster {
         let directory_ids = data_dir.directory_ids(env, &ids)?;
         let dirs = ids.iter().map(|id| data_dir.node(*id)).collect::<Result<Vec<NodeDir>, _>>()?;
         for dir in &dirs {
-            // Its ports are free, too, once an earlier broker has gone.
+            // A broker of an earlier run frees its ports when it releases the volume.
             dir.wait_until_unused(env).await?;
         }
         let ports = Ports::take(&resources, options.free_ports, held)?;
-        let cannot = |error: String| UpError::other(error, format!("ls -la {}", path.display()));
+        let render_error = |error: String| UpError::other(error, format!("ls -la {}", path.display()));
         let is = |spec: &NodeSpec, role| spec.roles.contains(&role);
         let controllers = ids.iter().zip(&specs).zip(&ports).zip(&directory_ids);
         let controllers = controllers.filter(|(((_, spec), _), _)| is(spec, NodeRole::Controller));
@@ -109,18 +109,19 @@ impl Cluster {
         let security = Security::prepare(data_dir.path(), cluster, &resources.given, jiff::Timestamp::now())?;
         let mut nodes = Vec::new();
         for (((id, dir), ports), spec) in ids.iter().zip(dirs).zip(ports).zip(&specs) {
-            let facts = facts(*id, &dir, &ports, &controllers, &security).map_err(cannot)?;
-            let text = render::server_properties(spec, &facts).map_err(|error| cannot(error.to_string()))?;
+            let facts = facts(*id, &dir, &ports, &controllers, &security).map_err(render_error)?;
+            let text =
+                render::server_properties(spec, &facts).map_err(|error| render_error(error.to_string()))?;
             let properties = dir.write_properties(&text)?;
             nodes.push(Node { id: *id, is_broker: is(spec, NodeRole::Broker), dir, ports, properties });
         }
-        let fields = resources.fields_without_meaning().join(", ");
-        tell(Event::Note(format!("without a meaning on one machine: {fields}")));
+        let fields = resources.ignored_fields().join(", ");
+        emit(Event::Note(format!("ignored outside Kubernetes: {fields}")));
         for (node, spec) in nodes.iter().zip(&specs) {
             let voters = is(spec, NodeRole::Controller).then(|| voters.join(","));
             format(&binaries, node, voters, &mut data_dir).await?;
         }
-        let [spec, ..] = &specs[..] else { unreachable!("a cluster has a pool, and that a node") };
+        let [spec, ..] = &specs[..] else { unreachable!("a valid cluster has at least one node") };
         let spec = spec.clone();
         Ok((Self { resources, spec, binaries, security, path: data_dir.path().to_owned(), nodes }, data_dir))
     }
@@ -131,8 +132,8 @@ impl Cluster {
     }
 
     /// Starts the broker of one of its nodes.
-    pub(crate) fn start(&self, node: &Node) -> Result<Broker, UpError> {
-        Broker::start(&self.binaries.broker, &node.dir, &node.properties)
+    pub(crate) fn start(&self, node: &Node) -> Result<ChildProcess, UpError> {
+        ChildProcess::start(&self.binaries.broker, &node.dir, &node.properties)
     }
 
     /// A client with every right, whose calls may take `limit`. In a secured cluster, it connects as a node.
@@ -145,37 +146,37 @@ impl Cluster {
         }
     }
 
-    /// What the broker refuses in its configuration is an error of the file when it comes from there.
-    pub(crate) fn blame(&self, node: &Node, ended: UpError) -> UpError {
-        let UpError::BrokerEnded { last_lines, .. } = &ended else { return ended };
+    /// If the broker exited because it rejected a key of `spec.config`, reports the error at that key in the manifest.
+    pub(crate) fn locate_config_error(&self, node: &Node, exit: UpError) -> UpError {
+        let UpError::BrokerEnded { last_lines, .. } = &exit else { return exit };
         let properties = std::fs::read_to_string(&node.properties).unwrap_or_default();
-        let refused = last_lines.last().and_then(|line| refused_key(line, &properties));
-        match refused {
+        let rejected = last_lines.last().and_then(|line| rejected_key(line, &properties));
+        match rejected {
             Some((key, message)) if self.spec.config.contains_key(key) => {
                 self.resources.place.error_at(&format!("spec.config.{key}"), message).into()
             }
-            _ => ended,
+            _ => exit,
         }
     }
 
-    /// A warning of the brokers' start, at each key of the file that it names.
-    fn place_warning(&self, warning: &str) -> Vec<String> {
+    /// Reports a broker's startup warning at each key of `spec.config` that it names.
+    fn locate_warning(&self, warning: &str) -> Vec<String> {
         let words: Vec<&str> = warning.split([' ', ',', '=']).collect();
         let keys = self.spec.config.keys().filter(|key| words.contains(&key.as_str()));
         let placed: Vec<String> = keys
             .map(|key| self.resources.place.error_at(&format!("spec.config.{key}"), warning).to_string())
             .collect();
-        if placed.is_empty() { vec![format!("the broker warns: {warning}")] } else { placed }
+        if placed.is_empty() { vec![format!("broker warning: {warning}")] } else { placed }
     }
 
-    /// Where clients find all brokers by a listener.
+    /// The bootstrap servers of a listener: the addresses of all brokers.
     pub(crate) fn bootstrap(&self, listener: &str) -> String {
         let brokers = self.nodes.iter().filter(|node| node.is_broker);
         let addresses = brokers.map(|node| node.ports.address(listener).to_string());
         addresses.collect::<Vec<_>>().join(",")
     }
 
-    /// What the users' files are made of.
+    /// The facts from which the users' files are generated.
     pub(crate) fn facts_for_users(&self) -> ClusterFacts {
         let cluster = &self.resources.cluster;
         let status = |listener: &api::Listener| api::ListenerStatus {
@@ -188,14 +189,14 @@ impl Cluster {
         ClusterFacts::new(&cluster.metadata.name, &cluster.spec, &statuses, self.security.clients_ca.clone())
     }
 
-    /// Waits until the brokers serve, and brings the topics and users in line.
-    pub(crate) async fn serve(
+    /// Waits until the brokers are ready, then reconciles the topics and users.
+    pub(crate) async fn reconcile(
         &self,
         env: &Machine,
         data_dir: &mut DataDir,
         times: Times,
         nodes: Vec<ReadyNode>,
-        tell: &(dyn Fn(Event) + Send + Sync),
+        emit: &(dyn Fn(Event) + Send + Sync),
     ) -> Result<Ready, UpError> {
         let bootstrap = self.bootstrap(&self.spec.inter_broker_listener);
         let deadline = times.started + times.limit;
@@ -205,24 +206,24 @@ impl Cluster {
             security::write_admin_properties(data_dir.path(), &self.bootstrap(REPLICATION_LISTENER), files)
         };
         let admin_properties = self.security.nodes.as_ref().map(write_properties).transpose()?;
-        self.wait_until_serving(&client, &data_dir.state.cluster_id, deadline).await?;
+        self.wait_for_brokers(&client, &data_dir.state.cluster_id, deadline).await?;
         let brokers_ready = env.now();
-        let note = |text| tell(Event::Note(text));
+        let note = |text| emit(Event::Note(text));
         let mut warnings = BTreeSet::new();
         for node in &self.nodes {
             warnings.extend(child::start_warnings(env, &node.dir.log(), deadline).await);
         }
-        warnings.iter().flat_map(|warning| self.place_warning(warning)).for_each(note);
+        warnings.iter().flat_map(|warning| self.locate_warning(warning)).for_each(note);
         let topics = topics::reconcile(&client, &self.resources.topics, &data_dir.state.topics, note).await?;
-        data_dir.remember_topics(topics)?;
-        let surroundings = users::Surroundings {
+        data_dir.record_topics(topics)?;
+        let context = users::Context {
             client: &client,
             facts: self.facts_for_users(),
             grants: (&self.resources.cluster.spec).into(),
             data_dir: data_dir.path(),
             refused_serials: self.security.paths.refused_serials.clone().into(),
         };
-        let users = users::reconcile(&surroundings, &self.resources.users, note).await?;
+        let users = users::reconcile(&context, &self.resources.users, note).await?;
         let listener = |listener: &api::Listener| ReadyListener {
             name: listener.name.clone(),
             bootstrap: self.bootstrap(&listener.name),
@@ -232,7 +233,7 @@ impl Cluster {
         };
         let topic = |(name, topic): (&String, &Topic)| ReadyTopic {
             name: name.clone(),
-            partitions: topic.wanted.partition_count,
+            partitions: topic.desired.partition_count,
         };
         Ok(Ready {
             cluster: self.spec.cluster_name.clone(),
@@ -251,8 +252,8 @@ impl Cluster {
         })
     }
 
-    /// The brokers answer Metadata with all of them in it, which they do once they are registered.
-    async fn wait_until_serving(
+    /// Waits until a Metadata response lists every broker, which means that all are registered.
+    async fn wait_for_brokers(
         &self,
         client: &Client<Machine>,
         cluster_id: &str,
@@ -265,21 +266,26 @@ impl Cluster {
             let missing = brokers.find(|node| !metadata.brokers.contains_key(&node.id));
             match (&metadata.cluster_id, missing) {
                 (Some(found), _) if found != cluster_id => {
-                    let message = format!("a broker of cluster {found} answers instead of {cluster_id}");
+                    let message = format!(
+                        "connected to a broker of cluster {found}, but expected cluster {cluster_id}"
+                    );
                     return Err(UpError::other(message, "ss -ltnp"));
                 }
                 (_, None) => return Ok(()),
                 (_, Some(node)) if env.now() >= deadline => {
-                    return Err(UpError::Timeout(format!("broker {} did not join its cluster", node.id)));
+                    return Err(UpError::Timeout(format!(
+                        "broker {} did not register with the controller in time",
+                        node.id
+                    )));
                 }
-                _ => env.sleep(LOOK_INTERVAL_MIN).await,
+                _ => env.sleep(POLL_INTERVAL_MIN).await,
             }
         }
     }
 }
 
-/// Formats a node's volume, with the first voters if it is one of them; one that is formatted already is checked to be this
-/// cluster's and this node's.
+/// Formats a node's volume, with the initial voters if it is one of them. For a volume that is already formatted, checks
+/// that it belongs to this cluster and node.
 async fn format(
     binaries: &Binaries,
     node: &Node,
@@ -304,10 +310,10 @@ async fn format(
         let line = text.lines().last().unwrap_or_default().trim_start_matches("ottla: ");
         return Err(failed(line.split("; try: ").next().unwrap_or_default()));
     }
-    data_dir.remember_formatted(node.id)
+    data_dir.record_formatted(node.id)
 }
 
-/// What this machine says about the node; an error is one line.
+/// The [`LocalFacts`] of a node on this machine. An error is a one-line message.
 fn facts(
     id: NodeId,
     dir: &NodeDir,
@@ -334,22 +340,22 @@ fn facts(
     })
 }
 
-/// The key of `server.properties` that a broker's last words, `... line N: message`, are about, and the message.
-fn refused_key<'a>(words: &'a str, properties: &'a str) -> Option<(&'a str, &'a str)> {
-    let (_, rest) = words.split_once("line ")?;
+/// The key of `server.properties` that a broker's last log line, `... line N: message`, refers to, and the message.
+fn rejected_key<'a>(line: &'a str, properties: &'a str) -> Option<(&'a str, &'a str)> {
+    let (_, rest) = line.split_once("line ")?;
     let (number, message) = rest.split_once(": ")?;
     let index = number.parse::<usize>().ok()?.checked_sub(1)?;
     let (key, _) = properties.lines().nth(index)?.split_once('=')?;
     Some((key, message))
 }
 
-/// A client that looks often, since a broker starts within milliseconds.
+/// A client with a short retry backoff, since a broker starts within milliseconds.
 fn client(env: &Machine, bootstrap: &str, limit: Duration) -> Result<Client<Machine>, UpError> {
     let mut config = ClientConfig {
         bootstrap: bootstrap.split(',').map(str::to_owned).collect(),
         deadline: limit,
-        retry_backoff_min: LOOK_INTERVAL_MIN,
-        retry_backoff_max: LOOK_INTERVAL_MAX,
+        retry_backoff_min: POLL_INTERVAL_MIN,
+        retry_backoff_max: POLL_INTERVAL_MAX,
         ..Default::default()
     };
     config.connection.client_id = "ottla-up".to_owned();
@@ -361,13 +367,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_brokers_last_words_lead_to_the_key() {
+    fn a_brokers_last_log_line_identifies_the_rejected_key() {
         let properties = "# comment\nnode.id=1\nnum.partitons=3\n";
-        let words = "ottla-broker: /x/server.properties: line 3: no such key; did you mean num.partitions?";
+        let line = "ottla-broker: /x/server.properties: line 3: no such key; did you mean num.partitions?";
         let expected = ("num.partitons", "no such key; did you mean num.partitions?");
-        assert_eq!(refused_key(words, properties), Some(expected));
+        assert_eq!(rejected_key(line, properties), Some(expected));
         for other in ["ottla-broker: no room", "line 1: a", "line 9: a", "line x: a", "line 0: a", ""] {
-            assert_eq!(refused_key(other, properties), None, "{other}");
+            assert_eq!(rejected_key(other, properties), None, "{other}");
         }
     }
 }

@@ -1,8 +1,8 @@
-//! The directory that keeps a cluster's data, and what `up` remembers in it.
+//! A cluster's data directory, and the state that `up` stores in it.
 //!
-//! `ottla-up.json` says which cluster it is, since before the first volume is formatted: that is how the cluster id
-//! stays the same and no data is ever taken for another cluster's. Each node has a directory `node-<id>` with its
-//! `server.properties`, its `broker.log` (and the one before, `broker.log.old`) and its volume `data`.
+//! `ottla-up.json` identifies the cluster, and is written before the first volume is formatted. That keeps the cluster id
+//! stable, and prevents the data from being used for another cluster. Each node has a directory `node-<id>` with its
+//! `server.properties`, its `broker.log` (and the previous one, `broker.log.old`) and its volume `data`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -21,32 +21,32 @@ const STATE_FILE: &str = "ottla-up.json";
 const LOCK_FILE: &str = "ottla-up.lock";
 const STATE_VERSION: u32 = 1;
 
-/// How long an `up` that was killed may take to be gone.
-const UP_END_LIMIT: Duration = Duration::from_secs(1);
+/// How long a killed `up` may take to release its lock.
+const UP_EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long its broker may take to notice and stop.
-const BROKER_END_LIMIT: Duration = Duration::from_secs(10);
+const BROKER_EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What is remembered. Fields that a newer version adds are lost when an older one writes.
+/// The contents of `ottla-up.json`. Fields that a newer version adds are lost when an older one writes the file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct State {
     version: u32,
     /// The cluster's name.
     cluster: String,
-    /// Drawn once.
+    /// Generated once.
     pub(crate) cluster_id: String,
-    /// The ids of the nodes' log directories, by node: drawn before any is formatted, since each names all.
+    /// The directory id of each node. All are generated before any node is formatted, because each lists all voters.
     #[serde(default)]
     directory_ids: BTreeMap<i32, String>,
     /// The nodes whose volumes are formatted.
     #[serde(default)]
     formatted_nodes: BTreeSet<i32>,
-    /// The topics that a file has asked for.
+    /// The topics that a manifest has declared.
     #[serde(default)]
     pub(crate) topics: BTreeSet<String>,
 }
 
-/// A data directory, held by this process alone.
+/// A data directory, locked exclusively by this process.
 pub(crate) struct DataDir {
     path: PathBuf,
     pub(crate) state: State,
@@ -54,14 +54,14 @@ pub(crate) struct DataDir {
 }
 
 impl DataDir {
-    /// Opens the directory of a cluster; makes it when it is not there.
+    /// Opens and locks the directory of a cluster, creating it if needed.
     ///
     /// # Errors
-    /// It is in use, it is another cluster's, or something else is in it.
+    /// It is in use, belongs to another cluster, or contains unrelated files.
     pub(crate) async fn open(env: &Machine, path: &Path, cluster: &str) -> Result<Self, UpError> {
         let path = std::path::absolute(path).map_err(|error| failed("find", path, &error))?;
         let next = format!("ls -la {}", path.display());
-        // Before anything is written: files of somebody else are left as they are.
+        // Checked before anything is written, so that a directory with unrelated files is left untouched.
         if !Self::is_known(&path)
             && path.exists()
             && !is_empty(&path).map_err(|e| failed("read", &path, &e))?
@@ -72,12 +72,14 @@ impl DataDir {
             );
             return Err(UpError::other(message, next));
         }
-        fs::create_dir_all(&path).map_err(|error| failed("make", &path, &error))?;
-        let lock = match lock(env, &path.join(LOCK_FILE), UP_END_LIMIT).await {
+        fs::create_dir_all(&path).map_err(|error| failed("create", &path, &error))?;
+        let lock = match lock(env, &path.join(LOCK_FILE), UP_EXIT_TIMEOUT).await {
             Ok(lock) => lock,
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                let message =
-                    format!("another 'ottla up' uses {}: end it, or name another --data-dir", path.display());
+                let message = format!(
+                    "another 'ottla up' is using {}: stop it, or name another --data-dir",
+                    path.display()
+                );
                 return Err(UpError::other(message, "pgrep -a ottla"));
             }
             Err(error) => return Err(failed("lock", &path, &error)),
@@ -109,12 +111,12 @@ impl DataDir {
         Ok(dir)
     }
 
-    /// Whether a cluster's data is there already.
+    /// Whether the directory already holds a cluster's data.
     pub(crate) fn is_known(path: &Path) -> bool {
         path.join(STATE_FILE).exists()
     }
 
-    /// The name of the cluster whose data is there, if any is.
+    /// The name of the cluster whose data the directory holds, if any.
     pub(crate) fn cluster_name(path: &Path) -> Result<Option<String>, UpError> {
         let file = path.join(STATE_FILE);
         if !file.exists() {
@@ -131,62 +133,62 @@ impl DataDir {
         &self.path
     }
 
-    /// The ids of these nodes' log directories, which are drawn once.
+    /// The directory ids of these nodes, generated on first use.
     ///
     /// # Errors
-    /// The data is that of other nodes.
+    /// The data belongs to other nodes.
     pub(crate) fn directory_ids(&mut self, env: &Machine, nodes: &[NodeId]) -> Result<Vec<String>, UpError> {
         let State { directory_ids, formatted_nodes, .. } = &mut self.state;
         let known: BTreeSet<i32> = directory_ids.keys().chain(&*formatted_nodes).copied().collect();
-        let wanted: BTreeSet<i32> = nodes.iter().map(|node| node.0).collect();
-        if !known.is_empty() && known != wanted {
+        let desired: BTreeSet<i32> = nodes.iter().map(|node| node.0).collect();
+        if !known.is_empty() && known != desired {
             let list = |ids: &BTreeSet<i32>| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(", ");
             let message = format!(
-                "{} has the data of nodes {}, not of {}: a pool's firstNodeId cannot be changed, nor its replicas so \
-                 far",
+                "{} has the data of nodes {}, not of {}: 'ottla up' cannot change a pool's firstNodeId or \
+                 replicas",
                 self.path.display(),
                 list(&known),
-                list(&wanted)
+                list(&desired)
             );
             return Err(UpError::other(message, format!("ls -la {}", self.path.display())));
         }
-        let draw = |_: &NodeId| Uuid::from_random(|| env.random_u64()).to_string();
+        let generate = |_: &NodeId| Uuid::from_random(|| env.random_u64()).to_string();
         let ids = nodes
             .iter()
-            .map(|node| directory_ids.entry(node.0).or_insert_with(|| draw(node)).clone())
+            .map(|node| directory_ids.entry(node.0).or_insert_with(|| generate(node)).clone())
             .collect();
         self.save()?;
         Ok(ids)
     }
 
-    /// A node's directory, made when it is not there.
+    /// A node's directory, created if needed.
     ///
     /// # Errors
-    /// The node's volume has gone.
+    /// The node was formatted before, but its data is missing.
     pub(crate) fn node(&self, id: NodeId) -> Result<NodeDir, UpError> {
         let node = NodeDir { path: self.path.join(format!("node-{id}")) };
         if self.state.formatted_nodes.contains(&id.0) && !node.volume().join("meta.properties").exists() {
             let message = format!(
-                "the data of node {id} has gone from {}: bring it back, or remove {} to begin anew",
+                "the data of node {id} is missing from {}: restore it, or remove {} to start over",
                 node.volume().display(),
                 self.path.display()
             );
             return Err(UpError::other(message, format!("ls -la {}", node.path.display())));
         }
-        fs::create_dir_all(&node.path).map_err(|error| failed("make", &node.path, &error))?;
+        fs::create_dir_all(&node.path).map_err(|error| failed("create", &node.path, &error))?;
         Ok(node)
     }
 
-    /// Remembers that a node's volume is formatted.
-    pub(crate) fn remember_formatted(&mut self, id: NodeId) -> Result<(), UpError> {
+    /// Records that a node's volume is formatted.
+    pub(crate) fn record_formatted(&mut self, id: NodeId) -> Result<(), UpError> {
         match self.state.formatted_nodes.insert(id.0) {
             true => self.save(),
             false => Ok(()),
         }
     }
 
-    /// Remembers which topics files have asked for.
-    pub(crate) fn remember_topics(&mut self, topics: BTreeSet<String>) -> Result<(), UpError> {
+    /// Records the topics that manifests have declared.
+    pub(crate) fn record_topics(&mut self, topics: BTreeSet<String>) -> Result<(), UpError> {
         if self.state.topics == topics {
             return Ok(());
         }
@@ -194,9 +196,9 @@ impl DataDir {
         self.save()
     }
 
-    /// Writes the state, whole or not at all.
+    /// Writes the state atomically.
     fn save(&self) -> Result<(), UpError> {
-        let text = serde_json::to_string_pretty(&self.state).expect("plain values with text keys");
+        let text = serde_json::to_string_pretty(&self.state).expect("the state serializes to JSON");
         let path = self.path.join(STATE_FILE);
         let new = self.path.join(format!("{STATE_FILE}.new"));
         let write = || -> io::Result<()> {
@@ -222,23 +224,23 @@ impl NodeDir {
         self.path.join("data")
     }
 
-    /// Waits until no broker holds the volume: one whose `up` was killed needs a moment to notice.
+    /// Waits until no broker holds the volume. A broker whose `up` was killed needs a moment to stop.
     pub(crate) async fn wait_until_unused(&self, env: &Machine) -> Result<(), UpError> {
         let file = self.volume().join(".lock");
         if !file.exists() {
             return Ok(());
         }
-        match lock(env, &file, BROKER_END_LIMIT).await {
+        match lock(env, &file, BROKER_EXIT_TIMEOUT).await {
             Ok(_released_at_once) => Ok(()),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                let message = format!("another process uses {}: end it", self.volume().display());
+                let message = format!("another process is using {}: stop it", self.volume().display());
                 Err(UpError::other(message, "pgrep -a ottla-broker"))
             }
             Err(error) => Err(failed("lock", &file, &error)),
         }
     }
 
-    /// Writes `server.properties` and says where.
+    /// Writes `server.properties` and returns its path.
     pub(crate) fn write_properties(&self, text: &str) -> Result<PathBuf, UpError> {
         let path = self.path.join("server.properties");
         fs::write(&path, text).map_err(|error| failed("write", &path, &error))?;
@@ -250,13 +252,13 @@ impl NodeDir {
         self.path.join("broker.log")
     }
 
-    /// A new log file, with the one before kept beside it.
+    /// Creates a new log file, and keeps the previous one as `.old`.
     pub(crate) fn new_log(&self) -> Result<(PathBuf, File), UpError> {
         new_log(self.log())
     }
 }
 
-/// A new log file at `path`, with the one before kept beside it.
+/// Creates a new log file at `path`, and keeps the previous one as `.old`.
 pub(crate) fn new_log(path: PathBuf) -> Result<(PathBuf, File), UpError> {
     if path.exists() {
         fs::rename(&path, path.with_added_extension("old"))
@@ -284,19 +286,20 @@ fn read_state(text: &str) -> Result<State, String> {
     struct Version {
         version: u32,
     }
-    let Version { version } = serde_json::from_str(text).map_err(|error| format!("damaged: {error}"))?;
+    let Version { version } =
+        serde_json::from_str(text).map_err(|error| format!("the file is corrupt: {error}"))?;
     if version > STATE_VERSION {
         return Err(format!(
-            "written by a newer version of Ottla ({version}; this one knows {STATE_VERSION})"
+            "written by a newer version of Ottla (format version {version}; this release reads up to {STATE_VERSION})"
         ));
     }
-    serde_json::from_str(text).map_err(|error| format!("damaged: {error}"))
+    serde_json::from_str(text).map_err(|error| format!("the file is corrupt: {error}"))
 }
 
 fn is_empty(path: &Path) -> io::Result<bool> {
     for entry in fs::read_dir(path)? {
         let name = entry?.file_name();
-        // A first start may have ended before it wrote its state.
+        // A first start may have been interrupted before it wrote its state.
         if name != LOCK_FILE && name != format!("{STATE_FILE}.new").as_str() {
             return Ok(false);
         }
@@ -336,13 +339,13 @@ mod tests {
     }
 
     #[test]
-    fn the_identity_is_drawn_once_and_topics_are_remembered() {
+    fn the_cluster_id_is_generated_once_and_topics_are_recorded() {
         scenario(|env, path| async move {
             let path = path.join("a/b");
             let mut dir = open(&env, &path).await;
             let id = dir.state.cluster_id.clone();
             assert!(id.parse::<Uuid>().is_ok(), "{id}");
-            dir.remember_topics(["t".to_owned()].into()).unwrap();
+            dir.record_topics(["t".to_owned()].into()).unwrap();
             drop(dir);
             let again = open(&env, &path).await;
             assert_eq!(again.state.cluster_id, id);
@@ -360,27 +363,27 @@ mod tests {
             fs::write(path.join(STATE_FILE), r#"{"version":2}"#).unwrap();
             assert!(refused(&env, &path, "demo").await.contains("newer version"));
             fs::write(path.join(STATE_FILE), "{").unwrap();
-            assert!(refused(&env, &path, "demo").await.contains("damaged"));
+            assert!(refused(&env, &path, "demo").await.contains("corrupt"));
         });
     }
 
     #[test]
-    fn files_of_somebody_else_are_left_alone() {
+    fn a_directory_with_unrelated_files_is_left_untouched() {
         scenario(|env, path| async move {
             fs::write(path.join("letter.txt"), "dear").unwrap();
             assert!(refused(&env, &path, "demo").await.contains("no ottla-up.json"));
-            assert_eq!(fs::read_dir(&path).unwrap().count(), 1, "it left something");
+            assert_eq!(fs::read_dir(&path).unwrap().count(), 1, "a file was added to the directory");
         });
     }
 
     #[test]
-    fn a_formatted_volume_stays_that_nodes() {
+    fn a_formatted_volume_stays_bound_to_its_node() {
         scenario(|env, path| async move {
             let mut dir = open(&env, &path).await;
             let node = dir.node(NodeId(0)).unwrap();
             fs::create_dir(node.volume()).unwrap();
             fs::write(node.volume().join("meta.properties"), "").unwrap();
-            dir.remember_formatted(NodeId(0)).unwrap();
+            dir.record_formatted(NodeId(0)).unwrap();
             dir.node(NodeId(0)).unwrap();
             let ids = dir.directory_ids(&env, &[NodeId(0)]).unwrap();
             assert_eq!(dir.directory_ids(&env, &[NodeId(0)]).unwrap(), ids);
@@ -389,12 +392,12 @@ mod tests {
                 assert!(refused.contains("has the data of nodes 0, not of "), "{refused}");
             }
             fs::remove_file(node.volume().join("meta.properties")).unwrap();
-            assert!(dir.node(NodeId(0)).unwrap_err().to_string().contains("has gone"));
+            assert!(dir.node(NodeId(0)).unwrap_err().to_string().contains("is missing"));
         });
     }
 
     #[test]
-    fn a_broker_that_still_stops_is_waited_for() {
+    fn a_broker_that_is_still_stopping_is_waited_for() {
         scenario(|env, path| async move {
             let node = open(&env, &path).await.node(NodeId(0)).unwrap();
             fs::create_dir(node.volume()).unwrap();
@@ -410,7 +413,7 @@ mod tests {
     }
 
     #[test]
-    fn the_log_before_is_kept() {
+    fn the_previous_log_is_kept() {
         scenario(|env, path| async move {
             let node = open(&env, &path).await.node(NodeId(0)).unwrap();
             node.new_log().unwrap().1.write_all(b"first").unwrap();

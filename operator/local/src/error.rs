@@ -1,4 +1,4 @@
-//! Why a cluster is not up.
+//! The errors of `ottla up`.
 
 use std::path::PathBuf;
 
@@ -6,26 +6,26 @@ use api::{FileError, Place};
 use client::ClientError;
 use plan::managed::Verdict;
 
-/// Why a cluster is not up, or no longer.
+/// Why a cluster failed to start or to keep running.
 #[derive(Debug, thiserror::Error)]
 pub enum UpError {
-    /// Something in the file cannot be carried out.
-    #[error("{} in the file cannot be carried out", if .0.len() == 1 { "one thing".to_owned() } else { format!("{} things", .0.len()) })]
+    /// The manifest has errors.
+    #[error("the manifest has {}", if .0.len() == 1 { "1 error".to_owned() } else { format!("{} errors", .0.len()) })]
     File(Vec<FileError>),
-    /// The broker's process ended by itself.
-    #[error("the broker has ended: {status}")]
+    /// The broker's process exited by itself.
+    #[error("the broker exited: {status}")]
     BrokerEnded {
-        /// How.
+        /// Its exit status.
         status: String,
         /// Its log file.
         log: PathBuf,
-        /// The end of its log.
+        /// The last lines of its log.
         last_lines: Vec<String>,
     },
-    /// Time ran out.
+    /// A deadline passed.
     #[error("{0}")]
     Timeout(String),
-    /// Something else, on this machine.
+    /// Any other failure on this machine.
     #[error("{message}")]
     Other {
         /// What is wrong, one line.

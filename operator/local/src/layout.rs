@@ -1,4 +1,4 @@
-//! Where the data directory of each cluster of a file is.
+//! Chooses the data directory of each cluster in a manifest.
 //!
 //! Without `--data-dir` it is `.ottla/<cluster>`. With `--data-dir DIR`, a file's only cluster uses `DIR`, and several
 //! use `DIR/clusters/<cluster>`. A cluster that has data in either place keeps it when others join or leave the file.

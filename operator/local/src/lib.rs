@@ -1,12 +1,11 @@
-//! The same resources on one machine without Kubernetes: brokers as child processes, topics as the file says.
+//! Runs Ottla's resources on one machine without Kubernetes, with brokers as child processes.
 //!
-//! [`up`] reads a file of resources, formats a data directory once, starts the broker, waits until it serves, brings
-//! the topics and users in line, starts the workers of mirror links, and stays until a signal. Validation, the rendered configuration and what happens to topics
-//! are those of a Kubernetes; only pods are processes.
+//! [`up`] reads a manifest, formats a data directory once, starts the brokers, waits until they are ready, reconciles the
+//! topics and users, starts the workers of mirror links, and runs until a signal. Validation, the rendered configuration
+//! and the handling of topics are the same as on Kubernetes; processes take the place of pods.
 //!
-//! Promises: data is never formatted twice nor opened for another cluster; topics are never deleted; no broker
-//! outlives its `up`, which holds the broker's standard input open and takes the broker down by any end of its own.
-//! It schedules nothing and knows no other machine.
+//! Guarantees: data is never formatted twice or opened for another cluster; topics are never deleted; no broker outlives
+//! its `up`, because a broker stops when `up` closes its standard input. It schedules nothing and uses no other machine.
 
 mod binaries;
 mod child;

@@ -16,7 +16,7 @@ use model::Instant;
 use plan::links::Connection;
 use serde::Serialize;
 
-use crate::cluster::Cluster;
+use crate::cluster::LocalCluster;
 use crate::security::{failed, write_private};
 use crate::{UpError, users};
 pub(crate) use declared::{Link, declared};
@@ -54,11 +54,11 @@ pub struct ReadyWorker {
     pub metrics: String,
 }
 
-/// Fails over what is to be failed over, and starts the workers. The clusters serve, and have the links' users.
+/// Performs the requested failovers, and starts the workers. The clusters must be ready and have the links' users.
 pub(crate) async fn start(
     env: &Machine,
     links: &[Link],
-    clusters: &[Cluster],
+    clusters: &[LocalCluster],
     deadline: Instant,
     mut note: impl FnMut(String),
 ) -> Result<(Vec<ReadyLink>, Vec<Worker>), UpError> {
@@ -67,7 +67,7 @@ pub(crate) async fn start(
     for link in links {
         let (name, spec) = (&link.resource.name, &link.resource.spec);
         if spec.workers.resources.is_some() {
-            note(format!("link {name}: without a meaning on one machine: spec.workers.resources"));
+            note(format!("link {name}: ignored outside Kubernetes: spec.workers.resources"));
         }
         if let Some(target) = link.cluster(Side::Target, clusters)
             && spec.settings.wants(LinkState::FailedOver)
@@ -104,11 +104,11 @@ pub(crate) async fn start(
 }
 
 /// Deletes the directories of links that have left the manifest, because they hold credentials.
-fn remove_obsolete(links: &[Link], clusters: &[Cluster]) -> Result<(), UpError> {
-    let wanted: Vec<PathBuf> = links.iter().map(|link| link.directory(clusters)).collect();
+fn remove_obsolete(links: &[Link], clusters: &[LocalCluster]) -> Result<(), UpError> {
+    let desired: Vec<PathBuf> = links.iter().map(|link| link.directory(clusters)).collect();
     let entries = clusters.iter().filter_map(|cluster| fs::read_dir(cluster.path.join(LINKS)).ok()).flatten();
     for path in entries.flatten().map(|entry| entry.path()) {
-        if path.join(CONFIG_FILE).exists() && !wanted.contains(&path) {
+        if path.join(CONFIG_FILE).exists() && !desired.contains(&path) {
             fs::remove_dir_all(&path).map_err(|error| failed("delete", &path, &error))?;
         }
     }
@@ -118,18 +118,18 @@ fn remove_obsolete(links: &[Link], clusters: &[Cluster]) -> Result<(), UpError> 
 const CONFIG_FILE: &str = "worker.yaml";
 
 impl Link {
-    fn cluster<'a>(&self, side: Side, clusters: &'a [Cluster]) -> Option<&'a Cluster> {
+    fn cluster<'a>(&self, side: Side, clusters: &'a [LocalCluster]) -> Option<&'a LocalCluster> {
         let name = self.resource.spec.side(side).cluster.as_deref()?;
         clusters.iter().find(|cluster| cluster.name() == name)
     }
 
-    fn directory(&self, clusters: &[Cluster]) -> PathBuf {
+    fn directory(&self, clusters: &[LocalCluster]) -> PathBuf {
         let host = self.cluster(Side::Target, clusters).unwrap_or(&clusters[0]);
         host.path.join(LINKS).join(self.resource.id())
     }
 
-    /// What messages call each worker, and its log file.
-    pub(crate) fn logs(&self, clusters: &[Cluster]) -> Vec<(String, PathBuf)> {
+    /// The label of each worker in messages, and its log file.
+    pub(crate) fn logs(&self, clusters: &[LocalCluster]) -> Vec<(String, PathBuf)> {
         let count = if self.has_workers() { self.resource.spec.workers.replicas } else { 0 };
         let (name, directory) = (&self.resource.name, self.directory(clusters));
         let log =
@@ -137,7 +137,7 @@ impl Link {
         (0..count).map(log).collect()
     }
 
-    fn connection(&self, side: Side, clusters: &[Cluster]) -> Result<Connection, UpError> {
+    fn connection(&self, side: Side, clusters: &[LocalCluster]) -> Result<Connection, UpError> {
         let Some(cluster) = self.cluster(side, clusters) else { return Ok(self.external_connection(side)?) };
         let access = self.access(side, &cluster.resources.cluster, &cluster.facts_for_users())?;
         let secret = users::secret(&cluster.path, &self.user_name(side))?;
@@ -152,7 +152,7 @@ impl Link {
     }
 
     /// Writes the workers' file and the credentials that it names, and returns the path of the file.
-    fn write_files(&self, clusters: &[Cluster]) -> Result<PathBuf, UpError> {
+    fn write_files(&self, clusters: &[LocalCluster]) -> Result<PathBuf, UpError> {
         let (source, target) =
             (self.connection(Side::Source, clusters)?, self.connection(Side::Target, clusters)?);
         let config = self.resource.worker_config(source.endpoint, target.endpoint);

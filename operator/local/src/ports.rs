@@ -1,8 +1,8 @@
-//! Which ports of 127.0.0.1 a node takes.
+//! Assigns ports of 127.0.0.1 to the nodes.
 //!
-//! The node at place *i* of the cluster, from 0, takes the port of each listener plus 10·*i*. The metadata quorum and
-//! the HTTP endpoint, which the file does not name, take the next two numbers above the first listener's that no
-//! listener has. The replication listener of a secured cluster takes the third.
+//! The node with index *i*, from 0, uses the port of each listener plus 10·*i*. The metadata quorum and the HTTP
+//! endpoint, which the manifest does not name, use the next two ports above the first listener's that no listener has.
+//! The replication listener of a secured cluster uses the third.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, TcpListener};
@@ -16,37 +16,38 @@ use crate::resources::Resources;
 /// The distance between the ports of two nodes.
 const NODE_DISTANCE: u16 = 10;
 
-/// The only host.
+/// The address of every node.
 pub(crate) const HOST: &str = "127.0.0.1";
 
 /// The ports of a node, none of which was in use a moment ago.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Ports {
-    /// By the listener's name, with the nodes' own listeners.
+    /// By listener name, including the controller and replication listeners.
     pub(crate) listeners: BTreeMap<String, u16>,
     /// Metrics and health.
     pub(crate) http: u16,
 }
 
 impl Ports {
-    /// The ports of each node of a cluster: any that are free, or those that follow from the file. They stay bound in `held`.
+    /// Reserves the ports of each node of a cluster: any free ports, or those derived from the manifest. They stay bound
+    /// in `held`.
     pub(crate) fn take(
         resources: &Resources,
-        is_any: bool,
+        use_free_ports: bool,
         held: &mut Vec<TcpListener>,
     ) -> Result<Vec<Self>, UpError> {
         let (spec, node_count) = (&resources.cluster.spec, resources.cluster.node_count());
-        match is_any {
+        match use_free_ports {
             true => Self::free(&spec.listeners, spec.is_secured(), node_count, held)
                 .map_err(|error| UpError::other(format!("no free ports: {error}"), "ss -ltn")),
             false => Self::of_nodes(spec, node_count, &resources.place, held),
         }
     }
 
-    /// The ports of each of `node_count` nodes that follow from the file.
+    /// Reserves the ports derived from the manifest for each of `node_count` nodes.
     ///
     /// # Errors
-    /// One of them is in use, or there is no such port: an error at the listener's field.
+    /// A port is in use or out of range. The error is at the listener's field.
     fn of_nodes(
         spec: &KafkaClusterSpec,
         node_count: u32,
@@ -56,26 +57,26 @@ impl Ports {
         let refused = |index: usize, message: String| {
             UpError::from(place.error_at(&format!("spec.listeners[{index}].port"), message))
         };
-        // Held until all are known to be free, so that two of ours never meet.
+        // The sockets stay bound until all ports are checked, so that two nodes never get the same port.
         let mut all = Vec::new();
         for index in 0..node_count {
-            let (wanted, ports) = u16::try_from(index)
+            let (required, ports) = u16::try_from(index)
                 .ok()
-                .and_then(|index| wanted(&spec.listeners, spec.is_secured(), index))
+                .and_then(|index| required(&spec.listeners, spec.is_secured(), index))
                 .ok_or_else(|| {
-                    refused(0, "the ports that follow from it end above 65535: use a lower one".into())
+                    refused(0, "the ports derived from this one exceed 65535: use a lower port".into())
                 })?;
-            for Wanted { listener, what, port } in wanted {
+            for RequiredPort { listener, purpose, port } in required {
                 if held.iter().any(|socket| socket.local_addr().is_ok_and(|address| address.port() == port)) {
                     let message = format!(
-                        "{HOST}:{port}, for {what}, is also the port of another node of this file: name another port, \
+                        "{HOST}:{port}, for {purpose}, is also the port of another node of this file: name another port, \
                          or add --free-ports"
                     );
                     return Err(refused(listener, message));
                 }
                 held.push(TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(|error| {
                     let message = format!(
-                        "{HOST}:{port}, for {what}, cannot be used ({error}): end what uses it, name another port, \
+                        "{HOST}:{port}, for {purpose}, cannot be used ({error}): stop the process that uses it, name another port, \
                          or add --free-ports"
                     );
                     refused(listener, message)
@@ -108,16 +109,16 @@ impl Ports {
         (0..node_count).map(&mut node).collect()
     }
 
-    /// Where a listener is; the file's listeners and the quorum's all have a port.
+    /// The address of a listener. Every listener of the manifest has one, as does the controller listener.
     pub(crate) fn address(&self, listener: &str) -> Address {
         Address::new(HOST, self.listeners[listener])
     }
 }
 
-/// A port, why it is wanted, and the listener whose field it follows from.
-struct Wanted {
+/// A required port, its purpose, and the index of the listener that it is derived from.
+struct RequiredPort {
     listener: usize,
-    what: String,
+    purpose: String,
     port: u16,
 }
 
@@ -127,27 +128,31 @@ fn names(listeners: &[Listener], is_secured: bool) -> impl Iterator<Item = &str>
     listeners.iter().map(|listener| listener.name.as_str()).chain(of_nodes)
 }
 
-fn wanted(listeners: &[Listener], is_secured: bool, index: u16) -> Option<(Vec<Wanted>, Ports)> {
+fn required(listeners: &[Listener], is_secured: bool, index: u16) -> Option<(Vec<RequiredPort>, Ports)> {
     let shift = index.checked_mul(NODE_DISTANCE)?;
-    let mut wanted = Vec::new();
+    let mut required = Vec::new();
     for (listener, Listener { name, port, .. }) in listeners.iter().enumerate() {
-        let what = format!("listener {name}");
-        wanted.push(Wanted { listener, what, port: port.checked_add(shift)? });
+        let purpose = format!("listener {name}");
+        required.push(RequiredPort { listener, purpose, port: port.checked_add(shift)? });
     }
     let mut next = listeners.first()?.port;
-    for what in
+    for purpose in
         ["the metadata quorum", "metrics and health"].into_iter().chain(is_secured.then_some("replication"))
     {
         next = next.checked_add(1)?;
         while listeners.iter().any(|listener| listener.port == next) {
             next = next.checked_add(1)?;
         }
-        wanted.push(Wanted { listener: 0, what: what.to_owned(), port: next.checked_add(shift)? });
+        required.push(RequiredPort {
+            listener: 0,
+            purpose: purpose.to_owned(),
+            port: next.checked_add(shift)?,
+        });
     }
-    let mut numbers: Vec<u16> = wanted.iter().map(|wanted| wanted.port).collect();
+    let mut numbers: Vec<u16> = required.iter().map(|required| required.port).collect();
     let http = numbers.remove(listeners.len() + 1);
     let ports = names(listeners, is_secured).map(str::to_owned).zip(numbers).collect();
-    Some((wanted, Ports { listeners: ports, http }))
+    Some((required, Ports { listeners: ports, http }))
 }
 
 #[cfg(test)]
@@ -168,9 +173,9 @@ mod tests {
     }
 
     #[test]
-    fn what_the_file_does_not_name_follows_the_first_listener() {
+    fn unnamed_ports_are_derived_from_the_first_listener() {
         let of = |ports: &[u16], index| {
-            let ports = wanted(&listeners(ports), false, index)?.1;
+            let ports = required(&listeners(ports), false, index)?.1;
             let mut numbers: Vec<u16> = ports.listeners.into_values().collect();
             numbers.push(ports.http);
             Some(numbers)
@@ -181,7 +186,7 @@ mod tests {
         assert_eq!(of(&[9092], 2), Some(vec![9113, 9112, 9114]));
         assert_eq!(of(&[65534], 0), None);
         assert_eq!(of(&[65525], 1), None);
-        let (_, secured) = wanted(&listeners(&[9092]), true, 1).unwrap();
+        let (_, secured) = required(&listeners(&[9092]), true, 1).unwrap();
         assert_eq!(
             (secured.listeners[CONTROLLER_LISTENER], secured.http, secured.listeners[REPLICATION_LISTENER]),
             (9103, 9104, 9105)

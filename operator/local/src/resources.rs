@@ -1,4 +1,4 @@
-//! What a file asks for: clusters with their topics and users, and links between them, which fit together.
+//! The resources of a manifest, checked against each other: clusters with their topics and users, and links.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use crate::links::{self, Link};
 use crate::security::{self, Given};
 use crate::users::{self, User};
 
-/// If more topics than this have a field without a meaning, the note gives their number and not their names.
+/// If more topics than this set an ignored field, the note gives their number instead of their names.
 const TOPICS_NAMED_MAX: usize = 3;
 
 /// Where the resources come from.
@@ -46,7 +46,7 @@ pub(crate) struct Declared {
 pub(crate) struct Resources {
     /// The cluster.
     pub(crate) cluster: KafkaCluster,
-    /// Where the cluster is written.
+    /// The cluster's location in the manifest.
     pub(crate) place: Place,
     /// Its topics by their names in Kafka.
     pub(crate) topics: BTreeMap<String, Topic>,
@@ -56,13 +56,13 @@ pub(crate) struct Resources {
     pub(crate) given: BTreeMap<String, Given>,
 }
 
-/// A topic as it shall be.
+/// A topic of the manifest.
 #[derive(Debug)]
 pub(crate) struct Topic {
-    pub(crate) wanted: plan::topics::Topic,
-    /// The fields of its spec that say something to a Kubernetes only.
-    pub(crate) without_meaning: Vec<&'static str>,
-    /// Where it is written.
+    pub(crate) desired: plan::topics::Topic,
+    /// The fields of its spec that apply only on Kubernetes.
+    pub(crate) ignored_fields: Vec<&'static str>,
+    /// Its location in the manifest.
     pub(crate) place: Place,
 }
 
@@ -70,7 +70,7 @@ impl Declared {
     /// Reads and validates a manifest.
     ///
     /// # Errors
-    /// It cannot be read, or what is wrong in it.
+    /// It cannot be read, or is invalid.
     pub(crate) fn read(input: &Input) -> Result<Self, UpError> {
         let file = match input {
             Input::File(file) => file,
@@ -186,7 +186,7 @@ impl Resources {
         if errors.is_empty() { Ok(resources) } else { Err(errors) }
     }
 
-    /// A topic that fits the cluster and the topics before it, whose `names` are keyed by [`collision_key`].
+    /// Checks a topic against the cluster and the earlier topics, whose `names` are keyed by [`collision_key`].
     fn checked(
         &self,
         topic: KafkaTopic,
@@ -207,26 +207,27 @@ impl Resources {
         if let Some(replicas) = topic.spec.replicas
             && i64::from(replicas) > i64::from(broker_count)
         {
-            let message =
-                format!("{replicas} replicas are asked for; the cluster's brokers are {broker_count}");
+            let message = format!(
+                "the replication factor is {replicas}, but the cluster has only {broker_count} broker(s)"
+            );
             return Err(place.error_at("spec.replicas", message));
         }
         let spec = &topic.spec;
-        // Here a topic that is there already is always taken over, as it is nobody else's, and stays when it leaves the file.
-        let without_meaning = [
+        // `up` always adopts an existing topic, since no other resource can own it, and keeps one that leaves the
+        // manifest.
+        let ignored_fields = [
             ("clusterNamespace", spec.cluster_namespace.is_some()),
             ("adopt", spec.adopt),
             ("drift", spec.drift != Drift::default()),
             ("deletionPolicy", spec.deletion_policy == DeletionPolicy::Retain),
         ];
-        let without_meaning =
-            without_meaning.into_iter().filter(|(_, is_set)| *is_set).map(|(field, _)| field);
-        let topic = Topic { wanted: spec.into(), without_meaning: without_meaning.collect(), place };
+        let ignored_fields = ignored_fields.into_iter().filter(|(_, is_set)| *is_set).map(|(field, _)| field);
+        let topic = Topic { desired: spec.into(), ignored_fields: ignored_fields.collect(), place };
         Ok((name, topic))
     }
 
-    /// The fields that say something to a Kubernetes only.
-    pub(crate) fn fields_without_meaning(&self) -> Vec<String> {
+    /// The fields that are set but apply only on Kubernetes.
+    pub(crate) fn ignored_fields(&self) -> Vec<String> {
         let mut fields = Vec::new();
         if self.cluster.metadata.namespace.is_some() {
             fields.push("metadata.namespace".to_owned());
@@ -272,7 +273,7 @@ impl Resources {
         );
         let mut topics_by_field: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (name, topic) in &self.topics {
-            for field in &topic.without_meaning {
+            for field in &topic.ignored_fields {
                 topics_by_field.entry(field).or_default().push(name);
             }
         }

@@ -1,4 +1,4 @@
-//! The wishes of whoever started us: Ctrl-C, `kill`, a closed terminal.
+//! The signals that ask `up` to stop: Ctrl-C, `kill`, and a closed terminal.
 
 use std::io;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use env::{Env, machine::Machine};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// Signals that ask for the end, caught from now on.
+/// Handlers for SIGINT, SIGTERM and SIGHUP.
 pub struct Signals {
     interrupt: Signal,
     terminate: Signal,
@@ -14,10 +14,10 @@ pub struct Signals {
 }
 
 impl Signals {
-    /// Catches them.
+    /// Installs the handlers.
     ///
     /// # Errors
-    /// When the system gives no room for it.
+    /// A handler cannot be installed.
     pub fn catch() -> io::Result<Self> {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
@@ -26,7 +26,7 @@ impl Signals {
         })
     }
 
-    /// The next one.
+    /// Waits for the next signal.
     pub async fn next(&mut self) {
         tokio::select! {
             biased;
@@ -36,13 +36,14 @@ impl Signals {
         }
     }
 
-    /// The next one that is not part of the last: a terminal, a shell and a supervisor may each pass on the same wish.
+    /// Waits for a signal that arrives at least a second from now. A terminal, a shell and a supervisor may each forward
+    /// the same request, which must count only once.
     pub async fn next_wish(&mut self, env: &Machine) {
-        const SAME_WISH: Duration = Duration::from_secs(1);
+        const DEBOUNCE: Duration = Duration::from_secs(1);
         let last = env.now();
         loop {
             self.next().await;
-            if env.now().saturating_since(last) >= SAME_WISH {
+            if env.now().saturating_since(last) >= DEBOUNCE {
                 return;
             }
         }

@@ -1,7 +1,7 @@
-//! Topics as the file says, by the same rules as on Kubernetes ([`plan::topics`]).
+//! Reconciles topics with the manifest, by the same rules as on Kubernetes ([`plan::topics`]).
 //!
-//! What a topic cannot become is refused before anything is changed. A topic that has left the file is kept. All of it
-//! is told.
+//! An impossible change is rejected before anything is changed. A topic that was removed from the manifest is kept. Every
+//! outcome is reported as a note.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,55 +18,56 @@ use crate::resources::Topic;
 /// The controller refuses a request that causes more metadata records than this, as Kafka's does.
 const RECORDS_PER_REQUEST_MAX: usize = 10_000;
 
-/// What is to be done.
+/// The changes to make.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct TopicsPlan {
     creations: Vec<CreateTopic>,
     growths: Vec<NewPartitions>,
-    /// How many replicas topics get that have others.
+    /// The new replication factor of each topic whose factor changes.
     resizes: BTreeMap<String, usize>,
     alterations: BTreeMap<ConfigResource, Vec<AlterConfig>>,
-    /// What it means, one line each.
+    /// The notes for the user, one line each.
     notes: Vec<String>,
 }
 
-/// Brings the topics of the cluster in line with `wanted`, and waits until they have leaders. `remembered` are those
-/// that files have asked for so far. Returns what is to be remembered from now on.
+/// Makes the cluster's topics match `desired`, and waits until they have leaders. `recorded` holds the topics that
+/// manifests have declared so far. Returns the set to record from now on.
 pub(crate) async fn reconcile(
     client: &Client<Machine>,
-    wanted: &BTreeMap<String, Topic>,
-    remembered: &BTreeSet<String>,
-    mut tell: impl FnMut(String),
+    desired: &BTreeMap<String, Topic>,
+    recorded: &BTreeSet<String>,
+    mut note: impl FnMut(String),
 ) -> Result<BTreeSet<String>, UpError> {
-    let existing = observe(client, wanted).await?;
+    let existing = observe(client, desired).await?;
     let all = client.metadata();
-    let left = left(wanted, remembered, |name| all.topics.contains_key(name));
-    let plan = plan(wanted, &existing, remembered, all.brokers.len()).map_err(UpError::File)?;
-    apply(client, wanted, &plan).await?;
-    plan.notes.into_iter().for_each(&mut tell);
-    for name in &left {
-        tell(format!(
-            "topic {name}: no longer in the file, and kept; 'ottla topics delete {name}' deletes it"
+    let orphaned = orphaned(desired, recorded, |name| all.topics.contains_key(name));
+    let plan = plan(desired, &existing, recorded, all.brokers.len()).map_err(UpError::File)?;
+    apply(client, desired, &plan).await?;
+    plan.notes.into_iter().for_each(&mut note);
+    for name in &orphaned {
+        note(format!(
+            "topic {name}: kept, although it is no longer in the file; 'ottla topics delete {name}' deletes it"
         ));
     }
-    wait_for_leaders(client, wanted.keys().cloned().collect()).await?;
-    Ok(wanted.keys().cloned().chain(left).collect())
+    wait_for_leaders(client, desired.keys().cloned().collect()).await?;
+    Ok(desired.keys().cloned().chain(orphaned).collect())
 }
 
-/// The wanted topics that exist.
+/// The desired topics that exist.
 async fn observe(
     client: &Client<Machine>,
-    wanted: &BTreeMap<String, Topic>,
+    desired: &BTreeMap<String, Topic>,
 ) -> Result<BTreeMap<String, topics::Topic>, UpError> {
     let metadata = client.all_topics().await?;
-    let moving = client.list_partition_reassignments().await?;
+    let reassignments = client.list_partition_reassignments().await?;
     let mut existing = BTreeMap::new();
-    for name in wanted.keys() {
+    for name in desired.keys() {
         let Some(topic) = metadata.topics.get(name) else { continue };
-        let replicas = topic.partitions.iter().map(|one| (one.index, one.replicas.as_slice()));
+        let replicas =
+            topic.partitions.iter().map(|partition| (partition.index, partition.replicas.as_slice()));
         let found = topics::Topic {
             partition_count: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
-            replication_factor: gate::replication_factor(name, replicas, &moving),
+            replication_factor: gate::replication_factor(name, replicas, &reassignments),
             configs: BTreeMap::new(),
         };
         existing.insert(name.clone(), found);
@@ -84,55 +85,56 @@ async fn observe(
     Ok(existing)
 }
 
-/// The topics that have left the file but are still there.
-fn left(
-    wanted: &BTreeMap<String, Topic>,
-    remembered: &BTreeSet<String>,
-    is_there: impl Fn(&str) -> bool,
+/// The topics that were removed from the manifest but still exist.
+fn orphaned(
+    desired: &BTreeMap<String, Topic>,
+    recorded: &BTreeSet<String>,
+    exists: impl Fn(&str) -> bool,
 ) -> Vec<String> {
-    remembered.iter().filter(|name| !wanted.contains_key(*name) && is_there(name)).cloned().collect()
+    recorded.iter().filter(|name| !desired.contains_key(*name) && exists(name)).cloned().collect()
 }
 
 fn plan(
-    wanted: &BTreeMap<String, Topic>,
+    desired: &BTreeMap<String, Topic>,
     existing: &BTreeMap<String, topics::Topic>,
-    remembered: &BTreeSet<String>,
+    recorded: &BTreeSet<String>,
     brokers: usize,
 ) -> Result<TopicsPlan, Vec<FileError>> {
     let mut plan = TopicsPlan::default();
-    let mut refused = Vec::new();
-    for (name, topic) in wanted {
+    let mut errors = Vec::new();
+    for (name, topic) in desired {
         let Some(found) = existing.get(name) else {
             plan.create(name, topic);
             continue;
         };
         let refusal = |change: &Change| change.refusal(brokers);
-        let changes = topics::changes(&topic.wanted, found);
+        let changes = topics::changes(&topic.desired, found);
         match changes.and_then(|changes| changes.iter().find_map(refusal).map_or(Ok(changes), Err)) {
             Ok(changes) => {
-                if !remembered.contains(name) {
-                    let note = format!("topic {name}: was there already, and follows the file from now on");
+                if !recorded.contains(name) {
+                    let note =
+                        format!("topic {name}: adopted the existing topic, which now follows the file");
                     plan.notes.push(note);
                 }
                 plan.change(name, changes);
             }
-            Err(violation) => refused.push(topic.place.error_at(&violation.path, violation.message)),
+            Err(violation) => errors.push(topic.place.error_at(&violation.path, violation.message)),
         }
     }
-    if refused.is_empty() { Ok(plan) } else { Err(refused) }
+    if errors.is_empty() { Ok(plan) } else { Err(errors) }
 }
 
 impl TopicsPlan {
     fn create(&mut self, name: &str, topic: &Topic) {
-        let wanted = &topic.wanted;
+        let desired = &topic.desired;
         self.creations.push(CreateTopic {
             name: name.to_owned(),
-            partition_count: Some(wanted.partition_count),
-            replication_factor: wanted.replication_factor,
+            partition_count: Some(desired.partition_count),
+            replication_factor: desired.replication_factor,
             assignments: Vec::new(),
-            configs: wanted.configs.clone(),
+            configs: desired.configs.clone(),
         });
-        self.notes.push(format!("topic {name}: created, {}", topics::partitions(wanted.partition_count)));
+        self.notes.push(format!("topic {name}: created, {}", topics::partitions(desired.partition_count)));
     }
 
     fn change(&mut self, name: &str, changes: Vec<Change>) {
@@ -160,10 +162,10 @@ impl TopicsPlan {
     }
 }
 
-/// Carries a plan out; what the broker refuses becomes an error at the field that asked for it.
+/// Applies a plan. A change that the broker rejects becomes an error at the field that requested it.
 async fn apply(
     client: &Client<Machine>,
-    wanted: &BTreeMap<String, Topic>,
+    desired: &BTreeMap<String, Topic>,
     plan: &TopicsPlan,
 ) -> Result<(), UpError> {
     let mut failed: Vec<(String, ClientError)> = Vec::new();
@@ -187,18 +189,18 @@ async fn apply(
         let outcomes = resize(client, &plan.resizes).await?;
         failed.extend(outcomes.into_iter().filter_map(|(at, outcome)| Some((at.topic, outcome.err()?))));
     }
-    let mut refused = Vec::new();
+    let mut errors = Vec::new();
     for (name, error) in failed {
-        // Only the broker's own words are about the file; the rest is about reaching it.
-        match (&error, wanted.get(&name)) {
-            (ClientError::Broker(answer), Some(topic)) => {
-                let violation = refused_by_kafka(&topic.wanted, answer.code, answer.message.as_deref());
-                refused.push(topic.place.error_at(&violation.path, violation.message));
+        // Only an error response from the broker concerns the manifest; any other error is a connection problem.
+        match (&error, desired.get(&name)) {
+            (ClientError::Broker(response), Some(topic)) => {
+                let violation = refused_by_kafka(&topic.desired, response.code, response.message.as_deref());
+                errors.push(topic.place.error_at(&violation.path, violation.message));
             }
             _ => return Err(error.into()),
         }
     }
-    if refused.is_empty() { Ok(()) } else { Err(UpError::File(refused)) }
+    if errors.is_empty() { Ok(()) } else { Err(UpError::File(errors)) }
 }
 
 /// Splits changes into requests that the controller accepts. A change that is too large alone gets its own request,
@@ -217,7 +219,7 @@ fn batches<T>(changes: &[T], records: impl Fn(&T) -> usize) -> Vec<&[T]> {
     batches
 }
 
-/// Has topics get as many replicas as named; what is to be copied for them comes by and by.
+/// Starts the reassignments that change these topics' replication factors, without waiting for them.
 async fn resize(
     client: &Client<Machine>,
     resizes: &BTreeMap<String, usize>,
@@ -228,13 +230,16 @@ async fn resize(
         (at, Placed { replicas, replication_factor, bytes })
     });
     let Moves { targets, .. } = balance::resize(&placed.collect(), &layout.brokers).map_err(|too_few| {
-        UpError::Timeout(format!("{} of {} brokers serve", too_few.brokers, too_few.replication_factor))
+        UpError::Timeout(format!(
+            "only {} broker(s) are ready, but the replication factor is {}",
+            too_few.brokers, too_few.replication_factor
+        ))
     })?;
     let targets = targets.into_iter().map(|(at, replicas)| (at, Some(replicas))).collect();
     Ok(client.alter_partition_reassignments(&targets, true).await)
 }
 
-/// Waits until each partition of these topics has a leader. A client's deadline bounds it.
+/// Waits until each partition of these topics has a leader, for at most the client's deadline.
 async fn wait_for_leaders(client: &Client<Machine>, mut names: Vec<String>) -> Result<(), UpError> {
     use env::Env;
     let deadline = client.env().now() + client.config().deadline;
@@ -250,7 +255,9 @@ async fn wait_for_leaders(client: &Client<Machine>, mut names: Vec<String>) -> R
         }
         if let Some(name) = names.first() {
             if client.env().now() >= deadline {
-                return Err(UpError::Timeout(format!("the partitions of topic {name} have no leaders")));
+                return Err(UpError::Timeout(format!(
+                    "timed out waiting for the partitions of topic {name} to get leaders"
+                )));
             }
             client.env().sleep(client.config().retry_backoff_min).await;
         }

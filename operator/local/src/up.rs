@@ -1,4 +1,4 @@
-//! `up`: from a file to running clusters and links, and on until a signal.
+//! `up`: starts the clusters and links of a manifest, and supervises them until a signal.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -8,8 +8,8 @@ use futures::FutureExt;
 use futures::future::{join_all, select_all};
 use serde::Serialize;
 
-use crate::child::{self, Broker};
-use crate::cluster::{Cluster, Node, Times};
+use crate::child::{self, ChildProcess};
+use crate::cluster::{LocalCluster, Node, Times};
 use crate::data_dir::DataDir;
 use crate::links::{self, Link, ReadyLink, Worker};
 use crate::ports::Ports;
@@ -18,8 +18,8 @@ use crate::signals::Signals;
 use crate::users::ReadyUser;
 use crate::{UpError, layout};
 
-/// How long a process that has ended by itself rests before it is started again.
-const RESTART_PAUSE: Duration = Duration::from_secs(1);
+/// The delay before a process that exited by itself is restarted.
+const RESTART_DELAY: Duration = Duration::from_secs(1);
 
 /// What to bring up, and how.
 #[derive(Clone, Debug)]
@@ -28,28 +28,28 @@ pub struct UpOptions {
     pub input: Input,
     /// Where the data is kept; `.ottla/<cluster>` in the current directory when `None`.
     pub data_dir: Option<PathBuf>,
-    /// Take any free ports instead of those that follow from the file.
+    /// Use any free ports instead of those derived from the manifest.
     pub free_ports: bool,
     /// How long it may take until everything is ready.
     pub ready_limit: Duration,
-    /// Tell the brokers' logs too.
+    /// Also emit the logs of the brokers and workers.
     pub verbose: bool,
 }
 
-/// What happens, to be shown.
+/// Progress to show to the user.
 #[derive(Clone, Debug)]
 pub enum Event {
-    /// One line for people.
+    /// A one-line note.
     Note(String),
     /// Lines of the brokers' logs.
     Log(String),
-    /// Everything is as the file says, and serves.
+    /// Everything matches the manifest and is ready.
     Ready(Box<Ready>),
-    /// A signal came; the brokers stop.
+    /// A signal arrived, and the brokers are stopping.
     Stopping,
 }
 
-/// A cluster that serves; of several, the first. Its JSON is a promise to scripts.
+/// A ready cluster; the first one if there are several. Its JSON is a stable interface for scripts.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Ready {
@@ -57,7 +57,7 @@ pub struct Ready {
     pub cluster: String,
     /// The cluster's id.
     pub cluster_id: String,
-    /// Where clients connect: `host:port` of each broker, with commas between.
+    /// The bootstrap servers: `host:port` of each broker, separated by commas.
     pub bootstrap: String,
     /// All listeners of the file.
     pub listeners: Vec<ReadyListener>,
@@ -70,7 +70,7 @@ pub struct Ready {
     /// Client properties with every right; only of a cluster with security settings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub admin_properties: Option<PathBuf>,
-    /// Where the data is.
+    /// The data directory.
     pub data_dir: PathBuf,
     /// Milliseconds from the start of the brokers' processes until they have all joined the cluster.
     pub broker_ready_ms: f64,
@@ -90,7 +90,7 @@ pub struct Ready {
 pub struct ReadyListener {
     /// Its name in the file.
     pub name: String,
-    /// `host:port` of each broker, with commas between.
+    /// `host:port` of each broker, separated by commas.
     pub bootstrap: String,
     /// The clients' `security.protocol`, unless it is `PLAINTEXT`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -109,11 +109,11 @@ pub struct ReadyListener {
 pub struct ReadyNode {
     /// The node's id.
     pub id: i32,
-    /// Its process.
+    /// Its process id.
     pub pid: u32,
     /// Its log file.
     pub log: PathBuf,
-    /// Where its metrics are.
+    /// The URL of its metrics.
     pub metrics: String,
 }
 
@@ -127,17 +127,18 @@ pub struct ReadyTopic {
     pub partitions: i32,
 }
 
-/// Brings a file's clusters and links up and keeps them up until SIGINT, SIGTERM or SIGHUP; then stops them and returns.
-/// A further signal, a second or more later, kills what has not stopped yet. `tell` hears what happens meanwhile.
+/// Starts the clusters and links of a manifest, runs them until SIGINT, SIGTERM or SIGHUP, then stops them and returns.
+/// Another signal, at least a second later, kills the processes that have not stopped yet. `emit` receives the progress.
 ///
-/// Once all is ready, a worker, or a broker of several, that ends by itself is started again, as a Kubernetes would.
+/// Once everything is ready, a worker that exits is restarted, as on Kubernetes. So is a broker, unless it is the only
+/// one.
 ///
 /// # Errors
-/// [`UpError`]; nothing runs any more then.
+/// [`UpError`]. No child process is left running.
 pub async fn up(
     env: Machine,
     options: UpOptions,
-    tell: &(dyn Fn(Event) + Send + Sync),
+    emit: &(dyn Fn(Event) + Send + Sync),
 ) -> Result<(), UpError> {
     let called = env.now();
     let mut signals = Signals::catch()
@@ -145,79 +146,79 @@ pub async fn up(
     let (clusters, mut data_dirs, links) = tokio::select! {
         biased;
         () = signals.next() => return Ok(()),
-        prepared = prepare(&env, &options, tell) => prepared?,
+        prepared = prepare(&env, &options, emit) => prepared?,
     };
-    let nodes: Vec<(&Cluster, &Node)> =
+    let nodes: Vec<(&LocalCluster, &Node)> =
         clusters.iter().flat_map(|cluster| cluster.nodes.iter().map(move |node| (cluster, node))).collect();
-    let label = |cluster: &Cluster, node: &Node| match clusters.len() {
+    let label = |cluster: &LocalCluster, node: &Node| match clusters.len() {
         1 => format!("node {}", node.id),
         _ => format!("{}: node {}", cluster.name(), node.id),
     };
-    let mut brokers: Vec<Broker> =
+    let mut brokers: Vec<ChildProcess> =
         nodes.iter().map(|(cluster, node)| cluster.start(node)).collect::<Result<_, _>>()?;
     let ready_nodes = nodes.iter().zip(&brokers).map(|((_, node), broker)| node.ready(broker)).collect();
     let times = Times { called, started: env.now(), limit: options.ready_limit };
-    let whole_life = async {
-        let mut serving =
-            std::pin::pin!(serve(&env, &clusters, &mut data_dirs, &links, times, ready_nodes, tell));
+    let supervise = async {
+        let mut reconciling =
+            std::pin::pin!(reconcile(&env, &clusters, &mut data_dirs, &links, times, ready_nodes, emit));
         let (mut is_ready, mut workers) = (false, Vec::<Worker>::new());
         let outcome = loop {
             tokio::select! {
                 biased;
                 () = signals.next() => break Ok(()),
-                (index, ended) = first_ended(brokers.iter_mut().collect()) => {
+                (index, exit) = first_exit(brokers.iter_mut().collect()) => {
                     let (cluster, node) = nodes[index];
                     if !is_ready || nodes.len() == 1 {
-                        break Err(cluster.blame(node, ended));
+                        break Err(cluster.locate_config_error(node, exit));
                     }
-                    tell(Event::Note(format!("{}: {ended}; it is started again", label(cluster, node))));
-                    env.sleep(RESTART_PAUSE).await;
+                    emit(Event::Note(format!("{}: {exit}; restarting it", label(cluster, node))));
+                    env.sleep(RESTART_DELAY).await;
                     match cluster.start(node) {
                         Ok(broker) => brokers[index] = broker,
                         Err(error) => break Err(error),
                     }
                 }
-                (index, ended) = first_ended(workers.iter_mut().map(|worker| &mut worker.process).collect()) => {
-                    tell(Event::Note(format!("{}; restarting it", workers[index].exited(&ended))));
-                    env.sleep(RESTART_PAUSE).await;
+                (index, exit) = first_exit(workers.iter_mut().map(|worker| &mut worker.process).collect()) => {
+                    emit(Event::Note(format!("{}; restarting it", workers[index].exited(&exit))));
+                    env.sleep(RESTART_DELAY).await;
                     if let Err(error) = workers[index].restart() {
                         break Err(error);
                     }
                 }
-                served = &mut serving, if !is_ready => match served {
+                reconciled = &mut reconciling, if !is_ready => match reconciled {
                     Ok((ready, started)) => {
                         (is_ready, workers) = (true, started);
-                        tell(Event::Ready(Box::new(ready)));
+                        emit(Event::Ready(Box::new(ready)));
                     }
                     Err(error) => break Err(error),
                 },
             }
         };
         if outcome.is_ok() {
-            tell(Event::Stopping);
+            emit(Event::Stopping);
         }
-        let hurry = signals.next_wish(&env).shared();
-        // The workers go first, because they store their progress in the target.
+        let force = signals.next_wish(&env).shared();
+        // The workers stop first, because they store their progress in the target.
         let workers = workers.into_iter().map(|worker| worker.process).collect();
         for (kind, processes) in [("workers", workers), ("brokers", brokers)] {
             let count = processes.len();
-            let stops = processes.into_iter().map(|process| process.stop(&env, hurry.clone()));
-            let killed = join_all(stops).await.into_iter().filter(|by_itself| !by_itself).count();
+            let stops = processes.into_iter().map(|process| process.stop(&env, force.clone()));
+            let killed = join_all(stops).await.into_iter().filter(|stopped_cleanly| !stopped_cleanly).count();
             if killed > 0 && outcome.is_ok() {
-                tell(Event::Note(format!("{killed} of {count} {kind} did not stop and were killed")));
+                emit(Event::Note(format!("{killed} of {count} {kind} did not stop and were killed")));
             }
         }
         outcome
     };
     if !options.verbose {
-        return whole_life.await;
+        return supervise.await;
     }
     let follow = |(label, log): (String, PathBuf)| {
         let env = &env;
         async move {
             child::follow(env, &log, |lines| {
                 let lines = lines.lines().map(|line| format!("{label}: {line}\n"));
-                tell(Event::Log(lines.collect()));
+                emit(Event::Log(lines.collect()));
             })
             .await
         }
@@ -226,8 +227,8 @@ pub async fn up(
     let logs: Vec<_> = logs.chain(links.iter().flat_map(|link| link.logs(&clusters))).collect();
     tokio::select! {
         biased;
-        outcome = whole_life => outcome,
-        _ = join_all(logs.into_iter().map(follow)) => unreachable!("logs are followed for ever"),
+        outcome = supervise => outcome,
+        _ = join_all(logs.into_iter().map(follow)) => unreachable!("logs are followed forever"),
     }
 }
 
@@ -235,17 +236,18 @@ pub async fn up(
 async fn prepare(
     env: &Machine,
     options: &UpOptions,
-    tell: &(dyn Fn(Event) + Send + Sync),
-) -> Result<(Vec<Cluster>, Vec<DataDir>, Vec<Link>), UpError> {
+    emit: &(dyn Fn(Event) + Send + Sync),
+) -> Result<(Vec<LocalCluster>, Vec<DataDir>, Vec<Link>), UpError> {
     let Declared { clusters: declared, links, skipped } = Declared::read(&options.input)?;
-    skipped.iter().for_each(|skipped| tell(Event::Note(skipped.to_string())));
+    skipped.iter().for_each(|skipped| emit(Event::Note(skipped.to_string())));
     let names: Vec<&str> =
         declared.iter().map(|resources| resources.cluster.metadata.name.as_str()).collect();
     let paths = layout::data_dirs(options.data_dir.as_deref(), &names)?;
     if links.iter().any(Link::has_workers) {
         crate::binaries::find_mirror()?;
     }
-    // A refusal leaves no directory behind. The ports of a known cluster may still be held by an earlier broker.
+    // Checked first, so that a port conflict leaves no directory behind. Clusters with existing data are skipped, because
+    // a broker of an earlier run may still hold their ports.
     let mut held = Vec::new();
     for (resources, _) in declared.iter().zip(&paths).filter(|(_, path)| !DataDir::is_known(path)) {
         Ports::take(resources, options.free_ports, &mut held)?;
@@ -253,63 +255,64 @@ async fn prepare(
     held.clear();
     let (mut clusters, mut data_dirs) = (Vec::new(), Vec::new());
     for (resources, path) in declared.into_iter().zip(&paths) {
-        let tell = about(resources.cluster.metadata.name.clone(), paths.len(), tell);
-        let (cluster, data_dir) = Cluster::prepare(env, options, resources, path, &mut held, &tell).await?;
+        let emit = with_cluster_prefix(resources.cluster.metadata.name.clone(), paths.len(), emit);
+        let (cluster, data_dir) =
+            LocalCluster::prepare(env, options, resources, path, &mut held, &emit).await?;
         clusters.push(cluster);
         data_dirs.push(data_dir);
     }
     Ok((clusters, data_dirs, links))
 }
 
-/// Waits until each cluster is as the file says, then starts the links. `nodes` are those of all clusters in order.
-async fn serve(
+/// Reconciles each cluster with the manifest, then starts the links. `nodes` are those of all clusters in order.
+async fn reconcile(
     env: &Machine,
-    clusters: &[Cluster],
+    clusters: &[LocalCluster],
     data_dirs: &mut [DataDir],
     links: &[Link],
     times: Times,
     mut nodes: Vec<ReadyNode>,
-    tell: &(dyn Fn(Event) + Send + Sync),
+    emit: &(dyn Fn(Event) + Send + Sync),
 ) -> Result<(Ready, Vec<Worker>), UpError> {
     let mut all = Vec::new();
     for (cluster, data_dir) in clusters.iter().zip(data_dirs) {
-        let tell = about(cluster.name().to_owned(), clusters.len(), tell);
+        let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
         let nodes = nodes.drain(..cluster.nodes.len()).collect();
-        let mut ready = cluster.serve(env, data_dir, times, nodes, &tell).await?;
+        let mut ready = cluster.reconcile(env, data_dir, times, nodes, &emit).await?;
         // The credentials of a link are not for clients.
         let of_links = || links.iter().flat_map(|link| &link.users);
         ready.users.retain(|user| !of_links().any(|of_link| of_link.metadata.name == user.name));
         all.push(ready);
     }
-    let note = |text| tell(Event::Note(text));
+    let note = |text| emit(Event::Note(text));
     let (links, workers) = links::start(env, links, clusters, times.started + times.limit, note).await?;
     let ready = Ready { links, ready_ms: millis(times.called, env.now()), ..all[0].clone() };
     Ok((if all.len() > 1 { Ready { clusters: all, ..ready } } else { ready }, workers))
 }
 
-/// Milliseconds to the hundredth: the rest is noise.
+/// The time between two instants in milliseconds, rounded to two decimals.
 pub(crate) fn millis(from: model::Instant, to: model::Instant) -> f64 {
     (to.saturating_since(from).as_secs_f64() * 1e5).round() / 1e2
 }
 
-/// Starts the notes about one of several clusters with its name.
-fn about(
+/// Prefixes notes with the cluster's name if there are several clusters.
+fn with_cluster_prefix(
     cluster: String,
     cluster_count: usize,
-    tell: &(dyn Fn(Event) + Send + Sync),
+    emit: &(dyn Fn(Event) + Send + Sync),
 ) -> impl Fn(Event) + Send + Sync {
     move |event| match event {
-        Event::Note(text) if cluster_count > 1 => tell(Event::Note(format!("{cluster}: {text}"))),
-        event => tell(event),
+        Event::Note(text) if cluster_count > 1 => emit(Event::Note(format!("{cluster}: {text}"))),
+        event => emit(event),
     }
 }
 
-/// The first process that ends by itself, and why. Never completes if there is none.
-async fn first_ended(processes: Vec<&mut Broker>) -> (usize, UpError) {
-    let ends: Vec<_> = processes.into_iter().map(|process| Box::pin(process.ended())).collect();
-    if ends.is_empty() {
+/// Waits for the first process that exits by itself. Never completes if there is none.
+async fn first_exit(processes: Vec<&mut ChildProcess>) -> (usize, UpError) {
+    let exits: Vec<_> = processes.into_iter().map(|process| Box::pin(process.wait_for_exit())).collect();
+    if exits.is_empty() {
         return std::future::pending().await;
     }
-    let (ended, index, _) = select_all(ends).await;
-    (index, ended)
+    let (exit, index, _) = select_all(exits).await;
+    (index, exit)
 }

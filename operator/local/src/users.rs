@@ -36,7 +36,7 @@ pub struct ReadyUser {
 }
 
 /// The cluster that the users belong to.
-pub(crate) struct Surroundings<'a> {
+pub(crate) struct Context<'a> {
     pub(crate) client: &'a Client<Machine>,
     pub(crate) facts: ClusterFacts,
     pub(crate) grants: Grants,
@@ -45,20 +45,20 @@ pub(crate) struct Surroundings<'a> {
     pub(crate) refused_serials: PathBuf,
 }
 
-/// Makes the cluster's users match `wanted`, whose keys are the names of their directories.
+/// Makes the cluster's users match `desired`, whose keys are the names of their directories.
 pub(crate) async fn reconcile(
-    around: &Surroundings<'_>,
-    wanted: &BTreeMap<String, User>,
+    context: &Context<'_>,
+    desired: &BTreeMap<String, User>,
     mut note: impl FnMut(String),
 ) -> Result<Vec<ReadyUser>, UpError> {
-    let mut store = Store::open(around.data_dir, &around.refused_serials)?;
-    if wanted.is_empty() && store.records.is_empty() {
+    let mut store = Store::open(context.data_dir, &context.refused_serials)?;
+    if desired.is_empty() && store.records.is_empty() {
         return Ok(Vec::new());
     }
-    let client = around.client;
+    let client = context.client;
     let now = Timestamp::from_millisecond(client.env().wall_clock().0).unwrap_or_default();
     let is_kept = |id: &String, record: &Record| {
-        wanted.get(id).is_some_and(|user| record.status.username == Some(user.resource.principal_name()))
+        desired.get(id).is_some_and(|user| record.status.username == Some(user.resource.principal_name()))
     };
     let mut obsolete = store.records.clone();
     obsolete.retain(|id, record| !is_kept(id, record));
@@ -67,7 +67,7 @@ pub(crate) async fn reconcile(
     let catalog = Catalog::read(client).await?;
     let refused = refused::serials(&store.refused()?);
     let (mut plans, mut errors) = (Vec::new(), Vec::new());
-    for (id, user) in wanted {
+    for (id, user) in desired {
         let name = user.resource.principal_name();
         let mut account = catalog.account(client, &name).await?;
         let former = obsolete.values().filter(|record| record.status.username.as_ref() == Some(&name));
@@ -84,12 +84,12 @@ pub(crate) async fn reconcile(
         let status = record.map(|record| record.status.clone()).unwrap_or_default();
         let plan = KafkaUser { status, ..user.resource.clone() }.plan(&Facts {
             uid: UID,
-            cluster: &around.facts,
-            grants: &around.grants,
+            cluster: &context.facts,
+            grants: &context.grants,
             account: &account,
             secret: secret.as_ref(),
             password_secret: user.password_secret.as_ref(),
-            cluster_secrets: if user.resource.is_foreign() { &[] } else { &around.facts.secret_names },
+            cluster_secrets: if user.resource.is_foreign() { &[] } else { &context.facts.secret_names },
             refused: &refused,
             now,
         });

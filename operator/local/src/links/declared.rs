@@ -18,7 +18,7 @@ pub(crate) struct Link {
     pub(super) resource: KafkaMirrorLink,
     /// Its users on the clusters that authenticate clients.
     pub(crate) users: Vec<api::KafkaUser>,
-    /// Where it is written.
+    /// Its location in the manifest.
     pub(crate) place: Place,
     /// The Secrets of the manifest that it names.
     pub(crate) secrets: BTreeMap<String, Secret>,

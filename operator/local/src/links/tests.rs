@@ -57,7 +57,7 @@ fn errors_name_the_field() {
     let secret = "---\napiVersion: v1\nkind: Secret\nmetadata: {name: old}\nstringData: {password: p}\n";
     let external = EXAMPLE.replace("source: {cluster: main}", EXTERNAL);
     let second = format!("{EXAMPLE}---\n{}", EXAMPLE.rsplit_once("---\n").unwrap().1);
-    for (text, says) in [
+    for (text, expected) in [
         (
             EXAMPLE.replace("{cluster: main}", "{cluster: x}"),
             "spec.source.cluster: there is no KafkaCluster 'x'",
@@ -80,7 +80,7 @@ fn errors_name_the_field() {
         (second, "metadata.name: there is a second KafkaMirrorLink"),
     ] {
         let error = error_of(&text);
-        assert!(error.starts_with("f.yaml:") && error.contains(says), "{error}");
+        assert!(error.starts_with("f.yaml:") && error.contains(expected), "{error}");
     }
     let labelled = secret.replace("name: old", "name: old, labels: {ottla.dev/mirror-credentials: 'true'}");
     assert!(Declared::parse("f.yaml", &(external + &labelled)).unwrap().skipped.is_empty());

@@ -8,15 +8,15 @@ use env::{Env, machine::Machine};
 use model::Instant;
 
 use super::ReadyWorker;
-use crate::child::Broker;
+use crate::child::ChildProcess;
 use crate::{UpError, binaries, data_dir};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A running `ottla-mirror`.
 pub(crate) struct Worker {
-    pub(crate) process: Broker,
-    /// How messages call it.
+    pub(crate) process: ChildProcess,
+    /// Its label in messages.
     label: String,
     config: PathBuf,
     log: PathBuf,
@@ -36,8 +36,8 @@ impl Worker {
             http.map_err(|error| UpError::other(format!("{label}: no free port: {error}"), "ss -ltn"))?;
         let mut worker = Self { process: spawn(&config, http, &log)?, label, config, log, http };
         while TcpStream::connect(http).is_err() {
-            if let Some(ended) = env::timeout(env, POLL_INTERVAL, worker.process.ended()).await {
-                return Err(UpError::other(worker.exited(&ended), format!("less {}", worker.log.display())));
+            if let Some(exit) = env::timeout(env, POLL_INTERVAL, worker.process.wait_for_exit()).await {
+                return Err(UpError::other(worker.exited(&exit), format!("less {}", worker.log.display())));
             }
             if env.now() >= deadline {
                 return Err(UpError::Timeout(format!("{} did not start in time", worker.label)));
@@ -53,9 +53,9 @@ impl Worker {
     }
 
     /// One line about its exit, with the last line of its log.
-    pub(crate) fn exited(&self, ended: &UpError) -> String {
-        let UpError::BrokerEnded { status, last_lines, .. } = ended else {
-            return format!("{}: {ended}", self.label);
+    pub(crate) fn exited(&self, exit: &UpError) -> String {
+        let UpError::BrokerEnded { status, last_lines, .. } = exit else {
+            return format!("{}: {exit}", self.label);
         };
         let last_line = last_lines.last().map(|line| format!(", after logging: {line}")).unwrap_or_default();
         format!("{} exited ({status}){last_line}", self.label)
@@ -71,8 +71,8 @@ impl Worker {
     }
 }
 
-fn spawn(config: &Path, http: SocketAddr, log: &Path) -> Result<Broker, UpError> {
+fn spawn(config: &Path, http: SocketAddr, log: &Path) -> Result<ChildProcess, UpError> {
     let http = http.to_string();
     let arguments = ["--config".as_ref(), config.as_os_str(), "--http".as_ref(), http.as_ref()];
-    Broker::spawn(&binaries::find_mirror()?, &arguments, data_dir::new_log(log.to_owned())?)
+    ChildProcess::spawn(&binaries::find_mirror()?, &arguments, data_dir::new_log(log.to_owned())?)
 }

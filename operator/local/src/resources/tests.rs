@@ -29,16 +29,16 @@ fn error_of(text: &str) -> String {
 fn a_cluster_and_its_topics() {
     let resources = Resources::parse("f.yaml", &file()).unwrap();
     let topic = &resources.topics["orders"];
-    assert_eq!((topic.wanted.partition_count, topic.wanted.replication_factor), (3, None));
-    assert_eq!(topic.wanted.configs, [("retention.ms".to_owned(), "5".to_owned())].into());
+    assert_eq!((topic.desired.partition_count, topic.desired.replication_factor), (3, None));
+    assert_eq!(topic.desired.configs, [("retention.ms".to_owned(), "5".to_owned())].into());
     let expected = ["metadata.namespace", "spec.pools[0].storage.size", "spec.listeners[0].type"];
-    assert_eq!(resources.fields_without_meaning(), expected);
+    assert_eq!(resources.ignored_fields(), expected);
 
     let more = file()
         .replace("size: 1Gi}", "size: 1Gi, class: fast}, resources: {limits: {cpu: 2}}")
         .replace("  pools:", "  deletionPolicy: Delete\n  rack: {topologyKey: zone}\n  pools:")
         .replace("partitions: 3", "partitions: 3, adopt: true");
-    let more = Resources::parse("f.yaml", &more).unwrap().fields_without_meaning();
+    let more = Resources::parse("f.yaml", &more).unwrap().ignored_fields();
     for field in [
         "spec.pools[0].storage.class",
         "spec.pools[0].resources",
@@ -46,12 +46,12 @@ fn a_cluster_and_its_topics() {
         "spec.deletionPolicy",
         "spec.adopt of topic orders",
     ] {
-        assert!(more.iter().any(|told| told == field), "no {field} in {more:?}");
+        assert!(more.iter().any(|ignored| ignored == field), "no {field} in {more:?}");
     }
 }
 
 #[test]
-fn what_does_not_fit_names_file_line_and_field() {
+fn inconsistent_resources_are_reported_with_file_line_and_field() {
     let (cluster, topic) = file().split_once("---\n").map(|(a, b)| (a.to_owned(), b.to_owned())).unwrap();
     let second = |spec: &str| {
         format!(
@@ -59,12 +59,12 @@ fn what_does_not_fit_names_file_line_and_field() {
             file()
         )
     };
-    for (text, start, says) in [
+    for (text, start, expected) in [
         (file().replace("cluster: demo", "cluster: other"), "f.yaml:13: spec.cluster: ", "only 'demo'"),
         (
             file().replace("cluster: demo", "cluster: demo, replicas: 3"),
             "f.yaml:13: spec.replicas: ",
-            "brokers are 1",
+            "only 1 broker(s)",
         ),
         (topic, "f.yaml:2: kind: ", "no KafkaCluster"),
         (format!("{cluster}---\n{cluster}"), "f.yaml:11: kind: ", "second KafkaCluster"),
@@ -83,7 +83,7 @@ fn what_does_not_fit_names_file_line_and_field() {
         ),
     ] {
         let error = error_of(&text);
-        assert!(error.starts_with(start) && error.contains(says), "{error}");
+        assert!(error.starts_with(start) && error.contains(expected), "{error}");
     }
 }
 
@@ -108,7 +108,7 @@ fn a_utf16_file_with_other_kinds_is_read() {
     let path = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&path, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>()).unwrap();
     let Declared { clusters, skipped, .. } = Declared::read(&Input::File(path.path().to_owned())).unwrap();
-    assert_eq!(clusters[0].topics["orders"].wanted.partition_count, 3);
+    assert_eq!(clusters[0].topics["orders"].desired.partition_count, 3);
     assert!(skipped[0].to_string().contains(":1: skipped 1 Namespace"), "{skipped:?}");
 }
 
@@ -123,7 +123,7 @@ fn a_field_of_many_topics_is_noted_once() {
     let resources =
         Resources::parse("f.yaml", &(file() + &(0..1100).map(topic).collect::<String>())).unwrap();
     assert_eq!(resources.topics.len(), 1101);
-    assert_eq!(resources.fields_without_meaning()[3..], ["spec.adopt of 1100 topics"]);
+    assert_eq!(resources.ignored_fields()[3..], ["spec.adopt of 1100 topics"]);
 }
 
 /// [`file`] with a grant, a super user, and users that are given as their metadata and the rest of their spec.

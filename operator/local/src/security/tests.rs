@@ -84,12 +84,12 @@ fn given_certificates_come_from_the_secrets_of_the_manifest() {
             json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "own"}, "stringData": data});
         format!("{cluster}---\n{secret}\n")
     };
-    for (text, says) in
+    for (text, reason) in
         [(cluster.clone(), "it is not in this file"), (with_key(&ca.key), "the private key does not belong")]
     {
         let error = Resources::parse("f.yaml", &text).unwrap_err()[0].to_string();
         let expected =
-            format!("f.yaml:8: spec.listeners[0].certificate.secretName: cannot use Secret 'own': {says}");
+            format!("f.yaml:8: spec.listeners[0].certificate.secretName: cannot use Secret 'own': {reason}");
         assert!(error.starts_with(&expected), "{error}");
     }
     let declared = Declared::parse("f.yaml", &with_key(&leaf.key)).unwrap();

@@ -3,7 +3,7 @@ use crate::resources::Resources;
 use crate::resources::tests::file;
 
 /// The file's only topic: `orders` with 3 partitions and `retention.ms` 5.
-fn wanted() -> BTreeMap<String, Topic> {
+fn desired() -> BTreeMap<String, Topic> {
     Resources::parse("f.yaml", &file()).unwrap().topics
 }
 
@@ -21,11 +21,11 @@ fn existing(
 }
 
 fn planned(existing: &BTreeMap<String, topics::Topic>) -> TopicsPlan {
-    plan(&wanted(), existing, &["orders".to_owned()].into(), 1).unwrap()
+    plan(&desired(), existing, &["orders".to_owned()].into(), 1).unwrap()
 }
 
 #[test]
-fn what_is_missing_is_created() {
+fn a_missing_topic_is_created() {
     let plan = planned(&BTreeMap::new());
     let [creation] = &plan.creations[..] else { panic!("{plan:?}") };
     assert_eq!((creation.partition_count, creation.replication_factor), (Some(3), None));
@@ -34,7 +34,7 @@ fn what_is_missing_is_created() {
 }
 
 #[test]
-fn what_is_in_line_is_left_alone() {
+fn a_matching_topic_is_left_alone() {
     assert_eq!(planned(&existing(3, 1, &[("retention.ms", "5")])), TopicsPlan::default());
 }
 
@@ -56,8 +56,8 @@ fn partitions_grow_and_configs_follow_the_file() {
 }
 
 #[test]
-fn what_a_topic_cannot_become_is_refused_with_its_line() {
-    let refused = plan(&wanted(), &existing(4, 2, &[]), &BTreeSet::new(), 1).unwrap_err();
+fn an_impossible_change_is_rejected_with_its_line() {
+    let refused = plan(&desired(), &existing(4, 2, &[]), &BTreeSet::new(), 1).unwrap_err();
     let texts: Vec<String> = refused.iter().map(ToString::to_string).collect();
     let [partitions] = &texts[..] else { panic!("{texts:?}") };
     assert!(partitions.starts_with("f.yaml:13: spec.partitions: the topic has 4 partitions"), "{texts:?}");
@@ -65,10 +65,10 @@ fn what_a_topic_cannot_become_is_refused_with_its_line() {
 
 #[test]
 fn replicas_follow_the_file_as_far_as_there_are_brokers() {
-    let mut wanted = wanted();
-    wanted.get_mut("orders").unwrap().wanted.replication_factor = Some(2);
+    let mut desired = desired();
+    desired.get_mut("orders").unwrap().desired.replication_factor = Some(2);
     let existing = existing(3, 1, &[("retention.ms", "5")]);
-    let planned = |brokers| plan(&wanted, &existing, &["orders".to_owned()].into(), brokers);
+    let planned = |brokers| plan(&desired, &existing, &["orders".to_owned()].into(), brokers);
     assert_eq!(planned(3).unwrap().resizes, [("orders".to_owned(), 2)].into());
     let refused = planned(1).unwrap_err();
     assert!(
@@ -78,15 +78,15 @@ fn replicas_follow_the_file_as_far_as_there_are_brokers() {
 }
 
 #[test]
-fn a_topic_of_somebody_else_is_taken_over_and_told() {
-    let plan = plan(&wanted(), &existing(3, 1, &[("retention.ms", "5")]), &BTreeSet::new(), 1).unwrap();
-    assert_eq!(plan.notes, ["topic orders: was there already, and follows the file from now on"]);
+fn an_existing_topic_is_adopted_with_a_note() {
+    let plan = plan(&desired(), &existing(3, 1, &[("retention.ms", "5")]), &BTreeSet::new(), 1).unwrap();
+    assert_eq!(plan.notes, ["topic orders: adopted the existing topic, which now follows the file"]);
 }
 
 #[test]
-fn topics_that_left_the_file_are_told_of_while_they_are_there() {
-    let remembered = ["orders", "left", "deleted"].map(str::to_owned).into();
-    assert_eq!(left(&wanted(), &remembered, |name| name != "deleted"), ["left"]);
+fn topics_removed_from_the_file_are_reported_while_they_exist() {
+    let recorded = ["orders", "left", "deleted"].map(str::to_owned).into();
+    assert_eq!(orphaned(&desired(), &recorded, |name| name != "deleted"), ["left"]);
 }
 
 #[test]

@@ -13,14 +13,14 @@ pub(crate) struct User {
     pub(super) resource: KafkaUser,
     /// The Secret of the manifest that has its password.
     pub(crate) password_secret: Option<Secret>,
-    /// Where it is written.
+    /// Its location in the manifest.
     pub(super) place: Place,
 }
 
 /// The users by the names of their directories: `NAME`, or `NAME@NAMESPACE` for a user outside its cluster's namespace.
 ///
 /// # Errors
-/// One for each user that cannot be.
+/// One for each invalid user.
 pub(crate) fn declared(
     cluster: &KafkaCluster,
     users: Vec<(api::KafkaUser, Place)>,

@@ -91,7 +91,7 @@ impl<'a> Store<'a> {
     }
 
     fn save(&self) -> Result<(), UpError> {
-        let text = serde_json::to_vec_pretty(&self.records).expect("plain values with text keys");
+        let text = serde_json::to_vec_pretty(&self.records).expect("the records serialize to JSON");
         write(&self.data_dir.join(RECORDS_FILE), &text)
     }
 
