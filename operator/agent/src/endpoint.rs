@@ -60,7 +60,7 @@ impl Endpoint {
                 let spaces =
                     self.volumes.iter().filter_map(|volume| Some((volume.number, volume.space().ok()?)));
                 let page = metrics::page(is_ready, &spaces.collect::<Vec<_>>());
-                process::http::metrics("text/plain; version=0.0.4; charset=utf-8", page)
+                process::http::metrics(process::metrics::CONTENT_TYPE, page)
             }
             (&Method::POST, "/stopping") if peer.ip().to_canonical().is_loopback() => {
                 self.begin_stop();

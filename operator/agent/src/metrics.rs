@@ -1,42 +1,30 @@
 //! The agent's metrics in the Prometheus text format. The broker has its own endpoint.
 
-use std::fmt::Write;
+use process::metrics::Text;
 
 use crate::volume::Space;
 
 /// Renders the metrics. `spaces` holds the volumes whose size could be read, with their numbers.
 pub fn page(is_broker_ready: bool, spaces: &[(u8, Space)]) -> String {
-    let mut text = String::new();
-    let mut gauge = |name: &str, help: &str, samples: Vec<(String, u64)>| {
-        if !samples.is_empty() {
-            let _ = write!(text, "# HELP {name} {help}\n# TYPE {name} gauge\n");
-        }
-        for (labels, value) in samples {
-            let _ = writeln!(text, "{name}{labels} {value}");
+    let mut text = Text::default();
+    text.gauge("ottla_agent_up", "1 while the pod's agent is running.").sample(&[], 1);
+    text.gauge("ottla_agent_broker_ready", "1 if the pod's broker is ready, otherwise 0.")
+        .sample(&[], u8::from(is_broker_ready));
+    let mut per_volume = |name: &str, help: &str, value: fn(&Space) -> u64| {
+        let mut family = text.gauge(name, help);
+        for (number, space) in spaces {
+            family.sample(&[("volume", &render::volume_name(*number))], value(space));
         }
     };
-    let one = |value| vec![(String::new(), value)];
-    let each = |value: fn(&Space) -> u64| {
-        let labels = |number| format!("{{volume=\"{}\"}}", render::volume_name(number));
-        spaces.iter().map(|(number, space)| (labels(*number), value(space))).collect()
-    };
-    gauge("ottla_agent_up", "1 while the pod's agent is running.", one(1));
-    gauge(
-        "ottla_agent_broker_ready",
-        "1 if the pod's broker is ready, otherwise 0.",
-        one(is_broker_ready.into()),
-    );
-    gauge(
-        "ottla_agent_volume_size_bytes",
-        "Size of the volume's file system.",
-        each(|space| space.size_bytes),
-    );
-    gauge(
-        "ottla_agent_volume_available_bytes",
-        "Free disk space on the volume.",
-        each(|space| space.available_bytes),
-    );
-    text
+    if !spaces.is_empty() {
+        per_volume("ottla_agent_volume_size_bytes", "Size of the volume's file system.", |space| {
+            space.size_bytes
+        });
+        per_volume("ottla_agent_volume_available_bytes", "Free disk space on the volume.", |space| {
+            space.available_bytes
+        });
+    }
+    text.into_string()
 }
 
 #[cfg(test)]
