@@ -82,7 +82,11 @@ impl RackSource {
             return;
         }
         if let Err(error) = fs::write(&self.cached, line) {
-            tracing::warn!(%error, path = %self.cached.display(), "failed to cache the rack on the volume; the next start may have to wait for the operator");
+            tracing::warn!(
+                %error,
+                path = %self.cached.display(),
+                "failed to cache the rack on the volume; the next start may have to wait for the operator"
+            );
         }
     }
 }
@@ -97,24 +101,24 @@ mod tests {
         let path = |name: &str| dir.path().join(name);
         let of = |label: &str| RackSource {
             label: label.to_owned(),
-            annotation: path("told"),
+            annotation: path("annotation"),
             cached: path("rack"),
             timeout: TIMEOUT,
         };
         let source = of("zone");
         // Without an annotation or a cached rack there is no result, however long the wait.
         assert_eq!(source.find(TIMEOUT * 100), None);
-        fs::write(path("told"), "").unwrap();
+        fs::write(path("annotation"), "").unwrap();
         assert_eq!(source.find(TIMEOUT * 100), None);
 
         source.cache("a");
         assert_eq!(source.find(TIMEOUT / 2), None);
         assert_eq!(source.find(TIMEOUT).as_deref(), Some("a"));
         assert_eq!(of("region").find(TIMEOUT), None);
-        fs::write(path("told"), "b").unwrap();
+        fs::write(path("annotation"), "b").unwrap();
         assert_eq!(source.find(Duration::ZERO).as_deref(), Some("b"));
 
-        fs::write(path("told"), "").unwrap();
+        fs::write(path("annotation"), "").unwrap();
         fs::write(path("rack"), "zone=eu-we").unwrap();
         assert_eq!(source.find(TIMEOUT), None, "a partially written line was used");
     }

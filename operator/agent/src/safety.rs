@@ -30,7 +30,7 @@ pub struct SafetyChecks {
     watched_port: Option<u16>,
     lag: BackgroundCheck,
     stop: BackgroundCheck,
-    run: Arc<Mutex<BrokerProcess>>,
+    process: Arc<Mutex<BrokerProcess>>,
 }
 
 /// The observed state of the current broker process.
@@ -60,13 +60,13 @@ impl SafetyChecks {
             watched_port,
             lag: BackgroundCheck::default(),
             stop: BackgroundCheck::default(),
-            run: Arc::default(),
+            process: Arc::default(),
         }
     }
 
     /// The reason why a running broker has not caught up since it started; `None` once it has.
     pub async fn lag_reason(&self) -> Option<String> {
-        let port = self.watched_port.filter(|_| !self.run.lock().has_caught_up)?;
+        let port = self.watched_port.filter(|_| !self.process.lock().has_caught_up)?;
         self.watch(port).await;
         let (client, node) = (self.client.clone(), self.node);
         let reason = self.lag.result(async move {
@@ -79,8 +79,8 @@ impl SafetyChecks {
             }
         });
         let reason = reason.await;
-        let mut run = self.run.lock();
-        let is_late = run.seen_at.is_some_and(|seen_at| seen_at.elapsed() > LAG_MAX);
+        let mut process = self.process.lock();
+        let is_late = process.seen_at.is_some_and(|seen_at| seen_at.elapsed() > LAG_MAX);
         if let Some(reason) = reason.as_ref().filter(|_| is_late) {
             tracing::warn!(
                 reason,
@@ -88,23 +88,23 @@ impl SafetyChecks {
             );
         }
         let reason = reason.filter(|_| !is_late);
-        run.has_caught_up = reason.is_none() && run.seen_at.is_some();
+        process.has_caught_up = reason.is_none() && process.seen_at.is_some();
         reason
     }
 
     /// Records when the broker process is first seen, and holds a connection to detect its exit. That resets the state,
     /// because the next process has to catch up again.
     async fn watch(&self, port: u16) {
-        if self.run.lock().seen_at.is_some() {
+        if self.process.lock().seen_at.is_some() {
             return;
         }
         let address = (Ipv4Addr::LOCALHOST, port);
         let Ok(mut stream) = TcpStream::connect(address).await else { return };
         // A concurrent probe may already have started the watch.
-        if self.run.lock().seen_at.replace(Instant::now()).is_some() {
+        if self.process.lock().seen_at.replace(Instant::now()).is_some() {
             return;
         }
-        let run = Arc::clone(&self.run);
+        let process = Arc::clone(&self.process);
         tokio::spawn(async move {
             loop {
                 // The broker sends nothing. It also closes idle connections, so only a failed reconnect means an exit.
@@ -115,7 +115,7 @@ impl SafetyChecks {
                 }
                 tokio::time::sleep(PROBE_WAIT).await;
             }
-            *run.lock() = BrokerProcess::default();
+            *process.lock() = BrokerProcess::default();
         });
     }
 

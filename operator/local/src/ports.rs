@@ -40,7 +40,7 @@ impl Ports {
         match use_free_ports {
             true => Self::free(&spec.listeners, spec.is_secured(), node_count, held)
                 .map_err(|error| UpError::other(format!("no free ports: {error}"), "ss -ltn")),
-            false => Self::of_nodes(spec, node_count, &resources.place, held),
+            false => Self::derived(spec, node_count, &resources.place, held),
         }
     }
 
@@ -48,7 +48,7 @@ impl Ports {
     ///
     /// # Errors
     /// A port is in use or out of range. The error is at the listener's field.
-    fn of_nodes(
+    fn derived(
         spec: &KafkaClusterSpec,
         node_count: u32,
         place: &Place,
@@ -199,7 +199,7 @@ mod tests {
         let port = socket.local_addr().unwrap().port();
         let resources = Resources::parse("f.yaml", &file().replace("9092", &port.to_string())).unwrap();
         let UpError::File(errors) =
-            Ports::of_nodes(&resources.cluster.spec, 1, &resources.place, &mut Vec::new()).unwrap_err()
+            Ports::derived(&resources.cluster.spec, 1, &resources.place, &mut Vec::new()).unwrap_err()
         else {
             panic!("an error of the file")
         };

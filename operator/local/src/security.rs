@@ -1,7 +1,7 @@
 //! The certificates of a secured cluster, in the directory `tls` of its data directory.
 //!
-//! The CAs are kept across starts, and their replacement takes its steps at a start. Everything else is issued anew at each
-//! start. As on Kubernetes, the nodes and `up` itself connect with mutual TLS on listeners that clients do not use.
+//! The CAs are kept across starts, and each start takes the due step of their replacement. All other certificates are
+//! reissued at each start. As on Kubernetes, the nodes and `up` connect with mutual TLS on listeners that clients do not use.
 
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, OpenOptions};

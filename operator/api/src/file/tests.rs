@@ -54,7 +54,10 @@ fn errors_name_file_line_and_field() {
     assert!(error.starts_with("f.yaml:17: spec.partitions: "), "{error}");
     assert!(error.ends_with("expected an integer"), "{error}");
     let [error] = &edited("port: 9092", "port: 99999")[..] else { panic!() };
-    assert!(error.starts_with("f.yaml:9: spec.listeners[0].port: must be 1 to 65535, but is 99999"), "{error}");
+    assert!(
+        error.starts_with("f.yaml:9: spec.listeners[0].port: must be 1 to 65535, but is 99999"),
+        "{error}"
+    );
     let [error] = &edited("size: 1Gi", "size: big")[..] else { panic!() };
     assert!(error.starts_with("f.yaml:7: spec.pools[0].storage"), "{error}");
     assert!(error.contains("10Gi"), "{error}");

@@ -19,7 +19,7 @@ use crate::{ConfigValue, KafkaCluster, Violation};
 pub(crate) const CLUSTER: &[Rule<KafkaCluster>] = &[
     Rule {
         field: "metadata.name",
-        message: "use at most 40 lower-case letters, digits and '-', starting with a letter: Services are named after the cluster",
+        message: "use at most 40 lower-case letters, digits and '-', starting with a letter: Services are named after it",
         cel: "self.metadata.name.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')",
         holds: |cluster| {
             let name = &cluster.metadata.name;
@@ -106,7 +106,7 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
     },
     Rule {
         field: "fencedBroker",
-        message: "this broker is also the only controller, which the cluster cannot run without: scale to three controllers first",
+        message: "this broker is also the only controller and cannot be fenced: scale to three controllers first",
         cel: "!has(self.fencedBroker) || self.pools.exists(pool, 'controller' in pool.roles && \
               (pool.replicas > 1 || pool.firstNodeId != self.fencedBroker))",
         holds: |spec| {
