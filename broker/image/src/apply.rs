@@ -1,7 +1,7 @@
-//! Records onto an image.
+//! Applies metadata records to an image.
 //!
-//! Nothing here can fail: a record that asks something of a topic, broker, entry or transaction that is not there is
-//! counted in [`Unapplied`](crate::Unapplied) and leaves the rest as it was.
+//! Applying never fails. A record that refers to an unknown topic, broker, entry or transaction is counted in
+//! [`Unapplied`](crate::Unapplied) and changes nothing else.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,8 +16,8 @@ use crate::{
 };
 
 impl MetadataImage {
-    /// Takes the next record of the log. Between BeginTransaction and EndTransaction nothing changes that a reader can
-    /// see; EndTransaction shows all of it at once, AbortTransaction none.
+    /// Applies the next record of the log. Records after BeginTransaction are invisible to readers until EndTransaction
+    /// publishes them all; AbortTransaction discards them.
     pub fn apply(&mut self, record: &MetadataRecord) {
         match record {
             MetadataRecord::BeginTransaction(_) => {
@@ -96,11 +96,14 @@ impl MetadataImage {
                 let name: Arc<str> = r.name.as_str().into();
                 let topic = TopicImage { id: r.topic_id, name: name.clone(), partitions: Default::default() };
                 if let Some(replaced) = self.topics.by_id.insert(r.topic_id, Arc::new(topic)) {
-                    self.not_applied(record, format_args!("topic id was that of '{}'", replaced.name));
+                    self.not_applied(
+                        record,
+                        format_args!("topic id was already used by '{}'", replaced.name),
+                    );
                     self.topics.by_name.remove(&replaced.name);
                 }
                 if let Some(hidden) = self.topics.by_name.insert(name, r.topic_id) {
-                    self.not_applied(record, format_args!("name was that of topic id {hidden}"));
+                    self.not_applied(record, format_args!("name was already used by topic id {hidden}"));
                     self.topics.by_id.remove(&hidden);
                 }
             }
@@ -244,7 +247,7 @@ impl MetadataImage {
         self.topics.by_id.get_mut(&id).map(Arc::make_mut)
     }
 
-    /// The broker that a record means, if this incarnation of it is registered; counted otherwise.
+    /// The broker that a record refers to. If it is not registered with this epoch, the record counts as unapplied.
     fn broker_mut(
         &mut self,
         record: &MetadataRecord,
@@ -277,15 +280,15 @@ impl MetadataImage {
             let cleared = Arc::make_mut(&mut partition);
             cleared.elr.clear();
             cleared.last_known_elr.clear();
-            // As Kafka: a change like any other, so the partition epoch counts on.
+            // As in Kafka, this is a partition change, so it bumps the partition epoch.
             cleared.partition_epoch = cleared.partition_epoch.saturating_add(1);
             topic.partitions.insert(index, partition);
         }
     }
 }
 
-/// Removes a key from the map of a resource, and the map when it is empty. Removing what is not there is how Kafka
-/// records the deletion of a key that was never set.
+/// Removes a key from a resource's map, and the map once it is empty. A missing key is no error: Kafka also records the
+/// deletion of a key that was never set.
 fn remove_inner<K: Ord + Clone, V: Clone>(
     maps: &mut imbl::OrdMap<K, imbl::OrdMap<String, V>>,
     owner: &K,

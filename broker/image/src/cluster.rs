@@ -11,7 +11,7 @@ use wire::{RegisterBrokerRecord, RegisterControllerRecord};
 
 use crate::PartitionRegistration;
 
-/// Stands for the directory of a replica whose own has failed.
+/// The directory id assigned to a replica whose log directory has failed.
 const LOST_DIRECTORY: Uuid = Uuid([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2]);
 
 /// The nodes of the cluster.
@@ -23,7 +23,7 @@ pub struct ClusterImage {
     pub controllers: OrdMap<NodeId, Arc<ControllerRegistration>>,
 }
 
-/// Where a node listens.
+/// A node's advertised endpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Endpoint {
     /// Listener name.
@@ -46,7 +46,7 @@ pub struct FeatureRange {
 }
 
 impl FeatureRange {
-    /// Whether the level lies within.
+    /// Whether the level is in the range.
     pub fn contains(self, level: i16) -> bool {
         (self.min..=self.max).contains(&level)
     }
@@ -57,23 +57,23 @@ impl FeatureRange {
 pub struct BrokerRegistration {
     /// Its id.
     pub id: NodeId,
-    /// The epoch that its registration got.
+    /// The broker epoch of this registration.
     pub epoch: BrokerEpoch,
-    /// Drawn anew by each start of the process.
+    /// A random id that changes with each start of the process.
     pub incarnation_id: Uuid,
-    /// Its listeners, in the order it gave them.
+    /// Its listeners, in the order of registration.
     pub listeners: Vec<Endpoint>,
     /// What it supports, by feature.
     pub features: BTreeMap<String, FeatureRange>,
     /// `broker.rack`.
     pub rack: Option<String>,
-    /// Whether it is kept from leading and from being in an ISR.
+    /// Whether it is fenced: it may not lead or join an ISR.
     pub fenced: bool,
-    /// Whether it is on its way out.
+    /// Whether it is in controlled shutdown.
     pub in_controlled_shutdown: bool,
     /// Its log directories that are online.
     pub log_dirs: Vec<Uuid>,
-    /// Those of them that take no new partitions; `None` when it never said (before level 30).
+    /// The log directories that take no new partitions; `None` if never reported (before level 30).
     pub cordoned_log_dirs: Option<Vec<Uuid>>,
     /// Set by brokers that came from ZooKeeper; kept for snapshots only.
     pub is_migrating_zk_broker: bool,
@@ -90,7 +90,7 @@ impl BrokerRegistration {
         self.listeners.iter().find(|endpoint| endpoint.listener == listener)
     }
 
-    /// Whether a directory works, as far as it is known. One that is still to be chosen will.
+    /// Whether a log directory is online, as far as is known. An unassigned directory counts as online.
     pub fn has_online_directory(&self, directory: Uuid) -> bool {
         match directory {
             LOST_DIRECTORY => false,
@@ -98,7 +98,7 @@ impl BrokerRegistration {
         }
     }
 
-    /// Whether the directory in which it keeps a partition works.
+    /// Whether its replica of the partition is in an online log directory.
     pub fn has_online_replica(&self, partition: &PartitionRegistration) -> bool {
         partition.directory_of(self.id).is_none_or(|directory| self.has_online_directory(directory))
     }
@@ -180,7 +180,7 @@ impl BrokerRegistration {
 pub struct ControllerRegistration {
     /// Its id.
     pub id: NodeId,
-    /// Drawn anew by each start of the process.
+    /// A random id that changes with each start of the process.
     pub incarnation_id: Uuid,
     /// Kept for snapshots only.
     pub zk_migration_ready: bool,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-/// What kind of thing a configuration belongs to; the numbers are the protocol's.
+/// The type of a config resource, numbered as in the protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ConfigResourceType {
     /// A topic.
@@ -15,7 +15,7 @@ pub enum ConfigResourceType {
     ClientMetrics,
     /// A group.
     Group,
-    /// A number that this version does not know; kept, not served.
+    /// A type that this version does not know. It is preserved, but not exposed.
     Unknown(i8),
 }
 
@@ -45,7 +45,7 @@ impl ConfigResourceType {
     }
 }
 
-/// What has a configuration.
+/// A resource that has dynamic configs.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConfigResource {
     /// Its kind.
@@ -60,22 +60,23 @@ impl ConfigResource {
         ConfigResource { kind, name: name.into() }
     }
 
-    /// A topic's.
+    /// The resource of a topic.
     pub fn topic(name: impl Into<String>) -> Self {
         ConfigResource::new(ConfigResourceType::Topic, name)
     }
 
-    /// One broker's.
+    /// The resource of one broker.
     pub fn broker(id: model::NodeId) -> Self {
         ConfigResource::new(ConfigResourceType::Broker, id.to_string())
     }
 
-    /// What all brokers have by default.
+    /// The resource that holds the cluster-wide broker defaults.
     pub fn cluster_default() -> Self {
         ConfigResource::new(ConfigResourceType::Broker, "")
     }
 }
 
-/// Whom a client quota limits: names by entity type (`user`, `client-id`, `ip`); `None` is the default of that type.
+/// The entity that a client quota applies to: a name per entity type (`user`, `client-id`, `ip`), where `None` is the
+/// default entity.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClientQuotaEntity(pub BTreeMap<String, Option<String>>);

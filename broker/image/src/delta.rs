@@ -1,6 +1,6 @@
-//! What changed from one image to a later one, so that a node reacts to just that.
+//! The changes between two images, so that a node processes only those.
 //!
-//! The images share what did not change, so the cost is that of the changes, not of the cluster.
+//! Images share unchanged structure, so the cost depends on the number of changes, not on the size of the cluster.
 
 use std::sync::Arc;
 
@@ -12,15 +12,15 @@ use crate::{ConfigResource, MetadataImage, PartitionRegistration, TopicImage};
 /// The differences between two images; each list is in the order of its keys.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct MetadataDelta {
-    /// Topics that came, went or changed.
+    /// Topics that were created, deleted or changed.
     pub topics: Vec<TopicDelta>,
-    /// Resources whose configuration changed, topics that went included.
+    /// Resources whose configuration changed, including deleted topics.
     pub configs: Vec<ConfigResource>,
     /// Features whose finalized level changed.
     pub features: Vec<String>,
-    /// Brokers that came, went, or registered, fenced, unfenced, moved.
+    /// Brokers whose registration was added, removed or changed, including by fencing.
     pub brokers: Vec<NodeId>,
-    /// Controllers that came, went or registered again.
+    /// Controllers whose registration was added, removed or changed.
     pub controllers: Vec<NodeId>,
     /// Whether a client quota changed.
     pub client_quotas: bool,
@@ -28,23 +28,23 @@ pub struct MetadataDelta {
     pub security: bool,
 }
 
-/// What happened to one topic.
+/// The change to one topic.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TopicDelta {
-    /// The topic as it is now; as it was, when it is gone.
+    /// The topic's new state, or its last state if it was deleted.
     pub topic: Arc<TopicImage>,
-    /// What happened.
+    /// The change.
     pub change: TopicChange,
 }
 
-/// What happened to a topic.
+/// How a topic changed.
 #[derive(Clone, Debug, PartialEq)]
 pub enum TopicChange {
-    /// It is new.
+    /// It was created.
     Created,
-    /// It is gone.
+    /// It was deleted.
     Deleted,
-    /// These partitions are new or not what they were: before (`None` when new) and now.
+    /// These partitions were added or changed: the old state (`None` if added) and the new one.
     Partitions(Vec<(PartitionIndex, Option<Arc<PartitionRegistration>>, Arc<PartitionRegistration>)>),
 }
 
@@ -73,7 +73,7 @@ impl MetadataDelta {
         }
     }
 
-    /// Whether nothing changed that a node reacts to (producer ids and NoOps are not).
+    /// Whether there is no change to process. Producer id blocks and NoOps do not count.
     pub fn is_empty(&self) -> bool {
         *self == MetadataDelta::default()
     }
@@ -87,7 +87,7 @@ fn partitions(before: &TopicImage, now: &TopicImage) -> TopicChange {
             DiffItem::Update { old: (index, before), new: (_, partition) } => {
                 changed.push((*index, Some(before.clone()), partition.clone()));
             }
-            // No record takes one partition away.
+            // No record removes a single partition.
             DiffItem::Remove(..) => {}
         }
     }

@@ -1,4 +1,4 @@
-//! The image as a whole.
+//! The top-level metadata image.
 
 use std::sync::Arc;
 
@@ -11,10 +11,10 @@ use crate::{
 };
 use crate::{PartitionRegistration, TopicImage, TopicsImage};
 
-/// Everything that the metadata log says, up to some offset.
+/// The cluster metadata as of some offset of the metadata log.
 ///
-/// Readers share it behind an `Arc` and never see half of a metadata transaction: its records gather in an image of
-/// their own until the transaction ends.
+/// Readers share it through an `Arc` and never see a partial metadata transaction, whose records accumulate in a separate
+/// image until it ends.
 #[derive(Clone, Debug, PartialEq)]
 pub struct MetadataImage {
     /// Finalized feature levels.
@@ -27,9 +27,9 @@ pub struct MetadataImage {
     pub configs: OrdMap<ConfigResource, OrdMap<String, String>>,
     /// Client quotas by entity, then by quota name. An entity without any is absent.
     pub client_quotas: OrdMap<ClientQuotaEntity, OrdMap<String, f64>>,
-    /// The first producer id that was handed out to nobody yet.
+    /// The first producer id that is not allocated yet.
     pub next_producer_id: i64,
-    /// The node and broker epoch that the last block of producer ids went to; -1 each when a snapshot left them out.
+    /// The broker and broker epoch that got the last producer id block; both -1 if a snapshot omitted them.
     pub last_producer_id_block: (NodeId, BrokerEpoch),
     /// Access control entries by id.
     pub acls: OrdMap<Uuid, AccessControlEntry>,
@@ -52,8 +52,8 @@ pub struct FeaturesImage {
     pub zk_migration_state: i8,
 }
 
-/// Records that an image could not make sense of: they are counted and the last one is described, never lost silently.
-/// A healthy log has none. Not part of what the log says: two images are equal whatever they counted.
+/// The number of records that could not be applied, and a description of the last one. A healthy log has none. They are
+/// ignored when images are compared.
 #[derive(Clone, Debug, Default)]
 pub struct Unapplied {
     /// How many since the log or snapshot was first read.
@@ -80,7 +80,7 @@ impl FeaturesImage {
     }
 }
 
-/// What an empty log says.
+/// The image of an empty log.
 impl Default for MetadataImage {
     fn default() -> Self {
         MetadataImage {

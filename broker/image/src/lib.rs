@@ -1,10 +1,10 @@
-//! The metadata image: what every broker knows of the cluster, as an immutable value.
+//! The metadata image: an immutable view of the cluster metadata.
 //!
-//! [`MetadataImage`] is a fold over the records of `__cluster_metadata`. Clones share structure, so that keeping an old
-//! image, or dropping back to one, costs nothing. [`MetadataDelta`] says what changed between two images.
+//! [`MetadataImage`] is a fold over the records of `__cluster_metadata`. Clones share structure, so keeping an old image
+//! or reverting to one is cheap. [`MetadataDelta`] lists the changes between two images.
 //!
-//! Invariant: an image cannot refuse a record. What a record asks of something that is not there is counted in
-//! [`Unapplied`], and every kind of record is kept, served or not, so that a snapshot made from an image loses nothing.
+//! Invariant: an image never rejects a record. A record that refers to something unknown is counted in [`Unapplied`].
+//! Every record type is stored, even for unsupported features, so that a snapshot of an image loses nothing.
 
 mod apply;
 mod cluster;

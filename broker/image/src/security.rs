@@ -1,5 +1,5 @@
-//! What the log keeps for security: access control entries, SCRAM credentials, delegation tokens. Kept here, judged
-//! elsewhere.
+//! Security metadata: access control entries, SCRAM credentials and delegation tokens. This crate stores them but does
+//! not evaluate them.
 
 use bytes::Bytes;
 use model::TimestampMs;
@@ -32,7 +32,7 @@ pub struct ScramCredential {
     pub stored_key: Bytes,
     /// RFC 5802's ServerKey.
     pub server_key: Bytes,
-    /// How often the password was hashed.
+    /// The iteration count of the password hash.
     pub iterations: i32,
 }
 
@@ -46,16 +46,16 @@ impl std::fmt::Debug for ScramCredential {
 /// One delegation token; its secret is derived from the cluster's key and is not in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DelegationToken {
-    /// Whom it stands for, such as `User:alice`.
+    /// The principal that it authenticates, such as `User:alice`.
     pub owner: String,
-    /// Who asked for it.
+    /// The principal that requested it.
     pub requester: String,
-    /// Who may renew it.
+    /// The principals that may renew it.
     pub renewers: Vec<String>,
-    /// When it was made.
+    /// When it was issued.
     pub issued: TimestampMs,
-    /// When it ends even if renewed.
+    /// When it expires even if renewed.
     pub max: TimestampMs,
-    /// When it ends unless renewed.
+    /// When it expires unless renewed.
     pub expires: TimestampMs,
 }

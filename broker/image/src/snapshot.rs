@@ -1,4 +1,4 @@
-//! An image as records: what a snapshot holds.
+//! Converts an image to the records of a snapshot.
 
 use wire::client_quota_record::EntityData;
 use wire::{
@@ -14,9 +14,9 @@ use crate::{METADATA_VERSION_FEATURE, MetadataImage, MetadataVersion};
 pub struct TransactionOpen;
 
 impl MetadataImage {
-    /// Records that make this image from an empty one, each with the version in which the finalized
-    /// `metadata.version` wants it. Its level comes first, so that a reader knows what to expect; topics come before
-    /// their partitions. The count of unapplied records is not part of it.
+    /// The records that rebuild this image from an empty one, each with the version that the finalized `metadata.version`
+    /// requires. That level comes first, so that a reader knows what to expect, and topics come before their partitions.
+    /// The count of unapplied records is not included.
     ///
     /// # Errors
     /// [`TransactionOpen`]: take the snapshot after the transaction has ended.

@@ -1,4 +1,4 @@
-//! Random logs against the promises of the crate; and the rules of single records.
+//! Checks the crate's invariants on random logs, and the rules of single records.
 
 use std::collections::BTreeSet;
 
@@ -57,7 +57,7 @@ impl Random {
         Bytes::from(vec![self.below(256) as u8; 4])
     }
 
-    /// Any record, over few enough names and ids that they meet.
+    /// A random record, over so few names and ids that they collide.
     fn record(&mut self) -> MetadataRecord {
         match self.below(40) {
             0 | 1 => RegisterBrokerRecord {
@@ -219,17 +219,17 @@ impl Random {
 fn replay(records: &[(MetadataRecord, i16)]) -> MetadataImage {
     let mut image = MetadataImage::default();
     for (record, version) in records {
-        // Through the bytes, so that the version must be able to say all of it.
+        // Encode and decode, to check that the version can express the whole record.
         let bytes = record.encode(*version).unwrap();
         image.apply(&MetadataRecord::decode(bytes).unwrap());
     }
     image
 }
 
-/// Goal: a snapshot loses nothing. Method: random logs with every kind of record; at many points the image that its
-/// own records make (through their bytes) is the same, and makes the same records.
+/// A snapshot loses nothing: at many points of random logs with every record type, replaying the image's encoded records
+/// gives the same image and the same records.
 #[test]
-fn a_snapshot_makes_the_same_image() {
+fn a_snapshot_rebuilds_the_same_image() {
     let mut kinds = BTreeSet::new();
     for seed in 1..400 {
         let mut random = Random(0x9e37_79b9_7f4a_7c15 ^ seed);
@@ -251,7 +251,7 @@ fn a_snapshot_makes_the_same_image() {
                 }
             }
         }
-        // Both indexes of topics say the same.
+        // The two topic indexes agree.
         assert_eq!(image.topics.by_id.len(), image.topics.by_name.len(), "seed {seed}");
         for (name, id) in &image.topics.by_name {
             assert_eq!(*image.topics.by_id[id].name, **name, "seed {seed}");
@@ -260,8 +260,7 @@ fn a_snapshot_makes_the_same_image() {
     assert_eq!(kinds.len(), 27, "every kind of record took part: {kinds:?}");
 }
 
-/// Goal: a delta names exactly what differs. Method: random logs; the delta between two points names a broker, topic,
-/// resource … if and only if the two images differ in it.
+/// On random logs, the delta between two images lists a broker, topic or resource if and only if they differ in it.
 #[test]
 fn a_delta_names_exactly_what_differs() {
     for seed in 1..300 {
@@ -322,7 +321,7 @@ fn topic(name: &str, id: Uuid) -> MetadataRecord {
 }
 
 #[test]
-fn a_transaction_shows_at_once_or_not_at_all() {
+fn a_transaction_becomes_visible_atomically() {
     let mut image = MetadataImage::default();
     let before = image.clone();
     image.apply(&BeginTransactionRecord::default().into());
@@ -339,7 +338,7 @@ fn a_transaction_shows_at_once_or_not_at_all() {
 }
 
 #[test]
-fn a_partition_change_keeps_what_it_leaves_out() {
+fn a_partition_change_keeps_omitted_fields() {
     let mut image = MetadataImage::default();
     image.apply(&topic("a", Uuid::ONE));
     let partition = PartitionRecord {
@@ -358,7 +357,7 @@ fn a_partition_change_keeps_what_it_leaves_out() {
     let now = image.partition(Uuid::ONE, PartitionIndex(0)).unwrap();
     assert_eq!((now.leader, now.leader_epoch, now.partition_epoch), (NodeId(1), LeaderEpoch(0), 1));
     assert_eq!((&now.isr, now.directories.len()), (&vec![NodeId(2)], 2));
-    // The same leader named again is a new epoch of it.
+    // Naming the same leader again bumps the leader epoch.
     image.apply(&PartitionChangeRecord { leader: 1, ..change.clone() }.into());
     let now = image.partition(Uuid::ONE, PartitionIndex(0)).unwrap();
     assert_eq!((now.leader, now.leader_epoch, now.partition_epoch), (NodeId(1), LeaderEpoch(1), 2));
@@ -368,7 +367,7 @@ fn a_partition_change_keeps_what_it_leaves_out() {
 }
 
 #[test]
-fn what_refers_to_nothing_is_counted_and_described() {
+fn unapplied_records_are_counted_and_described() {
     let mut image = MetadataImage::default();
     image.apply(&RemoveTopicRecord { topic_id: Uuid::ONE }.into());
     assert_eq!(image.unapplied.count, 1);
@@ -376,14 +375,14 @@ fn what_refers_to_nothing_is_counted_and_described() {
     assert!(text.contains("RemoveTopicRecord") && text.contains(&Uuid::ONE.to_string()), "{text}");
     image.apply(&RegisterBrokerRecord { broker_id: 1, broker_epoch: 5, ..Default::default() }.into());
     image.apply(&FenceBrokerRecord { id: 1, epoch: 4 }.into());
-    assert_eq!(image.unapplied.count, 2, "another incarnation's");
+    assert_eq!(image.unapplied.count, 2, "the record has another broker epoch");
     image.apply(&EndTransactionRecord::default().into());
     assert_eq!(image.unapplied.count, 3);
     assert_eq!(image.cluster.brokers[&NodeId(1)].epoch, BrokerEpoch(5));
 }
 
 #[test]
-fn removing_a_topic_takes_its_configuration() {
+fn removing_a_topic_removes_its_configs() {
     let mut image = MetadataImage::default();
     image.apply(&topic("a", Uuid::ONE));
     let set = |value: Option<&str>| ConfigRecord {
@@ -403,7 +402,7 @@ fn removing_a_topic_takes_its_configuration() {
 
 #[test]
 fn records_are_written_in_the_versions_of_the_level() {
-    // As Kafka 4.3.1's MetadataVersion answers for each level.
+    // The versions that Kafka 4.3.1's MetadataVersion returns for each level.
     for (level, register_broker, partition) in [(17, 3, 1), (22, 3, 1), (23, 3, 2), (29, 3, 2), (30, 4, 2)] {
         let versions = MetadataVersion(level).record_versions();
         let expected = RecordVersions { register_broker, partition, partition_change: partition };
@@ -412,7 +411,7 @@ fn records_are_written_in_the_versions_of_the_level() {
     assert_eq!(MetadataVersion::MAX.name(), Some("4.3-IV0"));
     assert_eq!(MetadataVersion(21).name(), Some("3.9-IV0"));
     assert_eq!((MetadataVersion(16).name(), MetadataVersion(31).name()), (None, None));
-    // The level of the log itself is what counts, and it comes first.
+    // The log's own level determines the versions, and its record comes first.
     let mut image = MetadataImage::default();
     image.apply(&RegisterBrokerRecord { broker_id: 1, ..Default::default() }.into());
     image.apply(&level(23));
@@ -421,13 +420,12 @@ fn records_are_written_in_the_versions_of_the_level() {
     assert_eq!(records[1].1, 3);
 }
 
-/// The metadata log of one node of Apache Kafka 4.3.1 (`kafka-storage format` with all features but metadata.version at
-/// 0, then topics, configurations, a quota and a producer made by its Admin client, a stop, a kill and a stop), as it
-/// lay on disk.
+/// The metadata log of a single Apache Kafka 4.3.1 node: `kafka-storage format` with all features but metadata.version at
+/// 0; then topics, configs, a quota and a producer created with its Admin client; then a stop, a kill and a stop.
 const KAFKA_LOG: &[u8] = include_bytes!("../testdata/metadata-4.3.1.log");
 
 #[test]
-fn kafkas_own_log_makes_the_image_that_kafka_has() {
+fn kafkas_log_replays_to_kafkas_image() {
     let mut image = MetadataImage::default();
     let mut count = 0;
     for batch in records::Batches::new(KAFKA_LOG) {
@@ -439,7 +437,7 @@ fn kafkas_own_log_makes_the_image_that_kafka_has() {
         for record in records::RecordIter::new(&bytes, 1 << 20).unwrap() {
             let value = record.unwrap().value.unwrap();
             let record = MetadataRecord::decode(value.clone()).unwrap();
-            // And back: some version of it is what Kafka wrote.
+            // Some version encodes back to the bytes that Kafka wrote.
             assert!(
                 record.versions().any(|version| record.encode(version).is_ok_and(|bytes| bytes == value))
             );

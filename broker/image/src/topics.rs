@@ -6,7 +6,7 @@ use imbl::OrdMap;
 use model::{LeaderEpoch, NodeId, PartitionIndex, Uuid};
 use wire::{PartitionChangeRecord, PartitionRecord};
 
-/// The leader has all that was committed.
+/// The leader has all committed records.
 pub const LEADER_RECOVERED: i8 = 0;
 /// The leader came from an unclean election and has not finished recovering.
 pub const LEADER_RECOVERING: i8 = 1;
@@ -44,7 +44,7 @@ impl TopicsImage {
 /// One topic.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TopicImage {
-    /// Its id: a topic that is created again under the same name has another one.
+    /// Its id. A topic that is recreated under the same name gets a new one.
     pub id: Uuid,
     /// Its name.
     pub name: Arc<str>,
@@ -55,32 +55,33 @@ pub struct TopicImage {
 /// One partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionRegistration {
-    /// The nodes that keep it, the preferred leader first.
+    /// The assigned replicas, the preferred leader first.
     pub replicas: Vec<NodeId>,
     /// The log directory of each replica, in the same order (KIP-858); 0 MIGRATING, 1 UNASSIGNED, 2 LOST.
     pub directories: Vec<Uuid>,
     /// The in-sync replicas.
     pub isr: Vec<NodeId>,
-    /// Replicas that a reassignment takes away.
+    /// Replicas that a reassignment removes.
     pub removing_replicas: Vec<NodeId>,
     /// Replicas that a reassignment adds.
     pub adding_replicas: Vec<NodeId>,
     /// The leader, or `NodeId::NONE`.
     pub leader: NodeId,
-    /// Counts the leaders.
+    /// Incremented with every leader change.
     pub leader_epoch: LeaderEpoch,
-    /// Counts the changes.
+    /// Incremented with every change to the partition.
     pub partition_epoch: i32,
     /// [`LEADER_RECOVERED`] or [`LEADER_RECOVERING`].
     pub leader_recovery_state: i8,
-    /// Replicas outside the ISR that have all that was committed (KIP-966).
+    /// The eligible leader replicas (ELR): replicas outside the ISR that have all committed records (KIP-966).
     pub elr: Vec<NodeId>,
-    /// Replicas that had all that was committed, and may have lost some in a crash. Without a leader, the last one comes first.
+    /// Replicas that had all committed records but may have lost some in an unclean shutdown. While there is no leader,
+    /// the last leader comes first.
     pub last_known_elr: Vec<NodeId>,
 }
 
 impl PartitionRegistration {
-    /// The directory of a replica; `None` when the node is no replica.
+    /// The directory of a replica; `None` when the node is not a replica.
     pub fn directory_of(&self, replica: NodeId) -> Option<Uuid> {
         let position = self.replicas.iter().position(|id| *id == replica)?;
         self.directories.get(position).copied()
@@ -91,7 +92,8 @@ impl PartitionRegistration {
         !self.adding_replicas.is_empty() || !self.removing_replicas.is_empty()
     }
 
-    /// Whether its leader has yet to find out that none of the last known ELR has a longer log. Nobody is served until then.
+    /// Whether the leader is still checking that no last known ELR member has a longer log. Clients cannot use the
+    /// partition until then.
     pub fn is_comparing_logs(&self) -> bool {
         self.leader != NodeId::NONE
             && self.leader_recovery_state == LEADER_RECOVERING
@@ -119,7 +121,7 @@ impl PartitionRegistration {
         }
     }
 
-    /// The record that says this, in a version of PartitionRecord: 0 knows no directories, 1 no ELR.
+    /// Converts to a PartitionRecord of this version. Version 0 has no directories, and version 1 no ELR.
     pub fn to_record(&self, topic_id: Uuid, index: PartitionIndex, version: i16) -> PartitionRecord {
         let some_ids = |nodes: &[NodeId]| (version >= 2 && !nodes.is_empty()).then(|| ids(nodes));
         PartitionRecord {
@@ -139,8 +141,8 @@ impl PartitionRegistration {
         }
     }
 
-    /// This partition after a change: what the record leaves out stays, a leader that it names (be it the same one)
-    /// starts a new leader epoch, and every change counts the partition epoch on.
+    /// This partition after a change. Omitted fields keep their values. A record that names a leader, even the current
+    /// one, bumps the leader epoch, and every record bumps the partition epoch.
     #[must_use]
     pub fn changed(&self, change: &PartitionChangeRecord) -> Self {
         let or =
@@ -179,7 +181,7 @@ fn ids(nodes: &[NodeId]) -> Vec<i32> {
     nodes.iter().map(|node| node.0).collect()
 }
 
-/// One directory a replica; what a record leaves out is MIGRATING.
+/// One directory per replica; those that a record omits are MIGRATING.
 fn directories(given: &[Uuid], replica_count: usize) -> Vec<Uuid> {
     let mut directories = given.to_vec();
     directories.resize(replica_count, Uuid::ZERO);

@@ -1,4 +1,4 @@
-//! `metadata.version`: which version of each record a level of it wants.
+//! `metadata.version` and the record versions that each level requires.
 
 /// The feature whose level decides what the metadata log may contain.
 pub const METADATA_VERSION_FEATURE: &str = "metadata.version";
@@ -8,9 +8,9 @@ pub const METADATA_VERSION_FEATURE: &str = "metadata.version";
 pub struct MetadataVersion(pub i16);
 
 impl MetadataVersion {
-    /// 3.7-IV2, the first level that assigns partitions to directories: the lowest that we open.
+    /// 3.7-IV2, the first level that assigns partitions to directories: the lowest that is supported.
     pub const MIN: MetadataVersion = MetadataVersion(17);
-    /// 4.3-IV0: the highest that we write.
+    /// 4.3-IV0: the highest that is supported.
     pub const MAX: MetadataVersion = MetadataVersion(30);
 
     /// Kafka's name of the level, such as `4.3-IV0`; `None` outside of [`Self::MIN`] to [`Self::MAX`].
@@ -20,7 +20,7 @@ impl MetadataVersion {
 
     /// The versions of the records that are written at this level.
     pub fn record_versions(self) -> RecordVersions {
-        // Level 23 (4.0-IV1) brought the ELR, level 30 (4.3-IV0) cordoned log directories.
+        // Level 23 (4.0-IV1) introduced the ELR, level 30 (4.3-IV0) cordoned log directories.
         let with_elr = self >= MetadataVersion(23);
         let with_directories = self >= MetadataVersion(17);
         RecordVersions {
@@ -35,14 +35,14 @@ impl MetadataVersion {
         }
     }
 
-    /// Whether brokers may say which of their log directories are cordoned (KIP-1066).
+    /// Whether brokers may report which of their log directories are cordoned (KIP-1066).
     pub fn has_cordoned_log_dirs(self) -> bool {
         self >= MetadataVersion(30)
     }
 }
 
-/// Versions of the records that have more than one and are written whole; every other record has version 0, except
-/// BrokerRegistrationChange, whose version follows from what it says.
+/// The versions of the records that have more than one. Every other record has version 0, except
+/// BrokerRegistrationChange, whose version depends on the fields that it sets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordVersions {
     /// RegisterBrokerRecord.

@@ -1,4 +1,4 @@
-//! The control records that the quorum itself writes, and their batch.
+//! The control records that the quorum writes, and their batch.
 
 use bytes::Bytes;
 use model::{LeaderEpoch, Offset, TimestampMs};
@@ -10,7 +10,7 @@ use crate::VoterSet;
 /// One control record of the quorum.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ControlRecord {
-    /// First record of an epoch. Version 0, as Kafka 4.3 writes it under every `kraft.version`.
+    /// The first record of an epoch. Always version 0, as Kafka 4.3 writes it under every `kraft.version`.
     LeaderChange(LeaderChangeMessage),
     /// The level of `kraft.version`.
     KRaftVersion(KRaftVersionRecord),
@@ -33,7 +33,7 @@ impl ControlRecord {
             message
                 .encode(&mut encoder, 0)
                 .and_then(|()| encoder.into_bytes())
-                .expect("control records made here fit version 0")
+                .expect("control records built here fit version 0")
         }
         match self {
             ControlRecord::LeaderChange(message) => encode(message),
@@ -53,7 +53,7 @@ pub struct ControlBatch {
 }
 
 impl ControlBatch {
-    /// The batch's bytes at `base_offset`, uncompressed, all records at time `now`.
+    /// Encodes the batch at `base_offset`, uncompressed, with timestamp `now` on every record.
     pub fn to_bytes(&self, base_offset: Offset, now: TimestampMs) -> Bytes {
         let mut builder = BatchBuilder::control().base_offset(base_offset).leader_epoch(self.epoch);
         for record in &self.records {
@@ -62,7 +62,7 @@ impl ControlBatch {
         builder.build()
     }
 
-    /// The sets of voters in the batch at `base_offset`, each with its record's offset.
+    /// The voter sets in the batch at `base_offset`, each with its record's offset.
     pub fn voters(&self, base_offset: Offset) -> Vec<(Offset, VoterSet)> {
         let offsets = (base_offset.0..).map(Offset);
         let sets = offsets.zip(&self.records).filter_map(|(offset, record)| match record {

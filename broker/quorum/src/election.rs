@@ -1,7 +1,7 @@
-//! What a node must remember of elections: the content of `quorum-state`.
+//! The persistent election state: the content of the `quorum-state` file.
 //!
-//! It knows nothing of files or of JSON; whoever keeps it must make it durable before anything that follows from it is
-//! seen by others ([`crate::Persist`]).
+//! This module does no I/O. The driver must make the state durable before other nodes can see any effect of it
+//! ([`crate::Persist`]).
 
 use model::{LeaderEpoch, NodeId, Uuid};
 use wire::QuorumStateData;
@@ -9,8 +9,8 @@ use wire::quorum_state_data::Voter;
 
 use crate::VoterSet;
 
-/// One replica of the metadata log: a node id alone names a machine, the directory id says whether it still has the
-/// disk that it had (KIP-853). The zero id means "not known", as with static voters.
+/// Identifies a replica of the metadata log. The node id names the node; the directory id shows whether it still has the
+/// same disk (KIP-853). The zero directory id means unknown, as with static voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ReplicaKey {
     /// `node.id`.
@@ -20,29 +20,29 @@ pub struct ReplicaKey {
 }
 
 impl ReplicaKey {
-    /// Whether both may name one replica: the same node, and the same directory where both say which.
-    pub(crate) fn may_be(self, other: ReplicaKey) -> bool {
+    /// Whether both keys can name the same replica: the same node, and the same directory if both are known.
+    pub(crate) fn may_match(self, other: ReplicaKey) -> bool {
         let directories = [self.directory_id, other.directory_id];
         self.id == other.id && (directories[0] == directories[1] || directories.contains(&Uuid::ZERO))
     }
 }
 
-/// An epoch with its leader, or with the vote given in it.
+/// An epoch with its leader, or with the vote cast in it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ElectionState {
-    /// The newest epoch that this node has heard of.
+    /// The latest epoch that this node has seen.
     pub epoch: LeaderEpoch,
     /// The leader of that epoch, once known.
     pub leader: Option<NodeId>,
-    /// Whom this node voted for in that epoch.
+    /// The candidate that this node voted for in that epoch.
     pub voted: Option<ReplicaKey>,
 }
 
 impl ElectionState {
-    /// What a node that was never part of an election knows.
+    /// The state of a node that has never taken part in an election.
     pub const NONE: ElectionState = ElectionState { epoch: LeaderEpoch(0), leader: None, voted: None };
 
-    /// What `quorum-state` says. Version 0 of the file knows no directories.
+    /// Reads the content of `quorum-state`. Version 0 of the file has no directory ids.
     pub fn from_data(data: &QuorumStateData) -> ElectionState {
         let node = |id: i32| (id >= 0).then_some(NodeId(id));
         ElectionState {
@@ -52,8 +52,8 @@ impl ElectionState {
         }
     }
 
-    /// What to write into `quorum-state`, and the file's version: 1 under `kraft.version` 1; version 0 names the voters,
-    /// as Kafka does with voters from the configuration.
+    /// The content of `quorum-state` and the file's version: 1 under `kraft.version` 1. Version 0 lists the voters, as
+    /// Kafka does for a static quorum.
     pub fn to_data(&self, voters: &VoterSet) -> (QuorumStateData, i16) {
         let id = |node: Option<NodeId>| node.unwrap_or(NodeId::NONE).0;
         let version = voters.kraft_version().min(1);

@@ -1,4 +1,4 @@
-//! What a leader knows of the others: how far their logs go, and whose fetches wait.
+//! The leader's view of the other replicas: their progress and their parked fetches.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,42 +8,42 @@ use model::{Instant, NodeId, Offset, TimestampMs};
 use crate::machine::Leadership;
 use crate::{LogEnd, ReplicaDescription, ReplicaKey, RequestId, VoterSet};
 
-/// Replicas without a vote that have not fetched for so long are forgotten, as in Kafka.
+/// An observer that has not fetched for this long is forgotten, as in Kafka.
 const OBSERVER_SESSION: Duration = Duration::from_secs(300);
 
-/// See the module.
+/// The state of the leader role.
 #[derive(Debug)]
 pub(crate) struct Leader {
     pub leadership: Leadership,
     /// Everything below is committed; `None` until that includes a record of this epoch.
     pub high_watermark: Option<Offset>,
     /// When the epoch began.
-    since: Instant,
-    /// The others that have fetched in this epoch, voters by the key that they vote by.
+    epoch_started_at: Instant,
+    /// The other replicas that have fetched in this epoch. Voters are listed under their key in the voter set.
     replicas: BTreeMap<ReplicaKey, Progress>,
     parked: Vec<ParkedFetch>,
-    /// Who waits for the newest set of voters to be committed.
+    /// The request that waits for the latest voter set to commit.
     pub change: Option<WaitingChange>,
 }
 
-/// A request to change the voters that is answered with its commit.
+/// A voter change request whose response is sent when the change commits.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct WaitingChange {
     pub id: RequestId,
     pub deadline: Instant,
 }
 
-/// One replica's log.
+/// One replica's replication progress.
 #[derive(Clone, Copy, Debug)]
 struct Progress {
     log_end: Offset,
     fetched_at: Instant,
-    /// The leader's end when it fetched last: who has reached that was up to date then.
+    /// The leader's log end at the last fetch. A replica that reaches it was caught up at that time.
     leader_end: Offset,
     caught_up_at: Option<Instant>,
 }
 
-/// A fetch that waits for news.
+/// A fetch that waits for new records or a higher high watermark.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ParkedFetch {
     pub id: RequestId,
@@ -57,15 +57,15 @@ impl Leader {
         Self {
             leadership,
             high_watermark: None,
-            since: now,
+            epoch_started_at: now,
             replicas: BTreeMap::new(),
             parked: Vec::new(),
             change: None,
         }
     }
 
-    /// A replica has everything up to `log_end` on disk, and has just asked for more.
-    pub(crate) fn fetched(
+    /// Records a fetch from a replica that has flushed everything up to `log_end`.
+    pub(crate) fn record_fetch(
         &mut self,
         voters: &VoterSet,
         replica: ReplicaKey,
@@ -87,29 +87,29 @@ impl Leader {
         });
     }
 
-    /// A replica is alive, though it does not get on with its log.
-    pub(crate) fn heard(&mut self, voters: &VoterSet, replica: ReplicaKey, now: Instant) {
-        // A voter may begin with a snapshot, which it fetches for long.
-        let nothing = Progress {
+    /// Records that a replica is alive, without advancing its log end.
+    pub(crate) fn record_contact(&mut self, voters: &VoterSet, replica: ReplicaKey, now: Instant) {
+        // A voter may start by fetching a snapshot, which can take a long time.
+        let no_progress = Progress {
             log_end: Offset(0),
             fetched_at: now,
             leader_end: Offset(i64::MAX),
             caught_up_at: None,
         };
         match voters.key_of(replica) {
-            Some(voter) => self.replicas.entry(voter).or_insert(nothing).fetched_at = now,
+            Some(voter) => self.replicas.entry(voter).or_insert(no_progress).fetched_at = now,
             None => {
                 self.replicas.get_mut(&replica).into_iter().for_each(|progress| progress.fetched_at = now)
             }
         }
     }
 
-    /// When a replica last had all of the log.
+    /// When a replica was last caught up.
     pub(crate) fn caught_up_at(&self, replica: ReplicaKey) -> Option<Instant> {
         self.replicas.get(&replica)?.caught_up_at
     }
 
-    /// How far a majority of the voters has the log on disk.
+    /// The offset up to which a majority of the voters has flushed the log.
     pub(crate) fn replicated_end(
         &self,
         voters: &VoterSet,
@@ -128,26 +128,26 @@ impl Leader {
         self.replicas.get(&voter).map_or(Offset(0), |progress| progress.log_end)
     }
 
-    /// When a voter was last heard of: when the epoch began, if never.
-    pub(crate) fn heard_at(&self, voter: ReplicaKey) -> Instant {
-        self.replicas.get(&voter).map_or(self.since, |progress| progress.fetched_at)
+    /// The time of the last contact with a voter, or the start of the epoch if there was none.
+    pub(crate) fn last_contact(&self, voter: ReplicaKey) -> Instant {
+        self.replicas.get(&voter).map_or(self.epoch_started_at, |progress| progress.fetched_at)
     }
 
-    /// Whether a voter has fetched in this epoch, and so knows of it.
+    /// Whether a voter has fetched in this epoch, and so knows the epoch.
     pub(crate) fn has_fetched(&self, voter: ReplicaKey) -> bool {
         self.replicas.contains_key(&voter)
     }
 
-    /// The last moment at which this node and those who had asked it were a majority; `None` when it is one alone.
-    pub(crate) fn had_majority_at(&self, voters: &VoterSet, own_id: NodeId) -> Option<Instant> {
+    /// The last time that the leader had contact with a majority; `None` if it is a majority by itself.
+    pub(crate) fn majority_contact_at(&self, voters: &VoterSet, own_id: NodeId) -> Option<Instant> {
         let others = voters.iter().filter(|voter| voter.key.id != own_id);
-        let mut heard: Vec<Instant> = others.map(|voter| self.heard_at(voter.key)).collect();
+        let mut contacts: Vec<Instant> = others.map(|voter| self.last_contact(voter.key)).collect();
         let needed = voters.majority() - usize::from(voters.iter().any(|voter| voter.key.id == own_id));
-        heard.sort_unstable_by(|a, b| b.cmp(a));
-        needed.checked_sub(1).and_then(|index| heard.get(index).copied())
+        contacts.sort_unstable_by(|a, b| b.cmp(a));
+        needed.checked_sub(1).and_then(|index| contacts.get(index).copied())
     }
 
-    /// The voters but this one, the most complete log first.
+    /// The other voters, longest log first.
     pub(crate) fn successors(&self, voters: &VoterSet, own_id: NodeId) -> Vec<NodeId> {
         let others = voters.iter().map(|voter| voter.key).filter(|voter| voter.id != own_id);
         let mut others: Vec<ReplicaKey> = others.collect();
@@ -159,7 +159,7 @@ impl Leader {
         self.parked.push(fetch);
     }
 
-    /// Takes out the fetches that wait no longer.
+    /// Removes and returns the parked fetches that can be completed.
     pub(crate) fn take_parked(&mut self, log_end: Offset, now: Instant) -> Vec<ParkedFetch> {
         let high_watermark = self.high_watermark;
         let is_due = |fetch: &mut ParkedFetch| {
@@ -170,18 +170,18 @@ impl Leader {
         self.parked.extract_if(.., is_due).collect()
     }
 
-    /// Everybody who waits for an answer.
+    /// All requests that still wait for a response.
     pub(crate) fn into_waiting(self) -> impl Iterator<Item = RequestId> {
         self.parked.into_iter().map(|fetch| fetch.id).chain(self.change.map(|change| change.id))
     }
 
-    /// When the next of those has waited long enough.
+    /// The earliest deadline of a pending request.
     pub(crate) fn next_waiting_deadline(&self) -> Option<Instant> {
         let changes = self.change.iter().map(|change| change.deadline);
         self.parked.iter().map(|fetch| fetch.deadline).chain(changes).min()
     }
 
-    /// The replicas but this node itself: voters, then others.
+    /// Describes the other voters and the observers.
     pub(crate) fn describe(
         &self,
         voters: &VoterSet,

@@ -1,11 +1,11 @@
 //! KRaft as a sans-io state machine: events in, actions out.
 //!
-//! [`Quorum`] orders opaque records of the metadata log and knows no topics. It reads no clock and no file: what
-//! happened comes in as an [`Event`], what shall happen leaves as an [`Action`], and when an epoch or a vote changed the
-//! type of the answer ([`Step`]) holds every action back until the new [`ElectionState`] is on disk.
+//! [`Quorum`] orders the opaque records of the metadata log and knows nothing about topics. It reads no clock and no
+//! file: inputs arrive as [`Event`]s and effects leave as [`Action`]s. When the epoch or the vote changes, [`Step`]
+//! withholds every action until the new [`ElectionState`] is on disk.
 //!
-//! Voters are known by (id, directory id), their set is part of the log and changes one by one (KIP-853). To raise
-//! `kraft.version` from 0 (voters of the configuration) to 1 is not built.
+//! Voters are identified by (node id, directory id). The voter set is stored in the log and changes one voter at a time
+//! (KIP-853). Upgrading `kraft.version` from 0 (static voters) to 1 is not implemented.
 
 mod control;
 mod election;

@@ -1,29 +1,32 @@
-//! What the machine knows of the log: where it begins and ends, how much is on disk, and where each epoch starts.
+//! The state machine's view of the metadata log.
 
 use model::{LeaderEpoch, Offset};
 
 use crate::LogEnd;
 
-/// See the module.
+/// The log's start, end and flushed offsets, and the start offset of each epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LogView {
-    /// Where the log begins, with the epoch of the record before: the end of the snapshot there.
+    /// The log start with the epoch of the preceding record, which is the id of the snapshot there.
     start: LogEnd,
-    /// Each epoch that has records, and the offset of its first one; both grow.
+    /// Each epoch that has records, with its first offset; ascending in both.
     epochs: Vec<(LeaderEpoch, Offset)>,
     end: Offset,
     flushed_end: Offset,
 }
 
 impl LogView {
-    /// A log as recovery found it, of which nothing is surely on disk.
+    /// A recovered log. None of it counts as flushed yet.
     pub(crate) fn new(start: LogEnd, epochs: Vec<(LeaderEpoch, Offset)>, end: Offset) -> Self {
-        let grow = epochs.is_sorted_by(|older, newer| older.0 < newer.0 && older.1 < newer.1);
-        assert!(grow && end >= start.offset, "epochs {epochs:?} of a log from {start:?} to {end}");
+        let is_ascending = epochs.is_sorted_by(|older, newer| older.0 < newer.0 && older.1 < newer.1);
+        assert!(
+            is_ascending && end >= start.offset,
+            "invalid epochs {epochs:?} for a log from {start:?} to {end}"
+        );
         Self { start, epochs, end, flushed_end: start.offset }
     }
 
-    /// A log that goes on behind a snapshot.
+    /// An empty log that starts at the end of a snapshot.
     pub(crate) fn empty(start: LogEnd) -> Self {
         Self::new(start, Vec::new(), start.offset)
     }
@@ -45,11 +48,11 @@ impl LogView {
         LogEnd { epoch: self.epochs.last().map_or(self.start.epoch, |(epoch, _)| *epoch), offset: self.end }
     }
 
-    /// Records of `epoch` from `from`, the end so far, to `end`.
+    /// Appends records of `epoch` from `from`, the current log end, to `end`.
     pub(crate) fn append(&mut self, epoch: LeaderEpoch, from: Offset, end: Offset) {
-        assert!(from == self.end && end >= from, "log ends at {}, records {from} to {end} came", self.end);
+        assert!(from == self.end && end >= from, "append of {from}..{end} at log end {}", self.end);
         let last = self.last().epoch;
-        assert!(epoch >= last, "a record of epoch {epoch} behind one of {last}");
+        assert!(epoch >= last, "append in epoch {epoch} after epoch {last}");
         if end > from && (epoch > last || self.epochs.is_empty()) {
             self.epochs.push((epoch, from));
         }
@@ -61,16 +64,16 @@ impl LogView {
         self.flushed_end = self.flushed_end.max(end);
     }
 
-    /// Cuts off everything from `end` on.
+    /// Truncates the log to `end`.
     pub(crate) fn truncate(&mut self, end: Offset) {
         self.epochs.retain(|(_, start)| *start < end);
         self.end = end;
         self.flushed_end = self.flushed_end.min(end);
     }
 
-    /// The log begins at `start` now; what was before went.
+    /// Advances the log start to `start`.
     pub(crate) fn move_start(&mut self, start: LogEnd) {
-        // Of a log that another node's snapshot has replaced since.
+        // The event is stale: a fetched snapshot has replaced the log since.
         if start.offset <= self.start.offset {
             return;
         }
@@ -79,7 +82,7 @@ impl LogView {
             return;
         }
         let newer = self.epochs.partition_point(|(_, from)| *from <= start.offset);
-        // The epoch that the start is in goes on from there.
+        // The epoch that contains the new start now begins there.
         if let Some(first) = newer.checked_sub(1) {
             self.epochs.drain(..first);
             self.epochs[0].1 = start.offset;
@@ -88,7 +91,7 @@ impl LogView {
         self.flushed_end = self.flushed_end.max(start.offset);
     }
 
-    /// The last epoch up to `epoch`, and where it ends.
+    /// The largest epoch up to `epoch`, and its end offset.
     pub(crate) fn end_of(&self, epoch: LeaderEpoch) -> LogEnd {
         let next = self.epochs.partition_point(|(known, _)| *known <= epoch);
         let offset = self.epochs.get(next).map_or(self.end, |(_, start)| *start);
@@ -102,7 +105,7 @@ impl LogView {
         next.checked_sub(1).map_or(self.start.epoch, |index| self.epochs[index].0)
     }
 
-    /// How much of this log is also the leader's, when the leader says where the two part.
+    /// The offset to truncate to, given the diverging epoch that the leader returned.
     pub(crate) fn common_end(&self, diverging: LogEnd) -> Offset {
         let own = self.end_of(diverging.epoch);
         mistakes::inject!(MetadataTailIsKept => return own.offset);
@@ -141,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn logs_part_where_an_epoch_ends_earlier_or_is_missing() {
+    fn logs_diverge_where_an_epoch_ends_earlier_or_is_missing() {
         let log = log();
         let common =
             [end(3, 25), end(3, 50), end(4, 50), end(1, 12), end(6, 33)].map(|at| log.common_end(at).0);
@@ -149,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn both_ends_move() {
+    fn truncation_and_log_start_update_the_view() {
         let mut log = log();
         log.flush(Offset(32));
         log.truncate(Offset(30));

@@ -1,14 +1,14 @@
 //! The state machine of one node of the quorum (KIP-595, KIP-996).
 //!
-//! A voter that hears of no leader asks the others whether they would vote for it, and if a majority would, moves into a
-//! new epoch and asks for their votes. The winner gets the [`Leadership`] and writes the epoch's first batch
-//! (LeaderChange); the others fetch from it, cut off what it does not have, and say with each fetch how much they have on
-//! disk. What a majority has, up to a record of the leader's own epoch, is committed. A leader that a majority does not
-//! fetch from any more resigns. A quorum of one goes the same way in one step.
+//! A voter without a leader requests pre-votes. If a majority grants them, it starts a new epoch and requests votes. The
+//! winner gets the [`Leadership`] and writes the epoch's first batch (LeaderChange). Followers fetch from it, truncate
+//! any divergent tail, and report their flushed offset with each fetch. Records are committed once a majority has flushed
+//! them and a record of the leader's own epoch. A leader resigns when a majority stops fetching from it. A single-voter
+//! quorum goes through the same states in one step.
 //!
-//! Promises, held by simulations over crashes, lost and late messages: an epoch never has two leaders and never goes
-//! back; what is committed stays in every later leader's log; a node's high watermark never goes back while it runs and
-//! is never above what it has on disk; and nothing leaves before the election it rests on is persisted.
+//! Invariants, checked by simulations with crashes and lost or delayed messages: an epoch has at most one leader and
+//! never decreases; every later leader has all committed records; a running node's high watermark never decreases and
+//! never exceeds its flushed offset; and no message is sent before the election state that it depends on is persisted.
 
 mod calls;
 mod elections;
@@ -28,36 +28,37 @@ use crate::{
     VoterEndpoint, VoterHistory, VoterSet,
 };
 
-/// The longest that a leader may let a fetch wait, as in Kafka.
+/// The longest that a leader may park a fetch, as in Kafka.
 const FETCH_WAIT_MAX: Duration = Duration::from_millis(500);
 
-/// Who this node is, and how patient.
+/// This node's identity and quorum settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuorumConfig {
     /// This node and the id of its metadata log directory.
     pub replica: ReplicaKey,
-    /// Where it listens for other controllers; nowhere if it is none and so never votes.
+    /// Its controller listeners; empty on a node that is not a controller and so never votes.
     pub endpoints: Vec<VoterEndpoint>,
-    /// `controller.quorum.auto.join.enable`: whether it makes itself a voter.
+    /// `controller.quorum.auto.join.enable`: whether the node adds itself to the voter set.
     pub joins: bool,
-    /// Stand-ins for nodes that may know the leader and whose own ids are not known
-    /// (`controller.quorum.bootstrap.servers`). Negative, so that they are nobody's.
+    /// Placeholder ids for `controller.quorum.bootstrap.servers`, whose real ids are unknown. They are negative so that
+    /// they cannot collide with a node id.
     pub servers: Vec<NodeId>,
-    /// How long to wait for others.
+    /// Election and fetch timeouts.
     pub timeouts: Timeouts,
     /// When snapshots are due.
     pub snapshot: SnapshotPolicy,
 }
 
-/// How long a node waits for others; the defaults are Kafka's.
+/// Election and fetch timeouts; the defaults are Kafka's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timeouts {
-    /// `controller.quorum.election.timeout.ms`: how long a ballot may take, and half of the most that a node without a
-    /// leader waits before it asks for votes.
+    /// `controller.quorum.election.timeout.ms`: the time limit of an election. A node without a leader waits up to twice
+    /// this long before it requests votes.
     pub election: Duration,
-    /// `controller.quorum.election.backoff.max.ms`: the most that a node waits after a lost election.
+    /// `controller.quorum.election.backoff.max.ms`: the maximum backoff after a lost election.
     pub election_backoff_max: Duration,
-    /// `controller.quorum.fetch.timeout.ms`: how long a follower tries to fetch before it thinks the leader gone.
+    /// `controller.quorum.fetch.timeout.ms`: how long a follower waits for a successful fetch before it considers the
+    /// leader failed.
     pub fetch: Duration,
     /// `controller.quorum.retry.backoff.ms`: how long to wait before a failed request is sent again.
     pub retry: Duration,
@@ -74,17 +75,17 @@ impl Default for Timeouts {
     }
 }
 
-/// What is on disk when the node starts.
+/// The state recovered from disk at startup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Boot {
     /// `quorum-state`, if the file exists.
     pub election: Option<ElectionState>,
-    /// The voters: of the newest snapshot with the `KRaftVoters` records behind it, else of the configuration.
+    /// The voters from the latest snapshot and the `KRaftVoters` records after it, or else from the configuration.
     pub voters: VoterHistory,
-    /// Whether the voters were only found in the snapshot that formatting writes (0-0), so that the first leader has
-    /// to write them into the log.
+    /// Whether the voters come only from the bootstrap snapshot (0-0), so that the first leader must write them to the
+    /// log.
     pub voters_are_bootstrap: bool,
-    /// Where the log begins, with the epoch of what a snapshot covers before it.
+    /// The log start, with the epoch of the last record that a snapshot covers before it.
     pub log_start: LogEnd,
     /// The epochs of the recovered log, each with its first offset.
     pub log_epochs: Vec<(LeaderEpoch, Offset)>,
@@ -94,38 +95,40 @@ pub struct Boot {
     pub snapshot: Option<SnapshotId>,
     /// The size of the log's batches that the newest snapshot does not cover.
     pub bytes_since_snapshot: u64,
-    /// Any number, another one at each start: nodes must not ask for votes at the same moments.
+    /// Seeds the election jitter. It must differ at each start, so that nodes do not request votes in lockstep.
     pub seed: u64,
 }
 
 /// Why a node cannot take part in a quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QuorumError {
-    /// Nobody could ever lead.
+    /// No leader could ever be elected.
     #[error("the quorum has no voters")]
     NoVoters,
     /// Two voters with one id.
     #[error("voter {0} is listed twice")]
     DuplicateVoter(NodeId),
-    /// A `kraft.version` that this crate does not speak.
+    /// This crate does not support the `kraft.version`.
     #[error("kraft.version {0} is not supported (at most {max})", max = crate::KRAFT_VERSION_MAX)]
     UnsupportedKraftVersion(i16),
-    /// The last epoch there is.
-    #[error("the quorum's epoch cannot grow any more")]
+    /// The epoch has reached `i32::MAX`.
+    #[error("cannot start an election: the quorum epoch has reached its maximum")]
     EpochExhausted,
-    /// The leader does not have what was committed: a majority of the voters has lost its disks, or this log belongs to
-    /// another quorum.
-    #[error("the leader's log ends at {0}, but this node knows everything before {1} to be committed")]
+    /// The leader lacks committed records: a majority of the voters has lost its disks, or this log belongs to another
+    /// quorum.
+    #[error(
+        "the leader's metadata log diverges at offset {0}, below the committed offset {1}: a majority of voters lost data, or this log belongs to another quorum"
+    )]
     CommittedIsLost(Offset, Offset),
 }
 
-/// What happened.
+/// An input to the state machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// The log is recovered and the node may take part. It is flushed next, since recovery may have found what is only in
-    /// memory. Later ones are ignored.
+    /// The log is recovered and the node may join the quorum. The driver flushes the log next, because recovery may have
+    /// read data that is only in the page cache. Repeated events are ignored.
     Start,
-    /// This node has appended batches as the leader of an epoch, which may be over by now.
+    /// This node has appended batches as the leader of an epoch, which may have ended since.
     Appended {
         /// The epoch they were written in.
         epoch: LeaderEpoch,
@@ -133,10 +136,10 @@ pub enum Event {
         end: Offset,
         /// The size of the batches.
         size_bytes: u64,
-        /// The sets of voters among the records, each with its record's offset.
+        /// The voter sets among the records, each with its record's offset.
         voters: Vec<(Offset, VoterSet)>,
     },
-    /// What [`Action::Replicate`] asked for is in the log; or nothing of it, when it was damaged on the way.
+    /// [`Action::Replicate`] has completed. `batches` is empty if the fetched data was corrupt.
     Replicated {
         /// The epoch and the base offset of each batch.
         batches: Vec<(LeaderEpoch, Offset)>,
@@ -144,7 +147,7 @@ pub enum Event {
         end: Offset,
         /// The size of the batches.
         size_bytes: u64,
-        /// The sets of voters among the records, each with its record's offset.
+        /// The voter sets among the records, each with its record's offset.
         voters: Vec<(Offset, VoterSet)>,
     },
     /// The log is on disk up to `end`.
@@ -152,26 +155,26 @@ pub enum Event {
         /// The first offset that may still be lost.
         end: Offset,
     },
-    /// The log begins later now: retention has deleted what a snapshot covers.
+    /// Retention has advanced the log start past records that a snapshot covers.
     LogStartMoved(LogEnd),
-    /// The snapshot that was asked for is complete on disk.
+    /// The snapshot of [`Action::TakeSnapshot`] is complete on disk.
     SnapshotWritten(SnapshotId),
-    /// The snapshot that was asked for could not be written; it is asked for again later.
+    /// The snapshot of [`Action::TakeSnapshot`] could not be written; it is retried later.
     SnapshotFailed(SnapshotId),
-    /// What [`Action::FetchSnapshot`] asked for is complete on disk, or `is_complete` is false and it never will be.
+    /// [`Action::FetchSnapshot`] has finished.
     SnapshotFetched {
-        /// Which one.
+        /// The snapshot.
         id: SnapshotId,
-        /// Whether it is there.
+        /// Whether it is complete on disk. If not, the fetch has failed for good.
         is_complete: bool,
     },
-    /// A part of it has come: the leader is there.
+    /// A snapshot chunk has arrived, so the leader is alive.
     SnapshotPartFetched,
-    /// A replica has asked this node for a part of a snapshot: it is there.
+    /// A replica has fetched a snapshot chunk from this node, so it is alive.
     SnapshotPartSent(ReplicaKey),
-    /// A snapshot has taken the place of everything, see [`Action::InstallSnapshot`]; it has these voters.
+    /// [`Action::InstallSnapshot`] has completed; the snapshot has these voters.
     SnapshotInstalled(SnapshotId, VoterSet),
-    /// Nobody listens any more where this node did: its process has ended.
+    /// The given node's port no longer accepts connections: its process has exited.
     ProcessEnded(NodeId),
     /// A bootstrap server has named the leader of its epoch. Ignored unless that epoch is newer than this node's.
     LeaderFound {
@@ -180,80 +183,82 @@ pub enum Event {
         /// The leader, which need not be in this node's voter set.
         leader: NodeId,
     },
-    /// There was no room for what this node has decided as the leader: another one should lead.
+    /// The leader could not append for lack of disk space, and should resign.
     NoRoom,
-    /// Another node asks.
+    /// A request from another node has arrived.
     Asked {
-        /// To be named in [`Action::Reply`].
+        /// The id to use in [`Action::Reply`].
         id: RequestId,
-        /// What it asks.
+        /// The request.
         request: Request,
     },
-    /// The end of a request of [`Action::Ask`].
+    /// A request of [`Action::SendRequest`] has completed.
     Answered {
-        /// Who was asked.
+        /// The node that it was sent to.
         from: NodeId,
-        /// Which request it was.
+        /// The request's id.
         id: RequestId,
-        /// The answer; `None` when there was none in time.
+        /// The response; `None` if none arrived in time.
         reply: Option<Reply>,
     },
-    /// Time passed; wanted at [`Quorum::next_deadline`], and once a snapshot is written or has failed.
+    /// Time has passed. Send it at [`Quorum::next_deadline`], and after a snapshot is written or has failed.
     Tick,
-    /// The node stops: resign and take part in nothing more, but tell the others who should lead.
+    /// The node is shutting down: it resigns, sends its preferred successors to the voters, and does nothing else.
     Shutdown,
 }
 
-/// What shall happen, in this order.
+/// An effect for the driver to perform, in the order returned.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
-    /// This node leads.
+    /// This node has become the leader.
     Lead(Leadership),
-    /// Append this batch at the end of the log, and report that before anything else; flush it, and report that.
+    /// Append this batch and report [`Event::Appended`] before any other event; then flush and report [`Event::Flushed`].
     Append(ControlBatch),
     /// Everything below this offset is committed.
     Commit(Offset),
     /// Write a snapshot of the committed state at exactly this point; then report it.
     TakeSnapshot(SnapshotId),
-    /// This node leads no more; what is not committed may never be. Report where the log ends with all that was appended
-    /// until now, be it nothing: others are only asked once that is known.
+    /// This node is no longer the leader, and its uncommitted records may be lost. Report the log end with
+    /// [`Event::Appended`] even if nothing was appended: no requests are sent until it is known.
     Resign {
-        /// The epoch that is over.
+        /// The epoch that has ended.
         epoch: LeaderEpoch,
     },
-    /// Ask another node; then report the answer, or that there is none.
+    /// Send a request to another node, then report [`Event::ResponseReceived`].
     Ask {
-        /// Whom.
+        /// The destination.
         to: NodeId,
-        /// To be named in the answer.
+        /// The id to report with the response.
         id: RequestId,
-        /// What to ask.
+        /// The request.
         request: Request,
     },
-    /// Answer another node. With [`Fetched::Records`] come the records behind the end that the replica has named.
+    /// Respond to another node. For [`Fetched::Records`], the driver attaches the records from the replica's fetch
+    /// offset.
     Reply {
-        /// Of [`Event::Asked`].
+        /// The id from [`Event::RequestReceived`].
         id: RequestId,
-        /// The answer.
+        /// The response.
         reply: Reply,
     },
-    /// Append the records that came with this answer, and report that before anything else; flush them, and report that.
+    /// Append the records of this fetch response and report [`Event::Replicated`] before any other event; then flush and
+    /// report [`Event::Flushed`].
     Replicate(RequestId),
-    /// Cut off everything from this offset on: the leader does not have it. Nothing needs to be reported.
+    /// Truncate the log to this offset, where it diverges from the leader's. Nothing needs to be reported.
     Truncate(Offset),
-    /// Get this snapshot, which takes as long as it takes; then report it.
+    /// Fetch this snapshot, without a time limit, then report [`Event::SnapshotFetched`].
     FetchSnapshot {
-        /// From the leader.
+        /// The leader.
         from: NodeId,
-        /// Which one.
+        /// The snapshot.
         id: SnapshotId,
     },
-    /// Let the snapshot that was fetched take the place of the state and of the log, which begins behind it; then report
-    /// that before anything else.
+    /// Replace the state and the log with the fetched snapshot, and report [`Event::SnapshotInstalled`] before any other
+    /// event.
     InstallSnapshot(SnapshotId),
 }
 
-/// The right to append to the log in one epoch. Only a persisted election hands it out.
+/// The right to append to the log in one epoch. It is granted only after the election is persisted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leadership {
     epoch: LeaderEpoch,
@@ -261,7 +266,7 @@ pub struct Leadership {
 }
 
 impl Leadership {
-    /// The epoch: goes into every batch.
+    /// The leader epoch, which every batch carries.
     pub fn epoch(&self) -> LeaderEpoch {
         self.epoch
     }
@@ -272,13 +277,13 @@ impl Leadership {
     }
 }
 
-/// The answer to an event: actions, or an election state that must be on disk before there are any.
+/// The result of an event: actions, or an election state that must be persisted first.
 #[derive(Debug)]
-#[must_use = "what the quorum decided has to happen"]
+#[must_use = "the quorum's actions must be performed"]
 pub enum Step {
     /// Nothing to persist.
     Act(Vec<Action>),
-    /// Persist first; [`Quorum::persisted`] then has the actions, and until then no other event may come.
+    /// Persist first, then get the actions from [`Quorum::persisted`]. No other event may be sent in between.
     Persist(Persist),
 }
 
@@ -301,17 +306,17 @@ pub struct Quorum {
     voters: VoterHistory,
     voters_are_bootstrap: bool,
     election: ElectionState,
-    /// What waits until the election state is on disk.
-    held: Option<Vec<Action>>,
+    /// Actions withheld until the election state is persisted.
+    withheld_actions: Option<Vec<Action>>,
     role: Role,
     is_stopping: bool,
     log: LogView,
-    /// Whether the end of what this node appended as a leader is still to be reported.
+    /// Whether the driver has yet to report the log end after a resignation.
     awaits_log_end: bool,
     /// Everything below is known to be committed.
     committed: Option<Offset>,
     snapshot: SnapshotSchedule,
-    /// What was asked of others in this role.
+    /// The last request sent to each node in the current role.
     calls: BTreeMap<NodeId, Call>,
     next_request: u64,
     random: u64,
@@ -320,17 +325,17 @@ pub struct Quorum {
 /// The last request to a node.
 #[derive(Clone, Copy, Debug)]
 struct Call {
-    /// Until it is answered.
+    /// Set while the request is in flight.
     id: Option<RequestId>,
     /// When the next one may be sent.
     not_before: Instant,
 }
 
 impl Quorum {
-    /// A node as its disk describes it.
+    /// Creates the state machine from the recovered state.
     ///
     /// # Errors
-    /// `NoVoters` when it knows none and nobody else either.
+    /// `NoVoters` if there are neither voters nor bootstrap servers.
     pub fn open(config: QuorumConfig, boot: Boot, now: Instant) -> Result<Quorum, QuorumError> {
         if boot.voters.current().is_empty() && config.servers.is_empty() {
             return Err(QuorumError::NoVoters);
@@ -338,7 +343,7 @@ impl Quorum {
         let log = LogView::new(boot.log_start, boot.log_epochs, boot.log_end);
         let mut election = boot.election.unwrap_or(ElectionState::NONE);
         if log.last().epoch > election.epoch {
-            // The log has heard of a newer epoch than the file: neither its leader nor a vote in it is known.
+            // The log has a newer epoch than `quorum-state`, so that epoch's leader and vote are unknown.
             election = ElectionState { epoch: log.last().epoch, leader: None, voted: None };
         }
         let snapshot = SnapshotSchedule::new(config.snapshot, boot.snapshot, boot.bytes_since_snapshot, now);
@@ -347,7 +352,7 @@ impl Quorum {
             voters: boot.voters,
             voters_are_bootstrap: boot.voters_are_bootstrap,
             election,
-            held: None,
+            withheld_actions: None,
             role: Role::Idle,
             is_stopping: false,
             log,
@@ -360,25 +365,25 @@ impl Quorum {
         })
     }
 
-    /// Takes one event.
+    /// Processes one event.
     ///
     /// # Errors
-    /// `EpochExhausted` when an election is needed in an epoch beyond the last, `CommittedIsLost`: the node cannot go on.
+    /// `EpochExhausted` and `CommittedDataLost`. Both are fatal for the node.
     ///
     /// # Panics
-    /// When what is reported of the log makes no sense, or an election state was not persisted: the driver is broken.
+    /// On a driver bug: an inconsistent report about the log, or an election state that was not persisted.
     pub fn step(&mut self, event: Event, now: Instant) -> Result<Step, QuorumError> {
-        assert!(self.held.is_none(), "an election state was not persisted");
+        assert!(self.withheld_actions.is_none(), "an election state was not persisted");
         let before = self.election;
         let mut actions = Vec::new();
-        // Whoever wrote a snapshot has the state of its offset at hand, not that of the next one: if another is due by
-        // now, the next tick asks for it. Nothing can be due by an append, before it is flushed.
+        // After a snapshot, the driver holds the state at that snapshot's offset, not at the next one's; if another is
+        // due, the next tick requests it. An append makes no snapshot due before it is flushed.
         let may_take_snapshot =
             !matches!(event, Event::Appended { .. } | Event::SnapshotWritten(_) | Event::SnapshotFailed(_));
-        self.take(event, now, &mut actions)?;
-        self.pass_time(now, &mut actions)?;
-        self.answer_parked(now, &mut actions);
-        self.ask_others(now, &mut actions);
+        self.handle_event(event, now, &mut actions)?;
+        self.handle_timeouts(now, &mut actions)?;
+        self.complete_parked_fetches(now, &mut actions);
+        self.send_requests(now, &mut actions);
         if let Some(committed) = self.committed.filter(|_| may_take_snapshot && !self.is_stopping) {
             let epoch = self.log.epoch_before(committed);
             actions.extend(self.snapshot.due(committed, epoch, now).map(Action::TakeSnapshot));
@@ -386,18 +391,23 @@ impl Quorum {
         if self.election == before {
             return Ok(Step::Act(actions));
         }
-        self.held = Some(actions);
+        self.withheld_actions = Some(actions);
         Ok(Step::Persist(Persist(self.election)))
     }
 
-    /// The election state is on disk (file and directory flushed): what follows from it. A node that cannot write it must
-    /// not go on.
+    /// Returns the withheld actions once the election state is durable (file and directory flushed). A node that cannot
+    /// persist it must stop.
     pub fn persisted(&mut self, persist: Persist) -> Vec<Action> {
         assert_eq!(persist.0, self.election);
-        self.held.take().unwrap_or_default()
+        self.withheld_actions.take().unwrap_or_default()
     }
 
-    fn take(&mut self, event: Event, now: Instant, actions: &mut Vec<Action>) -> Result<(), QuorumError> {
+    fn handle_event(
+        &mut self,
+        event: Event,
+        now: Instant,
+        actions: &mut Vec<Action>,
+    ) -> Result<(), QuorumError> {
         match event {
             Event::Start => {
                 if matches!(self.role, Role::Idle) {
@@ -417,17 +427,17 @@ impl Quorum {
                 }
                 self.snapshot.appended(size_bytes);
                 voters.into_iter().for_each(|(offset, set)| self.voters.push(offset, set));
-                self.free_follower(batches.is_empty(), now);
+                self.finish_fetch(batches.is_empty(), now);
             }
             Event::Flushed { end } => {
                 self.log.flush(end);
-                self.advance(now, actions);
+                self.advance_commit(now, actions);
             }
             Event::LogStartMoved(start) => self.log.move_start(start),
             Event::SnapshotWritten(id) => self.snapshot.done(id, true, now),
             Event::SnapshotFailed(id) => self.snapshot.done(id, false, now),
             Event::SnapshotFetched { id, is_complete: true } => self.install(id, now, actions),
-            Event::SnapshotFetched { is_complete: false, .. } => self.free_follower(true, now),
+            Event::SnapshotFetched { is_complete: false, .. } => self.finish_fetch(true, now),
             Event::SnapshotPartFetched => {
                 if let Role::Follower(follower) = &mut self.role {
                     follower.until = now + self.config.timeouts.fetch;
@@ -435,7 +445,7 @@ impl Quorum {
             }
             Event::SnapshotPartSent(replica) => {
                 if let Role::Leader(leader) = &mut self.role {
-                    leader.heard(self.voters.current(), replica, now);
+                    leader.record_contact(self.voters.current(), replica, now);
                 }
             }
             Event::SnapshotInstalled(id, voters) => {
@@ -444,9 +454,9 @@ impl Quorum {
                 self.voters_are_bootstrap = false;
                 self.committed = self.committed.max(Some(id.end_offset));
                 self.snapshot.installed(id, now);
-                self.free_follower(false, now);
+                self.finish_fetch(false, now);
             }
-            Event::ProcessEnded(node) => self.miss(node, now),
+            Event::ProcessEnded(node) => self.on_process_exit(node, now),
             Event::LeaderFound { epoch, leader } => {
                 if epoch > self.election.epoch && !matches!(self.role, Role::Idle) {
                     self.adopt(epoch, Some(leader), now, actions);
@@ -457,8 +467,8 @@ impl Quorum {
                     self.resign(now, actions);
                 }
             }
-            Event::Asked { id, request } => self.answer(id, request, now, actions),
-            Event::Answered { from, id, reply } => self.answered(from, id, reply, now, actions)?,
+            Event::Asked { id, request } => self.handle_request(id, request, now, actions),
+            Event::Answered { from, id, reply } => self.handle_response(from, id, reply, now, actions)?,
             Event::Tick => {}
             Event::Shutdown => {
                 self.is_stopping = true;
@@ -470,7 +480,7 @@ impl Quorum {
         Ok(())
     }
 
-    /// When the next [`Event::Tick`] is wanted at the latest; may change with every event.
+    /// The latest time for the next [`Event::Tick`]. Every event may change it.
     pub fn next_deadline(&self) -> Option<Instant> {
         let role = match &self.role {
             Role::Idle => None,
@@ -479,12 +489,12 @@ impl Quorum {
             Role::Prospective(ballot) | Role::Candidate(ballot) => Some(ballot.until),
             Role::Follower(follower) => Some(follower.until),
             Role::Leader(leader) => {
-                self.majority_until(leader).into_iter().chain(leader.next_waiting_deadline()).min()
+                self.check_quorum_deadline(leader).into_iter().chain(leader.next_waiting_deadline()).min()
             }
         };
         let committed = self.committed.filter(|_| !self.is_stopping);
         let snapshot = committed.and_then(|committed| self.snapshot.deadline(committed));
-        let calls = self.wanted_calls().into_iter().map(|(_, due)| due).min();
+        let calls = self.due_requests().into_iter().map(|(_, due)| due).min();
         [role, snapshot, calls].into_iter().flatten().min()
     }
 
@@ -511,7 +521,7 @@ impl Quorum {
         }
     }
 
-    /// Whether this node has everything that its leader said is committed when it was asked last.
+    /// Whether this node has everything up to the high watermark of its leader's last fetch response.
     pub fn is_caught_up(&self) -> bool {
         match &self.role {
             Role::Leader(leader) => leader.high_watermark.is_some(),
@@ -522,7 +532,7 @@ impl Quorum {
         }
     }
 
-    /// Whether everybody who has to know that this node leads no more does.
+    /// Whether every voter that must learn of this node's resignation has acknowledged it.
     pub fn has_said_goodbye(&self) -> bool {
         !matches!(&self.role, Role::Resigned { successors, .. } if !successors.is_empty())
     }
@@ -532,17 +542,17 @@ impl Quorum {
         self.voters.current()
     }
 
-    /// This node, as it votes.
+    /// This node's replica key.
     pub fn replica(&self) -> ReplicaKey {
         self.config.replica
     }
 
-    /// Where this node listens for other controllers, whatever the voters are known by.
+    /// This node's configured controller listeners, which may differ from those in the voter set.
     pub fn endpoints(&self) -> &[VoterEndpoint] {
         &self.config.endpoints
     }
 
-    /// The voters as of what is [committed](Quorum::committed).
+    /// The latest [committed](Quorum::committed) voter set.
     pub fn committed_voters(&self) -> &VoterSet {
         self.voters.committed()
     }
@@ -555,22 +565,22 @@ impl Quorum {
         }
     }
 
-    /// Whether [`Event::Shutdown`] came.
+    /// Whether [`Event::Shutdown`] was received.
     pub fn is_stopping(&self) -> bool {
         self.is_stopping
     }
 
-    /// Everything below is known to be committed; `None` until this node has heard of it since its start.
+    /// Everything below is known to be committed; `None` until this node learns a high watermark after startup.
     pub fn committed(&self) -> Option<Offset> {
         self.committed
     }
 
-    /// Where the log ends, as far as the quorum was told.
+    /// The log end, as last reported by the driver.
     pub fn log_end(&self) -> crate::LogEnd {
         self.log.last()
     }
 
-    /// What DescribeQuorum answers, or `None` when this node does not lead. `now` is by both clocks.
+    /// The data for DescribeQuorum, or `None` if this node is not the leader. `now` is the monotonic and the wall time.
     pub fn describe(&self, now: (Instant, TimestampMs)) -> Option<QuorumDescription> {
         let Role::Leader(leader) = &self.role else { return None };
         let (mut voters, observers) = leader.describe(self.voters(), self.own_id(), now);
@@ -596,15 +606,15 @@ impl Quorum {
         self.voters().contains(self.config.replica)
     }
 
-    /// Also when the newest set is without this node, as long as that may not be committed: others who have not heard of
-    /// it may need a leader that has.
+    /// A removed voter may still campaign while its removal may be uncommitted: voters that lack the record may need a
+    /// leader that has it.
     fn may_campaign(&self) -> bool {
         let was_voter = self.voters.previous().is_some_and(|voters| voters.contains(self.config.replica));
         (self.is_voter() || was_voter) && !self.is_stopping
     }
 
-    /// A moment within `limit`, another one each time.
-    fn some_time(&mut self, now: Instant, limit: Duration) -> Instant {
+    /// A random time between `now` and `now + limit`.
+    fn random_deadline(&mut self, now: Instant, limit: Duration) -> Instant {
         self.random ^= self.random << 13;
         self.random ^= self.random >> 7;
         self.random ^= self.random << 17;
@@ -623,7 +633,7 @@ pub struct QuorumDescription {
     pub high_watermark: Option<Offset>,
     /// The voters, by node id.
     pub voters: Vec<ReplicaDescription>,
-    /// Replicas that fetch without a vote.
+    /// Replicas that fetch but are not voters.
     pub observers: Vec<ReplicaDescription>,
 }
 
@@ -632,10 +642,10 @@ pub struct QuorumDescription {
 pub struct ReplicaDescription {
     /// Node and directory (`Uuid::ZERO` under `kraft.version` 0).
     pub key: ReplicaKey,
-    /// Where its log ends; -1 when it was not heard of in this epoch.
+    /// Its log end offset; -1 if it has not fetched in this epoch.
     pub log_end: Offset,
     /// When it last fetched; now, for the leader, and -1 when it has not in this epoch.
     pub last_fetch: TimestampMs,
-    /// When it last had everything; as above.
+    /// When it was last caught up; now for the leader, and -1 if never in this epoch.
     pub last_caught_up: TimestampMs,
 }

@@ -1,4 +1,4 @@
-//! What the nodes of a quorum say to each other, as plain values. Their wire form is given to them elsewhere.
+//! Raft requests and responses as plain values. The driver converts them to and from the wire format.
 
 use std::time::Duration;
 
@@ -6,139 +6,139 @@ use model::{ErrorCode, LeaderEpoch, NodeId, Offset};
 
 use crate::{ReplicaKey, SnapshotId, Voter};
 
-/// The end of a log, or of an epoch in it: the offset behind its last record, and that record's epoch. The later one is
-/// the one that a leader must have: newer epochs count more than longer logs.
+/// The end of a log, or of an epoch in it: the offset after the last record, and that record's epoch. Ordered as
+/// elections compare logs: by epoch first, then by offset.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogEnd {
-    /// The epoch of the last record; 0 of an empty log.
+    /// The epoch of the last record; 0 for an empty log.
     pub epoch: LeaderEpoch,
-    /// The offset behind it.
+    /// The offset after the last record.
     pub offset: Offset,
 }
 
-/// Tells which request an answer belongs to. Requests of this node and those of others are counted apart.
+/// Correlates a response with its request. Inbound and outbound requests are numbered separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(pub u64);
 
-/// A request of one node to another.
+/// A request from one node to another.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Request {
-    /// "Vote for me", or in a pre-vote (KIP-996) "would you?".
+    /// Vote: requests a vote or a pre-vote (KIP-996).
     Vote {
-        /// The epoch that the candidate wants to lead; in a pre-vote the one that it is in.
+        /// The epoch that the candidate wants to lead; in a pre-vote, its current epoch.
         epoch: LeaderEpoch,
-        /// Who asks.
+        /// The sender.
         candidate: ReplicaKey,
-        /// Who is asked; the directory is zero when it is not known.
+        /// The recipient; the directory id is zero if unknown.
         voter: ReplicaKey,
         /// Where the candidate's log ends.
         log_end: LogEnd,
-        /// Whether nothing is promised by the answer.
+        /// Whether this is a pre-vote, which does not bind the voter.
         is_pre_vote: bool,
     },
-    /// "I lead this epoch."
+    /// BeginQuorumEpoch: announces the leader of an epoch.
     BeginEpoch {
         /// The epoch.
         epoch: LeaderEpoch,
         /// Its leader.
         leader: NodeId,
     },
-    /// "I lead this epoch no more: elect another."
+    /// EndQuorumEpoch: announces that the leader has resigned.
     EndEpoch {
         /// The epoch.
         epoch: LeaderEpoch,
-        /// Who has led it.
+        /// The resigned leader.
         leader: NodeId,
-        /// Who should be elected, the best one first.
+        /// The preferred successors, best first.
         successors: Vec<NodeId>,
     },
-    /// "Give me what is behind my log's end", which says at the same time how much this replica has on disk.
+    /// Fetch: requests the records after the replica's log end, and acknowledges that everything before it is flushed.
     Fetch {
-        /// The epoch whose leader is asked.
+        /// The sender's current leader epoch.
         epoch: LeaderEpoch,
-        /// Who asks.
+        /// The sender.
         replica: ReplicaKey,
         /// Where its log ends.
         log_end: LogEnd,
-        /// What it knows to be committed; `None` when it does not say.
+        /// Its high watermark; `None` if the request has none.
         high_watermark: Option<Offset>,
-        /// How long the leader may wait for something to tell.
+        /// How long the leader may park the fetch.
         wait_max: Duration,
     },
-    /// "Let others vote from now on" (KIP-853), of an administrator, or of a node that speaks of itself.
+    /// Changes the voter set (KIP-853). Sent by an administrator, or by a node for its own entry.
     ChangeVoters {
-        /// The epoch whose leader is asked, where that matters.
+        /// The leader epoch that the sender expects, if any.
         epoch: Option<LeaderEpoch>,
-        /// What shall be different.
+        /// The change.
         change: VoterChange,
-        /// How far it must have come for the answer.
+        /// The stage that the change must reach before the response is sent.
         stage: ChangeStage,
     },
 }
 
-/// A change of the voters.
+/// A change to the voter set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum VoterChange {
-    /// One more.
+    /// Adds a voter.
     Add(Voter),
-    /// One less.
+    /// Removes a voter.
     Remove(ReplicaKey),
-    /// One listens elsewhere, or speaks other versions.
+    /// Updates a voter's endpoints or supported versions.
     Update(Voter),
 }
 
-/// How far a change of the voters has come.
+/// The progress of a voter change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ChangeStage {
-    /// It could be made now, as far as the leader can say; it is not.
+    /// The leader has validated it, but does not apply it.
     Possible,
-    /// It is in the leader's log, and so counts.
+    /// It is in the leader's log, and so in effect.
     Appended,
     /// No later leader can undo it.
     Committed,
 }
 
-/// An answer.
+/// A response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reply {
-    /// Why the request was refused, if it was.
+    /// Why the request was rejected, if it was.
     pub error: ErrorCode,
-    /// The epoch of who answers.
+    /// The responder's epoch.
     pub epoch: LeaderEpoch,
     /// The leader of that epoch, when known.
     pub leader: Option<NodeId>,
-    /// What was asked for.
+    /// The part that is specific to the request.
     pub content: ReplyContent,
 }
 
-/// What an answer has beside the view of who gives it.
+/// The request-specific part of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplyContent {
-    /// Nothing: the request was refused, or asked for nothing.
+    /// The request was rejected, or its response has no content.
     Nothing,
-    /// To [`Request::Vote`].
+    /// The response to [`Request::Vote`].
     Vote {
-        /// Whether the candidate has, or in a pre-vote would have, the vote.
+        /// Whether the vote or pre-vote is granted.
         is_granted: bool,
     },
-    /// To [`Request::Fetch`].
+    /// The response to [`Request::Fetch`].
     Fetch {
         /// Everything below is committed; `None` until the leader knows.
         high_watermark: Option<Offset>,
-        /// What the replica gets.
+        /// The result of the fetch.
         fetched: Fetched,
     },
 }
 
-/// What a fetching replica gets.
+/// The result of a fetch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fetched {
     /// Nothing new.
     Nothing,
-    /// The log from the replica's end on, at least one batch. Who sends the answer adds the bytes, who receives it keeps
+    /// At least one batch from the replica's log end. The leader's driver attaches the bytes, and the follower's keeps
     /// them until [`crate::Action::Replicate`].
     Records,
-    /// The two logs part: the last epoch of the leader's up to the replica's last one, and where it ends.
+    /// The logs diverge. Holds the leader's largest epoch up to the replica's last one, and its end offset.
     Diverging(LogEnd),
     /// The leader has deleted these records: the replica must start from this snapshot.
     Snapshot(SnapshotId),

@@ -1,4 +1,4 @@
-//! What a node is in its epoch.
+//! The Raft roles.
 
 use std::collections::BTreeSet;
 
@@ -6,26 +6,26 @@ use model::{Instant, NodeId, Offset};
 
 use crate::leader::Leader;
 
-/// See the module.
+/// A node's role in its current epoch.
 #[derive(Debug)]
 pub(crate) enum Role {
-    /// Before its start.
+    /// Not started yet.
     Idle,
-    /// Knows no leader; a voter waits until then before it asks for votes.
+    /// Knows no leader. A voter starts an election at `until`.
     Unattached { until: Instant },
-    /// Asks whether it would be elected, which disturbs nobody (KIP-996).
+    /// Requests pre-votes, which leave the epoch unchanged (KIP-996).
     Prospective(Ballot),
-    /// Wants to lead the epoch.
+    /// Requests votes.
     Candidate(Ballot),
     /// Leads the epoch.
     Leader(Box<Leader>),
     /// Fetches from the epoch's leader.
     Follower(Follower),
-    /// Has led the epoch, tells the others, and lets them go first until then.
+    /// Has resigned. It notifies the other voters, and does not campaign before `until`.
     Resigned { until: Instant, successors: Vec<NodeId> },
 }
 
-/// Votes as they come in, this node's own included.
+/// The votes received so far, including this node's own.
 #[derive(Clone, Debug)]
 pub(crate) struct Ballot {
     pub granted: BTreeSet<NodeId>,
@@ -33,20 +33,20 @@ pub(crate) struct Ballot {
     pub until: Instant,
 }
 
-/// A node that has a leader.
+/// The state of the follower role.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Follower {
     pub leader: NodeId,
-    /// When the leader counts as gone unless it is heard of.
+    /// When the fetch timeout expires.
     pub until: Instant,
-    /// Whether the leader has answered in this epoch. Then votes against it are refused.
+    /// Whether the leader has responded in this epoch. If so, pre-votes are rejected.
     pub has_fetched: bool,
-    /// Whether something fetched is on its way to the log.
+    /// Whether fetched records or a snapshot are still being written.
     pub is_busy: bool,
-    /// What the leader said is committed.
+    /// The leader's high watermark.
     pub high_watermark: Offset,
-    /// When this node looks whether it is among the voters as it wants to be.
-    pub look_at: Instant,
+    /// When this node next checks whether its entry in the voter set needs a change.
+    pub check_entry_at: Instant,
 }
 
 impl Ballot {

@@ -1,4 +1,4 @@
-//! When the next snapshot is due, see [`SnapshotPolicy`].
+//! Snapshot scheduling.
 
 use std::time::Duration;
 
@@ -9,14 +9,14 @@ use crate::{SnapshotId, SnapshotPolicy};
 /// How long to wait before a failed snapshot is tried again.
 const RETRY: Duration = Duration::from_secs(30);
 
-/// See the module.
+/// Decides when the next snapshot is due under a [`SnapshotPolicy`].
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SnapshotSchedule {
     policy: SnapshotPolicy,
     newest: Option<SnapshotId>,
-    /// Committed since the newest one, in batches' bytes.
+    /// Bytes committed since the latest snapshot.
     bytes: u64,
-    /// Appended since anything was committed last; counts once something is again.
+    /// Bytes appended since the last commit; added to `bytes` at the next one.
     bytes_uncommitted: u64,
     interval_start: Instant,
     in_flight: Option<SnapshotId>,
@@ -76,7 +76,7 @@ impl SnapshotSchedule {
         Some(id)
     }
 
-    /// When time alone makes one due. It does not while one is being written, or when the last one has everything.
+    /// When the interval makes a snapshot due; `None` while one is being written or the latest is up to date.
     pub(crate) fn deadline(&self, committed: Offset) -> Option<Instant> {
         let interval = self.policy.interval_max?;
         if self.in_flight.is_some() || self.covers(committed) {
@@ -85,7 +85,7 @@ impl SnapshotSchedule {
         Some((self.interval_start + interval).max(self.not_before))
     }
 
-    /// The end of the one that was asked for.
+    /// Records the result of the snapshot in flight.
     pub(crate) fn done(&mut self, id: SnapshotId, is_written: bool, now: Instant) {
         if self.in_flight != Some(id) {
             return;
@@ -99,7 +99,7 @@ impl SnapshotSchedule {
         }
     }
 
-    /// Another node's snapshot took the place of everything.
+    /// Records that a snapshot fetched from the leader has replaced the log.
     pub(crate) fn installed(&mut self, id: SnapshotId, now: Instant) {
         (self.newest, self.bytes, self.bytes_uncommitted, self.interval_start) = (Some(id), 0, 0, now);
     }

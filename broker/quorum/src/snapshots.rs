@@ -1,4 +1,4 @@
-//! When to take a snapshot of the metadata, and which snapshots and how much of the log may then go.
+//! Snapshot and retention policies of the metadata log.
 
 use std::time::Duration;
 
@@ -18,8 +18,8 @@ pub struct SnapshotId {
 pub struct SnapshotPolicy {
     /// `metadata.log.max.record.bytes.between.snapshots`: this many bytes of batches since the last one.
     pub record_bytes_max: u64,
-    /// `metadata.log.max.snapshot.interval.ms`: this long since the last one, if anything was committed; `None` (0 in
-    /// the file) never.
+    /// `metadata.log.max.snapshot.interval.ms`: this long since the last one, if anything was committed. `None` (0 in the
+    /// configuration) disables it.
     pub interval_max: Option<Duration>,
 }
 
@@ -29,7 +29,7 @@ impl Default for SnapshotPolicy {
     }
 }
 
-/// How much of log and snapshots is kept; `None` is without limit.
+/// Retention limits of the metadata log and its snapshots; `None` is unlimited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RetentionPolicy {
     /// `metadata.max.retention.bytes`, of log and snapshots together.
@@ -47,7 +47,7 @@ impl Default for RetentionPolicy {
 /// One snapshot on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotFile {
-    /// Its name.
+    /// Its id.
     pub id: SnapshotId,
     /// Its length.
     pub size_bytes: u64,
@@ -55,34 +55,34 @@ pub struct SnapshotFile {
     pub last_contained_log_timestamp: TimestampMs,
 }
 
-/// The log behind the snapshots.
+/// The segments of the metadata log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogExtent {
     /// The first offset that can be read.
     pub start: Offset,
-    /// Base offset and length of each segment, ascending; the last one is being written and stays.
+    /// Base offset and size of each segment, ascending. The last one is active and is never deleted.
     pub segments: Vec<(Offset, u64)>,
 }
 
 impl LogExtent {
-    /// What the segments hold that are still needed when the log starts at `start`.
+    /// The size of the segments that remain if the log starts at `start`.
     fn size_bytes_from(&self, start: Offset) -> u64 {
         let ends = self.segments.iter().skip(1).map(|(base, _)| *base).chain([Offset(i64::MAX)]);
         self.segments.iter().zip(ends).filter(|(_, end)| *end > start).map(|((_, size), _)| size).sum()
     }
 }
 
-/// What may go.
+/// What retention deletes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cleanup {
-    /// Where the log shall start, when it shall move; whole segments below may be deleted.
+    /// The new log start, if it advances. Whole segments below it may be deleted.
     pub log_start: Option<Offset>,
     /// Snapshots to delete, oldest first.
     pub delete: Vec<SnapshotId>,
 }
 
-/// Decides what retention removes: oldest snapshots first, each only when a later one exists, and the log up to the end
-/// of the oldest snapshot that stays. The newest snapshot always stays, and nothing at or above `high_watermark` goes.
+/// Decides what retention deletes: the oldest snapshots first, and the log up to the end of the oldest remaining one. It
+/// never deletes the latest snapshot or anything at or above `high_watermark`.
 ///
 /// `snapshots` is ordered by id, oldest first.
 pub fn cleanup(

@@ -1,4 +1,4 @@
-//! Single steps one by one, and `simulation` for all of them together.
+//! Tests of single steps. `simulation` tests them together.
 
 mod simulation;
 mod voter_changes;
@@ -83,7 +83,7 @@ fn a_single_voter_elects_itself_commits_and_resigns() {
     assert_eq!((leadership.epoch(), leadership.epoch_start()), (LeaderEpoch(1), Offset(0)));
     assert_eq!(batch.voters(Offset(0)), [(Offset(2), dynamic_voters())]);
 
-    // A flush of what was there before commits nothing.
+    // Flushing only the earlier log commits nothing.
     assert_eq!(act(quorum.step(Event::Flushed { end: Offset(0) }, at(1)).unwrap()), []);
     assert_eq!(quorum.committed(), None);
     assert_eq!(act(quorum.step(appended(3, 174), at(1)).unwrap()), []);
@@ -107,7 +107,7 @@ fn a_single_voter_elects_itself_commits_and_resigns() {
 
     assert_eq!(act(quorum.step(Event::Shutdown, at(3)).unwrap()), [Action::Resign { epoch: LeaderEpoch(1) }]);
     assert_eq!((quorum.leadership(), quorum.describe((at(3), TimestampMs(0)))), (None, None));
-    // A write that was on its way when the node resigned commits nothing.
+    // An append that was in flight when the node resigned commits nothing.
     assert_eq!(act(quorum.step(appended(9, 1), at(4)).unwrap()), []);
     assert_eq!(act(quorum.step(Event::Start, at(5)).unwrap()), [], "a resigned node does not come back");
 }
@@ -155,7 +155,7 @@ fn the_first_batch_is_what_kafka_writes() {
 }
 
 #[test]
-fn the_file_is_what_kafka_writes() {
+fn quorum_state_matches_kafka() {
     let elected = ElectionState { epoch: LeaderEpoch(1), leader: Some(NodeId(1)), voted: None };
     // Kafka 4.3.1 with static voters: {"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,
     // "currentVoters":[{"voterId":1}],"data_version":0}
@@ -176,14 +176,14 @@ fn the_file_is_what_kafka_writes() {
 
 #[test]
 #[should_panic(expected = "was not persisted")]
-fn a_node_whose_election_was_not_persisted_does_not_go_on() {
+fn stepping_without_persisting_the_election_panics() {
     let mut quorum = Quorum::open(config(), boot(), at(0)).unwrap();
     drop(quorum.step(Event::Start, at(0)).unwrap());
     let _ = quorum.step(Event::Tick, at(1));
 }
 
 #[test]
-fn a_log_ahead_of_the_file_and_a_vote_for_another_are_outdone() {
+fn a_new_epoch_exceeds_those_of_the_log_and_of_quorum_state() {
     for (election, last_epoch, expected) in [
         (None, 0, 1),
         (None, 7, 8),
@@ -204,7 +204,7 @@ fn a_log_ahead_of_the_file_and_a_vote_for_another_are_outdone() {
 }
 
 #[test]
-fn voter_sets_that_cannot_work_are_refused_by_name() {
+fn invalid_voter_sets_are_rejected() {
     let none = VoterHistory::new(VoterSet::from_static([]));
     assert_eq!(
         Quorum::open(config(), Boot { voters: none, ..boot() }, at(0)).unwrap_err(),
@@ -232,9 +232,9 @@ fn a_bootstrap_server_can_name_the_leader_of_a_newer_epoch() {
     assert_eq!((quorum.leader(), quorum.has_working_leader()), (Some(NodeId(7)), false));
 }
 
-/// Words that no node says in earnest must not cost this one its vote, its leader or its epochs.
+/// Malformed requests must not change this node's vote, leader or epoch.
 #[test]
-fn nonsense_changes_nothing() {
+fn malformed_requests_change_nothing() {
     let other = ReplicaKey { id: NodeId(2), directory_id: Uuid([2; 16]) };
     let voters = VoterHistory::new(VoterSet::from_voters([voter(key()), voter(other)]).unwrap());
     let mut quorum = Quorum::open(config(), Boot { voters, ..boot() }, at(0)).unwrap();
@@ -248,28 +248,28 @@ fn nonsense_changes_nothing() {
         log_end,
         is_pre_vote: false,
     };
-    let nobody = NodeId(-1);
+    let invalid_id = NodeId(-1);
     for request in [
         vote(i32::MAX, 2, log_end),
         vote(1, -1, log_end),
         vote(1, 2, LogEnd { epoch: LeaderEpoch(1), ..log_end }),
         vote(1, 2, LogEnd { offset: Offset(-1), ..log_end }),
         Request::BeginEpoch { epoch: LeaderEpoch(i32::MAX), leader: NodeId(2) },
-        Request::BeginEpoch { epoch: LeaderEpoch(1), leader: nobody },
-        Request::EndEpoch { epoch: LeaderEpoch(1), leader: nobody, successors: Vec::new() },
+        Request::BeginEpoch { epoch: LeaderEpoch(1), leader: invalid_id },
+        Request::EndEpoch { epoch: LeaderEpoch(1), leader: invalid_id, successors: Vec::new() },
     ] {
-        let asked = Event::Asked { id: RequestId(1), request: request.clone() };
-        let actions = act(quorum.step(asked, at(1)).unwrap());
-        let is_refused =
+        let event = Event::Asked { id: RequestId(1), request: request.clone() };
+        let actions = act(quorum.step(event, at(1)).unwrap());
+        let is_rejected =
             matches!(&actions[..], [Action::Reply { reply, .. }] if reply.error == ErrorCode::InvalidRequest);
-        assert!(is_refused, "{request:?}: {actions:?}");
+        assert!(is_rejected, "{request:?}: {actions:?}");
     }
     assert_eq!(*quorum.election(), before);
 }
 
-/// A tick that changes nothing must not be wanted: its deadline would stay in the past and keep a processor busy.
+/// A tick that changes nothing must not be scheduled: its deadline would stay in the past and cause a busy loop.
 #[test]
-fn no_tick_is_wanted_when_the_last_snapshot_has_everything() {
+fn no_tick_is_scheduled_when_the_latest_snapshot_is_current() {
     let mut quorum = Quorum::open(config(), boot(), at(0)).unwrap();
     let _ = persist(&mut quorum, Event::Start, at(0));
     act(quorum.step(appended(10, 100), at(1)).unwrap());
@@ -288,7 +288,7 @@ fn no_tick_is_wanted_when_the_last_snapshot_has_everything() {
     assert_eq!(
         act(quorum.step(appended(12, 100), at(200_000)).unwrap()),
         [],
-        "an append asks for nothing, whatever is due"
+        "an append never requests a snapshot"
     );
     let due = act(quorum.step(Event::Flushed { end: Offset(12) }, at(200_000)).unwrap());
     assert!(due.iter().any(|action| matches!(action, Action::TakeSnapshot(_))), "{due:?}");
@@ -312,10 +312,10 @@ fn snapshots_are_due_by_bytes_and_by_time_and_one_at_a_time() {
     assert_eq!(grow(&mut quorum, 11, 1, 2), [Action::Commit(Offset(11)), Action::TakeSnapshot(snapshot(11))]);
     // Not another one while this one is being written.
     assert_eq!(grow(&mut quorum, 12, 5000, 3), [Action::Commit(Offset(12))]);
-    // The end of one asks for nothing: the next one was asked of a caller that could not take it, and never came.
+    // Completing a snapshot requests no other, because the driver could not take it at that point. The next tick does.
     assert_eq!(act(quorum.step(Event::SnapshotWritten(snapshot(11)), at(4)).unwrap()), []);
     assert_eq!(act(quorum.step(Event::Tick, at(4)).unwrap()), [Action::TakeSnapshot(snapshot(12))]);
-    // A failed one is tried again, a while later, of the state as it is then.
+    // A failed snapshot is retried after a backoff, at the offset that is committed by then.
     assert_eq!(act(quorum.step(Event::SnapshotFailed(snapshot(12)), at(5)).unwrap()), []);
     assert_eq!(grow(&mut quorum, 13, 1, 6), [Action::Commit(Offset(13))]);
     assert_eq!(act(quorum.step(Event::Tick, at(30_005)).unwrap()), [Action::TakeSnapshot(snapshot(13))]);
@@ -348,7 +348,7 @@ fn retention_removes_old_snapshots_and_the_log_below_the_oldest_that_stays() {
             cleanup.delete.iter().map(|id| id.end_offset.0).collect::<Vec<_>>(),
         )
     };
-    assert_eq!(run(None, None, i64::MAX, 100), (None, vec![]), "no limit, nothing goes");
+    assert_eq!(run(None, None, i64::MAX, 100), (None, vec![]), "no limit, nothing is deleted");
     assert_eq!(run(Some(1020), Some(10_000), 5_000, 100), (None, vec![]), "exactly at the limit");
     assert_eq!(run(Some(1019), None, 0, 100), (Some(40), vec![0]));
     assert_eq!(run(Some(600), None, 0, 100), (Some(90), vec![0, 40]), "the newest snapshot stays");

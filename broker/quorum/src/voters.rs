@@ -1,5 +1,5 @@
-//! The voter set: which replicas elect the leader and make records durable, and the `kraft.version` that says how it is
-//! kept.
+//! The voter set: the replicas that elect the leader and commit records, and the `kraft.version` that determines where
+//! the set is stored.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -10,8 +10,7 @@ use wire::voters_record::{Endpoint, KRaftVersionFeature, Voter as VoterRecord};
 
 use crate::{QuorumError, ReplicaKey};
 
-/// The newest `kraft.version` that this crate speaks: 0 = voters come from the configuration, 1 = they are kept in the
-/// log (KIP-853).
+/// The highest supported `kraft.version`: 0 takes the voters from the configuration, 1 stores them in the log (KIP-853).
 pub const KRAFT_VERSION_MAX: i16 = 1;
 
 /// The first `kraft.version` under which voters can be changed.
@@ -35,7 +34,7 @@ pub struct Voter {
     pub key: ReplicaKey,
     /// Its controller listeners; may be empty under `kraft.version` 0.
     pub endpoints: Vec<VoterEndpoint>,
-    /// The levels of `kraft.version` that it speaks.
+    /// The levels of `kraft.version` that it supports.
     pub kraft_versions: RangeInclusive<i16>,
 }
 
@@ -45,8 +44,8 @@ impl Voter {
         Voter { key, endpoints, kraft_versions: 0..=KRAFT_VERSION_MAX }
     }
 
-    /// Whether the same is known of both. Apache Kafka writes endpoints in any order.
-    pub(crate) fn agrees(&self, other: &Voter) -> bool {
+    /// Whether both entries are equal, ignoring the order of endpoints, which Apache Kafka does not preserve.
+    pub(crate) fn is_equivalent(&self, other: &Voter) -> bool {
         let has_all = self.endpoints.iter().all(|endpoint| other.endpoints.contains(endpoint));
         (self.key, self.endpoints.len(), &self.kraft_versions)
             == (other.key, other.endpoints.len(), &other.kraft_versions)
@@ -54,7 +53,7 @@ impl Voter {
     }
 }
 
-/// The voters by node id, and how they are kept.
+/// The voters by node id, and the `kraft.version`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VoterSet {
     kraft_version: i16,
@@ -106,7 +105,7 @@ impl VoterSet {
         }))
     }
 
-    /// The control record that keeps this set in a log under `kraft.version` 1.
+    /// The control record that stores this set in the log under `kraft.version` 1.
     pub fn to_record(&self) -> VotersRecord {
         let voters = self.voters.values().map(|voter| VoterRecord {
             voter_id: voter.key.id.0,
@@ -138,7 +137,7 @@ impl VoterSet {
         self.voters.get(&id)
     }
 
-    /// This set with `voter`, in the place of the one with its node id if there is one.
+    /// This set with `voter` added, replacing any voter with the same node id.
     pub(crate) fn with(&self, voter: Voter) -> VoterSet {
         let mut set = self.clone();
         set.voters.insert(voter.key.id, voter);
@@ -167,25 +166,25 @@ impl VoterSet {
         self.voters.len() / 2 + 1
     }
 
-    /// Whether there is no voter, which no quorum can work with.
+    /// Whether the set is empty, which no working quorum is.
     pub fn is_empty(&self) -> bool {
         self.voters.is_empty()
     }
 
-    /// Whether `replica` votes: same node, and same directory where both sides know theirs.
+    /// Whether `replica` is a voter: the node id matches, and so does the directory id if the set has one.
     pub fn contains(&self, replica: ReplicaKey) -> bool {
         self.key_of(replica).is_some()
     }
 
-    /// By which key a replica votes, if it does.
+    /// The key under which a replica is a voter, if it is one.
     pub(crate) fn key_of(&self, replica: ReplicaKey) -> Option<ReplicaKey> {
         let key = self.voters.get(&replica.id)?.key;
         [Uuid::ZERO, replica.directory_id].contains(&key.directory_id).then_some(key)
     }
 }
 
-/// The voters as the log has changed them. A set counts as soon as its record is in the log, and no more when that is cut
-/// off.
+/// The voter sets in the log. A set takes effect as soon as its record is appended, and is reverted if the record is
+/// truncated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VoterHistory {
     first: VoterSet,
@@ -199,39 +198,39 @@ impl VoterHistory {
         Self { first, later: Vec::new() }
     }
 
-    /// The voters that count now.
+    /// The voter set in effect.
     pub fn current(&self) -> &VoterSet {
         self.later.last().map_or(&self.first, |(_, set)| set)
     }
 
-    /// The voters that will count whatever is cut off.
+    /// The latest committed voter set.
     pub(crate) fn committed(&self) -> &VoterSet {
         &self.first
     }
 
-    /// Whether there is a set that may still be cut off.
+    /// Whether there is an uncommitted voter set.
     pub(crate) fn is_changing(&self) -> bool {
         !self.later.is_empty()
     }
 
-    /// The voters that count again if the newest are cut off. Those before them are settled, though this node may not have
-    /// heard of it: there is one change at a time.
+    /// The voter set that applies again if the latest is truncated. It is committed even if this node does not know that
+    /// yet, because only one change is in progress at a time.
     pub(crate) fn previous(&self) -> Option<&VoterSet> {
         let (_, earlier) = self.later.split_last()?;
         Some(earlier.last().map_or(&self.first, |(_, set)| set))
     }
 
-    /// The log has another set at `offset`.
+    /// Records a voter set appended at `offset`.
     pub fn push(&mut self, offset: Offset, set: VoterSet) {
         self.later.push((offset, set));
     }
 
-    /// The log was cut off from `end` on.
+    /// Drops the sets at or after `end`, when the log is truncated.
     pub(crate) fn truncate(&mut self, end: Offset) {
         self.later.retain(|(offset, _)| *offset < end);
     }
 
-    /// Everything before `committed` stays: older sets are never needed again. Whether that is news of a set.
+    /// Marks everything before `committed` as committed and drops older sets. Returns whether a new set was committed.
     pub(crate) fn commit(&mut self, committed: Offset) -> bool {
         let settled = self.later.partition_point(|(offset, _)| *offset < committed);
         if let Some((_, set)) = self.later.drain(..settled).next_back() {

@@ -1,4 +1,4 @@
-//! Requests of others to this node, and of this node to others.
+//! Inbound and outbound Raft requests.
 
 use std::time::Duration;
 
@@ -9,20 +9,20 @@ use crate::leader::ParkedFetch;
 use crate::role::Role;
 use crate::{ChangeStage, LogEnd, ReplicaKey, Reply, ReplyContent, Request, RequestId, VoterChange};
 
-/// How far ahead another node's epoch may be. One election a second for half a year does not get there, and a made up one could
-/// leave no epochs for later.
-const EPOCH_LEAP_MAX: i32 = 1 << 24;
+/// The most that another node's epoch may be ahead. One election per second for half a year stays below it, while a
+/// forged epoch could otherwise exhaust the epoch range.
+const EPOCH_JUMP_MAX: i32 = 1 << 24;
 
-/// Whether a log may end so whose replica wants votes in `epoch`.
-fn may_end(log_end: LogEnd, epoch: LeaderEpoch, is_pre_vote: bool) -> bool {
+/// Whether `log_end` is possible for a candidate in `epoch`.
+fn is_valid_log_end(log_end: LogEnd, epoch: LeaderEpoch, is_pre_vote: bool) -> bool {
     log_end.offset.0 >= 0
         && log_end.epoch.0 >= 0
         && (log_end.epoch < epoch || is_pre_vote && log_end.epoch == epoch)
 }
 
 impl Quorum {
-    pub(super) fn refusal(&self, error: ErrorCode) -> Reply {
-        // Hearsay is not passed on: two nodes could tell each other for ever of a leader that is gone.
+    pub(super) fn error_reply(&self, error: ErrorCode) -> Reply {
+        // Name only a leader with direct contact, or two nodes could report a dead leader to each other forever.
         let leader = match &self.role {
             Role::Leader(_) => Some(self.own_id()),
             Role::Follower(follower) if follower.has_fetched => Some(follower.leader),
@@ -31,7 +31,7 @@ impl Quorum {
         Reply { error, epoch: self.election.epoch, leader, content: ReplyContent::Nothing }
     }
 
-    pub(super) fn answer(
+    pub(super) fn handle_request(
         &mut self,
         id: RequestId,
         request: Request,
@@ -41,37 +41,39 @@ impl Quorum {
         let is_stale = |epoch: LeaderEpoch| epoch < self.election.epoch;
         let reply = match request {
             _ if matches!(self.role, Role::Idle) || self.is_stopping => {
-                self.refusal(ErrorCode::BrokerNotAvailable)
+                self.error_reply(ErrorCode::BrokerNotAvailable)
             }
-            Request::Vote { epoch, log_end, is_pre_vote, .. } if !may_end(log_end, epoch, is_pre_vote) => {
-                self.refusal(ErrorCode::InvalidRequest)
+            Request::Vote { epoch, log_end, is_pre_vote, .. }
+                if !is_valid_log_end(log_end, epoch, is_pre_vote) =>
+            {
+                self.error_reply(ErrorCode::InvalidRequest)
             }
             Request::Vote { epoch, .. }
             | Request::BeginEpoch { epoch, .. }
             | Request::EndEpoch { epoch, .. }
                 if is_stale(epoch) =>
             {
-                self.refusal(ErrorCode::FencedLeaderEpoch)
+                self.error_reply(ErrorCode::FencedLeaderEpoch)
             }
             Request::Vote { epoch, candidate: ReplicaKey { id, .. }, .. }
             | Request::BeginEpoch { epoch, leader: id }
             | Request::EndEpoch { epoch, leader: id, .. }
-                if id.0 < 0 || epoch.0.saturating_sub(self.election.epoch.0) > EPOCH_LEAP_MAX =>
+                if id.0 < 0 || epoch.0.saturating_sub(self.election.epoch.0) > EPOCH_JUMP_MAX =>
             {
-                self.refusal(ErrorCode::InvalidRequest)
+                self.error_reply(ErrorCode::InvalidRequest)
             }
             Request::Vote { epoch, candidate, voter, log_end, is_pre_vote } => {
                 let own = self.config.replica;
                 if voter.id != own.id || ![Uuid::ZERO, own.directory_id].contains(&voter.directory_id) {
-                    self.refusal(ErrorCode::InvalidVoterKey)
+                    self.error_reply(ErrorCode::InvalidVoterKey)
                 } else {
                     self.adopt(epoch, None, now, actions);
-                    self.vote(candidate, log_end, is_pre_vote, now)
+                    self.handle_vote(candidate, log_end, is_pre_vote, now)
                 }
             }
             Request::BeginEpoch { epoch, leader } => {
                 self.adopt(epoch, Some(leader), now, actions);
-                self.refusal(if self.election.leader == Some(leader) {
+                self.error_reply(if self.election.leader == Some(leader) {
                     ErrorCode::None
                 } else {
                     ErrorCode::InvalidRequest
@@ -79,13 +81,13 @@ impl Quorum {
             }
             Request::EndEpoch { epoch, leader, successors } => {
                 self.adopt(epoch, Some(leader), now, actions);
-                self.succeed(leader, &successors, now);
-                self.refusal(ErrorCode::None)
+                self.on_leader_resigned(leader, &successors, now);
+                self.error_reply(ErrorCode::None)
             }
             Request::Fetch { epoch, replica, log_end, high_watermark, wait_max } => {
                 let deadline = now + wait_max.min(FETCH_WAIT_MAX);
                 let parked = ParkedFetch { id, log_end, high_watermark, deadline };
-                match self.fetch(epoch, replica, parked, now, actions) {
+                match self.handle_fetch(epoch, replica, parked, now, actions) {
                     Some(reply) => reply,
                     None => return,
                 }
@@ -100,46 +102,48 @@ impl Quorum {
         actions.push(Action::Reply { id, reply });
     }
 
-    /// Who is to be asked something in this role, and from when on.
-    pub(super) fn wanted_calls(&self) -> Vec<(NodeId, Instant)> {
+    /// The nodes that the current role must send a request to, each with the earliest time.
+    pub(super) fn due_requests(&self) -> Vec<(NodeId, Instant)> {
         let own_id = self.own_id();
         let others = self.voters().iter().map(|voter| voter.key).filter(|voter| voter.id != own_id);
-        let at_once = |id| (id, Instant::default());
+        let immediately = |id| (id, Instant::default());
         let wanted: Vec<(NodeId, Instant)> = match &self.role {
             _ if self.awaits_log_end => Vec::new(),
             Role::Prospective(ballot) | Role::Candidate(ballot) => {
-                others.map(|voter| voter.id).filter(|id| ballot.is_open(*id)).map(at_once).collect()
+                others.map(|voter| voter.id).filter(|id| ballot.is_open(*id)).map(immediately).collect()
             }
             Role::Leader(leader) => {
-                let silence = self.config.timeouts.fetch / 2;
+                let resend_interval = self.config.timeouts.fetch / 2;
                 let due = |voter| match leader.has_fetched(voter) {
-                    true => leader.heard_at(voter) + silence,
+                    true => leader.last_contact(voter) + resend_interval,
                     false => Instant::default(),
                 };
                 others.map(|voter| (voter.id, due(voter))).collect()
             }
-            Role::Resigned { successors, .. } => successors.iter().copied().map(at_once).collect(),
+            Role::Resigned { successors, .. } => successors.iter().copied().map(immediately).collect(),
             Role::Follower(follower) => {
                 let may_fetch =
                     !follower.is_busy && self.log.flushed_end() == self.log.end() && !self.is_stopping;
-                may_fetch.then(|| at_once(follower.leader)).into_iter().collect()
+                may_fetch.then(|| immediately(follower.leader)).into_iter().collect()
             }
-            // Anybody may know the leader.
-            Role::Unattached { .. } if !self.is_voter() && !self.is_stopping => {
-                others.map(|voter| voter.id).chain(self.config.servers.iter().copied()).map(at_once).collect()
-            }
+            // Any voter or bootstrap server may know the leader.
+            Role::Unattached { .. } if !self.is_voter() && !self.is_stopping => others
+                .map(|voter| voter.id)
+                .chain(self.config.servers.iter().copied())
+                .map(immediately)
+                .collect(),
             Role::Idle | Role::Unattached { .. } => Vec::new(),
         };
-        let free = |(id, due): (NodeId, Instant)| match self.calls.get(&id) {
+        let if_idle = |(id, due): (NodeId, Instant)| match self.calls.get(&id) {
             None => Some((id, due)),
             Some(Call { id: None, not_before }) => Some((id, due.max(*not_before))),
             Some(Call { id: Some(_), .. }) => None,
         };
-        wanted.into_iter().filter_map(free).collect()
+        wanted.into_iter().filter_map(if_idle).collect()
     }
 
-    pub(super) fn ask_others(&mut self, now: Instant, actions: &mut Vec<Action>) {
-        for (to, due) in self.wanted_calls() {
+    pub(super) fn send_requests(&mut self, now: Instant, actions: &mut Vec<Action>) {
+        for (to, due) in self.due_requests() {
             if due > now {
                 continue;
             }
@@ -153,13 +157,13 @@ impl Quorum {
 
     pub(super) fn request_to(&mut self, to: NodeId, now: Instant) -> Option<Request> {
         let (epoch, own) = (self.election.epoch, self.config.replica);
-        let change = self.wanted_change();
+        let change = self.needed_change();
         if let (Role::Follower(follower), Some(change)) = (&mut self.role, change)
-            && now >= follower.look_at
+            && now >= follower.check_entry_at
         {
-            follower.look_at = now + self.config.timeouts.fetch;
+            follower.check_entry_at = now + self.config.timeouts.fetch;
             let stage = match change {
-                // What is awaited here must not need this node's next fetch.
+                // The response must not depend on this node's next fetch.
                 VoterChange::Add(_) | VoterChange::Update(_) => ChangeStage::Appended,
                 VoterChange::Remove(_) => ChangeStage::Committed,
             };
@@ -186,7 +190,7 @@ impl Quorum {
                 replica: own,
                 log_end: self.log.last(),
                 high_watermark: Some(self.committed.unwrap_or(Offset(0))),
-                // Who asks for the leader need not wait for its news.
+                // A fetch that only discovers the leader need not be parked.
                 wait_max: if matches!(self.role, Role::Follower(_)) {
                     FETCH_WAIT_MAX
                 } else {
@@ -196,7 +200,7 @@ impl Quorum {
         })
     }
 
-    pub(super) fn answered(
+    pub(super) fn handle_response(
         &mut self,
         from: NodeId,
         id: RequestId,
@@ -215,17 +219,17 @@ impl Quorum {
         }
         let Some(reply) = reply else { return Ok(()) };
         mistakes::inject!(LatePreVoteIsAVote if matches!(self.role, Role::Candidate(_)) => let is_awaited = true);
-        // A voter of Apache Kafka's names the leader that it had, also while it would vote for another.
+        // An Apache Kafka voter names its previous leader even while it grants a pre-vote.
         let is_vote_against_leader = matches!(self.role, Role::Prospective(_))
             && matches!(reply.content, ReplyContent::Vote { is_granted: true })
             && (reply.epoch, reply.leader) == (self.election.epoch, self.election.leader);
-        // An answer to what was asked in another role tells of elections alone.
+        // A response to a request from an earlier role only updates the epoch and the leader.
         if !is_vote_against_leader && self.adopt(reply.epoch, reply.leader, now, actions) || !is_awaited {
             return Ok(());
         }
         if !reply.error.is_none() {
             if reply.epoch == self.election.epoch && reply.leader.is_none() {
-                self.succeed(from, &[], now);
+                self.on_leader_resigned(from, &[], now);
             }
             return Ok(());
         }
@@ -235,11 +239,11 @@ impl Quorum {
                 self.count_votes(now, actions)?;
             }
             (Role::Follower(_), ReplyContent::Fetch { high_watermark, fetched }) => {
-                self.follow(id, high_watermark, fetched, now, actions)?;
+                self.handle_fetch_response(id, high_watermark, fetched, now, actions)?;
             }
             (Role::Resigned { successors, .. }, ReplyContent::Nothing) => successors.retain(|id| *id != from),
             (Role::Leader(_), ReplyContent::Nothing) => {
-                // It knows now; it will fetch, or be told again.
+                // The voter knows the epoch now. If it does not fetch, BeginQuorumEpoch is sent again.
                 self.calls.insert(from, Call { id: None, not_before: now + self.config.timeouts.fetch / 2 });
             }
             _ => {}

@@ -1,4 +1,4 @@
-//! Who leads: time that passes, pre-votes, votes, the first batch of an epoch, and its end.
+//! Leader election: timeouts, pre-votes, votes, the first batch of an epoch, and resignation.
 
 use std::collections::BTreeSet;
 
@@ -19,29 +19,29 @@ impl Quorum {
             return self.campaign(now, actions);
         }
         if self.election.leader == Some(self.own_id()) {
-            // The others may still follow this node, which does not lead any more.
+            // The other voters may still follow this node, which is no longer the leader.
             self.resign(now, actions);
             return Ok(());
         }
-        // Who would disturb a leader is refused, so there is no need to wait long.
-        let until = self.some_time(now, self.config.timeouts.election / 5);
-        self.become_one(Role::Unattached { until }, actions);
+        // Pre-votes are rejected while there is a leader, so a short wait is safe.
+        let until = self.random_deadline(now, self.config.timeouts.election / 5);
+        self.transition_to(Role::Unattached { until }, actions);
         Ok(())
     }
 
-    /// Gives up one role for another.
-    pub(super) fn become_one(&mut self, role: Role, actions: &mut Vec<Action>) {
+    /// Changes the role, and fails the pending requests of a former leader.
+    pub(super) fn transition_to(&mut self, role: Role, actions: &mut Vec<Action>) {
         self.calls.clear();
         if let Role::Leader(leader) = std::mem::replace(&mut self.role, role) {
             self.awaits_log_end = true;
             actions.push(Action::Resign { epoch: leader.leadership.epoch });
             for id in leader.into_waiting() {
-                actions.push(Action::Reply { id, reply: self.refusal(ErrorCode::NotLeaderOrFollower) });
+                actions.push(Action::Reply { id, reply: self.error_reply(ErrorCode::NotLeaderOrFollower) });
             }
         }
     }
 
-    /// Takes note of what another node knows of elections. Returns whether that has changed this node's role.
+    /// Adopts the epoch and leader that another node reported. Returns whether this node's role changed.
     pub(super) fn adopt(
         &mut self,
         epoch: LeaderEpoch,
@@ -49,7 +49,7 @@ impl Quorum {
         now: Instant,
         actions: &mut Vec<Action>,
     ) -> bool {
-        // That this node leads can only be said of an epoch in which it does, or did before it was restarted.
+        // If this node is named as the leader, it either still leads that epoch or did before a restart.
         let leader = leader.filter(|leader| *leader != self.own_id());
         let is_newer = epoch > self.election.epoch;
         let is_settled = matches!(self.role, Role::Leader(_) | Role::Follower(_));
@@ -68,51 +68,55 @@ impl Quorum {
                 has_fetched: false,
                 is_busy: false,
                 high_watermark: Offset(0),
-                look_at: now + self.config.timeouts.fetch,
+                check_entry_at: now + self.config.timeouts.fetch,
             }),
-            None => Role::Unattached { until: self.election_time(now) },
+            None => Role::Unattached { until: self.election_deadline(now) },
         };
-        self.become_one(role, actions);
+        self.transition_to(role, actions);
         true
     }
 
-    /// When a voter that hears of no leader wants to be one.
-    pub(super) fn election_time(&mut self, now: Instant) -> Instant {
+    /// When a voter without a leader starts an election.
+    pub(super) fn election_deadline(&mut self, now: Instant) -> Instant {
         let election = self.config.timeouts.election;
-        self.some_time(now + election, election)
+        self.random_deadline(now + election, election)
     }
 
-    /// Leads no more, or says so after a restart, and tells the others who should be next.
+    /// Resigns, also after a restart as the leader, and sends the preferred successors to the other voters.
     pub(super) fn resign(&mut self, now: Instant, actions: &mut Vec<Action>) {
         let own_id = self.own_id();
         let successors = match &self.role {
             Role::Leader(leader) => leader.successors(self.voters(), own_id),
             _ => self.voters().iter().map(|voter| voter.key.id).filter(|id| *id != own_id).collect(),
         };
-        let until = self.election_time(now);
-        self.become_one(Role::Resigned { until, successors }, actions);
+        let until = self.election_deadline(now);
+        self.transition_to(Role::Resigned { until, successors }, actions);
     }
 
-    /// What has become due.
-    pub(super) fn pass_time(&mut self, now: Instant, actions: &mut Vec<Action>) -> Result<(), QuorumError> {
+    /// Handles the current role's expired timeouts.
+    pub(super) fn handle_timeouts(
+        &mut self,
+        now: Instant,
+        actions: &mut Vec<Action>,
+    ) -> Result<(), QuorumError> {
         match &self.role {
             Role::Unattached { until } if now >= *until && self.may_campaign() => {
                 self.campaign(now, actions)?
             }
             Role::Resigned { until, .. } if now >= *until && self.may_campaign() => {
-                // Its own epoch has had its leader.
+                // The current epoch already had a leader.
                 self.next_epoch()?;
                 self.campaign(now, actions)?;
             }
-            // Nobody tells who does not vote of the next leader: it asks, once all know that it leads no more.
+            // An observer gets no BeginQuorumEpoch. Once the voters know of its resignation, it discovers the new leader.
             Role::Resigned { until, successors }
                 if (now >= *until || successors.is_empty()) && !self.may_campaign() && !self.is_stopping =>
             {
-                self.become_one(Role::Unattached { until: now }, actions);
+                self.transition_to(Role::Unattached { until: now }, actions);
             }
             Role::Prospective(ballot) if now >= ballot.until => {
-                let until = self.some_time(now, self.config.timeouts.election_backoff_max);
-                self.become_one(Role::Unattached { until }, actions);
+                let until = self.random_deadline(now, self.config.timeouts.election_backoff_max);
+                self.transition_to(Role::Unattached { until }, actions);
             }
             Role::Candidate(ballot) if now >= ballot.until => self.campaign(now, actions)?,
             Role::Follower(follower) if now >= follower.until => {
@@ -120,22 +124,22 @@ impl Quorum {
                     self.campaign(now, actions)?;
                 } else {
                     mistakes::inject!(ObserverSticksToASilentLeader => { self.role = Role::Follower(Follower { until: now + self.config.timeouts.fetch, ..*follower }); return Ok(()) });
-                    self.become_one(Role::Unattached { until: now }, actions);
+                    self.transition_to(Role::Unattached { until: now }, actions);
                 }
             }
-            Role::Leader(leader) if self.majority_until(leader).is_some_and(|until| now >= until) => {
+            Role::Leader(leader) if self.check_quorum_deadline(leader).is_some_and(|until| now >= until) => {
                 self.resign(now, actions);
             }
-            Role::Leader(_) => self.give_up_change(now, actions),
+            Role::Leader(_) => self.time_out_change(now, actions),
             _ => {}
         }
         Ok(())
     }
 
-    /// When a leader must think that the others have another one.
-    pub(super) fn majority_until(&self, leader: &Leader) -> Option<Instant> {
-        let patience = self.config.timeouts.fetch.mul_f32(1.5);
-        Some(leader.had_majority_at(self.voters(), self.own_id())? + patience)
+    /// The check-quorum deadline: the leader resigns then, unless a majority has fetched in the meantime.
+    pub(super) fn check_quorum_deadline(&self, leader: &Leader) -> Option<Instant> {
+        let timeout = self.config.timeouts.fetch.mul_f32(1.5);
+        Some(leader.majority_contact_at(self.voters(), self.own_id())? + timeout)
     }
 
     pub(super) fn next_epoch(&mut self) -> Result<(), QuorumError> {
@@ -144,20 +148,20 @@ impl Quorum {
         Ok(())
     }
 
-    /// Asks for pre-votes.
+    /// Starts an election by requesting pre-votes.
     pub(super) fn campaign(&mut self, now: Instant, actions: &mut Vec<Action>) -> Result<(), QuorumError> {
         let ballot = self.new_ballot(now);
-        self.become_one(Role::Prospective(ballot), actions);
+        self.transition_to(Role::Prospective(ballot), actions);
         self.count_votes(now, actions)
     }
 
-    /// With this node's own vote, if it has one.
+    /// A new ballot, with this node's own vote if it is a voter.
     fn new_ballot(&mut self, now: Instant) -> Ballot {
         let granted = self.is_voter().then(|| self.own_id()).into_iter().collect();
-        Ballot { granted, refused: BTreeSet::new(), until: self.election_time(now) }
+        Ballot { granted, refused: BTreeSet::new(), until: self.election_deadline(now) }
     }
 
-    /// Goes on with an election that is won, here or in its first half.
+    /// Advances the election once the pre-vote or the vote is decided.
     pub(super) fn count_votes(&mut self, now: Instant, actions: &mut Vec<Action>) -> Result<(), QuorumError> {
         let (majority, count) = (self.voters().majority(), self.voters().len());
         mistakes::inject!(ElectionIsWonOneVoteShort => let majority = majority - 1);
@@ -167,32 +171,32 @@ impl Quorum {
             self.next_epoch()?;
             self.election.voted = Some(self.config.replica);
             let ballot = self.new_ballot(now);
-            self.become_one(Role::Candidate(ballot), actions);
+            self.transition_to(Role::Candidate(ballot), actions);
         }
         match &self.role {
             Role::Candidate(ballot) if ballot.granted.len() >= majority => {
                 let granted = ballot.granted.iter().copied().collect();
-                self.lead(granted, now, actions);
+                self.become_leader(granted, now, actions);
             }
             Role::Candidate(ballot) | Role::Prospective(ballot)
                 if ballot.refused.len() > count - majority =>
             {
-                let until = self.some_time(now, self.config.timeouts.election_backoff_max);
-                self.become_one(Role::Unattached { until }, actions);
+                let until = self.random_deadline(now, self.config.timeouts.election_backoff_max);
+                self.transition_to(Role::Unattached { until }, actions);
             }
             _ => {}
         }
         Ok(())
     }
 
-    pub(super) fn lead(&mut self, granted: Vec<NodeId>, now: Instant, actions: &mut Vec<Action>) {
+    pub(super) fn become_leader(&mut self, granted: Vec<NodeId>, now: Instant, actions: &mut Vec<Action>) {
         let leadership = Leadership { epoch: self.election.epoch, epoch_start: self.log.end() };
         self.election = ElectionState { leader: Some(self.own_id()), voted: None, ..self.election };
-        self.become_one(Role::Leader(Box::new(Leader::new(leadership, now))), actions);
+        self.transition_to(Role::Leader(Box::new(Leader::new(leadership, now))), actions);
         actions.extend([Action::Lead(leadership), Action::Append(self.first_batch(leadership, granted))]);
     }
 
-    /// LeaderChange; and the voters, when only the formatted snapshot has them, or when this one listens elsewhere now.
+    /// LeaderChange, plus the voter set if only the bootstrap snapshot has it or this node's entry is out of date.
     pub(super) fn first_batch(&self, leadership: Leadership, granted: Vec<NodeId>) -> ControlBatch {
         let voter = |id: NodeId| LeaderChangeVoter { voter_id: id.0, voter_directory_id: Uuid::ZERO };
         let voters = self.voters();
@@ -202,7 +206,7 @@ impl Quorum {
             voters: voters.iter().map(|entry| voter(entry.key.id)).collect(),
             granting_voters: granted.into_iter().map(voter).collect(),
         })];
-        let changed = match self.wanted_change() {
+        let changed = match self.needed_change() {
             Some(VoterChange::Update(own)) => Some(voters.with(own)),
             _ => self.writes_bootstrap_voters().then(|| voters.clone()),
         };
@@ -214,8 +218,8 @@ impl Quorum {
         ControlBatch { epoch: leadership.epoch, records }
     }
 
-    /// A vote in the current epoch.
-    pub(super) fn vote(
+    /// Handles a vote or pre-vote request in the current epoch.
+    pub(super) fn handle_vote(
         &mut self,
         candidate: ReplicaKey,
         log_end: LogEnd,
@@ -223,7 +227,7 @@ impl Quorum {
         now: Instant,
     ) -> Reply {
         let may_vote = match &self.role {
-            // Who hears from its leader helps nobody to replace it.
+            // A follower in contact with its leader does not help to replace it.
             Role::Follower(follower) => is_pre_vote && !follower.has_fetched,
             Role::Leader(leader) => is_pre_vote && leader.high_watermark.is_none(),
             Role::Candidate(_) | Role::Resigned { .. } => is_pre_vote,
@@ -233,31 +237,31 @@ impl Quorum {
                     || match self.election {
                         ElectionState { voted: Some(voted), .. } => {
                             mistakes::inject!(VoteIsGivenTwice => let voted = candidate);
-                            voted.may_be(candidate)
+                            voted.may_match(candidate)
                         }
                         ElectionState { leader, .. } => leader.is_none(),
                     }
             }
         };
         let own_end = self.log.last();
-        let has_all = log_end >= own_end;
-        mistakes::inject!(VoteIgnoresLastEpoch if log_end.offset >= own_end.offset => let has_all = true);
-        mistakes::inject!(VoteIgnoresLength if log_end.epoch == own_end.epoch => let has_all = true);
-        let is_granted = may_vote && has_all;
+        let is_up_to_date = log_end >= own_end;
+        mistakes::inject!(VoteIgnoresLastEpoch if log_end.offset >= own_end.offset => let is_up_to_date = true);
+        mistakes::inject!(VoteIgnoresLength if log_end.epoch == own_end.epoch => let is_up_to_date = true);
+        let is_granted = may_vote && is_up_to_date;
         if is_granted && !is_pre_vote {
             self.election.voted = Some(candidate);
-            let until = self.election_time(now);
+            let until = self.election_deadline(now);
             self.calls.clear();
             self.role = Role::Unattached { until };
         }
-        Reply { content: ReplyContent::Vote { is_granted }, ..self.refusal(ErrorCode::None) }
+        Reply { content: ReplyContent::Vote { is_granted }, ..self.error_reply(ErrorCode::None) }
     }
 
-    /// A node's process has ended. Who follows it need not wait for as long as it may be silent.
-    pub(super) fn miss(&mut self, node: NodeId, now: Instant) {
-        // The other followers have to notice too before they vote.
+    /// A node's process has exited. Its followers need not wait for the full fetch timeout.
+    pub(super) fn on_process_exit(&mut self, node: NodeId, now: Instant) {
+        // The other followers must notice too before they grant votes.
         let election = self.config.timeouts.election;
-        let until = self.some_time(now + election / 10, election / 5);
+        let until = self.random_deadline(now + election / 10, election / 5);
         if let Role::Follower(follower) = &mut self.role
             && follower.leader == node
             && follower.has_fetched
@@ -267,13 +271,13 @@ impl Quorum {
         }
     }
 
-    /// A leader leads no more: the best successor asks for votes at once, the others a little later.
-    pub(super) fn succeed(&mut self, leader: NodeId, successors: &[NodeId], now: Instant) {
-        let place = successors.iter().position(|id| *id == self.own_id());
+    /// The leader has resigned: the preferred successor starts an election immediately, the others after a backoff.
+    pub(super) fn on_leader_resigned(&mut self, leader: NodeId, successors: &[NodeId], now: Instant) {
+        let rank = successors.iter().position(|id| *id == self.own_id());
         let backoff = self.config.timeouts.election_backoff_max;
-        let until = match place {
-            Some(place) => now + backoff.mul_f64(place as f64 / successors.len() as f64),
-            None => self.some_time(now, backoff),
+        let until = match rank {
+            Some(rank) => now + backoff.mul_f64(rank as f64 / successors.len() as f64),
+            None => self.random_deadline(now, backoff),
         };
         if let Role::Follower(follower) = &mut self.role
             && follower.leader == leader

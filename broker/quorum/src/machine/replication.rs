@@ -1,4 +1,4 @@
-//! The log from its leader to the others: what a replica gets, what it does with that, and what is committed.
+//! Log replication: serving fetches, applying fetch responses, and advancing the high watermark.
 
 use std::cmp::Ordering;
 
@@ -10,10 +10,10 @@ use crate::role::Role;
 use crate::{Fetched, LogEnd, ReplicaKey, Reply, ReplyContent, RequestId, SnapshotId};
 
 impl Quorum {
-    /// Commits what is committed now. A leader's high watermark moves only once it includes a record of its own epoch,
-    /// because only then is what came before safe from an older leader; a follower's is what its leader says, as far as
-    /// this node has it on disk.
-    pub(super) fn advance(&mut self, now: Instant, actions: &mut Vec<Action>) {
+    /// Advances the committed offset. A leader's high watermark moves only once it includes a record of its own epoch,
+    /// because only then can no other leader overwrite the earlier records. A follower uses the leader's high watermark,
+    /// up to its own flushed offset.
+    pub(super) fn advance_commit(&mut self, now: Instant, actions: &mut Vec<Action>) {
         let voters = self.voters.current();
         let committed = match &mut self.role {
             Role::Leader(leader) => {
@@ -22,7 +22,7 @@ impl Quorum {
                     return;
                 }
                 leader.high_watermark = leader.high_watermark.max(Some(end));
-                // The others may have it on disk before this node.
+                // The followers may flush before the leader does.
                 end.min(self.log.flushed_end())
             }
             Role::Follower(follower) => follower.high_watermark.min(self.log.flushed_end()),
@@ -34,13 +34,13 @@ impl Quorum {
             actions.push(Action::Commit(committed));
             if self.voters.commit(committed) {
                 self.voters_are_bootstrap = false;
-                self.end_change(now, actions);
+                self.complete_change(now, actions);
             }
         }
     }
 
-    /// `None` when the fetch waits for news.
-    pub(super) fn fetch(
+    /// Returns `None` if the fetch is parked.
+    pub(super) fn handle_fetch(
         &mut self,
         epoch: LeaderEpoch,
         replica: ReplicaKey,
@@ -49,29 +49,29 @@ impl Quorum {
         actions: &mut Vec<Action>,
     ) -> Option<Reply> {
         match epoch.cmp(&self.election.epoch) {
-            Ordering::Less => return Some(self.refusal(ErrorCode::FencedLeaderEpoch)),
-            Ordering::Greater => return Some(self.refusal(ErrorCode::UnknownLeaderEpoch)),
+            Ordering::Less => return Some(self.error_reply(ErrorCode::FencedLeaderEpoch)),
+            Ordering::Greater => return Some(self.error_reply(ErrorCode::UnknownLeaderEpoch)),
             Ordering::Equal => {}
         }
-        let offered = self.offer(fetch.log_end);
+        let result = self.fetch_result(fetch.log_end);
         let voters = self.voters.current();
         let Role::Leader(leader) = &mut self.role else {
-            return Some(self.refusal(ErrorCode::NotLeaderOrFollower));
+            return Some(self.error_reply(ErrorCode::NotLeaderOrFollower));
         };
-        if let Fetched::Diverging(_) | Fetched::Snapshot(_) = offered {
-            leader.heard(voters, replica, now);
-            mistakes::inject!(DivergingVoterCountsForTheCommit => leader.fetched(voters, replica, fetch.log_end.offset, self.log.end(), now));
-            mistakes::inject!(DivergingVoterCountsForTheCommit => self.advance(now, actions));
-            return Some(self.fetched(offered));
+        if let Fetched::Diverging(_) | Fetched::Snapshot(_) = result {
+            leader.record_contact(voters, replica, now);
+            mistakes::inject!(DivergingVoterCountsForTheCommit => leader.record_fetch(voters, replica, fetch.log_end.offset, self.log.end(), now));
+            mistakes::inject!(DivergingVoterCountsForTheCommit => self.advance_commit(now, actions));
+            return Some(self.fetch_reply(result));
         }
-        leader.fetched(voters, replica, fetch.log_end.offset, self.log.end(), now);
+        leader.record_fetch(voters, replica, fetch.log_end.offset, self.log.end(), now);
         leader.park(fetch);
-        self.advance(now, actions);
+        self.advance_commit(now, actions);
         None
     }
 
-    /// What a replica gets whose log ends there.
-    pub(super) fn offer(&self, replica_end: LogEnd) -> Fetched {
+    /// Decides what to send to a replica whose log ends at `replica_end`.
+    pub(super) fn fetch_result(&self, replica_end: LogEnd) -> Fetched {
         let start = self.log.start();
         let is_new = replica_end == LogEnd::default() && start.offset == Offset(0);
         let is_behind = replica_end.offset < start.offset
@@ -93,23 +93,29 @@ impl Quorum {
         }
     }
 
-    pub(super) fn fetched(&self, fetched: Fetched) -> Reply {
+    pub(super) fn fetch_reply(&self, fetched: Fetched) -> Reply {
         let high_watermark = match &self.role {
             Role::Leader(leader) => leader.high_watermark,
             _ => None,
         };
-        Reply { content: ReplyContent::Fetch { high_watermark, fetched }, ..self.refusal(ErrorCode::None) }
-    }
-
-    /// Answers the fetches for which there is news, or no time left.
-    pub(super) fn answer_parked(&mut self, now: Instant, actions: &mut Vec<Action>) {
-        let Role::Leader(leader) = &mut self.role else { return };
-        for fetch in leader.take_parked(self.log.end(), now) {
-            actions.push(Action::Reply { id: fetch.id, reply: self.fetched(self.offer(fetch.log_end)) });
+        Reply {
+            content: ReplyContent::Fetch { high_watermark, fetched },
+            ..self.error_reply(ErrorCode::None)
         }
     }
 
-    pub(super) fn follow(
+    /// Completes the parked fetches that have new data or have expired.
+    pub(super) fn complete_parked_fetches(&mut self, now: Instant, actions: &mut Vec<Action>) {
+        let Role::Leader(leader) = &mut self.role else { return };
+        for fetch in leader.take_parked(self.log.end(), now) {
+            actions.push(Action::Reply {
+                id: fetch.id,
+                reply: self.fetch_reply(self.fetch_result(fetch.log_end)),
+            });
+        }
+    }
+
+    pub(super) fn handle_fetch_response(
         &mut self,
         id: RequestId,
         high_watermark: Option<Offset>,
@@ -122,7 +128,7 @@ impl Quorum {
         follower.has_fetched = true;
         follower.high_watermark = follower.high_watermark.max(high_watermark.unwrap_or(Offset(0)));
         match fetched {
-            Fetched::Nothing => self.advance(now, actions),
+            Fetched::Nothing => self.advance_commit(now, actions),
             Fetched::Records => {
                 follower.is_busy = true;
                 actions.push(Action::Replicate(id));
@@ -145,18 +151,18 @@ impl Quorum {
         Ok(())
     }
 
-    /// A snapshot has come. It replaces the log only while nobody counts on that.
+    /// Installs a fetched snapshot, unless the role has changed or the log is already committed past it.
     pub(super) fn install(&mut self, id: SnapshotId, now: Instant, actions: &mut Vec<Action>) {
         let is_following = matches!(&self.role, Role::Follower(follower) if follower.is_busy);
         if is_following && self.committed < Some(id.end_offset) {
             actions.push(Action::InstallSnapshot(id));
         } else {
-            self.free_follower(true, now);
+            self.finish_fetch(true, now);
         }
     }
 
-    /// What a follower was given has come to its end.
-    pub(super) fn free_follower(&mut self, has_failed: bool, now: Instant) {
+    /// The follower has finished with a fetch response and may fetch again, after a backoff if it failed.
+    pub(super) fn finish_fetch(&mut self, has_failed: bool, now: Instant) {
         if let Role::Follower(follower) = &mut self.role {
             follower.is_busy = false;
             if has_failed {

@@ -1,9 +1,9 @@
-//! Changes of the voters (KIP-853).
+//! Voter set changes (KIP-853).
 //!
-//! A set counts as soon as its record is in a log. Two sets that follow each other differ by one voter, so that each
-//! majority of the one meets each majority of the other; for that to hold of all sets that any log has, a leader changes
-//! nothing before its own epoch and the last change are committed. A leader that is not in the new set goes on until that
-//! is committed, counts others only, and then resigns.
+//! A voter set takes effect as soon as its record is in the log. Consecutive sets differ by one voter, so any two of
+//! their majorities intersect. To keep that true across all logs, a leader makes no change until its own epoch and the
+//! previous change are committed. A leader that removes itself keeps leading until the change commits, does not count
+//! itself toward the majority, and then resigns.
 
 use std::time::Duration;
 
@@ -15,11 +15,11 @@ use crate::role::Role;
 use crate::voters::KRAFT_VERSION_DYNAMIC;
 use crate::{ChangeStage, ControlBatch, ControlRecord, Reply, RequestId, Voter, VoterChange, VoterSet};
 
-/// How long a change may take to be committed before who asked is told that nobody knows.
+/// How long a request waits for its change to commit before it times out with an unknown outcome.
 const COMMIT_WAIT_MAX: Duration = Duration::from_secs(2);
 
 impl Quorum {
-    /// `None` when the answer comes with the commit.
+    /// Returns `None` if the response is deferred until the change commits.
     pub(super) fn change_voters(
         &mut self,
         id: RequestId,
@@ -31,7 +31,7 @@ impl Quorum {
     ) -> Option<Reply> {
         let voters = match self.changed_voters(epoch, change, stage, now) {
             Ok(voters) => voters,
-            Err(error) => return Some(self.refusal(error)),
+            Err(error) => return Some(self.error_reply(error)),
         };
         if stage != ChangeStage::Possible {
             let records = vec![ControlRecord::Voters(voters)];
@@ -42,11 +42,11 @@ impl Quorum {
                 leader.change = Some(WaitingChange { id, deadline: now + COMMIT_WAIT_MAX });
                 None
             }
-            _ => Some(self.refusal(ErrorCode::None)),
+            _ => Some(self.error_reply(ErrorCode::None)),
         }
     }
 
-    /// The voters after a change, or why it cannot be made now, by the codes of Kafka.
+    /// The voter set after a change, or the Kafka error code that rejects it.
     fn changed_voters(
         &self,
         epoch: Option<LeaderEpoch>,
@@ -62,7 +62,7 @@ impl Quorum {
         }
         let voters = self.voters();
         let is_valid = match &change {
-            VoterChange::Add(voter) | VoterChange::Update(voter) => self.can_be_reached(voter),
+            VoterChange::Add(voter) | VoterChange::Update(voter) => self.is_reachable(voter),
             VoterChange::Remove(voter) => voter.directory_id != Uuid::ZERO,
         };
         if !is_valid {
@@ -85,7 +85,7 @@ impl Quorum {
                 Err(ErrorCode::InvalidRequest)
             }
             VoterChange::Add(voter) => {
-                // One that lags behind, or is gone, could keep everything from being committed.
+                // A lagging or dead voter could block all commits.
                 let caught_up_at = leader.caught_up_at(voter.key);
                 let is_up_to_date =
                     caught_up_at.is_some_and(|at| now.saturating_since(at) < self.config.timeouts.fetch);
@@ -100,12 +100,12 @@ impl Quorum {
                 Err(ErrorCode::VoterNotFound)
             }
             VoterChange::Update(voter) => Ok(voters.with(voter)),
-            // Nobody could ever lead again.
+            // No leader could ever be elected again.
             VoterChange::Remove(_) if voters.len() == 1 => Err(ErrorCode::InvalidRequest),
             VoterChange::Remove(voter) => {
                 let voters = voters.without(voter.id);
-                // Without a living majority it could neither be committed nor undone.
-                match leader.had_majority_at(&voters, self.own_id()) {
+                // Without a live majority, the change could be neither committed nor undone.
+                match leader.majority_contact_at(&voters, self.own_id()) {
                     Some(at) if now.saturating_since(at) >= self.config.timeouts.fetch => {
                         Err(ErrorCode::RequestTimedOut)
                     }
@@ -115,50 +115,53 @@ impl Quorum {
         }
     }
 
-    /// Whether a voter has a directory, and listens where this one does.
-    fn can_be_reached(&self, voter: &Voter) -> bool {
+    /// Whether a voter has a directory id and an endpoint on this node's controller listener.
+    fn is_reachable(&self, voter: &Voter) -> bool {
         let listener = self.config.endpoints.first().map(|endpoint| &endpoint.listener);
         let mut endpoints = voter.endpoints.iter();
         voter.key.directory_id != Uuid::ZERO
             && listener.is_none_or(|listener| endpoints.any(|endpoint| endpoint.listener == *listener))
     }
 
-    /// The newest set of voters is committed.
-    pub(super) fn end_change(&mut self, now: Instant, actions: &mut Vec<Action>) {
+    /// Completes the pending change once the latest voter set is committed.
+    pub(super) fn complete_change(&mut self, now: Instant, actions: &mut Vec<Action>) {
         let Role::Leader(leader) = &mut self.role else { return };
         if let Some(change) = leader.change.take() {
-            actions.push(Action::Reply { id: change.id, reply: self.refusal(ErrorCode::None) });
+            actions.push(Action::Reply { id: change.id, reply: self.error_reply(ErrorCode::None) });
         }
         if !self.is_voter() {
             self.resign(now, actions);
         }
     }
 
-    /// Whoever has waited too long for the end of a change is told that nobody knows.
-    pub(super) fn give_up_change(&mut self, now: Instant, actions: &mut Vec<Action>) {
+    /// Times out a pending change whose deadline has passed. It may still commit later.
+    pub(super) fn time_out_change(&mut self, now: Instant, actions: &mut Vec<Action>) {
         let Role::Leader(leader) = &mut self.role else { return };
         if let Some(change) = leader.change.take_if(|change| now >= change.deadline) {
-            actions.push(Action::Reply { id: change.id, reply: self.refusal(ErrorCode::RequestTimedOut) });
+            actions
+                .push(Action::Reply { id: change.id, reply: self.error_reply(ErrorCode::RequestTimedOut) });
         }
     }
 
-    /// What this node wants to be different about itself among the voters.
-    pub(super) fn wanted_change(&self) -> Option<VoterChange> {
+    /// The change that this node needs to its own entry in the voter set.
+    pub(super) fn needed_change(&self) -> Option<VoterChange> {
         let (own, voters, config) = (self.config.replica, self.voters(), &self.config);
         if voters.kraft_version() < KRAFT_VERSION_DYNAMIC || config.endpoints.is_empty() {
             return None;
         }
         let voter = Voter::new(own, config.endpoints.clone());
         match voters.get(own.id) {
-            Some(known) if known.key == own => (!known.agrees(&voter)).then_some(VoterChange::Update(voter)),
-            // The node has lost the disk that it voted with.
+            Some(known) if known.key == own => {
+                (!known.is_equivalent(&voter)).then_some(VoterChange::Update(voter))
+            }
+            // The node has lost the disk that it was added with.
             Some(lost) if config.joins => Some(VoterChange::Remove(lost.key)),
             None if config.joins => Some(VoterChange::Add(voter)),
             _ => None,
         }
     }
 
-    /// Whether the voters are in no log yet.
+    /// Whether the bootstrap voters have yet to be written to the log.
     pub(super) fn writes_bootstrap_voters(&self) -> bool {
         self.voters_are_bootstrap && !self.voters.is_changing() && self.voters().kraft_version() > 0
     }

@@ -1,10 +1,10 @@
-//! Several nodes on a network that loses, delays and repeats messages, with disks that lose what was not flushed; voters
-//! come and go, in some runs by themselves, and then whole disks are lost too; one thread, one seed, one run.
+//! A seeded, single-threaded simulation of several nodes. The network loses, delays and duplicates messages, and disks
+//! lose unflushed data. Voters are added and removed; in runs with auto-join, whole disks are lost too.
 //!
-//! Checked all the time: one leader an epoch, epochs on disk grow, a leader has all that was ever committed, nodes that
-//! know an offset to be committed have the same records before it, on disk. In the end, when nothing fails any more but a
-//! minority stays dead: within ten seconds there is a leader, and what it appends is committed on every living node.
-//! Voters changed one by one.
+//! Invariants: each epoch has one leader, persisted epochs never decrease, a leader has all committed records, and nodes
+//! agree on the flushed records below a committed offset. At the end the faults stop, but a minority stays down. A leader
+//! must then be elected within ten seconds, and its appends must commit on every live node. Each voter change must add or
+//! remove at most one voter.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -16,8 +16,8 @@ use crate::*;
 /// How long nodes, links and disks fail, and how long they may take to recover from that.
 const FAULTS: Duration = Duration::from_secs(30);
 const RECOVERY: Duration = Duration::from_secs(10);
-/// A request that is not answered by then has failed.
-const REQUEST_LIMIT: Duration = Duration::from_secs(2);
+/// The request timeout.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 struct Rng(u64);
 
@@ -49,10 +49,10 @@ struct Record {
 /// What survives a crash: the log up to its last flush, and any part of the rest.
 struct Disk {
     replica: ReplicaKey,
-    /// With which voters it was formatted.
+    /// The voters that it was formatted with.
     first_voters: VoterSet,
     election: Option<ElectionState>,
-    /// From offset 0, also what a snapshot stands for.
+    /// All records from offset 0, including those that a snapshot covers.
     records: Vec<Record>,
     flushed: usize,
     log_start: LogEnd,
@@ -68,10 +68,10 @@ struct Node {
 struct Process {
     quorum: Quorum,
     committed: usize,
-    /// Requests of others: who asked, the request's number there, and from where on records are wanted.
-    asked: BTreeMap<RequestId, (usize, RequestId, usize)>,
-    /// Requests to others without an answer, and by which id each was asked.
-    waiting: BTreeMap<RequestId, NodeId>,
+    /// Inbound requests: the sender, its request id, and the fetch offset.
+    inbound: BTreeMap<RequestId, (usize, RequestId, usize)>,
+    /// Outbound requests in flight, with the id of their destination.
+    in_flight: BTreeMap<RequestId, NodeId>,
     fetched: BTreeMap<RequestId, Vec<Record>>,
     snapshot: Vec<Record>,
 }
@@ -79,7 +79,7 @@ struct Process {
 enum Message {
     Request { from: usize, to: usize, id: RequestId, request: Request },
     Reply { from: usize, to: usize, id: RequestId, reply: Reply, records: Vec<Record> },
-    Late { node: usize, incarnation: u64, to: NodeId, id: RequestId },
+    Timeout { node: usize, incarnation: u64, to: NodeId, id: RequestId },
     Flushed { node: usize, incarnation: u64, end: usize },
     Snapshot { node: usize, incarnation: u64, from: usize, id: SnapshotId },
 }
@@ -89,17 +89,17 @@ struct World {
     rng: Rng,
     now: Instant,
     nodes: Vec<Node>,
-    /// Whether nodes make themselves voters.
+    /// Whether nodes add themselves to the voter set.
     joins: bool,
     messages: BTreeMap<(Instant, u64), Message>,
     next_number: u64,
-    cut: BTreeSet<(usize, usize)>,
+    blocked: BTreeSet<(usize, usize)>,
     is_failing: bool,
     leaders: BTreeMap<LeaderEpoch, (usize, u64)>,
     committed: Vec<Record>,
 }
 
-/// Who asks in the name of an administrator, and hears no answers.
+/// The sender of administrator requests. Responses to it are dropped.
 const ADMINISTRATOR: usize = usize::MAX;
 
 impl Disk {
@@ -134,15 +134,15 @@ impl Disk {
     }
 }
 
-/// A node as a voter, that may have moved.
+/// A node's voter entry. A different port simulates a changed endpoint.
 fn voter(replica: ReplicaKey, port: u16) -> Voter {
     let endpoint =
         VoterEndpoint { listener: "CONTROLLER".into(), host: format!("node-{}", replica.id), port };
     Voter::new(replica, vec![endpoint])
 }
 
-/// What stands for a node whose id is not known, and back.
-fn stand_in(node: usize) -> NodeId {
+/// A node's placeholder id as a bootstrap server; `node_of` is the inverse.
+fn bootstrap_id(node: usize) -> NodeId {
     NodeId(-2 - node as i32)
 }
 
@@ -152,7 +152,7 @@ fn node_of(id: NodeId) -> usize {
 
 #[test]
 #[allow(clippy::print_stdout, reason = "the seed of a failure is shown with it")]
-fn promises_hold_over_crashes_cuts_and_lost_messages() {
+fn invariants_hold_under_crashes_partitions_and_lost_messages() {
     let number = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u64>().expect("a number"));
     let seeds = match number("OTTLA_SEED") {
         Some(seed) => seed..seed + 1,
@@ -167,9 +167,9 @@ fn promises_hold_over_crashes_cuts_and_lost_messages() {
         elections += world.leaders.len() as u64;
         changes += world.check_changes() as u64;
     }
-    assert!(elections > count, "{elections} elections in {count} runs show nothing");
+    assert!(elections > count, "{elections} elections in {count} runs are too few");
     println!("{elections} elections, {changes} changes of voters");
-    assert!(changes > count, "{changes} changes of voters in {count} runs show nothing");
+    assert!(changes > count, "{changes} changes of voters in {count} runs are too few");
 }
 
 impl World {
@@ -178,11 +178,11 @@ impl World {
         (0..8).for_each(|_| _ = rng.below(2));
         let voter_count = [1, 2, 3, 3, 3, 4, 5][rng.below(7) as usize];
         let node_count = voter_count + rng.below(3) as usize;
-        let nobody = VoterSet::from_static([]);
-        let first = (0..voter_count).map(|node| voter(Disk::new(node, 0, nobody.clone()).replica, 0));
+        let no_voters = VoterSet::from_static([]);
+        let first = (0..voter_count).map(|node| voter(Disk::new(node, 0, no_voters.clone()).replica, 0));
         let first = VoterSet::from_voters(first).unwrap();
         let nodes = (0..node_count).map(|node| {
-            let voters = if node < voter_count { &first } else { &nobody };
+            let voters = if node < voter_count { &first } else { &no_voters };
             Node { disk: Disk::new(node, 0, voters.clone()), process: None, incarnation: 0 }
         });
         let joins = rng.one_in(3);
@@ -194,7 +194,7 @@ impl World {
             joins,
             messages: BTreeMap::new(),
             next_number: 0,
-            cut: BTreeSet::new(),
+            blocked: BTreeSet::new(),
             is_failing: true,
             leaders: BTreeMap::new(),
             committed: Vec::new(),
@@ -205,13 +205,13 @@ impl World {
         (0..self.nodes.len()).for_each(|node| self.start(node));
         let end = Instant::default() + FAULTS;
         while self.now < end {
-            self.pass(end);
-            self.fail();
+            self.run_next(end);
+            self.inject_fault();
             self.write();
             self.change_voters();
         }
         self.is_failing = false;
-        self.cut.clear();
+        self.blocked.clear();
         let dead = self.some_minority();
         let is_alive = |(node, _): &(usize, &Node)| !dead.contains(node);
         for node in 0..self.nodes.len() {
@@ -219,14 +219,14 @@ impl World {
         }
         let end = end + RECOVERY;
         while self.now < end {
-            self.pass(end);
+            self.run_next(end);
         }
         self.write_all();
         let living = self.nodes.iter().enumerate().filter(is_alive);
         let written = living.map(|(_, node)| node.disk.records.len()).max().unwrap();
         let end = end + Duration::from_secs(2);
         while self.now < end {
-            self.pass(end);
+            self.run_next(end);
         }
         for (number, node) in self.nodes.iter().enumerate().filter(is_alive) {
             let committed = node.process.as_ref().map(|process| process.committed);
@@ -235,7 +235,7 @@ impl World {
         }
     }
 
-    /// Each set of voters that some log ends with: it may be the one that counts.
+    /// The latest voter set of each log. Any of them may take effect.
     fn newest_voters(&self) -> impl Iterator<Item = &VoterSet> {
         self.nodes.iter().map(|node| node.disk.voters_at(node.disk.records.len()))
     }
@@ -247,7 +247,7 @@ impl World {
         voters.is_empty() || living.count() >= voters.majority()
     }
 
-    /// Nodes that may be dead for ever.
+    /// A random set of nodes that can stay down without costing the quorum its majority.
     fn some_minority(&mut self) -> BTreeSet<usize> {
         let mut dead = BTreeSet::new();
         for _ in 0..self.rng.below(4) {
@@ -269,8 +269,8 @@ impl World {
         differences.inspect(|count| assert!(*count <= 1, "{count} voters changed at once")).sum()
     }
 
-    /// Lets the next thing happen, if it does before `end`.
-    fn pass(&mut self, end: Instant) {
+    /// Runs the next timer or message, if it is due before `end`.
+    fn run_next(&mut self, end: Instant) {
         let deadline = |(node, state): (usize, &Node)| {
             Some((state.process.as_ref()?.quorum.next_deadline()?.max(self.now), node))
         };
@@ -278,7 +278,7 @@ impl World {
         let message = self.messages.first_key_value().map(|(key, _)| key.0);
         match (timer, message) {
             (Some((at, node)), message) if at < end && message.is_none_or(|message| at < message) => {
-                // A deadline that nothing follows from would be met for ever.
+                // Always advance the clock, or a deadline without effect would loop forever.
                 self.now = at + Duration::from_nanos(1);
                 self.step(node, Event::Tick);
             }
@@ -291,16 +291,16 @@ impl World {
         }
     }
 
-    fn fail(&mut self) {
+    fn inject_fault(&mut self) {
         let node = self.rng.below(self.nodes.len() as u64) as usize;
         match self.rng.below(4000) {
             0..4 => self.crash(node),
             4..40 => self.start(node),
-            40..44 => drop(self.cut.insert((node, self.rng.below(self.nodes.len() as u64) as usize))),
+            40..44 => drop(self.blocked.insert((node, self.rng.below(self.nodes.len() as u64) as usize))),
             44..46 => (0..self.nodes.len()).for_each(|other| {
-                self.cut.extend([(node, other), (other, node)]);
+                self.blocked.extend([(node, other), (other, node)]);
             }),
-            46..52 => self.cut.clear(),
+            46..52 => self.blocked.clear(),
             52..53 => self.step(node, Event::Shutdown),
             53..54 if self.joins => self.lose_disk(node),
             _ => {}
@@ -313,7 +313,7 @@ impl World {
         voters.all(|voter| self.nodes[node_of(voter.key.id)].disk.replica == voter.key)
     }
 
-    /// A node comes back with an empty disk. Not while another voter's is lost: nobody promises to survive that.
+    /// Restarts a node with an empty disk, unless another voter's is lost too, which the quorum need not survive.
     fn lose_disk(&mut self, at: usize) {
         let lost = BTreeSet::from([at]);
         if self.has_all_disks() && self.newest_voters().all(|voters| self.can_elect(voters, &lost)) {
@@ -324,7 +324,7 @@ impl World {
         }
     }
 
-    /// An administrator asks some node for a change; not while a voter without its disk is still to be replaced.
+    /// Sends a voter change to a random node, unless a voter that lost its disk has yet to be replaced.
     fn change_voters(&mut self) {
         if !self.rng.one_in(15) || !self.has_all_disks() {
             return;
@@ -339,7 +339,7 @@ impl World {
         let stage = if self.rng.one_in(2) { ChangeStage::Appended } else { ChangeStage::Committed };
         let id = RequestId(self.number());
         if let Some(process) = &mut self.nodes[at].process {
-            process.asked.insert(id, (ADMINISTRATOR, id, 0));
+            process.inbound.insert(id, (ADMINISTRATOR, id, 0));
             let request = Request::ChangeVoters { epoch: None, change, stage };
             self.step(at, Event::Asked { id, request });
         }
@@ -378,15 +378,15 @@ impl World {
             replica: disk.replica,
             endpoints: voter(disk.replica, 0).endpoints,
             joins: self.joins,
-            servers: (0..node_count).map(stand_in).collect(),
+            servers: (0..node_count).map(bootstrap_id).collect(),
             timeouts: Timeouts::default(),
             snapshot: SnapshotPolicy { record_bytes_max: 40, interval_max: Some(Duration::from_secs(5)) },
         };
         node.process = Some(Process {
             quorum: Quorum::open(config, boot, self.now).unwrap(),
             committed: 0,
-            asked: BTreeMap::new(),
-            waiting: BTreeMap::new(),
+            inbound: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             fetched: BTreeMap::new(),
             snapshot: Vec::new(),
         });
@@ -403,7 +403,7 @@ impl World {
         node.disk.flushed = node.disk.records.len();
     }
 
-    /// Whoever leads may write.
+    /// Sometimes appends on a random node, if it is the leader.
     fn write(&mut self) {
         let node = self.rng.below(self.nodes.len() as u64) as usize;
         if self.rng.one_in(20) {
@@ -467,7 +467,7 @@ impl World {
         for _ in 0..copies {
             let delay =
                 if self.is_failing && self.rng.one_in(30) { self.rng.ms(3000) } else { self.rng.ms(10) };
-            if !self.cut.contains(&(from, to)) {
+            if !self.blocked.contains(&(from, to)) {
                 self.post(delay, message());
             }
         }
@@ -482,23 +482,23 @@ impl World {
                     Request::Fetch { log_end, .. } => log_end.offset.0 as usize,
                     _ => 0,
                 };
-                process.asked.insert(own_id, (from, id, start));
+                process.inbound.insert(own_id, (from, id, start));
                 self.step(to, Event::Asked { id: own_id, request });
             }
             Message::Reply { from, to, id, reply, records } => {
                 let Some(process) = &mut self.nodes[to].process else { return };
-                // Of another node when this one was started again meanwhile.
-                let asked = process.waiting.get(&id).copied().filter(|asked| node_of(*asked) == from);
-                if let Some(asked) = asked {
-                    process.waiting.remove(&id);
+                // After a restart, the request id may belong to a request to another node.
+                let sent_to = process.in_flight.get(&id).copied().filter(|sent_to| node_of(*sent_to) == from);
+                if let Some(sent_to) = sent_to {
+                    process.in_flight.remove(&id);
                     process.fetched.insert(id, records);
-                    self.step(to, Event::Answered { from: asked, id, reply: Some(reply) });
+                    self.step(to, Event::Answered { from: sent_to, id, reply: Some(reply) });
                 }
             }
-            Message::Late { node, incarnation, to, id } => {
+            Message::Timeout { node, incarnation, to, id } => {
                 let process = self.nodes[node].process_of(incarnation);
-                if process.is_some_and(|process| process.waiting.remove(&id).is_some()) {
-                    // Also when it is wrong, nothing is lost but time.
+                if process.is_some_and(|process| process.in_flight.remove(&id).is_some()) {
+                    // A false report costs only time.
                     let is_wrong = self.is_failing && self.rng.one_in(4);
                     if is_wrong || self.nodes[node_of(to)].process.is_none() {
                         self.step(node, Event::ProcessEnded(to));
@@ -520,7 +520,7 @@ impl World {
                 let source = &self.nodes[from];
                 let is_complete = source.process.is_some()
                     && source.disk.snapshot == Some(id)
-                    && !self.cut.contains(&(from, node));
+                    && !self.blocked.contains(&(from, node));
                 let records =
                     source.disk.records[..id.end_offset.0 as usize * usize::from(is_complete)].to_vec();
                 if let Some(process) = self.nodes[node].process_of(incarnation) {
@@ -543,7 +543,7 @@ impl World {
                     let state = *persist.state();
                     assert!(
                         disk.election.is_none_or(|before| before.epoch <= state.epoch),
-                        "the epoch went back"
+                        "the epoch decreased"
                     );
                     if !crashes || writes_first {
                         disk.election = Some(state);
@@ -570,7 +570,7 @@ impl World {
                 assert_eq!(disk.election.map(|election| election.epoch), Some(leadership.epoch()));
                 assert!(
                     disk.records.starts_with(&self.committed),
-                    "node {at} leads without what was committed"
+                    "node {at} leads without all committed records"
                 );
             }
             Action::Append(batch) => {
@@ -580,24 +580,24 @@ impl World {
             Action::Commit(offset) => self.commit(at, offset.0 as usize),
             Action::TakeSnapshot(id) => self.take_snapshot(at, id, events),
             Action::Resign { epoch } => {
-                // Somebody may have been appending when it happened.
+                // An append may have been in flight.
                 let count = self.rng.below(2);
                 events.push_back(self.append_records(at, epoch, count, Vec::new()));
             }
             Action::Ask { to, id, request } => {
                 let to_node = node_of(to);
-                self.nodes[at].process.as_mut().unwrap().waiting.insert(id, to);
+                self.nodes[at].process.as_mut().unwrap().in_flight.insert(id, to);
                 self.send(at, to_node, || Message::Request {
                     from: at,
                     to: to_node,
                     id,
                     request: request.clone(),
                 });
-                self.post(REQUEST_LIMIT, Message::Late { node: at, incarnation, to, id });
+                self.post(REQUEST_TIMEOUT, Message::Timeout { node: at, incarnation, to, id });
             }
             Action::Reply { id, reply } => {
-                let asked = self.nodes[at].process.as_mut().unwrap().asked.remove(&id);
-                let (to, id, start) = asked.expect("each request is answered once");
+                let inbound = self.nodes[at].process.as_mut().unwrap().inbound.remove(&id);
+                let (to, id, start) = inbound.expect("each request gets one response");
                 if to == ADMINISTRATOR {
                     return;
                 }
@@ -630,7 +630,7 @@ impl World {
                 let node = &mut self.nodes[at];
                 assert!(
                     end.0 as usize >= node.process.as_ref().unwrap().committed,
-                    "what was committed is cut off"
+                    "committed records are truncated"
                 );
                 node.disk.records.truncate(end.0 as usize);
                 node.disk.flushed = node.disk.flushed.min(end.0 as usize);
@@ -643,7 +643,7 @@ impl World {
                 let node = &mut self.nodes[at];
                 let records = std::mem::take(&mut node.process.as_mut().unwrap().snapshot);
                 assert_eq!(records.len() as i64, id.end_offset.0);
-                assert!(self.committed.starts_with(&records), "a snapshot of what was never committed");
+                assert!(self.committed.starts_with(&records), "the snapshot has uncommitted records");
                 let log_start = LogEnd { epoch: id.epoch, offset: id.end_offset };
                 let flushed = records.len();
                 let disk = &mut node.disk;
@@ -676,7 +676,7 @@ impl World {
     fn commit(&mut self, at: usize, end: usize) {
         let node = &mut self.nodes[at];
         let process = node.process.as_mut().unwrap();
-        assert!(end >= process.committed, "node {at}: the high watermark went back");
+        assert!(end >= process.committed, "node {at}: the high watermark decreased");
         assert!(end <= node.disk.flushed, "node {at}: committed {end}, on disk {}", node.disk.flushed);
         process.committed = end;
         let records = &node.disk.records[..end];

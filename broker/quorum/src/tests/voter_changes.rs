@@ -1,10 +1,10 @@
-//! What a leader says to changes of the voters, and what becomes of it when it is not among them any more.
+//! How a leader handles voter changes, including its own removal.
 
 use super::*;
 
 const OTHER: ReplicaKey = ReplicaKey { id: NodeId(2), directory_id: Uuid([2; 16]) };
 
-/// Gives an event to a quorum whose election is persisted at once.
+/// Sends an event, and persists the election state immediately.
 fn step(quorum: &mut Quorum, event: Event, ms: u64) -> Vec<Action> {
     match quorum.step(event, at(ms)).unwrap() {
         Step::Act(actions) => actions,
@@ -12,7 +12,7 @@ fn step(quorum: &mut Quorum, event: Event, ms: u64) -> Vec<Action> {
     }
 }
 
-fn ask(quorum: &mut Quorum, change: VoterChange, stage: ChangeStage, ms: u64) -> Vec<Action> {
+fn request_change(quorum: &mut Quorum, change: VoterChange, stage: ChangeStage, ms: u64) -> Vec<Action> {
     let request = Request::ChangeVoters { epoch: None, change, stage };
     step(quorum, Event::Asked { id: RequestId(ms), request }, ms)
 }
@@ -25,7 +25,7 @@ fn replies(actions: &[Action]) -> Vec<ErrorCode> {
     actions.iter().filter_map(error).collect()
 }
 
-/// Lets the leader append and flush what it wants to, which ends at `end`.
+/// Appends and flushes the leader's batch, which ends at `end`.
 fn append(quorum: &mut Quorum, actions: &[Action], end: i64, ms: u64) -> Vec<Action> {
     let batch = actions.iter().find_map(|action| match action {
         Action::Append(batch) => Some(batch.clone()),
@@ -56,75 +56,76 @@ fn voters_change_one_by_one_and_a_leader_can_remove_itself() {
     use VoterChange::{Add, Remove, Update};
     let mut quorum = Quorum::open(config(), boot(), at(0)).unwrap();
     let started = step(&mut quorum, Event::Start, 0);
-    let refused = |quorum: &mut Quorum, change, stage, ms| replies(&ask(quorum, change, stage, ms))[0];
-    assert_eq!(refused(&mut quorum, Remove(key()), Committed, 1), ErrorCode::RequestTimedOut, "new leader");
+    let error_of =
+        |quorum: &mut Quorum, change, stage, ms| replies(&request_change(quorum, change, stage, ms))[0];
+    assert_eq!(error_of(&mut quorum, Remove(key()), Committed, 1), ErrorCode::RequestTimedOut, "new leader");
     append(&mut quorum, &started, 3, 2);
 
-    let nowhere = ReplicaKey { directory_id: Uuid::ZERO, ..OTHER };
-    let stranger = ReplicaKey { directory_id: Uuid([9; 16]), ..key() };
+    let no_directory = ReplicaKey { directory_id: Uuid::ZERO, ..OTHER };
+    let other_directory = ReplicaKey { directory_id: Uuid([9; 16]), ..key() };
     let too_new = Voter { kraft_versions: 2..=3, ..voter(OTHER) };
     for (change, expected) in [
-        (Add(voter(nowhere)), ErrorCode::InvalidRequest),
+        (Add(voter(no_directory)), ErrorCode::InvalidRequest),
         (Add(too_new), ErrorCode::InvalidRequest),
-        (Add(voter(stranger)), ErrorCode::DuplicateVoter),
+        (Add(voter(other_directory)), ErrorCode::DuplicateVoter),
         (Add(voter(OTHER)), ErrorCode::RequestTimedOut),
         (Update(voter(OTHER)), ErrorCode::VoterNotFound),
-        (Remove(stranger), ErrorCode::VoterNotFound),
+        (Remove(other_directory), ErrorCode::VoterNotFound),
         (Remove(key()), ErrorCode::InvalidRequest),
     ] {
-        assert_eq!(refused(&mut quorum, change.clone(), Committed, 3), expected, "{change:?}");
+        assert_eq!(error_of(&mut quorum, change.clone(), Committed, 3), expected, "{change:?}");
     }
-    assert_eq!(refused(&mut quorum, Add(voter(OTHER)), Possible, 4), ErrorCode::None);
+    assert_eq!(error_of(&mut quorum, Add(voter(OTHER)), Possible, 4), ErrorCode::None);
 
-    // It has everything now, and is needed for the commit of its own vote.
+    // The new voter is caught up now, and is needed to commit its own addition.
     fetch(&mut quorum, 3, 5);
-    let adding = ask(&mut quorum, Add(voter(OTHER)), Committed, 6);
+    let adding = request_change(&mut quorum, Add(voter(OTHER)), Committed, 6);
     assert_eq!((replies(&adding), quorum.voters().len()), (vec![], 1));
     assert_eq!(append(&mut quorum, &adding, 4, 7), []);
     assert_eq!((quorum.voters().len(), quorum.committed_voters().len()), (2, 1));
-    assert_eq!(refused(&mut quorum, Remove(OTHER), Appended, 8), ErrorCode::RequestTimedOut, "one by one");
+    assert_eq!(error_of(&mut quorum, Remove(OTHER), Appended, 8), ErrorCode::RequestTimedOut, "one by one");
     let fetched = fetch(&mut quorum, 4, 9);
     assert_eq!(fetched[0], Action::Commit(Offset(4)));
-    assert_eq!(replies(&fetched), [ErrorCode::None, ErrorCode::None], "who asked for it, and the fetch");
+    assert_eq!(replies(&fetched), [ErrorCode::None, ErrorCode::None], "the voter change and the fetch");
 
-    let removing = ask(&mut quorum, Remove(key()), Committed, 10);
+    let removing = request_change(&mut quorum, Remove(key()), Committed, 10);
     append(&mut quorum, &removing, 5, 11);
-    assert!(quorum.leadership().is_some(), "it leads until the others can do without it");
+    assert!(quorum.leadership().is_some(), "it leads until its removal is committed");
     let fetched = fetch(&mut quorum, 5, 12);
     assert_eq!(replies(&fetched)[0], ErrorCode::None);
     assert!(fetched.contains(&Action::Resign { epoch: LeaderEpoch(1) }), "{fetched:?}");
 
-    // Nobody tells it of the next leader, and its broker would be given up if it did not ask for that at once.
-    let asked = |actions: &[Action]| match actions {
+    // An observer is not notified of the next leader. It must discover it immediately, or its broker would be fenced.
+    let sent = |actions: &[Action]| match actions {
         [Action::Ask { id, request, .. }] => (*id, request.clone()),
         _ => panic!("{actions:?}"),
     };
-    let (id, goodbye) = asked(&step(&mut quorum, appended(5, 0), 13));
-    assert!(matches!(goodbye, Request::EndEpoch { .. }), "{goodbye:?}");
+    let (id, resignation) = sent(&step(&mut quorum, appended(5, 0), 13));
+    assert!(matches!(resignation, Request::EndEpoch { .. }), "{resignation:?}");
     let reply =
         Reply { error: ErrorCode::None, epoch: LeaderEpoch(1), leader: None, content: ReplyContent::Nothing };
-    let (_, question) =
-        asked(&step(&mut quorum, Event::Answered { from: OTHER.id, id, reply: Some(reply) }, 14));
-    assert!(matches!(question, Request::Fetch { .. }), "{question:?}");
+    let (_, discovery) =
+        sent(&step(&mut quorum, Event::Answered { from: OTHER.id, id, reply: Some(reply) }, 14));
+    assert!(matches!(discovery, Request::Fetch { .. }), "{discovery:?}");
     step(&mut quorum, Event::Tick, 10_000);
     assert_eq!((quorum.leader(), quorum.election().epoch), (None, LeaderEpoch(1)), "it never leads again");
 }
 
-/// A leader had removed itself and stopped before the others heard of that. They could not elect one whose log is shorter,
-/// and it did not ask for votes: there was no leader ever again.
+/// A leader removed itself and stopped before the others replicated that. They cannot elect a node with a shorter log, so
+/// it must campaign, or there would never be a leader again.
 #[test]
-fn who_is_not_in_the_newest_set_leads_while_others_have_not_heard_of_it() {
+fn a_removed_voter_can_lead_until_its_removal_is_replicated() {
     let mut voters = VoterHistory::new(VoterSet::from_voters([voter(key()), voter(OTHER)]).unwrap());
     voters.push(Offset(9), VoterSet::from_voters([voter(OTHER)]).unwrap());
     let log_epochs = vec![(LeaderEpoch(1), Offset(0))];
     let boot = Boot { voters, voters_are_bootstrap: false, log_epochs, log_end: Offset(10), ..boot() };
     let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
     step(&mut quorum, Event::Start, 0);
-    // Whoever is asked for a vote gives it.
+    // Every vote is granted.
     let (mut granted, mut ms) = (0, 0);
-    let mut asked = Vec::new();
+    let mut sent = Vec::new();
     while quorum.leader().is_none() && ms < 3000 {
-        let event = match asked.pop() {
+        let event = match sent.pop() {
             Some(Action::Ask { to, id, request: Request::Vote { epoch, .. } }) => {
                 granted += 1;
                 let content = ReplyContent::Vote { is_granted: true };
@@ -135,28 +136,28 @@ fn who_is_not_in_the_newest_set_leads_while_others_have_not_heard_of_it() {
             None => Event::Tick,
         };
         ms += 1;
-        asked.extend(step(&mut quorum, event, ms));
+        sent.extend(step(&mut quorum, event, ms));
     }
     assert_eq!((quorum.leader(), granted), (Some(key().id), 2), "by a pre-vote and a vote, without its own");
 }
 
-/// A voter of Apache Kafka's names the leader that is gone, also while it gives its vote to another. It was followed again, and
-/// so there was no other.
+/// An Apache Kafka voter names the failed leader even while it grants a pre-vote. Following that leader again would
+/// prevent any election.
 #[test]
 fn a_vote_counts_though_it_names_the_old_leader() {
-    let gone = ReplicaKey { id: NodeId(3), directory_id: Uuid([3; 16]) };
-    let voters = VoterSet::from_voters([key(), OTHER, gone].map(voter)).unwrap();
-    let election = ElectionState { epoch: LeaderEpoch(5), leader: Some(gone.id), voted: None };
+    let failed = ReplicaKey { id: NodeId(3), directory_id: Uuid([3; 16]) };
+    let voters = VoterSet::from_voters([key(), OTHER, failed].map(voter)).unwrap();
+    let election = ElectionState { epoch: LeaderEpoch(5), leader: Some(failed.id), voted: None };
     let boot = Boot { voters: VoterHistory::new(voters), election: Some(election), ..boot() };
     let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
-    let (mut ms, mut asked) = (0, step(&mut quorum, Event::Start, 0));
+    let (mut ms, mut sent) = (0, step(&mut quorum, Event::Start, 0));
     while quorum.leader() != Some(key().id) {
-        let event = match asked.pop() {
+        let event = match sent.pop() {
             Some(Action::Ask { to, id, request: Request::Vote { epoch, is_pre_vote, .. } })
                 if to == OTHER.id =>
             {
                 let content = ReplyContent::Vote { is_granted: true };
-                let leader = is_pre_vote.then_some(gone.id);
+                let leader = is_pre_vote.then_some(failed.id);
                 Event::Answered {
                     from: to,
                     id,
@@ -167,24 +168,24 @@ fn a_vote_counts_though_it_names_the_old_leader() {
             None => Event::Tick,
         };
         ms += 10;
-        assert!(ms < 20_000, "nobody leads");
-        asked.extend(step(&mut quorum, event, ms));
+        assert!(ms < 20_000, "no leader was elected");
+        sent.extend(step(&mut quorum, event, ms));
     }
 }
 
-/// Apache Kafka writes a voter's endpoints in any order: who took that for a change asked for it again and again.
+/// Apache Kafka writes a voter's endpoints in any order. Treating that as a change would send updates forever.
 #[test]
 fn endpoints_in_another_order_are_the_same() {
     let endpoint = |port| VoterEndpoint { listener: format!("L{port}"), host: "127.0.0.1".into(), port };
     let known = Voter::new(key(), vec![endpoint(1), endpoint(2)]);
-    assert!(known.agrees(&Voter::new(key(), vec![endpoint(2), endpoint(1)])));
-    assert!(!known.agrees(&Voter::new(key(), vec![endpoint(2), endpoint(3)])));
+    assert!(known.is_equivalent(&Voter::new(key(), vec![endpoint(2), endpoint(1)])));
+    assert!(!known.is_equivalent(&Voter::new(key(), vec![endpoint(2), endpoint(3)])));
 }
 
-/// Its log ends with its removal, which the others may not have: then nobody can lead but this node. After a restart it does
-/// not know how much of the changes before is committed.
+/// The node's log ends with its removal, which the others may lack, so only it can be elected. After a restart it does
+/// not know which of the earlier changes are committed.
 #[test]
-fn who_may_have_been_removed_still_asks_for_votes() {
+fn a_voter_with_an_uncommitted_removal_still_campaigns() {
     let others = VoterSet::from_voters([voter(OTHER)]).unwrap();
     let with_own = others.with(voter(key()));
     let mut voters = VoterHistory::new(others.clone());
@@ -194,6 +195,6 @@ fn who_may_have_been_removed_still_asks_for_votes() {
     let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
     let mut actions = step(&mut quorum, Event::Start, 0);
     actions.extend(step(&mut quorum, Event::Tick, 1000));
-    let asks_for_vote = |action: &Action| matches!(action, Action::Ask { to, request: Request::Vote { .. }, .. } if *to == OTHER.id);
-    assert!(actions.iter().any(asks_for_vote), "{actions:?}");
+    let requests_vote = |action: &Action| matches!(action, Action::Ask { to, request: Request::Vote { .. }, .. } if *to == OTHER.id);
+    assert!(actions.iter().any(requests_vote), "{actions:?}");
 }
