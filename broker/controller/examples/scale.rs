@@ -1,6 +1,6 @@
-//! What 200,000 partitions cost a controller: memory of the image, time to create them, and to find new leaders when a
-//! broker goes. One thread, no disk, no network: `cargo run --release -p ottla-controller --example scale`, with the number
-//! of topics behind it where it is not to be 2,000.
+//! Measures the controller with 200,000 partitions: the image's memory, the time to create them, and the time to elect
+//! new leaders when a broker fails. One thread, no disk, no network. Run `cargo run --release -p ottla-controller
+//! --example scale`; an optional argument sets the number of topics (default 2,000).
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -29,7 +29,7 @@ struct Controller {
 }
 
 impl Controller {
-    /// Decides, and takes over what was decided; answers also how many records that were.
+    /// Makes a decision and applies its records. Returns the response and the number of records.
     fn decide<R>(&mut self, decide: impl FnOnce(&Context<'_>, &mut Heartbeats) -> Decision<R>) -> (R, usize) {
         let context = Context {
             node: NodeId(1),
@@ -107,11 +107,11 @@ fn main() {
     println!(
         "{partition_count} partitions in {topic_count} topics, {REPLICATION_FACTOR} replicas, {BROKER_COUNT} brokers"
     );
-    println!("image: {bytes} bytes a partition");
-    println!("create: {:.0} partitions a second", partition_count as f64 / created.as_secs_f64());
+    println!("image: {bytes} bytes per partition");
+    println!("create: {:.0} partitions per second", partition_count as f64 / created.as_secs_f64());
 
     controller.now = controller.now + SESSION;
-    // All others are heard of.
+    // Every broker but broker 2 sends a heartbeat.
     for broker in controller.image.cluster.brokers.clone().values().filter(|broker| broker.id != NodeId(2)) {
         let request = BrokerHeartbeatRequest {
             broker_id: broker.id.0,
@@ -131,7 +131,7 @@ fn main() {
     println!("snapshot: {records} records in {:.0} ms", started.elapsed().as_secs_f64() * 1e3);
 }
 
-/// The memory of this process that is its own.
+/// The anonymous resident memory of this process.
 fn resident_bytes() -> usize {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("RssAnon:"));

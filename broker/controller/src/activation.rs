@@ -11,8 +11,8 @@ use wire::{
 use crate::eligible_leaders::{ELR_FEATURE, isr_min_default};
 use crate::{Context, Decision, VersionedRecord};
 
-/// What formatting puts into `bootstrap.checkpoint`: `metadata.version` first, then every other feature that is above
-/// level 0, by name.
+/// The records that formatting writes to `bootstrap.checkpoint`: `metadata.version`, then every other feature above level
+/// 0, sorted by name.
 pub fn bootstrap_records(
     metadata_version: MetadataVersion,
     features: &BTreeMap<String, i16>,
@@ -26,8 +26,9 @@ pub fn bootstrap_records(
     std::iter::once(first).chain(others).map(record).collect()
 }
 
-/// The first records of a new leader, to be appended before it serves: the bootstrap records into an empty log, as one
-/// metadata transaction, with what eligible leader replicas need where there are to be any; the end of a transaction that an earlier leader left open (and the bootstrap, if it was that).
+/// The records that a newly active controller appends before it handles requests. It aborts any transaction that an
+/// earlier leader left open. If the log is not bootstrapped yet, it writes the bootstrap records as one metadata
+/// transaction, with the default `min.insync.replicas` if ELR is enabled.
 pub fn decide_activation(context: &Context<'_>, bootstrap: &[VersionedRecord]) -> Decision<()> {
     let mut records: Vec<VersionedRecord> = Vec::new();
     if context.image.in_transaction() {
@@ -50,8 +51,8 @@ pub fn decide_activation(context: &Context<'_>, bootstrap: &[VersionedRecord]) -
     Decision { records, response: () }
 }
 
-/// The record that the active controller writes when nothing else was written for `metadata.max.idle.interval.ms`, so
-/// that everybody sees the log move.
+/// The record that the active controller writes after `metadata.max.idle.interval.ms` without writes, so that every node
+/// sees the log advance.
 pub fn no_op_record() -> VersionedRecord {
     (NoOpRecord::default().into(), 0)
 }

@@ -1,8 +1,8 @@
 //! AlterConfigs and IncrementalAlterConfigs.
 //!
-//! A resource's change is judged as a whole: operations on what is set now give the configuration that would be, and
-//! that one must be valid. Each resource succeeds or fails alone. A broker's own configuration is judged with that
-//! broker's file in hand, so such a request belongs on the broker that it names.
+//! A resource's changes are validated together: the configuration that results from them must be valid. Each resource
+//! succeeds or fails independently. Per-broker configs are validated against that broker's `server.properties`, so such a
+//! request must be sent to the broker that it names.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -56,7 +56,7 @@ impl Operation {
     }
 }
 
-/// Changes single keys of resources.
+/// Changes individual keys of resources.
 pub fn decide_incremental_alter_configs(
     context: &Context<'_>,
     request: &IncrementalAlterConfigsRequest,
@@ -67,7 +67,7 @@ pub fn decide_incremental_alter_configs(
             resource.resource_name.clone(),
         )
     };
-    let twice = repeated(request.resources.iter().map(key));
+    let duplicates = find_duplicates(request.resources.iter().map(key));
     let mut records = Vec::new();
     let mut responses = Vec::new();
     for resource in &request.resources {
@@ -76,10 +76,10 @@ pub fn decide_incremental_alter_configs(
             let mut changes = BTreeMap::new();
             for config in &resource.configs {
                 let operation = Operation::from_id(config.config_operation).ok_or_else(|| {
-                    invalid_request(format!("{} is not a configuration operation", config.config_operation))
+                    invalid_request(format!("unknown config operation {}", config.config_operation))
                 })?;
                 if config.value.is_none() && operation != Operation::Delete {
-                    return Err(invalid_request(format!("a null value is not possible for {}", config.name)));
+                    return Err(invalid_request(format!("the value of {} must not be null", config.name)));
                 }
                 let value = config.value.clone().unwrap_or_default();
                 if changes.insert(config.name.clone(), (operation, value)).is_some() {
@@ -88,8 +88,8 @@ pub fn decide_incremental_alter_configs(
             }
             Ok(changes)
         };
-        let outcome =
-            not_repeated(&twice, &target).and_then(|()| alter(context, &target, &changes()?, false));
+        let outcome = check_not_duplicate(&duplicates, &target)
+            .and_then(|()| alter(context, &target, &changes()?, false));
         let (error_code, error_message) = outcome_fields(outcome.map(|changed| records.extend(changed)));
         responses.push(incremental_alter_configs_response::AlterConfigsResourceResponse {
             error_code,
@@ -104,7 +104,7 @@ pub fn decide_incremental_alter_configs(
     Decision { records, response: IncrementalAlterConfigsResponse { responses, ..Default::default() } }
 }
 
-/// Replaces the whole configuration of resources: what is not named goes back to its default.
+/// Replaces the whole configuration of resources. Keys that are not listed revert to their defaults.
 pub fn decide_alter_configs(
     context: &Context<'_>,
     request: &AlterConfigsRequest,
@@ -115,7 +115,7 @@ pub fn decide_alter_configs(
             resource.resource_name.clone(),
         )
     };
-    let twice = repeated(request.resources.iter().map(key));
+    let duplicates = find_duplicates(request.resources.iter().map(key));
     let mut records = Vec::new();
     let mut responses = Vec::new();
     for resource in &request.resources {
@@ -124,7 +124,7 @@ pub fn decide_alter_configs(
             let mut changes = BTreeMap::new();
             for config in &resource.configs {
                 let Some(value) = config.value.clone() else {
-                    return Err(invalid_request(format!("a null value is not possible for {}", config.name)));
+                    return Err(invalid_request(format!("the value of {} must not be null", config.name)));
                 };
                 if changes.insert(config.name.clone(), (Operation::Set, value)).is_some() {
                     return Err(invalid_request(format!("{} is set more than once", config.name)));
@@ -132,9 +132,9 @@ pub fn decide_alter_configs(
             }
             Ok(changes)
         };
-        let outcome = not_repeated(&twice, &target).and_then(|()| match target.kind {
+        let outcome = check_not_duplicate(&duplicates, &target).and_then(|()| match target.kind {
             ConfigResourceType::BrokerLogger => {
-                Err(invalid_request("the levels of loggers can only be changed one by one"))
+                Err(invalid_request("logger levels can be changed only with IncrementalAlterConfigs"))
             }
             _ => alter(context, &target, &changes()?, true),
         });
@@ -152,9 +152,8 @@ pub fn decide_alter_configs(
     Decision { records, response: AlterConfigsResponse { responses, ..Default::default() } }
 }
 
-/// What the broker `node` answers itself, as code and message, when a client wants to change a resource through it: a broker's
-/// own configuration is asked of that broker only. `None` for what the controller decides. `key` is the first that is to be
-/// changed.
+/// The error code and message that broker `node` returns itself instead of forwarding a config change: for loggers, and
+/// for another broker's configs. `None` if the controller decides. `key` is the first key to be changed.
 pub fn answer_of_broker(
     node: NodeId,
     resource_type: i8,
@@ -163,9 +162,9 @@ pub fn answer_of_broker(
 ) -> Option<(i16, Option<String>)> {
     let outcome = match (ConfigResourceType::from_id(resource_type), name.parse::<i32>()) {
         (ConfigResourceType::BrokerLogger, _) => check_broker_logger(node, name, key),
-        (ConfigResourceType::Broker, Ok(id)) if id != node.0 => {
-            Err(invalid_request(format!("broker {id} has to be asked itself; this is broker {node}")))
-        }
+        (ConfigResourceType::Broker, Ok(id)) if id != node.0 => Err(invalid_request(format!(
+            "the configs of broker {id} must be changed through that broker; this is broker {node}"
+        ))),
         _ => return None,
     };
     Some(outcome_fields(outcome))
@@ -179,13 +178,16 @@ fn invalid_config(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidConfig, message)
 }
 
-fn repeated(resources: impl Iterator<Item = ConfigResource>) -> BTreeSet<ConfigResource> {
+fn find_duplicates(resources: impl Iterator<Item = ConfigResource>) -> BTreeSet<ConfigResource> {
     let mut seen = BTreeSet::new();
     resources.filter(|resource| !seen.insert(resource.clone())).collect()
 }
 
-fn not_repeated(twice: &BTreeSet<ConfigResource>, resource: &ConfigResource) -> Result<(), ApiError> {
-    if twice.contains(resource) {
+fn check_not_duplicate(
+    duplicates: &BTreeSet<ConfigResource>,
+    resource: &ConfigResource,
+) -> Result<(), ApiError> {
+    if duplicates.contains(resource) {
         return Err(invalid_request("the resource is named more than once in the request"));
     }
     Ok(())
@@ -224,13 +226,13 @@ fn alter(
                 let key = table_key(resource.kind, name).filter(|key| key.kind == ConfigType::List);
                 let Some(key) = key else {
                     return Err(invalid_config(format!(
-                        "only lists can be appended to or subtracted from, not {name}"
+                        "cannot append to or subtract from {name}, because it is not a list"
                     )));
                 };
                 Some(changed_list(key, before, *operation, operand))
             }
         };
-        // A broker's keys are written even if they stay: that is how a broker is told to read its files again.
+        // Broker keys are written even if unchanged, because that makes a broker reload its files.
         if before != value.as_ref() || resource.kind == ConfigResourceType::Broker {
             push(name, value.clone());
         }
@@ -262,8 +264,7 @@ fn table_key(kind: ConfigResourceType, name: &str) -> Option<&'static ConfigKey>
     }
 }
 
-/// A list with parts added that it does not have yet, or with parts taken out; a list that is not set starts as its
-/// default.
+/// The list after appending the missing items or subtracting items. An unset list starts from its default.
 fn changed_list(key: &ConfigKey, before: Option<&String>, operation: Operation, operand: &str) -> String {
     let before = before.map(String::as_str).or(key.default_text()).unwrap_or_default();
     let mut parts: Vec<&str> = before.split(',').filter(|part| !part.is_empty()).collect();
@@ -291,28 +292,28 @@ fn validate(
         ConfigResourceType::Topic => {
             if name.is_empty() {
                 return Err(invalid_request(
-                    "there is no configuration of all topics; set the brokers' defaults",
+                    "the topic name is empty; set defaults for all topics as broker configs",
                 ));
             }
             validate_topic_name(name)
                 .map_err(|error| ApiError::new(ErrorCode::InvalidTopicException, error.to_string()))?;
             validate_topic_configs(configs, &context.configs()).map_err(invalid_config)?;
             if context.image.topic(name).is_none() {
-                let message = format!("there is no topic '{name}'");
+                let message = format!("topic '{name}' does not exist");
                 return Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, message));
             }
             Ok(())
         }
         ConfigResourceType::Broker => validate_broker(context, name, configs),
         ConfigResourceType::Group if name.is_empty() => {
-            Err(invalid_request("there is no configuration of all groups; set the brokers' defaults"))
+            Err(invalid_request("the group name is empty; set defaults for all groups as broker configs"))
         }
         ConfigResourceType::Group => {
             validate_group_configs(configs, &context.configs()).map_err(invalid_config)
         }
         ConfigResourceType::ClientMetrics => validate_client_metrics(name, configs),
-        ConfigResourceType::BrokerLogger => Err(invalid_request("levels of loggers are not kept")),
-        ConfigResourceType::Unknown(id) => Err(invalid_request(format!("{id} is not a type of resource"))),
+        ConfigResourceType::BrokerLogger => Err(invalid_request("logger levels cannot be stored")),
+        ConfigResourceType::Unknown(id) => Err(invalid_request(format!("unknown config resource type {id}"))),
     }
 }
 
@@ -324,28 +325,35 @@ fn validate_broker(
     if !name.is_empty() {
         let id: i32 = name.parse().map_err(|_| invalid_request(format!("'{name}' is not a broker id")))?;
         if !context.image.cluster.brokers.contains_key(&NodeId(id)) {
-            return Err(ApiError::new(ErrorCode::BrokerIdNotRegistered, format!("there is no broker {id}")));
+            return Err(ApiError::new(
+                ErrorCode::BrokerIdNotRegistered,
+                format!("broker {id} is not registered"),
+            ));
         }
     }
     let before = context.image.config(&ConfigResource::new(ConfigResourceType::Broker, name));
     for (config, value) in configs {
-        // Unknown names pass: plugins may have keys of their own.
+        // Unknown keys are accepted, because plugins may define their own.
         let Some(key) = broker_key_of_name(config) else { continue };
-        let of_listener = broker_key(config).is_none();
+        let is_listener_key = broker_key(config).is_none();
         if key.update == UpdateMode::ReadOnly {
-            return Err(invalid_request(format!("{config} cannot be changed while the broker runs")));
+            return Err(invalid_request(format!(
+                "{config} is read-only; change it in server.properties and restart the broker"
+            )));
         }
-        if !of_listener && BROKER_SECURITY_KEYS.contains(&key.name) {
+        if !is_listener_key && BROKER_SECURITY_KEYS.contains(&key.name) {
             let message =
                 format!("{config} can be changed only for a listener: listener.name.<listener>.{config}");
             return Err(invalid_request(message));
         }
-        if name.is_empty() && (of_listener || key.update == UpdateMode::PerBroker) {
-            return Err(invalid_request(format!("{config} can be set only for one broker, not for all")));
+        if name.is_empty() && (is_listener_key || key.update == UpdateMode::PerBroker) {
+            return Err(invalid_request(format!(
+                "{config} can be set only per broker, not as a cluster-wide default"
+            )));
         }
         key.parse(value).map_err(|error| invalid_request(error.to_string()))?;
         validate_topic_default(config, value).map_err(invalid_request)?;
-        // What is set already may be another node's doing.
+        // Unchanged values are not validated again: another node may have accepted them.
         if before.get(config) != Some(value) {
             validate_broker_change(config, value, &context.configs()).map_err(invalid_request)?;
         }
@@ -353,14 +361,16 @@ fn validate_broker(
     Ok(())
 }
 
-/// There are no loggers whose level could be changed while the broker runs.
+/// No logger's level can be changed at run time, so any logger name is rejected.
 fn check_broker_logger(node: NodeId, name: &str, logger: Option<&String>) -> Result<(), ApiError> {
     if name.parse() != Ok(node.0) {
-        let message = format!("'{name}' is not this broker, which is {node}");
+        let message = format!(
+            "the loggers of broker '{name}' must be changed through that broker; this is broker {node}"
+        );
         return Err(invalid_request(message));
     }
     match logger {
-        Some(logger) => Err(invalid_config(format!("there is no logger {logger}"))),
+        Some(logger) => Err(invalid_config(format!("logger {logger} does not exist"))),
         None => Ok(()),
     }
 }
@@ -379,7 +389,9 @@ fn validate_client_metrics(name: &str, configs: &BTreeMap<String, String>) -> Re
                 let in_range =
                     parsed.to_text().parse().is_ok_and(|ms| CLIENT_METRICS_INTERVAL_MS.contains(&ms));
                 if !in_range {
-                    return Err(invalid_request(format!("{value} ms is not between 100 ms and an hour")));
+                    return Err(invalid_request(format!(
+                        "interval.ms must be from 100 to 3600000, not {value}"
+                    )));
                 }
             }
             "match" => {
@@ -388,7 +400,9 @@ fn validate_client_metrics(name: &str, configs: &BTreeMap<String, String>) -> Re
                         CLIENT_METRICS_SELECTORS.contains(&selector.trim()) && !expression.trim().is_empty()
                     });
                     if !known {
-                        return Err(invalid_config(format!("'{pattern}' does not select clients")));
+                        return Err(invalid_config(format!(
+                            "invalid client match pattern '{pattern}'; expected a known selector, '=' and a regular expression"
+                        )));
                     }
                 }
             }

@@ -1,10 +1,10 @@
-//! AlterPartition: a leader says which replicas are in sync.
+//! AlterPartition: a partition leader changes the ISR.
 
 use std::collections::BTreeSet;
 
 use image::{LEADER_RECOVERED, LEADER_RECOVERING, PartitionRegistration, TopicImage};
 use model::{ErrorCode, NodeId, PartitionIndex};
-use wire::alter_partition_request::PartitionData as Asked;
+use wire::alter_partition_request::PartitionData as RequestedPartition;
 use wire::alter_partition_response::{PartitionData, TopicData};
 use wire::{AlterPartitionRequest, AlterPartitionResponse, MetadataRecord, PartitionChangeRecord};
 
@@ -13,15 +13,15 @@ use crate::elections::is_active;
 use crate::partition_change::{PartitionTarget, TopicRules, can_lead, change_partition};
 use crate::{Context, Decision, VersionedRecord};
 
-/// Takes over what leaders say of their partitions' ISRs, each partition alone. A leader that is not the one that the
-/// controller knows, or has not heard of its last decision, is refused. Where a reassignment ends with it, and another
-/// replica leads then, the old leader is told that there is a new one.
+/// Applies the ISR changes that a leader requests; each partition succeeds or fails independently. A request from a
+/// broker that is not the leader, or with a stale epoch, is rejected. If the change completes a reassignment that moves
+/// leadership, the response is NEW_LEADER_ELECTED.
 pub fn decide_alter_partition(
     context: &Context<'_>,
     request: &AlterPartitionRequest,
 ) -> Decision<AlterPartitionResponse> {
     let leader = NodeId(request.broker_id);
-    // As Apache Kafka's controllers, which look at nothing else then.
+    // As in Apache Kafka, an empty request succeeds without any other check.
     if request.topics.is_empty() {
         return Decision::unchanged(AlterPartitionResponse::default());
     }
@@ -35,24 +35,24 @@ pub fn decide_alter_partition(
     let mut changed = BTreeSet::new();
     let topics = request.topics.iter().map(|topic| {
         let known = context.image.topic_by_id(topic.topic_id);
-        let partitions = topic.partitions.iter().map(|asked| {
+        let partitions = topic.partitions.iter().map(|requested| {
             let altered = match known {
-                // Named twice, it has changed since.
-                Some(_) if changed.contains(&(topic.topic_id, asked.partition_index)) => {
+                // A duplicate entry has a stale partition epoch by now.
+                Some(_) if changed.contains(&(topic.topic_id, requested.partition_index)) => {
                     Err(ErrorCode::InvalidUpdateVersion)
                 }
-                Some(topic) => alter(context, leader, topic, asked),
+                Some(topic) => alter(context, leader, topic, requested),
                 None => Err(ErrorCode::UnknownTopicId),
             };
             match altered {
                 Ok((record, partition)) => {
-                    changed.insert((topic.topic_id, asked.partition_index));
+                    changed.insert((topic.topic_id, requested.partition_index));
                     records.push(record);
                     if partition.leader != leader {
-                        return refused(asked, ErrorCode::NewLeaderElected);
+                        return partition_error(requested, ErrorCode::NewLeaderElected);
                     }
                     PartitionData {
-                        partition_index: asked.partition_index,
+                        partition_index: requested.partition_index,
                         leader_id: partition.leader.0,
                         leader_epoch: partition.leader_epoch.0,
                         isr: partition.isr.iter().map(|id| id.0).collect(),
@@ -61,7 +61,7 @@ pub fn decide_alter_partition(
                         ..PartitionData::default()
                     }
                 }
-                Err(error) => refused(asked, error),
+                Err(error) => partition_error(requested, error),
             }
         });
         TopicData { topic_id: topic.topic_id, partitions: partitions.collect() }
@@ -70,52 +70,54 @@ pub fn decide_alter_partition(
     Decision { records, response }
 }
 
-fn refused(asked: &Asked, error: ErrorCode) -> PartitionData {
+fn partition_error(requested: &RequestedPartition, error: ErrorCode) -> PartitionData {
     PartitionData {
-        partition_index: asked.partition_index,
+        partition_index: requested.partition_index,
         error_code: error.code(),
         ..PartitionData::default()
     }
 }
 
-/// The record, and the partition after it. There is one also where the ISR is as asked for: a leader that asks so wants to know
-/// what became of an earlier question, which must not be granted after this answer. Apache Kafka's leaders repeat the earlier
-/// one instead.
+/// The record, and the partition after it. A record is written even if the ISR is unchanged: the leader sends such a
+/// request to resolve an earlier one with an unknown outcome, and the bumped partition epoch fences that one. Apache
+/// Kafka's leaders retry the earlier request instead.
 fn alter(
     context: &Context<'_>,
     leader: NodeId,
     topic: &TopicImage,
-    asked: &Asked,
+    requested: &RequestedPartition,
 ) -> Result<(VersionedRecord, PartitionRegistration), ErrorCode> {
-    let index = PartitionIndex(asked.partition_index);
+    let index = PartitionIndex(requested.partition_index);
     let partition = topic.partitions.get(&index).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-    // Who knows more than this controller speaks to an old one.
-    if asked.leader_epoch > partition.leader_epoch.0 || asked.partition_epoch > partition.partition_epoch {
+    // A broker with a newer epoch has reached a stale controller.
+    if requested.leader_epoch > partition.leader_epoch.0
+        || requested.partition_epoch > partition.partition_epoch
+    {
         return Err(ErrorCode::NotController);
     }
-    if asked.leader_epoch < partition.leader_epoch.0 {
+    if requested.leader_epoch < partition.leader_epoch.0 {
         return Err(ErrorCode::FencedLeaderEpoch);
     }
     if partition.leader != leader {
         return Err(ErrorCode::InvalidRequest);
     }
-    let is_stale = asked.partition_epoch < partition.partition_epoch;
+    let is_stale = requested.partition_epoch < partition.partition_epoch;
     mistakes::inject!(StaleIsrChangeIsGranted => let is_stale = false);
     if is_stale {
         return Err(ErrorCode::InvalidUpdateVersion);
     }
-    let with_epochs = asked.new_isr_with_epochs.iter().map(|state| (state.broker_id, state.broker_epoch));
-    let without = asked.new_isr.iter().map(|id| (*id, -1));
-    let wanted: Vec<(NodeId, i64)> =
+    let with_epochs = requested.new_isr_with_epochs.iter().map(|state| (state.broker_id, state.broker_epoch));
+    let without = requested.new_isr.iter().map(|id| (*id, -1));
+    let proposed: Vec<(NodeId, i64)> =
         with_epochs.chain(without).map(|(id, epoch)| (NodeId(id), epoch)).collect();
-    let isr: Vec<NodeId> = wanted.iter().map(|(id, _)| *id).collect();
+    let isr: Vec<NodeId> = proposed.iter().map(|(id, _)| *id).collect();
     if isr.len() > partition.replicas.len() {
         return Err(ErrorCode::InvalidRequest);
     }
     let is_repeated = isr.iter().enumerate().any(|(position, id)| isr[..position].contains(id));
-    // It has found a longer log than its own.
+    // The leader hands over to a replica with a longer log.
     let hands_over = partition.is_comparing_logs()
-        && asked.leader_recovery_state == LEADER_RECOVERING
+        && requested.leader_recovery_state == LEADER_RECOVERING
         && isr.iter().all(|id| partition.last_known_elr.contains(id));
     if is_repeated
         || !(isr.contains(&leader) || hands_over)
@@ -123,22 +125,22 @@ fn alter(
     {
         return Err(ErrorCode::InvalidRequest);
     }
-    match asked.leader_recovery_state {
+    match requested.leader_recovery_state {
         LEADER_RECOVERED => {}
-        // It cannot know yet what others lack, and never begins to recover by itself.
+        // A recovering leader cannot expand the ISR yet, and only an election starts a recovery.
         LEADER_RECOVERING if isr.len() == 1 && partition.leader_recovery_state == LEADER_RECOVERING => {}
         _ => return Err(ErrorCode::InvalidRequest),
     }
     let is_eligible = |(id, epoch): &(NodeId, i64)| {
         is_active(context, *id) && (*epoch < 0 || registered(context, *id, *epoch).is_some())
     };
-    let all_eligible = wanted.iter().all(is_eligible);
+    let all_eligible = proposed.iter().all(is_eligible);
     mistakes::inject!(GoneBrokerJoinsTheIsr => let all_eligible = true);
     if !all_eligible {
         return Err(ErrorCode::IneligibleReplica);
     }
-    let recovery_state = asked.leader_recovery_state;
-    // Who has caught up on a disk that took the place of another one may lead from that one.
+    let recovery_state = requested.leader_recovery_state;
+    // A replica that has caught up on a replacement disk is assigned to that directory, so that it can lead.
     let moved = isr.iter().filter_map(|id| {
         let broker = context.image.cluster.brokers.get(id).filter(|_| !partition.isr.contains(id))?;
         match &*broker.log_dirs {
@@ -152,11 +154,11 @@ fn alter(
     let can_lead = |id| can_lead(context, partition, id);
     let record =
         change_partition(context, (topic, index), partition, target, (rules, rules.election), can_lead);
-    let same = || {
+    let unchanged = || {
         let isr = Some(partition.isr.iter().map(|id| id.0).collect());
         PartitionChangeRecord { partition_id: index.0, topic_id: topic.id, isr, ..Default::default() }
     };
-    let record = record.unwrap_or_else(|| (same().into(), rules.record_version));
+    let record = record.unwrap_or_else(|| (unchanged().into(), rules.record_version));
     let changed = match &record.0 {
         MetadataRecord::PartitionChange(change) => partition.changed(change),
         _ => PartitionRegistration::clone(partition),

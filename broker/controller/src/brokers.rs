@@ -17,16 +17,16 @@ use crate::elections::{Change, partition_changes};
 use crate::features::check_supports_finalized;
 use crate::{ApiError, Context, Decision, Heartbeats, VersionedRecord};
 
-/// In BrokerRegistrationChange: fenced, unfenced, and on its way out.
+/// Field values of BrokerRegistrationChangeRecord.
 const FENCE: i8 = 1;
 const UNFENCE: i8 = -1;
 const IN_CONTROLLED_SHUTDOWN: i8 = 1;
 
-/// Registers a broker. A new incarnation gets the decision's first offset as its broker epoch, starts fenced, and
-/// whatever its predecessor led loses its leader; the same incarnation amends what it said and stays what it was.
+/// Registers a broker. A new incarnation starts fenced, with the decision's first offset as its broker epoch, and the
+/// previous incarnation loses its leaderships. The same incarnation only amends its registration.
 ///
-/// A second live incarnation of an id is refused. The deciding node's own id is an exception: the process that asks is
-/// the one that holds its directories, so that the predecessor cannot live and need not time out.
+/// A second live incarnation of an id is rejected, except on the controller's own node: this process holds the log
+/// directories, so the previous one has exited and its session need not expire.
 pub fn decide_register_broker(
     context: &Context<'_>,
     heartbeats: &mut Heartbeats,
@@ -51,7 +51,8 @@ fn register_broker(
 ) -> Result<Decision<BrokerRegistrationResponse>, ApiError> {
     let id = NodeId(request.broker_id);
     if request.cluster_id != cluster_id {
-        let message = format!("this is cluster {cluster_id}, not {}", request.cluster_id);
+        let message =
+            format!("the broker has cluster id {}, but the controller has {cluster_id}", request.cluster_id);
         return Err(ApiError::new(ErrorCode::InconsistentClusterId, message));
     }
     let existing = context.image.cluster.brokers.get(&id);
@@ -68,7 +69,7 @@ fn register_broker(
         return Err(ApiError::new(ErrorCode::DuplicateBrokerRegistration, message));
     }
     if request.is_migrating_zk_broker {
-        let message = "brokers of ZooKeeper clusters cannot register";
+        let message = "migration from ZooKeeper is not supported";
         return Err(ApiError::new(ErrorCode::BrokerIdNotRegistered, message));
     }
     check_log_dirs(context, id, request)?;
@@ -80,16 +81,16 @@ fn register_broker(
     let mut records;
     let (epoch, fenced, in_controlled_shutdown) = match existing.filter(|_| amends) {
         Some(existing) => {
-            let gone = existing.log_dirs.iter().copied().filter(|dir| !request.log_dirs.contains(dir));
-            let gone: Vec<Uuid> = gone.collect();
-            records = partition_changes(context, Change::LosesDirectories(id, &gone));
+            let removed = existing.log_dirs.iter().copied().filter(|dir| !request.log_dirs.contains(dir));
+            let removed: Vec<Uuid> = removed.collect();
+            records = partition_changes(context, Change::LosesDirectories(id, &removed));
             (existing.epoch, existing.fenced, existing.in_controlled_shutdown)
         }
         None => {
-            // A broker that was stopped in order remembers its epoch.
+            // After a clean shutdown, a broker reports its previous epoch.
             let is_clean = existing.is_some_and(|existing| existing.epoch.0 == request.previous_broker_epoch);
             mistakes::inject!(CrashedBrokerStaysEligible => let is_clean = true);
-            let change = if is_clean { Change::Leaves(id) } else { Change::Lost(id) };
+            let change = if is_clean { Change::Stops(id) } else { Change::Crashes(id) };
             records = partition_changes(context, change);
             (BrokerEpoch(context.next_offset.0), true, false)
         }
@@ -122,7 +123,7 @@ fn register_broker(
         fenced,
         in_controlled_shutdown,
         log_dirs: request.log_dirs.clone(),
-        // A registration cannot say which are cordoned, the heartbeats do; what is known of this incarnation stays.
+        // Only heartbeats report cordoned directories, so an amended registration keeps the known ones.
         cordoned_log_dirs: existing
             .filter(|_| amends)
             .and_then(|existing| existing.cordoned_log_dirs.clone()),
@@ -140,27 +141,27 @@ fn check_log_dirs(
     id: NodeId,
     request: &BrokerRegistrationRequest,
 ) -> Result<(), ApiError> {
-    let refuse = |message: String| Err(ApiError::new(ErrorCode::InvalidRegistration, message));
+    let reject = |message: String| Err(ApiError::new(ErrorCode::InvalidRegistration, message));
     let unique: BTreeSet<_> = request.log_dirs.iter().copied().collect();
     if unique.is_empty() {
-        return refuse("a broker needs a log directory".into());
+        return reject("a broker needs a log directory".into());
     }
     if unique.len() != request.log_dirs.len() {
-        return refuse("two log directories have the same id".into());
+        return reject("two log directories have the same id".into());
     }
     if let Some(reserved) = unique.iter().find(|dir| dir.is_reserved()) {
-        return refuse(format!("{reserved} is reserved and cannot be the id of a log directory"));
+        return reject(format!("{reserved} is reserved and cannot be the id of a log directory"));
     }
     let mut others = context.image.cluster.brokers.values().filter(|broker| broker.id != id);
     match others.find(|broker| broker.log_dirs.iter().any(|dir| unique.contains(dir))) {
-        Some(other) => refuse(format!("broker {} is registered with the same log directory", other.id)),
+        Some(other) => reject(format!("broker {} is registered with the same log directory", other.id)),
         None => Ok(()),
     }
 }
 
-/// Answers a heartbeat, and with it moves the broker along: unfenced once it has read its own registration, drained
-/// when it wants to stop, fenced when it is drained and the others know. What was in a directory that it lost gets other
-/// leaders first.
+/// Handles a heartbeat and advances the broker's state. It is unfenced once it has replayed its own registration. In a
+/// controlled shutdown its leaderships move first, and it is fenced once the other brokers have seen that. Partitions in
+/// its offline log directories get new leaders before anything else.
 pub fn decide_broker_heartbeat(
     context: &Context<'_>,
     heartbeats: &mut Heartbeats,
@@ -176,18 +177,19 @@ pub fn decide_broker_heartbeat(
     };
     let lost = offline_directory_records(context, broker, &request.offline_log_dirs);
     if lost.is_empty() {
-        return move_along(context, heartbeats, id, request);
+        return advance_broker_state(context, heartbeats, id, request);
     }
-    // The rest rests on that.
+    // The state change must see these records.
     let mut image = context.image.clone();
     lost.iter().for_each(|(record, _)| image.apply(record));
     let next_offset = context.next_offset.plus(lost.len() as i64);
-    let rest = move_along(&Context { image: &image, next_offset, ..*context }, heartbeats, id, request);
+    let rest =
+        advance_broker_state(&Context { image: &image, next_offset, ..*context }, heartbeats, id, request);
     Decision { records: lost.into_iter().chain(rest.records).collect(), ..rest }
 }
 
-/// What a heartbeat makes of a broker that is registered.
-fn move_along(
+/// The state change that a heartbeat causes for a registered broker.
+fn advance_broker_state(
     context: &Context<'_>,
     heartbeats: &mut Heartbeats,
     id: NodeId,
@@ -199,15 +201,15 @@ fn move_along(
     let leads = || context.image.topics.partitions().any(|(_, _, partition)| partition.leader == id);
 
     let mut records = Vec::new();
-    // Fenced, and allowed to stop, after this heartbeat.
+    // The broker's state after this heartbeat.
     let (fenced, should_shut_down) = match (broker.fenced, broker.in_controlled_shutdown) {
         (true, _) if request.want_shut_down => (true, true),
-        // Who was on the way out comes back by registering anew.
+        // A broker that began a controlled shutdown must register again.
         (true, true) => (true, false),
         (true, _) if request.want_fence || !is_caught_up => (true, false),
         (true, _) => {
             records.push(registration_change(broker, |change| change.fenced = UNFENCE, 0));
-            records.extend(partition_changes(context, Change::Arrives(id)));
+            records.extend(partition_changes(context, Change::Unfences(id)));
             mistakes::inject!(ReturningBrokerLeadsNothing => records.truncate(1));
             (false, false)
         }
@@ -220,7 +222,7 @@ fn move_along(
                 change.in_controlled_shutdown = IN_CONTROLLED_SHUTDOWN;
             };
             records.push(registration_change(broker, change, 1));
-            records.extend(partition_changes(context, Change::Leaves(id)));
+            records.extend(partition_changes(context, Change::Stops(id)));
             heartbeats.begin_shutdown(id, context.next_offset.plus(records.len() as i64 - 1));
             (false, false)
         }
@@ -245,21 +247,21 @@ fn move_along(
     Decision { records, response }
 }
 
-/// Fences the brokers that were silent for a whole session. The deciding node is none of them, however long its own
-/// heartbeats have waited for a commit.
+/// Fences the brokers whose session has expired. The controller's own node is exempt, however long its heartbeats have
+/// waited for a commit.
 pub fn decide_fence_stale_brokers(
     context: &Context<'_>,
     heartbeats: &mut Heartbeats,
 ) -> Decision<Vec<NodeId>> {
     let mut records = Vec::new();
     let mut fenced = Vec::new();
-    // Each one's changes rest on the ones before it.
+    // Each fencing must see the records of the previous ones.
     let mut image = context.image.clone();
     for id in heartbeats.stale(context.now).into_iter().filter(|id| *id != context.node) {
         mistakes::inject!(FencingsOverlookEachOther => image = context.image.clone());
         let context = Context { image: &image, ..*context };
         let Some(broker) = image.cluster.brokers.get(&id).filter(|broker| !broker.fenced) else {
-            // The records of an earlier decision are in the log.
+            // An earlier decision has already fenced or unregistered it.
             heartbeats.fence(id);
             continue;
         };
@@ -272,12 +274,12 @@ pub fn decide_fence_stale_brokers(
 }
 
 fn fencing_records(context: &Context<'_>, broker: &BrokerRegistration) -> Vec<VersionedRecord> {
-    let mut records = partition_changes(context, Change::Leaves(broker.id));
+    let mut records = partition_changes(context, Change::Stops(broker.id));
     records.push(registration_change(broker, |change| change.fenced = FENCE, 0));
     records
 }
 
-/// What the loss of directories changes, for those that the broker was registered with.
+/// The records for the broker's registered log directories that have gone offline.
 fn offline_directory_records(
     context: &Context<'_>,
     broker: &BrokerRegistration,
@@ -315,8 +317,8 @@ pub(crate) fn registered<'a>(
     context.image.cluster.brokers.get(&id).map(|broker| &**broker).filter(|broker| broker.epoch.0 == epoch)
 }
 
-/// Forgets a broker, be it alive or not: it leaves every ISR. Its replicas stay assigned to it, until they are reassigned
-/// or it registers again.
+/// Unregisters a broker, alive or not, and removes it from every ISR. Its replicas stay assigned to it until they are
+/// reassigned or it registers again.
 pub fn decide_unregister_broker(
     context: &Context<'_>,
     request: &UnregisterBrokerRequest,
@@ -324,7 +326,7 @@ pub fn decide_unregister_broker(
     let Some(broker) = context.image.cluster.brokers.get(&NodeId(request.broker_id)) else {
         return Decision::unchanged(UnregisterBrokerResponse {
             error_code: ErrorCode::BrokerIdNotRegistered.code(),
-            error_message: Some(format!("there is no broker {}", request.broker_id)),
+            error_message: Some(format!("broker {} is not registered", request.broker_id)),
             ..Default::default()
         });
     };
@@ -334,7 +336,7 @@ pub fn decide_unregister_broker(
     Decision { records, response: UnregisterBrokerResponse { error_message: None, ..Default::default() } }
 }
 
-/// Registers a controller: each one says at its start where it listens and what it supports.
+/// Registers a controller's listeners and supported features. Each controller sends this at startup.
 pub fn decide_register_controller(
     context: &Context<'_>,
     request: &ControllerRegistrationRequest,

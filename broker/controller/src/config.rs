@@ -1,9 +1,9 @@
 //! Every configuration key of Kafka 4.3.1: its type, default, bounds, how it can be changed, and what it does.
 //!
-//! One table serves all who need to know: the server that reads `server.properties`, the controller that validates
-//! changes, the node that answers DescribeConfigs, and the reference page. A key without a text is one that Kafka knows
-//! and that has no meaning here (yet). Values are parsed and judged as Kafka does: surrounding blanks are ignored,
-//! booleans in any case, lists split at commas.
+//! One table is shared by the server that reads `server.properties`, the controller that validates changes, the node that
+//! handles DescribeConfigs, and the reference page. A key without a description is one that Kafka defines and that has no
+//! effect here. Values are parsed and validated as in Kafka: surrounding whitespace is ignored, booleans are
+//! case-insensitive, and lists are comma-separated.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -46,14 +46,14 @@ pub fn client_metrics_key(name: &str) -> Option<&'static ConfigKey> {
     client_metrics_keys().find(|key| key.name == name)
 }
 
-/// The key that a broker's configuration name stands for: with `listener.name.<listener>.` (and, for SASL, the
-/// mechanism) in front, the key that follows; `None` when there is no such key.
+/// The key for a broker config name, after stripping any `listener.name.<listener>.` prefix and SASL mechanism; `None` if
+/// there is no such key.
 pub fn broker_key_of_name(name: &str) -> Option<&'static ConfigKey> {
     if let Some(key) = broker_key(name) {
         return Some(key);
     }
     let mut rest = name.strip_prefix("listener.name.")?;
-    // The listener, and for SASL keys the mechanism, are one part each.
+    // The listener name and the SASL mechanism are one component each.
     for _ in 0..2 {
         rest = rest.split_once('.')?.1;
         if let Some(key) = broker_key(rest) {

@@ -1,4 +1,4 @@
-//! What goes into a decision and what comes out of it.
+//! The inputs and outputs of a controller decision.
 
 use std::collections::BTreeMap;
 
@@ -12,34 +12,34 @@ use crate::eligible_leaders::ELR_FEATURE;
 /// A record and the version to write it in.
 pub type VersionedRecord = (MetadataRecord, i16);
 
-/// Most records that one request may cause where it does not say so itself, as in Kafka.
+/// The most records that one request may generate, as in Kafka.
 pub(crate) const RECORDS_PER_REQUEST_MAX: usize = 10_000;
 
-/// Most partitions that a request may name where each of them gets an answer with a sentence.
+/// The most partitions that a request may list if each one can get its own error message.
 pub(crate) const PARTITIONS_NAMED_MAX: usize = 200_000;
 
-/// What a decision rests on beside the request.
+/// The inputs of a decision other than the request.
 #[derive(Clone, Copy, Debug)]
 pub struct Context<'a> {
-    /// The node that decides.
+    /// The active controller.
     pub node: NodeId,
     /// The speculative image: everything that was appended, committed or not.
     pub image: &'a MetadataImage,
-    /// The deciding node's `server.properties`, by key.
+    /// The controller's `server.properties`, by key.
     pub file: &'a BTreeMap<String, String>,
     /// The offset that the decision's first record will get.
     pub next_offset: Offset,
-    /// Now.
+    /// The current time.
     pub now: Instant,
 }
 
 impl<'a> Context<'a> {
-    /// The configuration as the deciding node sees it.
+    /// The controller's view of the configuration.
     pub fn configs(&self) -> NodeConfigs<'a> {
         NodeConfigs { node: self.node, file: self.file, image: self.image }
     }
 
-    /// A broker's whole-number key; the table gives every one of those that decisions use a default.
+    /// An integer broker config. Every key that decisions read has a default.
     pub(crate) fn number(&self, name: &str) -> i64 {
         match self.configs().effective_broker(name) {
             Some(ConfigValue::Int(number)) => i64::from(number),
@@ -49,7 +49,7 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// A broker's boolean key.
+    /// A boolean broker config.
     pub(crate) fn boolean(&self, name: &str) -> bool {
         matches!(self.configs().effective_broker(name), Some(ConfigValue::Boolean(true)))
     }
@@ -58,7 +58,7 @@ impl<'a> Context<'a> {
         self.image.features.metadata_version().unwrap_or(MetadataVersion::MAX)
     }
 
-    /// Whether there are eligible leader replicas (KIP-966).
+    /// Whether eligible leader replicas (KIP-966) are enabled.
     pub(crate) fn has_elr(&self) -> bool {
         self.image.features.level(ELR_FEATURE) > 0
     }
@@ -68,10 +68,10 @@ impl<'a> Context<'a> {
     }
 }
 
-/// What was decided: records to append as one batch, in this order, and the response once they are committed. Without
-/// records the response holds at once.
+/// The records to append as one batch, in order, and the response to send once they are committed. Without records, the
+/// response is valid immediately.
 #[derive(Clone, Debug, PartialEq)]
-#[must_use = "what was decided has to be appended"]
+#[must_use = "the decision's records must be appended"]
 pub struct Decision<R> {
     /// The records.
     pub records: Vec<VersionedRecord>,
@@ -86,12 +86,12 @@ impl<R> Decision<R> {
     }
 }
 
-/// An error to answer with: Kafka's code, and a sentence for people.
+/// An error for a response: a Kafka error code and a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApiError {
     /// The code.
     pub code: ErrorCode,
-    /// The sentence; empty where the code says everything.
+    /// The message; empty if the code is sufficient.
     pub message: String,
 }
 
@@ -100,7 +100,7 @@ impl ApiError {
         ApiError { code, message: message.into() }
     }
 
-    /// An error whose code says everything.
+    /// An error without a message.
     pub(crate) fn code(code: ErrorCode) -> Self {
         ApiError { code, message: String::new() }
     }

@@ -1,4 +1,4 @@
-//! AssignReplicasToDirs: a broker with several log directories says which of its replicas is where (KIP-858).
+//! AssignReplicasToDirs: a broker reports the log directory of each replica (KIP-858).
 
 use std::collections::BTreeMap;
 
@@ -11,8 +11,8 @@ use crate::brokers::registered;
 use crate::partition_change::{PartitionTarget, TopicRules, can_lead, change_partition};
 use crate::{Context, Decision, VersionedRecord};
 
-/// Takes over where a broker keeps replicas, each partition alone. One that is in a directory that does not work leaves
-/// the ISR.
+/// Records the log directories of a broker's replicas; each partition succeeds or fails independently. A replica in an
+/// offline directory leaves the ISR.
 pub fn decide_assign_replicas_to_dirs(
     context: &Context<'_>,
     request: &AssignReplicasToDirsRequest,
@@ -23,13 +23,13 @@ pub fn decide_assign_replicas_to_dirs(
             ..Default::default()
         });
     };
-    // By partition: of one that is named twice, the last place counts.
+    // Keyed by partition, so that the last of duplicate entries wins.
     let mut records: BTreeMap<(Uuid, i32), Option<VersionedRecord>> = BTreeMap::new();
     let directories = request.directories.iter().map(|directory| {
         let topics = directory.topics.iter().map(|topic| {
             let known = context.image.topic_by_id(topic.topic_id);
-            let partitions = topic.partitions.iter().map(|asked| {
-                let index = asked.partition_index;
+            let partitions = topic.partitions.iter().map(|requested| {
+                let index = requested.partition_index;
                 let assigned = match known {
                     Some(topic) => assign(context, broker, topic, PartitionIndex(index), directory.id),
                     None => Err(ErrorCode::UnknownTopicId),
@@ -58,24 +58,24 @@ fn assign(
         return Err(ErrorCode::NotLeaderOrFollower);
     }
     let is_online = broker.has_online_directory(directory);
-    // What moves out of a directory that does not work begins anew.
+    // A replica that moves out of an offline directory starts empty.
     let is_lost = !is_online || !broker.has_online_replica(partition);
-    let has_all = |id: &&NodeId| partition.isr.contains(id) || partition.elr.contains(id);
-    let is_the_last = !partition.replicas.iter().filter(has_all).any(|id| *id != broker.id);
+    let is_complete = |id: &&NodeId| partition.isr.contains(id) || partition.elr.contains(id);
+    let is_last_complete = !partition.replicas.iter().filter(is_complete).any(|id| *id != broker.id);
     let brokers = &context.image.cluster.brokers;
     let has_records = |id: &NodeId| {
         *id != broker.id && brokers.get(id).is_some_and(|other| other.has_online_replica(partition))
     };
-    if is_online && is_lost && is_the_last && partition.replicas.iter().any(has_records) {
-        // An empty replica would lead, and the others cut off what they have. Whoever wants one of those to lead asks for an
-        // unclean election, and who has given them up unregisters their brokers; then there is no reason to refuse any more.
+    if is_online && is_lost && is_last_complete && partition.replicas.iter().any(has_records) {
+        // The empty replica would become leader and the others would truncate their logs. To proceed, an administrator
+        // either requests an unclean election of one of the others, or unregisters their brokers.
         return Err(ErrorCode::EligibleLeadersNotAvailable);
     }
     let mut target = PartitionTarget::of(partition);
     target.moved.push((broker.id, directory));
-    target.isr.retain(|id| *id != broker.id || !is_lost || is_online && is_the_last);
+    target.isr.retain(|id| *id != broker.id || !is_lost || is_online && is_last_complete);
     target.lost = Some(broker.id).filter(|_| is_lost);
-    target.given_up = target.lost;
+    target.abandoned = target.lost;
     let can_lead = |id| match id == broker.id {
         true => is_online && broker.is_active(),
         false => can_lead(context, partition, id),

@@ -1,5 +1,5 @@
-//! Who leads a partition: when brokers come and go, when somebody asks for an election, and when nobody does, but leaders
-//! are not where they should be. How one partition finds its leader is in [`partition_change`](crate::partition_change).
+//! Partition leader elections: after a broker's state changes, on an ElectLeaders request, and periodically. The rules
+//! for one partition are in [`partition_change`](crate::partition_change).
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::decision::{PARTITIONS_NAMED_MAX, RECORDS_PER_REQUEST_MAX, outcome_fie
 use crate::partition_change::{Election, PartitionTarget, TopicRules, can_lead, change_partition};
 use crate::{ApiError, Context, Decision, VersionedRecord};
 
-/// Most leaders that change at once without being asked for, as in Kafka.
+/// The most leader changes in one periodic election, as in Kafka.
 const LEADERS_MOVED_MAX: usize = 1000;
 
 impl Election {
@@ -25,31 +25,31 @@ impl Election {
     }
 }
 
-/// What happens to a broker while partitions look for leaders.
+/// A change of a broker's state that can affect partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Change<'a> {
-    /// It leaves every ISR and leads nothing.
-    Leaves(NodeId),
-    /// The same, and it was not stopped in order: it may lack what it had, and is eligible for nothing.
-    Lost(NodeId),
-    /// It leaves, and nobody waits for it any more.
+    /// It is fenced or shuts down cleanly: it leaves every ISR and loses its leaderships.
+    Stops(NodeId),
+    /// As above, after an unclean shutdown: it may have lost records, so it also leaves every ELR.
+    Crashes(NodeId),
+    /// It is unregistered, and elections no longer wait for it.
     Unregisters(NodeId),
-    /// It may lead from now on, though the image does not say so yet.
-    Arrives(NodeId),
-    /// Some of its directories do not work any more: what was there is lost.
+    /// It is being unfenced and may lead, although the image does not show that yet.
+    Unfences(NodeId),
+    /// These log directories have failed, and their replicas are lost.
     LosesDirectories(NodeId, &'a [Uuid]),
 }
 
 impl Change<'_> {
     /// Whether the partition may have to change.
-    fn concerns(self, partition: &PartitionRegistration) -> bool {
+    fn affects(self, partition: &PartitionRegistration) -> bool {
         match self {
-            Change::Leaves(broker) | Change::Lost(broker) | Change::Unregisters(broker) => {
+            Change::Stops(broker) | Change::Crashes(broker) | Change::Unregisters(broker) => {
                 partition.isr.contains(&broker)
                     || partition.last_known_elr.contains(&broker)
-                    || !matches!(self, Change::Leaves(_)) && partition.elr.contains(&broker)
+                    || !matches!(self, Change::Stops(_)) && partition.elr.contains(&broker)
             }
-            Change::Arrives(_) => partition.leader == NodeId::NONE,
+            Change::Unfences(_) => partition.leader == NodeId::NONE,
             Change::LosesDirectories(broker, directories) => {
                 partition.directory_of(broker).is_some_and(|directory| directories.contains(&directory))
             }
@@ -57,17 +57,17 @@ impl Change<'_> {
     }
 }
 
-/// The changes to all partitions that the change of a broker concerns, in order of topic id and partition.
+/// The records for all partitions that a broker change affects, ordered by topic id and partition.
 pub(crate) fn partition_changes(context: &Context<'_>, change: Change<'_>) -> Vec<VersionedRecord> {
     let mut records = Vec::new();
     for topic in context.image.topics.by_id.values() {
-        let mut concerned =
-            topic.partitions.iter().filter(|(_, partition)| change.concerns(partition)).peekable();
-        if concerned.peek().is_none() {
+        let mut affected =
+            topic.partitions.iter().filter(|(_, partition)| change.affects(partition)).peekable();
+        if affected.peek().is_none() {
             continue;
         }
         let rules = TopicRules::of(context, &topic.name);
-        records.extend(concerned.filter_map(|(index, partition)| {
+        records.extend(affected.filter_map(|(index, partition)| {
             partition_change(context, (topic, *index), partition, rules, change)
         }));
     }
@@ -83,17 +83,17 @@ fn partition_change(
     change: Change<'_>,
 ) -> Option<VersionedRecord> {
     let mut target = PartitionTarget::of(partition);
-    let (mut leaving, mut arriving) = (None, None);
+    let (mut leaving, mut unfenced) = (None, None);
     match change {
-        Change::Leaves(broker) => leaving = Some(broker),
-        Change::Lost(broker) => (leaving, target.lost) = (Some(broker), Some(broker)),
+        Change::Stops(broker) => leaving = Some(broker),
+        Change::Crashes(broker) => (leaving, target.lost) = (Some(broker), Some(broker)),
         Change::Unregisters(broker) | Change::LosesDirectories(broker, _) => {
-            (leaving, target.lost, target.given_up) = (Some(broker), Some(broker), Some(broker));
+            (leaving, target.lost, target.abandoned) = (Some(broker), Some(broker), Some(broker));
         }
-        Change::Arrives(broker) => arriving = context.image.cluster.brokers.get(&broker),
+        Change::Unfences(broker) => unfenced = context.image.cluster.brokers.get(&broker),
     }
     target.isr.retain(|replica| Some(*replica) != leaving);
-    let can_lead = |id: NodeId| match arriving {
+    let can_lead = |id: NodeId| match unfenced {
         Some(broker) if broker.id == id => broker.has_online_replica(partition),
         _ => Some(id) != leaving && can_lead(context, partition, id),
     };
@@ -104,27 +104,27 @@ pub(crate) fn is_active(context: &Context<'_>, id: NodeId) -> bool {
     context.image.cluster.brokers.get(&id).is_some_and(|broker| broker.is_active())
 }
 
-/// Gives partitions back to their preferred leaders, where those are in sync. Answers whether there may be more to do:
-/// one decision moves so many leaders at most.
+/// Moves leadership back to the preferred leaders that are in sync. The response is true if the decision hit its limit,
+/// so that more may remain.
 pub(crate) fn decide_balance_leaders(context: &Context<'_>) -> Decision<bool> {
-    elect_unasked(
+    elect_periodically(
         context,
         |_| Some(Election::Preferred),
         |partition| partition.replicas.first() != Some(&partition.leader),
     )
 }
 
-/// Looks again for leaders of partitions without one, where the configuration allows unclean elections by now. Answers
-/// whether there may be more to do.
+/// Elects leaders for leaderless partitions whose configuration now allows unclean elections. The response is true if
+/// more may remain.
 pub(crate) fn decide_elect_unclean_leaders(context: &Context<'_>) -> Decision<bool> {
-    elect_unasked(
+    elect_periodically(
         context,
         |rules| Some(rules.election).filter(|election| *election == Election::Unclean),
         |partition| partition.leader == NodeId::NONE,
     )
 }
 
-fn elect_unasked(
+fn elect_periodically(
     context: &Context<'_>,
     election: impl Fn(&TopicRules) -> Option<Election>,
     needs_leader: impl Fn(&PartitionRegistration) -> bool,
@@ -147,8 +147,8 @@ fn elect_unasked(
     Decision { records, response: false }
 }
 
-/// Elects leaders of the named partitions, or of all; each succeeds or fails alone. Where all are meant, those that
-/// need no election are left out of the answer.
+/// Elects leaders for the listed partitions, or for all; each succeeds or fails independently. For all partitions, the
+/// response omits those that need no election.
 pub fn decide_elect_leaders(
     context: &Context<'_>,
     request: &ElectLeadersRequest,
@@ -160,7 +160,7 @@ pub fn decide_elect_leaders(
         return Decision::unchanged(ElectLeadersResponse { error_code, ..Default::default() });
     }
     let Some(election) = Election::from_id(request.election_type) else {
-        let message = format!("{} is not a type of election", request.election_type);
+        let message = format!("unknown election type {}", request.election_type);
         return Decision::unchanged(failed_election(request, ErrorCode::InvalidRequest, &message));
     };
     let topics = &context.image.topics;
@@ -171,14 +171,17 @@ pub fn decide_elect_leaders(
             all.map(|(name, topic)| (name, topic.partitions.keys().map(|index| index.0).collect())).collect()
         }
     };
-    // By partition, so that one that is named twice changes once.
+    // Keyed by partition, so that a duplicate entry changes it only once.
     let mut records: BTreeMap<(&str, i32), VersionedRecord> = BTreeMap::new();
     let mut replica_election_results = Vec::new();
     for (topic, partitions) in wanted {
         let mut partition_result = Vec::new();
         for partition_id in partitions {
             let outcome = match records.contains_key(&(topic, partition_id)) {
-                true => Err(ApiError::new(ErrorCode::ElectionNotNeeded, "the partition is named twice")),
+                true => Err(ApiError::new(
+                    ErrorCode::ElectionNotNeeded,
+                    "the partition is listed twice in the request",
+                )),
                 false => elect(context, topic, partition_id, election),
             };
             let outcome = outcome.map(|record| drop(records.insert((topic, partition_id), record)));
@@ -200,7 +203,8 @@ pub fn decide_elect_leaders(
     }
 }
 
-/// The answer when the whole request fails: each partition says why, since the whole has no room for a sentence.
+/// The response when the whole request fails. Each partition carries the message, because the top level has no field for
+/// it.
 pub fn failed_election(
     request: &ElectLeadersRequest,
     code: ErrorCode,
@@ -228,39 +232,39 @@ fn elect(
     index: i32,
     election: Election,
 ) -> Result<VersionedRecord, ApiError> {
-    let refuse = |code, message: String| Err(ApiError::new(code, message));
+    let reject = |code, message: String| Err(ApiError::new(code, message));
     let unknown = ErrorCode::UnknownTopicOrPartition;
     let Some(topic) = context.image.topic(topic) else {
-        return refuse(unknown, format!("there is no topic '{topic}'"));
+        return reject(unknown, format!("topic '{topic}' does not exist"));
     };
     let index = PartitionIndex(index);
     let Some(partition) = topic.partitions.get(&index) else {
-        return refuse(unknown, format!("topic '{}' has no partition {index}", topic.name));
+        return reject(unknown, format!("topic '{}' has no partition {index}", topic.name));
     };
-    let is_content = match election {
+    let is_satisfied = match election {
         Election::Preferred => partition.replicas.first() == Some(&partition.leader),
         Election::Clean | Election::Unclean => partition.is_served(),
     };
-    if is_content {
-        return refuse(
+    if is_satisfied {
+        return reject(
             ErrorCode::ElectionNotNeeded,
-            "the partition has the leader that it should have".into(),
+            "the partition already has a leader that satisfies this election type".into(),
         );
     }
     let rules = TopicRules::of(context, &topic.name);
     let mut target = PartitionTarget::of(partition);
     if election == Election::Unclean && partition.is_comparing_logs() {
-        // It serves with what it has.
+        // The leader stops comparing logs and keeps the records that it has.
         target.recovery_state = LEADER_RECOVERED;
     }
     let can_lead = |id| can_lead(context, partition, id);
     match change_partition(context, (topic, index), partition, target, (rules, election), can_lead) {
         Some(record) => Ok(record),
-        None if election == Election::Preferred => refuse(
+        None if election == Election::Preferred => reject(
             ErrorCode::PreferredLeaderNotAvailable,
-            "the first replica is not in sync, or its broker is fenced or shutting down".into(),
+            "the preferred replica is not in sync, or its broker is fenced or shutting down".into(),
         ),
-        None => refuse(
+        None => reject(
             ErrorCode::EligibleLeadersNotAvailable,
             "the brokers of all replicas are fenced or shutting down".into(),
         ),

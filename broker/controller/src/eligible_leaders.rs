@@ -1,8 +1,8 @@
-//! What has to hold around eligible leader replicas (ELR, KIP-966); who is one is in
+//! The invariants of eligible leader replicas (ELR, KIP-966). Membership is decided in
 //! [`partition_change`](crate::partition_change).
 //!
-//! The controller judges by `min.insync.replicas` what a leader can have committed. So all brokers share one default of it,
-//! which is in the metadata from the start, and when it is lowered, who was eligible by the old number no longer is.
+//! The controller infers from `min.insync.replicas` what a leader can have committed. All brokers therefore share one
+//! default, which is stored in the metadata from the start, and lowering the value clears the ELR.
 
 use std::collections::BTreeMap;
 
@@ -13,14 +13,14 @@ use wire::{ClearElrRecord, ConfigRecord, PartitionChangeRecord};
 use crate::partition_change::TopicRules;
 use crate::{ApiError, Context, VersionedRecord};
 
-/// The feature.
+/// The feature that enables ELR.
 pub(crate) const ELR_FEATURE: &str = "eligible.leader.replicas.version";
-/// The first `metadata.version` whose records can tell of them.
+/// The first `metadata.version` whose records have ELR fields.
 pub(crate) const ELR_METADATA_VERSION: i16 = 23;
-/// The key that says how many replicas must be in sync for something to be committed.
+/// The config for the number of in-sync replicas that a commit requires.
 pub(crate) const ISR_MIN: &str = "min.insync.replicas";
 
-/// What goes before the feature is switched on.
+/// The records that must precede enabling the feature.
 pub(crate) fn elr_safety_records(context: &Context<'_>) -> Vec<VersionedRecord> {
     let mut records = clear_elr(context, "");
     if !context.image.config(&ConfigResource::cluster_default()).contains_key(ISR_MIN) {
@@ -34,7 +34,7 @@ pub(crate) fn elr_safety_records(context: &Context<'_>) -> Vec<VersionedRecord> 
     records
 }
 
-/// The default of `min.insync.replicas` in this node's file, as that of all brokers.
+/// Sets the cluster-wide `min.insync.replicas` to the value in this node's `server.properties`.
 pub(crate) fn isr_min_default(context: &Context<'_>) -> VersionedRecord {
     let file = context.file.get(ISR_MIN).map(|value| value.trim().to_owned());
     isr_min_record("", Some(file.unwrap_or_else(|| "1".to_owned())))
@@ -50,20 +50,21 @@ fn isr_min_record(broker: &str, value: Option<String>) -> VersionedRecord {
     (record.into(), 0)
 }
 
-/// Judges a change of [`ISR_MIN`], and says what goes with it. `new` is what the resource will have.
+/// Validates a change of [`ISR_MIN`] and returns the records that must accompany it. `new` is the resource's resulting
+/// configuration.
 pub(crate) fn isr_min_changed(
     context: &Context<'_>,
     resource: &ConfigResource,
     new: &BTreeMap<String, String>,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
-    let refuse = |why: &str| {
-        let message = format!("{ISR_MIN} {why} while there are eligible leader replicas");
+    let reject = |why: &str| {
+        let message = format!("{ISR_MIN} {why} while eligible leader replicas (ELR) are enabled");
         Err(ApiError::new(ErrorCode::InvalidConfig, message))
     };
     match resource.kind {
-        ConfigResourceType::Broker if !resource.name.is_empty() => refuse("cannot be set for one broker"),
+        ConfigResourceType::Broker if !resource.name.is_empty() => reject("cannot be set per broker"),
         ConfigResourceType::Broker if !new.contains_key(ISR_MIN) => {
-            refuse("of all brokers cannot be removed")
+            reject("cannot be removed from the cluster-wide defaults")
         }
         _ if !is_lowered(context, resource, new) => Ok(Vec::new()),
         ConfigResourceType::Topic => Ok(clear_elr(context, &resource.name)),
@@ -71,7 +72,7 @@ pub(crate) fn isr_min_changed(
     }
 }
 
-/// Whether fewer replicas may be enough from now on.
+/// Whether the change may lower the effective value.
 fn is_lowered(context: &Context<'_>, resource: &ConfigResource, new: &BTreeMap<String, String>) -> bool {
     mistakes::inject!(EligibilityOutlivesItsMinIsr => return false);
     let count = |value: Option<&String>| value?.trim().parse::<usize>().ok();
@@ -82,15 +83,15 @@ fn is_lowered(context: &Context<'_>, resource: &ConfigResource, new: &BTreeMap<S
     count(new.get(ISR_MIN)).zip(before).is_none_or(|(new, before)| new < before)
 }
 
-/// Takes eligibility back, in a topic or, without a name, everywhere. Partitions that nobody serves keep theirs: nothing was
-/// committed since, whatever the number is, and nobody else could lead them. Apache Kafka takes it from them, too, and they
-/// stay offline.
+/// Clears the ELR of one topic, or of all if the name is empty. Offline partitions keep theirs: nothing was committed
+/// since, whatever the value, and no other replica could lead them. Apache Kafka clears those too, which leaves them
+/// offline.
 fn clear_elr(context: &Context<'_>, topic_name: &str) -> Vec<VersionedRecord> {
     let mut records = vec![(ClearElrRecord { topic_name: topic_name.to_owned() }.into(), 0)];
     let ids = |nodes: &[NodeId]| Some(nodes.iter().map(|id| id.0).collect());
     let kept = context.image.topics.partitions().filter(|(topic, _, partition)| {
-        let is_meant = topic_name.is_empty() || *topic.name == *topic_name;
-        is_meant && !partition.is_served() && !partition.last_known_elr.is_empty()
+        let is_selected = topic_name.is_empty() || *topic.name == *topic_name;
+        is_selected && !partition.is_served() && !partition.last_known_elr.is_empty()
     });
     records.extend(kept.map(|(topic, index, partition)| {
         let record = PartitionChangeRecord {

@@ -1,7 +1,7 @@
-//! Feature levels: what this version supports, what a cluster has finalized, and changes of it.
+//! Feature levels: the supported ranges, the finalized levels, and UpdateFeatures.
 //!
-//! Levels say only what is built: `metadata.version` 17 (3.7-IV2) to 30 (4.3-IV0), `kraft.version` and eligible leader
-//! replicas 0 and 1, and level 0 of transactions, groups, share groups and streams groups.
+//! Only implemented levels are advertised: `metadata.version` 17 (3.7-IV2) to 30 (4.3-IV0), `kraft.version` and eligible
+//! leader replicas 0 and 1, and level 0 of transactions, groups, share groups and streams groups.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use wire::{FeatureLevelRecord, UpdateFeaturesRequest, UpdateFeaturesResponse};
 use crate::eligible_leaders::{ELR_FEATURE, ELR_METADATA_VERSION, elr_safety_records};
 use crate::{ApiError, Context, Decision, VersionedRecord};
 
-/// The feature of the quorum itself; its level is not in the metadata but in the quorum's own records.
+/// The quorum's feature. Its level is stored in the quorum's control records, not in the metadata.
 pub const KRAFT_VERSION_FEATURE: &str = "kraft.version";
 
 /// UpdateFeatures' upgrade types.
@@ -22,10 +22,10 @@ const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
-/// The levels of `metadata.version` that changed what records can say, so that nothing goes back below them.
+/// The levels of `metadata.version` that changed the record format. No downgrade may cross one.
 const METADATA_FORMAT_CHANGES: [i16; 3] = [17, 23, 30];
 
-/// Every feature and the levels of it that are supported, by name; what registrations and ApiVersions say.
+/// The supported range of every feature, as advertised in registrations and ApiVersions.
 pub fn supported_features() -> BTreeMap<&'static str, FeatureRange> {
     let only_zero = FeatureRange { min: 0, max: 0 };
     BTreeMap::from([
@@ -51,8 +51,8 @@ pub struct UnsupportedFeature {
     pub supported: FeatureRange,
 }
 
-/// Whether this version can serve what the image finalized; to be asked before a node opens or joins a cluster, and
-/// whenever a level changes.
+/// Checks that this version supports the finalized levels. Call it before a node opens or joins a cluster, and whenever a
+/// level changes.
 ///
 /// # Errors
 /// The first feature that is not supported, by name.
@@ -67,32 +67,34 @@ pub fn check_finalized_features(image: &MetadataImage) -> Result<(), Unsupported
     Ok(())
 }
 
-/// Whether a node with these features can be part of the cluster: its ranges hold every finalized level.
+/// Checks that a node's supported ranges include every finalized level.
 pub(crate) fn check_supports_finalized(
     image: &MetadataImage,
     features: &BTreeMap<String, FeatureRange>,
 ) -> Result<(), ApiError> {
-    let refuse = |name: &str, level: i16, range: FeatureRange| {
-        let message =
-            format!("{name} is finalized at level {level}, the node supports {} to {}", range.min, range.max);
+    let reject = |name: &str, level: i16, range: FeatureRange| {
+        let message = format!(
+            "{name} is finalized at level {level}, but the node supports {} to {}",
+            range.min, range.max
+        );
         Err(ApiError::new(ErrorCode::UnsupportedVersion, message))
     };
     for (name, range) in features.iter().filter(|(name, _)| *name != KRAFT_VERSION_FEATURE) {
         let level = image.features.level(name);
         if !range.contains(level) {
-            return refuse(name, level, *range);
+            return reject(name, level, *range);
         }
     }
-    // A feature that the node does not mention it does not know.
+    // A node supports only level 0 of a feature that it does not list.
     let unknown = FeatureRange { min: 0, max: 0 };
     match image.features.levels.iter().find(|(name, _)| !features.contains_key(*name)) {
-        Some((name, level)) => refuse(name, *level, unknown),
+        Some((name, level)) => reject(name, *level, unknown),
         None => Ok(()),
     }
 }
 
-/// Changes feature levels, all or none. `version` is the request's: version 0 knows only whether downgrades are
-/// allowed, and from version 2 on the answer names no single features.
+/// Changes feature levels atomically. `version` is the request's: version 0 has only an allow-downgrade flag, and from
+/// version 2 the response has no per-feature results.
 pub fn decide_update_features(
     context: &Context<'_>,
     request: &UpdateFeaturesRequest,
@@ -104,7 +106,7 @@ pub fn decide_update_features(
         .iter()
         .rfind(|update| update.feature == METADATA_VERSION_FEATURE)
         .map_or(context.metadata_version(), |update| MetadataVersion(update.max_version_level));
-    // The last word on a feature counts.
+    // The last entry for a feature wins.
     let is_last = |(index, update): &(usize, &FeatureUpdate)| {
         !request.feature_updates[index + 1..].iter().any(|later| later.feature == update.feature)
     };
@@ -123,7 +125,7 @@ pub fn decide_update_features(
                 return Decision::unchanged(UpdateFeaturesResponse {
                     error_code,
                     error_message: Some(format!(
-                        "no feature was changed, because of {}: {message}",
+                        "no feature was changed; failed to update {}: {message}",
                         update.feature
                     )),
                     ..Default::default()
@@ -137,7 +139,7 @@ pub fn decide_update_features(
     let result = |feature: &String| UpdatableFeatureResult {
         feature: feature.clone(),
         error_code: 0,
-        // A field that has to be there, and that nobody reads.
+        // The field is required, but clients ignore it.
         error_message: Some("NONE".to_owned()),
     };
     let results = match version {
@@ -157,18 +159,18 @@ fn update_feature(
     upgrade_type: i8,
     metadata_version: MetadataVersion,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
-    let refuse = |message: String| Err(ApiError::new(ErrorCode::InvalidUpdateVersion, message));
+    let reject = |message: String| Err(ApiError::new(ErrorCode::InvalidUpdateVersion, message));
     if !(UPGRADE..=UNSAFE_DOWNGRADE).contains(&upgrade_type) {
-        return refuse(format!("{upgrade_type} is not a type of upgrade"));
+        return reject(format!("unknown upgrade type {upgrade_type}"));
     }
     if level < 0 {
-        return refuse("a level cannot be negative".into());
+        return reject("a level cannot be negative".into());
     }
     match supported_features().get(feature) {
-        None => return refuse(format!("controller {} does not know it", context.node)),
+        None => return reject(format!("controller {} does not support this feature", context.node)),
         Some(range) if !range.contains(level) => {
             let (min, max) = (range.min, range.max);
-            return refuse(format!(
+            return reject(format!(
                 "controller {} supports levels {min} to {max}, not {level}",
                 context.node
             ));
@@ -181,27 +183,29 @@ fn update_feature(
     for (role, id, features) in nodes.chain(controllers) {
         let range = features.get(feature).copied().unwrap_or(FeatureRange { min: 0, max: 0 });
         if !range.contains(level) {
-            return refuse(format!(
+            return reject(format!(
                 "{role} {id} supports levels {} to {}, not {level}",
                 range.min, range.max
             ));
         }
     }
     if feature == KRAFT_VERSION_FEATURE {
-        return refuse("its level is set when a cluster is formatted and cannot be changed so far".into());
+        return reject(
+            "its level is set when a cluster is formatted and cannot be changed afterwards".into(),
+        );
     }
     let current = context.image.features.level(feature);
     if level < current && upgrade_type == UPGRADE {
-        return refuse(format!("going from {current} to {level} needs a downgrade"));
+        return reject(format!("changing the level from {current} to {level} requires a downgrade"));
     }
     if level < current
         && feature == METADATA_VERSION_FEATURE
         && METADATA_FORMAT_CHANGES.iter().any(|change| (level + 1..=current).contains(change))
     {
-        return refuse(format!("going from {current} to {level} could lose metadata"));
+        return reject(format!("downgrading from {current} to {level} could lose metadata"));
     }
     if level > current && upgrade_type != UPGRADE {
-        return refuse(format!("going from {current} to {level} is no downgrade"));
+        return reject(format!("changing the level from {current} to {level} is not a downgrade"));
     }
     if level == current {
         return Ok(Vec::new());
@@ -209,7 +213,7 @@ fn update_feature(
     let mut records = Vec::new();
     if feature == ELR_FEATURE && level > 0 {
         if metadata_version.0 < ELR_METADATA_VERSION {
-            return refuse(format!("it needs {METADATA_VERSION_FEATURE} {ELR_METADATA_VERSION}"));
+            return reject(format!("it requires {METADATA_VERSION_FEATURE} {ELR_METADATA_VERSION} or later"));
         }
         records = elr_safety_records(context);
     }

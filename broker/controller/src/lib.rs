@@ -1,12 +1,12 @@
-//! What the active controller decides over the image.
+//! The active controller's decisions, as pure functions of the metadata image.
 //!
-//! Every `decide_*` is a function of an image, a request and a [`Context`]: it answers with the records to append, as
-//! one batch, and with the response to send once they are committed ([`Decision`]). Nothing here persists, sends or
-//! reads a clock. What must not be in the log is the time of the last heartbeats; it lives in [`Heartbeats`].
+//! Every `decide_*` function takes a request and a [`Context`] and returns a [`Decision`]: the records to append as one
+//! batch, and the response to send once they are committed. Nothing here does I/O or reads a clock. Heartbeat times are
+//! not stored in the log; they live in [`Heartbeats`].
 //!
-//! Served so far: topics, partitions, their leaders, ISRs, directories and reassignments, configurations, mirror marks,
-//! registration, fencing and controlled shutdown of brokers, blocks of producer ids, feature levels, ACLs, quotas and
-//! SCRAM credentials. Authorization is the caller's, before it asks.
+//! It covers topics, partitions, leaders, ISRs, log directories, reassignments, configs, mirror marks, broker
+//! registration, fencing and controlled shutdown, producer id blocks, feature levels, ACLs, quotas and SCRAM credentials.
+//! The caller authorizes each request first.
 
 mod acls;
 mod activation;

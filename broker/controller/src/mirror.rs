@@ -38,7 +38,7 @@ pub fn describe_mirror_topics(image: &MetadataImage) -> DescribeMirrorTopicsResp
     DescribeMirrorTopicsResponse { topics: topics.collect(), ..Default::default() }
 }
 
-/// Compares and sets marks, and adds partitions; each topic succeeds or fails alone. `random` places new replicas.
+/// Compares and sets marks, and adds partitions; each topic succeeds or fails independently. `random` places new replicas.
 pub fn decide_alter_mirror_topics(
     context: &Context<'_>,
     request: &AlterMirrorTopicsRequest,
@@ -85,7 +85,10 @@ fn alter(
 ) -> Result<Vec<VersionedRecord>, ApiError> {
     let name = &request.name;
     let Some(topic) = context.image.topic(name) else {
-        return Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, format!("there is no topic '{name}'")));
+        return Err(ApiError::new(
+            ErrorCode::UnknownTopicOrPartition,
+            format!("topic '{name}' does not exist"),
+        ));
     };
     if ![Uuid::ZERO, topic.id].contains(&request.topic_id) {
         let message =
@@ -153,7 +156,7 @@ pub(crate) fn check_mark(
     Ok(())
 }
 
-/// Refuses CreatePartitions for a topic that belongs to a link.
+/// Rejects CreatePartitions for a topic that belongs to a link.
 pub(crate) fn check_not_mirrored(context: &Context<'_>, topic: &str) -> Result<(), ApiError> {
     match context.image.mirror_mark(topic).link {
         "" => Ok(()),

@@ -1,15 +1,16 @@
-//! What a partition becomes, and who leads it then. The rules are Kafka's, but for what `docs/differences.md` says, in this order:
+//! Computes a partition's next state and its leader. The rules are Kafka's, except as listed in `docs/differences.md`,
+//! and apply in this order:
 //!
-//! 1. A reassignment ends once the replicas that it adds are in sync, and enough of those that stay.
-//! 2. While fewer than `min.insync.replicas` are in sync, nothing is committed. Who leaves the ISR then still has all that
-//!    was, and becomes an *eligible leader replica* (ELR, KIP-966), unless its broker was not stopped in order, or its
-//!    disk has failed. With enough in sync there is no ELR.
-//! 3. The present leader stays if it may (in a preferred election it gives way to the first replica); else the first
-//!    replica leads that is in sync, or, once none is left in the ISR, eligible. When neither is left, all who were have
-//!    crashed: they are the *last known ELR*, and once all are back, the last leader is chosen to find the longest of their
-//!    logs. It may lack records, and so may the first live replica, which leads only where unclean elections are allowed:
-//!    either is the whole ISR then, and *recovering*.
-//! 4. Without ELR (level 0 of the feature) the last replica in sync stays in the ISR instead, so that it is still known.
+//! 1. A reassignment completes once the adding replicas and enough of the remaining ones are in sync.
+//! 2. While the ISR is smaller than `min.insync.replicas`, nothing is committed. A replica that leaves the ISR then still
+//!    has all committed records and becomes an *eligible leader replica* (ELR, KIP-966), unless its broker shut down
+//!    uncleanly or its disk failed. With a large enough ISR, the ELR is empty.
+//! 3. The current leader stays if it can, except that a preferred election favors the first replica. Otherwise the first
+//!    replica in the ISR leads or, if the ISR is empty, the first in the ELR. If both are empty, all their members have
+//!    crashed. They form the *last known ELR*, and once all are back, the last leader is elected to find the longest of
+//!    their logs. It may lack records, as may the first live replica, which leads only if unclean elections are allowed.
+//!    Either one becomes the whole ISR and is marked *recovering*.
+//! 4. Without ELR (feature level 0), the last in-sync replica stays in the ISR instead, so that it remains known.
 
 use std::collections::BTreeSet;
 
@@ -25,21 +26,21 @@ use crate::{Context, VersionedRecord};
 /// The first PartitionChangeRecord with the directories of replicas.
 const DIRECTORIES_VERSION: i16 = 1;
 
-/// How a leader is looked for.
+/// The type of a leader election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Election {
-    /// The first replica is better than the present leader.
+    /// The first replica takes over from the current leader if it can.
     Preferred,
-    /// Only replicas that have everything, or were the last to lead.
+    /// Only a replica with all committed records, or the last leader, can be elected.
     Clean,
-    /// A replica that lacks records is better than none.
+    /// As a last resort, a replica that lacks records can be elected.
     Unclean,
 }
 
-/// What a topic's configuration and the cluster's features say to changes of its partitions.
+/// The topic configs and feature levels that govern partition changes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TopicRules {
-    /// What is allowed when a leader is lost.
+    /// The election type when a leader is lost.
     pub(crate) election: Election,
     /// `min.insync.replicas`.
     pub(crate) isr_min: usize,
@@ -67,25 +68,25 @@ impl TopicRules {
     }
 }
 
-/// What a partition shall become.
+/// A partition's target state.
 #[derive(Clone, Debug)]
 pub(crate) struct PartitionTarget {
     pub(crate) replicas: Vec<NodeId>,
     pub(crate) isr: Vec<NodeId>,
     pub(crate) adding: Vec<NodeId>,
     pub(crate) removing: Vec<NodeId>,
-    /// Whether its leader still recovers from an unclean election.
+    /// Whether its leader is still recovering from an unclean election.
     pub(crate) recovery_state: i8,
-    /// A replica that may lack what it had: its broker was not stopped in order, or its directory has failed.
+    /// A replica that may have lost records: its broker shut down uncleanly, or its directory failed.
     pub(crate) lost: Option<NodeId>,
-    /// A replica that is not waited for: its directory has failed or is a new one, or its broker is unregistered.
-    pub(crate) given_up: Option<NodeId>,
+    /// A replica that elections do not wait for: its directory failed or is new, or its broker is unregistered.
+    pub(crate) abandoned: Option<NodeId>,
     /// Replicas that are in another directory now.
     pub(crate) moved: Vec<(NodeId, Uuid)>,
 }
 
 impl PartitionTarget {
-    /// What it is.
+    /// The partition's current state.
     pub(crate) fn of(partition: &PartitionRegistration) -> PartitionTarget {
         PartitionTarget {
             replicas: partition.replicas.clone(),
@@ -94,13 +95,13 @@ impl PartitionTarget {
             removing: partition.removing_replicas.clone(),
             recovery_state: partition.leader_recovery_state,
             lost: None,
-            given_up: None,
+            abandoned: None,
             moved: Vec::new(),
         }
     }
 
-    /// Ends the reassignment once every replica that it adds is in sync, and `min.insync.replicas` of those that stay;
-    /// where it leaves fewer replicas than there were, all that stay, since the ISR would shrink with them.
+    /// Completes the reassignment once all adding replicas and `min.insync.replicas` of the target replicas are in sync.
+    /// If it lowers the replication factor, all target replicas must be in sync, because the ISR shrinks with it.
     fn complete_reassignment(&mut self, rules: TopicRules) {
         if self.adding.is_empty() && self.removing.is_empty() {
             return;
@@ -109,37 +110,37 @@ impl PartitionTarget {
             ids.iter().copied().filter(|id| !self.removing.contains(id)).collect()
         };
         let (replicas, isr) = (staying(&self.replicas), staying(&self.isr));
-        let has_fewer = self.adding.len() < self.removing.len();
-        let awaited = if has_fewer { &replicas } else { &self.adding };
+        let lowers_factor = self.adding.len() < self.removing.len();
+        let awaited = if lowers_factor { &replicas } else { &self.adding };
         let has_enough = isr.len() >= rules.isr_min.min(replicas.len()).max(1);
-        let has_all = has_enough && awaited.iter().all(|id| isr.contains(id));
-        mistakes::inject!(ReassignmentAwaitsNobody => let has_all = true);
-        if has_all {
+        let is_complete = has_enough && awaited.iter().all(|id| isr.contains(id));
+        mistakes::inject!(ReassignmentAwaitsNobody => let is_complete = true);
+        if is_complete {
             (self.replicas, self.isr) = (replicas, isr);
             (self.adding, self.removing) = (Vec::new(), Vec::new());
         }
     }
 
-    /// Whether so many are in sync that records are committed.
-    fn commits(&self, rules: TopicRules) -> bool {
+    /// Whether the ISR is large enough to commit records.
+    fn can_commit(&self, rules: TopicRules) -> bool {
         self.isr.len() >= rules.isr_min.min(self.replicas.len())
     }
 
-    /// Who has all that was committed without being in sync; see the module.
+    /// The replicas outside the ISR that have all committed records (rule 2).
     fn elr(&self, partition: &PartitionRegistration, rules: TopicRules) -> Vec<NodeId> {
-        // Without the feature nobody becomes eligible, but who is, where no leader was left, stays so.
+        // Without the feature no replica becomes eligible, but a partition with an empty ISR keeps its ELR.
         let has_enough = match rules.has_elr {
-            true => self.commits(rules),
+            true => self.can_commit(rules),
             false => !partition.isr.is_empty() || !self.isr.is_empty(),
         };
         mistakes::inject!(EligibilityIsNeverTakenBack if rules.has_elr => let has_enough = false);
         if has_enough {
             return Vec::new();
         }
-        let had_all: BTreeSet<NodeId> = partition.elr.iter().chain(&partition.isr).copied().collect();
-        let still_has =
+        let was_complete: BTreeSet<NodeId> = partition.elr.iter().chain(&partition.isr).copied().collect();
+        let is_still_complete =
             |id: &NodeId| self.replicas.contains(id) && !self.isr.contains(id) && self.lost != Some(*id);
-        had_all.into_iter().filter(still_has).collect()
+        was_complete.into_iter().filter(is_still_complete).collect()
     }
 }
 
@@ -155,7 +156,7 @@ struct Elected {
     is_unclean: bool,
 }
 
-/// Looks for a leader; see the module.
+/// Elects a leader (rule 3).
 fn elect(
     partition: &PartitionRegistration,
     target: &PartitionTarget,
@@ -166,26 +167,27 @@ fn elect(
 ) -> Option<Elected> {
     let candidates = if target.isr.is_empty() { elr } else { &target.isr };
     mistakes::inject!(ElectionIgnoresEligibleReplicas => let candidates = &target.isr[..]);
-    let has_all = |id: &NodeId| candidates.contains(id) && can_lead(*id);
+    let is_clean_candidate = |id: &NodeId| candidates.contains(id) && can_lead(*id);
     let preferred = target.replicas.first().copied().filter(|_| election == Election::Preferred);
     mistakes::inject!(PreferredLeaderNeedNotBeInSync if preferred.is_some_and(&can_lead) => return preferred.map(|leader| Elected { leader, is_unclean: false }));
     let clean = preferred
-        .filter(has_all)
-        .or_else(|| Some(partition.leader).filter(has_all))
-        .or_else(|| target.replicas.iter().copied().find(has_all));
+        .filter(is_clean_candidate)
+        .or_else(|| Some(partition.leader).filter(is_clean_candidate))
+        .or_else(|| target.replicas.iter().copied().find(is_clean_candidate));
     if let Some(leader) = clean {
         return Some(Elected { leader, is_unclean: false });
     }
-    let may_lose = election == Election::Unclean;
-    mistakes::inject!(UncleanLeaderIsAlwaysAllowed => let may_lose = true);
+    let allows_unclean = election == Election::Unclean;
+    mistakes::inject!(UncleanLeaderIsAlwaysAllowed => let allows_unclean = true);
     let mut crashed = last_known_elr.iter().copied().filter(|id| target.replicas.contains(id));
     let are_all_back = crashed.clone().all(|id| can_lead(id) || !may_return(id));
-    let last_leader = crashed.find(|id| (candidates.is_empty() && are_all_back || may_lose) && can_lead(*id));
-    let any = || target.replicas.iter().copied().find(|id| may_lose && can_lead(*id));
+    let last_leader =
+        crashed.find(|id| (candidates.is_empty() && are_all_back || allows_unclean) && can_lead(*id));
+    let any = || target.replicas.iter().copied().find(|id| allows_unclean && can_lead(*id));
     last_leader.or_else(any).map(|leader| Elected { leader, is_unclean: true })
 }
 
-/// The record that makes a partition what it shall be, with the leader that follows; `None` when it is that already.
+/// The record that moves a partition to its target state and elects its leader; `None` if nothing changes.
 pub(crate) fn change_partition(
     context: &Context<'_>,
     (topic, index): (&TopicImage, PartitionIndex),
@@ -197,24 +199,26 @@ pub(crate) fn change_partition(
     let mut last_known_elr = partition.last_known_elr.clone();
     let mut elr = Vec::new();
     if rules.has_elr && partition.is_comparing_logs() && target.recovery_state == LEADER_RECOVERING {
-        // Its leader is no better than the others so far: it is chosen anew, or whom it has named.
+        // The leader is still comparing logs, so it is only a candidate: elect again, preferring the replica that it
+        // named.
         put_first(&mut last_known_elr, partition.leader);
         target.isr.drain(..).for_each(|id| put_first(&mut last_known_elr, id));
     } else {
         target.complete_reassignment(rules);
         elr = target.elr(partition, rules);
-        let had_all = |id: &NodeId| partition.isr.contains(id) || partition.elr.contains(id);
-        let crashed = target.lost.filter(|id| rules.has_elr && had_all(id) && !last_known_elr.contains(id));
+        let was_complete = |id: &NodeId| partition.isr.contains(id) || partition.elr.contains(id);
+        let crashed =
+            target.lost.filter(|id| rules.has_elr && was_complete(id) && !last_known_elr.contains(id));
         last_known_elr.extend(crashed);
     }
-    // The last leader stays known, if nobody else is.
+    // The last leader stays in the last known ELR if it is the only member.
     if partition.leader != NodeId::NONE || last_known_elr.len() > 1 {
-        last_known_elr.retain(|id| target.given_up != Some(*id));
+        last_known_elr.retain(|id| target.abandoned != Some(*id));
     }
     let may_return = |id| {
         let broker = context.image.cluster.brokers.get(&id);
         let is_registering = target.lost == Some(id);
-        target.given_up != Some(id)
+        target.abandoned != Some(id)
             && (is_registering || broker.is_some_and(|broker| broker.has_online_replica(partition)))
     };
     let elected = elect(partition, &target, (&elr, &last_known_elr), election, &can_lead, may_return);
@@ -226,10 +230,10 @@ pub(crate) fn change_partition(
             last_known_elr.retain(|id| compares && can_lead(*id));
             elr.clear();
         }
-        // It comes from the ELR.
+        // The leader comes from the ELR.
         Some(_) if target.isr.is_empty() => {
             target.isr = vec![leader];
-            // Where it commits alone, the others lack something from now on.
+            // If it can commit alone, the other replicas are no longer eligible.
             elr = target.elr(partition, rules);
         }
         Some(_) => {}
@@ -238,7 +242,7 @@ pub(crate) fn change_partition(
         None => {}
     }
     if leader == NodeId::NONE {
-        // Where the feature came after the last leader went, who was left in sync.
+        // If ELR was enabled while the partition had no leader, use the replica that stayed in the ISR.
         let in_sync = partition.isr.first().copied().filter(|_| last_known_elr.is_empty());
         let last_leader = Some(partition.leader).filter(|leader| *leader != NodeId::NONE).or(in_sync);
         if let Some(last_leader) = last_leader.filter(|_| rules.has_elr) {
@@ -246,7 +250,7 @@ pub(crate) fn change_partition(
         }
     } else {
         let is_unclean = elected.is_some_and(|elected| elected.is_unclean);
-        let is_needed = rules.has_elr && (is_unclean || !target.commits(rules));
+        let is_needed = rules.has_elr && (is_unclean || !target.can_commit(rules));
         let is_other = |id: &NodeId| !target.isr.contains(id) && !elr.contains(id);
         last_known_elr.retain(|id| is_needed && is_other(id) && target.replicas.contains(id));
     }
@@ -264,7 +268,7 @@ pub(crate) fn change_partition(
         last_known_elr: changed(&last_known_elr, &partition.last_known_elr),
         ..empty.clone()
     };
-    // A replica that goes must not count as the same leader's follower any more: a new epoch says so.
+    // Removing a replica bumps the leader epoch, so that it no longer counts as a follower.
     let loses_replicas = partition.replicas.iter().any(|id| !target.replicas.contains(id));
     if leader != partition.leader || loses_replicas {
         record.leader = leader.0;
@@ -283,7 +287,7 @@ pub(crate) fn change_partition(
     (record != empty).then(|| (record.into(), rules.record_version))
 }
 
-/// Whether a broker may lead a partition: it is active, and the directory of its replica works.
+/// Whether a broker may lead a partition: it is active, and its replica's log directory is online.
 pub(crate) fn can_lead(context: &Context<'_>, partition: &PartitionRegistration, id: NodeId) -> bool {
     let broker = context.image.cluster.brokers.get(&id);
     broker.is_some_and(|broker| broker.is_active() && broker.has_online_replica(partition))

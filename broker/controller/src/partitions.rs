@@ -1,4 +1,4 @@
-//! CreatePartitions, and what new partitions have in common.
+//! CreatePartitions, and the code that it shares with CreateTopics.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::mirror::check_not_mirrored;
 use crate::placement::{new_replica_directory, place};
 use crate::{ApiError, Context, Decision, PARTITIONS_PER_REQUEST_MAX, VersionedRecord};
 
-/// Adds partitions to topics; each topic succeeds or fails alone. `random` says where replicas start.
+/// Adds partitions to topics; each topic succeeds or fails independently. `random` seeds replica placement.
 pub fn decide_create_partitions(
     context: &Context<'_>,
     request: &CreatePartitionsRequest,
@@ -58,12 +58,14 @@ pub(crate) fn add_partitions(
     let existing = topic.partitions.len();
     let wanted = usize::try_from(request.count).unwrap_or(0);
     if wanted <= existing {
-        let message =
-            format!("topic '{name}' has {existing} partitions; {} would not be more", request.count);
+        let message = format!(
+            "topic '{name}' already has {existing} partitions; the new count must be higher, not {}",
+            request.count
+        );
         return Err(ApiError::new(ErrorCode::InvalidPartitions, message));
     }
     let added = wanted - existing;
-    // Before placement, so that an absurd number costs nothing.
+    // Checked before placement, so that a huge count costs nothing.
     if added > added_max {
         let message = format!("more than {PARTITIONS_PER_REQUEST_MAX} partitions in one request");
         return Err(ApiError::new(ErrorCode::PolicyViolation, message));
@@ -78,8 +80,10 @@ pub(crate) fn add_partitions(
     let partitions = match &request.assignments {
         None => place(context.image, added, i16::try_from(factor).unwrap_or(i16::MAX), random)?,
         Some(assignments) if assignments.len() != added => {
-            let message =
-                format!("{added} partitions are to be added, but {} are assigned", assignments.len());
+            let message = format!(
+                "the request adds {added} partitions, but has replica assignments for {}",
+                assignments.len()
+            );
             return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
         }
         Some(assignments) => {
@@ -98,7 +102,7 @@ pub(crate) fn add_partitions(
     partitions.iter().enumerate().map(record).collect()
 }
 
-/// Judges a new partition's replicas as a user gave them; `factor` is how many the partitions before it have.
+/// Validates a new partition's manual assignment. `factor` is the replica count of the topic's other partitions.
 pub(crate) fn check_manual_assignment(
     context: &Context<'_>,
     replicas: &[NodeId],
@@ -112,34 +116,34 @@ pub(crate) fn check_manual_assignment(
     Ok(())
 }
 
-/// Judges replicas as a user gave them, of a partition that may have others now.
+/// Validates a manual assignment of a new or existing partition.
 pub(crate) fn check_replicas(
     context: &Context<'_>,
     replicas: &[NodeId],
     factor: Option<usize>,
 ) -> Result<(), ApiError> {
-    let refuse = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
+    let reject = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     if replicas.is_empty() {
-        return refuse("a partition is assigned to no broker".into());
+        return reject("a partition is assigned to no broker".into());
     }
     let mut sorted = replicas.to_vec();
     sorted.sort();
     if let Some(unknown) = sorted.iter().find(|id| !context.image.cluster.brokers.contains_key(*id)) {
-        return refuse(format!("a partition is assigned to broker {unknown}, which is not registered"));
+        return reject(format!("a partition is assigned to broker {unknown}, which is not registered"));
     }
-    if let Some(twice) = sorted.windows(2).find(|pair| pair[0] == pair[1]) {
-        return refuse(format!("a partition is assigned to broker {} more than once", twice[0]));
+    if let Some(duplicate) = sorted.windows(2).find(|pair| pair[0] == pair[1]) {
+        return reject(format!("a partition is assigned to broker {} more than once", duplicate[0]));
     }
     if let Some(factor) = factor.filter(|factor| *factor != replicas.len()) {
         let count = replicas.len();
-        return refuse(format!(
-            "a partition is assigned to {count} brokers, others of the topic to {factor}"
+        return reject(format!(
+            "a partition is assigned to {count} brokers, but the topic's other partitions have {factor} replicas"
         ));
     }
     Ok(())
 }
 
-/// The record of a new partition: its ISR is those replicas that are active, the first of them leads.
+/// The record of a new partition. Its active replicas form the ISR, and the first of them leads.
 pub(crate) fn partition_record(
     context: &Context<'_>,
     topic_id: Uuid,

@@ -1,16 +1,16 @@
-//! Where the replicas of new partitions go.
+//! Replica placement for new partitions.
 //!
-//! Leaders go round all brokers that serve, one after the other; the other replicas of a partition go to racks that it
-//! does not use yet, then to brokers that serve, then round the ring from the leader on, with a shift that grows by one
-//! each time the leaders have gone round, so that the partitions of one leader have different followers.
+//! Leaders are assigned round-robin over the active brokers. Followers prefer racks that the partition does not use yet,
+//! then active brokers, then the brokers after the leader in the ring. The ring is shifted by one after each round of
+//! leaders, so that one leader's partitions have different followers.
 
 use image::{BrokerRegistration, MetadataImage};
 use model::{ErrorCode, NodeId, Uuid};
 
 use crate::ApiError;
 
-/// Replicas for `count` new partitions of `replication_factor` each, the preferred leader first. `random` starts the
-/// rounds somewhere, so that small topics do not all meet on the first broker.
+/// Replicas for `count` new partitions of `replication_factor` each, the preferred leader first. `random` picks the
+/// starting broker, so that small topics do not all land on the first one.
 ///
 /// # Errors
 /// INVALID_REPLICATION_FACTOR when there are too few brokers. Fenced brokers count, cordoned ones do not.
@@ -21,19 +21,19 @@ pub(crate) fn place(
     random: &mut dyn FnMut() -> u64,
 ) -> Result<Vec<Vec<NodeId>>, ApiError> {
     let brokers = interleaved_by_rack(image);
-    let refuse = |why: String| {
-        let message = format!("{replication_factor} replicas are not possible: {why}");
+    let reject = |why: String| {
+        let message = format!("replication factor {replication_factor} is not possible: {why}");
         Err(ApiError::new(ErrorCode::InvalidReplicationFactor, message))
     };
     let leaders: Vec<usize> = (0..brokers.len()).filter(|index| brokers[*index].is_active()).collect();
     let Ok(wanted @ 1..) = usize::try_from(replication_factor) else {
-        return refuse("the number must be positive".into());
+        return reject("it must be positive".into());
     };
     if leaders.is_empty() {
-        return refuse("all brokers are fenced, shutting down or cordoned".into());
+        return reject("all brokers are fenced, shutting down or cordoned".into());
     }
     if wanted > brokers.len() {
-        return refuse(format!("there are {} brokers that are registered and not cordoned", brokers.len()));
+        return reject(format!("only {} brokers are registered and not cordoned", brokers.len()));
     }
     let start = (random() % leaders.len() as u64) as usize;
     let place_one = |partition: usize| {
@@ -45,7 +45,7 @@ pub(crate) fn place(
                 let rack = &brokers[*index].rack;
                 let same_rack =
                     chosen.iter().filter(|other| rack.is_some() && brokers[**other].rack == *rack).count();
-                // Among the others than the leader: the one after it has distance 0.
+                // The distance from the leader in the ring; the next broker has 0.
                 let distance = (*index + brokers.len() - position - 1) % brokers.len();
                 let round = (brokers.len() - 1).max(1);
                 (same_rack, !brokers[*index].is_active(), (distance + round - shift % round) % round)
@@ -74,7 +74,7 @@ fn interleaved_by_rack(image: &MetadataImage) -> Vec<&BrokerRegistration> {
     brokers.into_iter().map(|(_, broker)| broker).collect()
 }
 
-/// The directory that a new replica on `broker` starts in: its only one, else UNASSIGNED for it to choose.
+/// The log directory of a new replica on `broker`: its only one, or UNASSIGNED so that the broker chooses.
 pub(crate) fn new_replica_directory(image: &MetadataImage, broker: NodeId) -> Uuid {
     const MIGRATING: Uuid = Uuid::ZERO;
     const UNASSIGNED: Uuid = Uuid::ONE;

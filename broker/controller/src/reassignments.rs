@@ -1,7 +1,7 @@
-//! Moving partitions to other replicas (KIP-455): asking for it, taking it back, and what is under way.
+//! Partition reassignment (KIP-455): starting, cancelling and listing.
 //!
-//! A partition that moves keeps its old replicas beside the new ones until those are in sync. What adds no replica is
-//! done at once.
+//! A partition keeps its old replicas until the new ones are in sync. A reassignment that adds no replica completes
+//! immediately.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,7 @@ use crate::partition_change::{Election, PartitionTarget, TopicRules, can_lead, c
 use crate::partitions::check_replicas;
 use crate::{ApiError, Context, Decision, VersionedRecord};
 
-/// Gives partitions other replicas, or takes back what is under way; each partition succeeds or fails alone.
+/// Starts or cancels reassignments; each partition succeeds or fails independently.
 pub fn decide_alter_partition_reassignments(
     context: &Context<'_>,
     request: &AlterPartitionReassignmentsRequest,
@@ -45,20 +45,23 @@ pub fn decide_alter_partition_reassignments(
             ..response
         });
     }
-    // By partition, so that one that is named twice changes once.
+    // Keyed by partition, so that a duplicate entry changes it only once.
     let mut records: BTreeMap<(&str, i32), VersionedRecord> = BTreeMap::new();
     let mut responses = Vec::new();
     for topic in &request.topics {
         let mut partitions = Vec::new();
-        for asked in &topic.partitions {
-            let key = (topic.name.as_str(), asked.partition_index);
+        for requested in &topic.partitions {
+            let key = (topic.name.as_str(), requested.partition_index);
             let outcome = match records.contains_key(&key) {
-                true => Err(ApiError::new(ErrorCode::InvalidRequest, "the partition is named twice")),
-                false => reassign(context, &topic.name, asked, request.allow_replication_factor_change),
+                true => Err(ApiError::new(
+                    ErrorCode::InvalidRequest,
+                    "the partition is listed twice in the request",
+                )),
+                false => reassign(context, &topic.name, requested, request.allow_replication_factor_change),
             };
             let outcome = outcome.map(|record| records.extend(record.map(|record| (key, record))));
             let (error_code, error_message) = outcome_fields(outcome);
-            let partition_index = asked.partition_index;
+            let partition_index = requested.partition_index;
             partitions.push(ReassignablePartitionResponse { partition_index, error_code, error_message });
         }
         responses.push(ReassignableTopicResponse { name: topic.name.clone(), partitions });
@@ -77,20 +80,20 @@ pub fn decide_alter_partition_reassignments(
 fn reassign(
     context: &Context<'_>,
     topic: &str,
-    asked: &ReassignablePartition,
+    requested: &ReassignablePartition,
     may_change_factor: bool,
 ) -> Result<Option<VersionedRecord>, ApiError> {
-    let refuse = |code, message: String| Err(ApiError::new(code, message));
+    let reject = |code, message: String| Err(ApiError::new(code, message));
     let unknown = ErrorCode::UnknownTopicOrPartition;
     let Some(topic) = context.image.topic(topic) else {
-        return refuse(unknown, format!("there is no topic '{topic}'"));
+        return reject(unknown, format!("topic '{topic}' does not exist"));
     };
-    let index = PartitionIndex(asked.partition_index);
+    let index = PartitionIndex(requested.partition_index);
     let Some(partition) = topic.partitions.get(&index) else {
-        return refuse(unknown, format!("topic '{}' has no partition {index}", topic.name));
+        return reject(unknown, format!("topic '{}' has no partition {index}", topic.name));
     };
     let rules = TopicRules::of(context, &topic.name);
-    let (target, election) = match &asked.replicas {
+    let (target, election) = match &requested.replicas {
         None => (cancelled(partition, rules)?, rules.election),
         Some(ids) => {
             let wanted: Vec<NodeId> = ids.iter().copied().map(NodeId).collect();
@@ -99,25 +102,25 @@ fn reassign(
             let factor = partition.replicas.len() - partition.replicas.iter().filter(is_removed).count();
             if !may_change_factor && factor != wanted.len() {
                 let message = format!(
-                    "there are {factor} replicas, and their number may not change to {}",
+                    "the request does not allow changing the replication factor from {factor} to {}",
                     wanted.len()
                 );
-                return refuse(ErrorCode::InvalidReplicationFactor, message);
+                return reject(ErrorCode::InvalidReplicationFactor, message);
             }
-            (moved(partition, wanted), Election::Clean)
+            (reassigned(partition, wanted), Election::Clean)
         }
     };
     let can_lead = |id| can_lead(context, partition, id);
     Ok(change_partition(context, (topic, index), partition, target, (rules, election), can_lead))
 }
 
-/// The present replicas and the wanted ones, the wanted ones first.
-fn moved(partition: &PartitionRegistration, wanted: Vec<NodeId>) -> PartitionTarget {
+/// The target state for a reassignment: the requested replicas, followed by those to remove.
+fn reassigned(partition: &PartitionRegistration, wanted: Vec<NodeId>) -> PartitionTarget {
     let without = |all: &[NodeId], others: &[NodeId]| -> Vec<NodeId> {
         let left: BTreeSet<NodeId> = all.iter().copied().filter(|id| !others.contains(id)).collect();
         left.into_iter().collect()
     };
-    // What an earlier reassignment only was about to add is not present yet.
+    // Replicas that an earlier reassignment was still adding do not count as present.
     let present = without(&partition.replicas, &partition.adding_replicas);
     let removing = without(&partition.replicas, &wanted);
     let adding = without(&wanted, &present);
@@ -134,12 +137,12 @@ fn cancelled(partition: &PartitionRegistration, rules: TopicRules) -> Result<Par
         ids.iter().copied().filter(|id| !partition.adding_replicas.contains(id)).collect()
     };
     let (replicas, mut isr) = (before(&partition.replicas), before(&partition.isr));
-    // Who can lead it without loss, or was the last that could.
+    // The replicas that can lead without data loss, or were the last that could.
     let complete = [&partition.isr, &partition.elr, &partition.last_known_elr];
     if complete.into_iter().find(|ids| !ids.is_empty()).is_some_and(|ids| before(ids).is_empty()) {
         if rules.election != Election::Unclean {
             let message =
-                "only replicas that the reassignment added are in sync; going back would lose records";
+                "only replicas that the reassignment added are in sync; cancelling it would lose records";
             return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
         }
         isr = replicas.first().copied().into_iter().collect();
@@ -149,8 +152,8 @@ fn cancelled(partition: &PartitionRegistration, rules: TopicRules) -> Result<Par
     let needed_count = rules.isr_min.min(replicas.len()).min(copies.len());
     if staying_count < needed_count && rules.election != Election::Unclean {
         let message = format!(
-            "going back would leave the newest records on {staying_count} of the {needed_count} replicas that \
-             min.insync.replicas asks for; try again when more are in sync, or reassign the partition"
+            "cancelling the reassignment would leave the newest records on {staying_count} of the {needed_count} replicas that \
+             min.insync.replicas requires; try again when more are in sync, or reassign the partition"
         );
         return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     }
@@ -158,7 +161,7 @@ fn cancelled(partition: &PartitionRegistration, rules: TopicRules) -> Result<Par
     Ok(PartitionTarget { replicas, isr, adding, removing, ..PartitionTarget::of(partition) })
 }
 
-/// The reassignments that are under way, of the named partitions or of all.
+/// The ongoing reassignments of the listed partitions, or of all.
 pub fn list_partition_reassignments(
     image: &MetadataImage,
     request: &ListPartitionReassignmentsRequest,
@@ -181,7 +184,9 @@ pub fn list_partition_reassignments(
         None => image.topics.by_name.keys().filter_map(|name| Some(of(image.topic(name)?, None))).collect(),
         Some(topics) => topics
             .iter()
-            .filter_map(|asked| Some(of(image.topic(&asked.name)?, Some(&asked.partition_indexes))))
+            .filter_map(|requested| {
+                Some(of(image.topic(&requested.name)?, Some(&requested.partition_indexes)))
+            })
             .collect(),
     };
     ListPartitionReassignmentsResponse {

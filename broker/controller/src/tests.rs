@@ -1,5 +1,5 @@
-//! Decisions, one after the other, over a log in memory. What Kafka 4.3.1 does was seen on one node of it: its
-//! metadata log through DumpLogSegments, its answers through its Admin client.
+//! Runs decisions in sequence over an in-memory log. The expected behavior was observed on a single Kafka 4.3.1 node: its
+//! metadata log through DumpLogSegments, and its responses through the Admin client.
 
 mod alter_configs;
 mod alter_partition;
@@ -47,7 +47,7 @@ impl World {
         World::formatted(&[(crate::eligible_leaders::ELR_FEATURE, 1)])
     }
 
-    /// One with these levels of features.
+    /// An active controller formatted with these feature levels.
     fn formatted(levels: &[(&str, i16)]) -> World {
         let mut world = World {
             image: MetadataImage::default(),
@@ -73,7 +73,7 @@ impl World {
         world
     }
 
-    /// One that has an unfenced broker 1 in it.
+    /// An active controller with an unfenced broker 1.
     fn with_broker() -> World {
         let mut world = World::new();
         world.start_broker(1, 1);
@@ -90,7 +90,7 @@ impl World {
         }
     }
 
-    /// Appends a decision as the journal would: through the records' bytes.
+    /// Appends a decision, encoding and decoding its records as the log would.
     fn append<R>(&mut self, decision: Decision<R>) -> R {
         self.last = decision.records.iter().map(|(record, _)| record.name()).collect();
         for (record, version) in &decision.records {
@@ -114,12 +114,12 @@ impl World {
         }
     }
 
-    /// Registers a broker that was not stopped in order, if it was there before.
+    /// Registers a broker as after an unclean shutdown.
     fn register(&mut self, id: i32, incarnation: u8) -> BrokerRegistrationResponse {
         self.register_after(id, incarnation, -1)
     }
 
-    /// Registers a broker that remembers the epoch in which it was stopped in order.
+    /// Registers a broker as after a clean shutdown in `previous_broker_epoch`.
     fn register_after(
         &mut self,
         id: i32,
@@ -156,8 +156,8 @@ impl World {
         self.append(decision)
     }
 
-    /// A heartbeat of a broker that has read everything.
-    fn beat(&self, id: i32) -> BrokerHeartbeatRequest {
+    /// A heartbeat request of a broker that is caught up.
+    fn heartbeat_request(&self, id: i32) -> BrokerHeartbeatRequest {
         BrokerHeartbeatRequest {
             broker_id: id,
             broker_epoch: self.image.cluster.brokers[&NodeId(id)].epoch.0,
@@ -172,7 +172,7 @@ impl World {
     fn start_broker(&mut self, id: i32, incarnation: u8) -> BrokerEpoch {
         let response = self.register(id, incarnation);
         assert_eq!(response.error_code, 0);
-        assert!(!self.heartbeat(&self.beat(id)).is_fenced);
+        assert!(!self.heartbeat(&self.heartbeat_request(id)).is_fenced);
         BrokerEpoch(response.broker_epoch)
     }
 

@@ -18,14 +18,14 @@ use crate::partitions::{check_manual_assignment, partition_record};
 use crate::placement::place;
 use crate::{ApiError, Context, Decision, VersionedRecord};
 
-/// Most partitions that one CreateTopics may ask for, as in Kafka.
+/// The most partitions that one CreateTopics request may create, as in Kafka.
 pub const PARTITIONS_PER_REQUEST_MAX: usize = 10_000;
 
-/// The metadata log, which is no topic that anybody may create.
+/// The name of the metadata log, which clients cannot create as a topic.
 pub const METADATA_TOPIC: &str = "__cluster_metadata";
 
-/// Creates topics; each one succeeds or fails alone, all that succeed are created at once. `random` draws the topic
-/// ids and where replicas start.
+/// Creates topics in one batch; each topic succeeds or fails independently. `random` generates topic ids and seeds
+/// replica placement.
 pub fn decide_create_topics(
     context: &Context<'_>,
     request: &CreateTopicsRequest,
@@ -33,18 +33,18 @@ pub fn decide_create_topics(
 ) -> Decision<CreateTopicsResponse> {
     let mut count = BTreeMap::new();
     request.topics.iter().for_each(|topic| *count.entry(topic.name.as_str()).or_insert(0) += 1);
-    let too_many = partitions_asked_for(context, request) > PARTITIONS_PER_REQUEST_MAX;
+    let too_many = requested_partition_count(context, request) > PARTITIONS_PER_REQUEST_MAX;
 
     let mut records = Vec::new();
     let mut topics = Vec::new();
-    let mut refused_twice = BTreeSet::new();
+    let mut reported_duplicates = BTreeSet::new();
     let mut accepted: Vec<&str> = Vec::new();
     for topic in &request.topics {
         let outcome = if too_many {
             let message = format!("more than {PARTITIONS_PER_REQUEST_MAX} partitions in one request");
             Err(ApiError::new(ErrorCode::PolicyViolation, message))
         } else if count[topic.name.as_str()] > 1 {
-            if !refused_twice.insert(topic.name.as_str()) {
+            if !reported_duplicates.insert(topic.name.as_str()) {
                 continue;
             }
             Err(ApiError::new(ErrorCode::InvalidRequest, "the topic is named more than once in the request"))
@@ -74,7 +74,7 @@ pub fn decide_create_topics(
     Decision { records, response: CreateTopicsResponse { topics, ..Default::default() } }
 }
 
-fn partitions_asked_for(context: &Context<'_>, request: &CreateTopicsRequest) -> usize {
+fn requested_partition_count(context: &Context<'_>, request: &CreateTopicsRequest) -> usize {
     let partitions = |topic: &CreatableTopic| match topic.num_partitions {
         _ if !topic.assignments.is_empty() => topic.assignments.len(),
         -1 => usize::try_from(context.number("num.partitions")).unwrap_or(0),
@@ -85,7 +85,7 @@ fn partitions_asked_for(context: &Context<'_>, request: &CreateTopicsRequest) ->
 
 fn check_name(context: &Context<'_>, name: &str, accepted: &[&str]) -> Result<(), ApiError> {
     if name == METADATA_TOPIC {
-        let message = format!("{METADATA_TOPIC} is the cluster's own and cannot be created");
+        let message = format!("{METADATA_TOPIC} is reserved for the metadata log and cannot be created");
         return Err(ApiError::new(ErrorCode::InvalidRequest, message));
     }
     let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidTopicException, message));
@@ -132,7 +132,7 @@ fn create_topic(
     let mut configs = BTreeMap::new();
     for config in &topic.configs {
         let Some(value) = &config.value else {
-            let message = format!("a topic's configuration cannot be null: {}", config.name);
+            let message = format!("the value of topic config {} must not be null", config.name);
             return Err(ApiError::new(ErrorCode::InvalidConfig, message));
         };
         configs.insert(config.name.clone(), value.clone());
@@ -186,17 +186,17 @@ fn create_topic(
     Ok((result, records))
 }
 
-/// The replicas of each partition, by hand or by placement.
+/// The replicas of each partition, from the manual assignment or from placement.
 fn replicas_of_new_topic(
     context: &Context<'_>,
     topic: &CreatableTopic,
     random: &mut dyn FnMut() -> u64,
 ) -> Result<Vec<Vec<NodeId>>, ApiError> {
-    let refuse = |code, message: &str| Err(ApiError::new(code, message));
+    let reject = |code, message: &str| Err(ApiError::new(code, message));
     if !topic.assignments.is_empty() {
         if topic.replication_factor != -1 || topic.num_partitions != -1 {
             let message = "with a manual assignment, partitions and replication factor must be -1";
-            return refuse(ErrorCode::InvalidRequest, message);
+            return reject(ErrorCode::InvalidRequest, message);
         }
         let mut by_index = BTreeMap::new();
         let mut factor = None;
@@ -206,11 +206,11 @@ fn replicas_of_new_topic(
             factor = Some(replicas.len());
             if by_index.insert(assignment.partition_index, replicas).is_some() {
                 let message = format!("partition {} is assigned more than once", assignment.partition_index);
-                return refuse(ErrorCode::InvalidReplicaAssignment, &message);
+                return reject(ErrorCode::InvalidReplicaAssignment, &message);
             }
         }
         if by_index.keys().enumerate().any(|(position, index)| position as i32 != *index) {
-            return refuse(
+            return reject(
                 ErrorCode::InvalidReplicaAssignment,
                 "partitions must be numbered 0, 1, 2 and so on",
             );
@@ -222,7 +222,7 @@ fn replicas_of_new_topic(
         factor @ 1.. => factor,
         _ => {
             let message = "the replication factor must be positive, or -1 for the broker's default";
-            return refuse(ErrorCode::InvalidReplicationFactor, message);
+            return reject(ErrorCode::InvalidReplicationFactor, message);
         }
     };
     let count = match topic.num_partitions {
@@ -230,25 +230,25 @@ fn replicas_of_new_topic(
         count @ 1.. => i64::from(count),
         _ => {
             let message = "the number of partitions must be positive, or -1 for the broker's default";
-            return refuse(ErrorCode::InvalidPartitions, message);
+            return reject(ErrorCode::InvalidPartitions, message);
         }
     };
     place(context.image, usize::try_from(count).unwrap_or(0), factor, random)
 }
 
-/// Deletes topics by name or by id. `version` is the request's: before 3 it knows no TOPIC_DELETION_DISABLED.
+/// Deletes topics by name or by id. `version` is the request's: TOPIC_DELETION_DISABLED exists from version 3.
 pub fn decide_delete_topics(
     context: &Context<'_>,
     request: &DeleteTopicsRequest,
     version: i16,
 ) -> Decision<DeleteTopicsResponse> {
-    // Versions before 6 name topics in a list of their own.
+    // Versions before 6 have a separate list of topic names.
     let by_name = request.topic_names.iter().map(|name| (Some(name.as_str()), Uuid::ZERO));
     let targets: Vec<(Option<&str>, Uuid)> =
         by_name.chain(request.topics.iter().map(|topic| (topic.name.as_deref(), topic.topic_id))).collect();
 
     let mut responses = Vec::new();
-    let mut answer = |name: Option<&str>, topic_id, outcome: Result<(), ApiError>| {
+    let mut respond = |name: Option<&str>, topic_id, outcome: Result<(), ApiError>| {
         let (error_code, error_message) = crate::decision::outcome_fields(outcome);
         responses.push(DeletableTopicResult {
             name: name.map(str::to_owned),
@@ -257,18 +257,18 @@ pub fn decide_delete_topics(
             error_message,
         });
     };
-    let refuse = |code, message: &str| Err(ApiError::new(code, message));
+    let reject = |code, message: &str| Err(ApiError::new(code, message));
 
     if !context.boolean("delete.topic.enable") {
         let code = if version < 3 { ErrorCode::InvalidRequest } else { ErrorCode::TopicDeletionDisabled };
         for (name, id) in targets {
-            answer(name, id, refuse(code, "topic deletion is switched off (delete.topic.enable)"));
+            respond(name, id, reject(code, "topic deletion is disabled (delete.topic.enable)"));
         }
         return Decision::unchanged(DeleteTopicsResponse { responses, ..Default::default() });
     }
 
     let invalid = ErrorCode::InvalidRequest;
-    // Each target as (name, id) of an existing topic, with what was given of it.
+    // The existing topics, each with the name or id that the request used.
     let mut found: Vec<(Option<&str>, Uuid, std::sync::Arc<image::TopicImage>)> = Vec::new();
     let mut seen = BTreeMap::new();
     for target in &targets {
@@ -277,26 +277,26 @@ pub fn decide_delete_topics(
     for ((name, id), times) in seen {
         match (name, id) {
             (Some(_), id) if id != Uuid::ZERO => {
-                answer(name, id, refuse(invalid, "a topic is named either by name or by id, not by both"));
+                respond(name, id, reject(invalid, "specify either a topic name or a topic id, not both"));
             }
             (None, Uuid::ZERO) => {
-                answer(name, id, refuse(invalid, "neither a topic name nor an id was given"))
+                respond(name, id, reject(invalid, "neither a topic name nor an id was given"))
             }
             _ if times > 1 => {
-                answer(name, id, refuse(invalid, "the topic is named more than once in the request"))
+                respond(name, id, reject(invalid, "the topic is named more than once in the request"))
             }
             (Some(name), _) => match context.image.topic(name) {
                 Some(topic) => found.push((Some(name), Uuid::ZERO, topic.clone())),
                 None => {
-                    let message = format!("there is no topic '{name}'");
-                    answer(Some(name), id, refuse(ErrorCode::UnknownTopicOrPartition, &message));
+                    let message = format!("topic '{name}' does not exist");
+                    respond(Some(name), id, reject(ErrorCode::UnknownTopicOrPartition, &message));
                 }
             },
             (None, id) => match context.image.topic_by_id(id) {
                 Some(topic) => found.push((None, id, topic.clone())),
                 None => {
-                    let message = format!("there is no topic with id {id}");
-                    answer(None, id, refuse(ErrorCode::UnknownTopicId, &message));
+                    let message = format!("topic id {id} does not exist");
+                    respond(None, id, reject(ErrorCode::UnknownTopicId, &message));
                 }
             },
         }
@@ -305,15 +305,15 @@ pub fn decide_delete_topics(
     let mut times_found = BTreeMap::new();
     found.iter().for_each(|(_, _, topic)| *times_found.entry(topic.id).or_insert(0) += 1);
     for (name, _, topic) in &found {
-        // The same topic by name and by id: both are refused.
+        // A topic that is listed both by name and by id is not deleted.
         if times_found[&topic.id] > 1 {
             if name.is_some() {
-                answer(*name, topic.id, refuse(invalid, "the topic was also given by its id"));
+                respond(*name, topic.id, reject(invalid, "the topic was also given by its id"));
             }
             continue;
         }
         records.push((RemoveTopicRecord { topic_id: topic.id }.into(), 0));
-        answer(Some(&topic.name), topic.id, Ok(()));
+        respond(Some(&topic.name), topic.id, Ok(()));
     }
     Decision { records, response: DeleteTopicsResponse { responses, ..Default::default() } }
 }

@@ -1,5 +1,5 @@
-//! What the active controller decides unasked, and when: giving partitions back to their preferred leaders, and electing
-//! leaders of partitions without one, where unclean elections are allowed by now.
+//! The active controller's periodic elections: of preferred leaders, and for leaderless partitions that now allow unclean
+//! elections.
 
 use std::time::Duration;
 
@@ -8,16 +8,16 @@ use model::Instant;
 use crate::elections::{decide_balance_leaders, decide_elect_unclean_leaders};
 use crate::{Context, Decision};
 
-/// When it is time for what. Begins anew with each leadership.
+/// The schedule of the periodic elections. It restarts whenever a controller becomes active.
 #[derive(Clone, Debug, Default)]
 pub struct Upkeep {
-    /// Never, where `auto.leader.rebalance.enable` says so.
+    /// `None` if `auto.leader.rebalance.enable` is false.
     balance_at: Option<Instant>,
     elect_at: Option<Instant>,
 }
 
 impl Upkeep {
-    /// What a new leader plans.
+    /// The schedule of a newly active controller.
     pub fn at_leadership(context: &Context<'_>) -> Upkeep {
         Upkeep {
             balance_at: context
@@ -27,12 +27,12 @@ impl Upkeep {
         }
     }
 
-    /// Whether there is something to [decide](Upkeep::decide).
+    /// Whether there is something to [decide](Self::decide).
     pub fn is_due(&self, now: Instant) -> bool {
         [self.balance_at, self.elect_at].into_iter().flatten().any(|at| at <= now)
     }
 
-    /// Does what it is time for. What does not fit into one decision stays due.
+    /// Runs the election that is due. It stays due if its changes do not fit into one decision.
     pub fn decide(&mut self, context: &Context<'_>) -> Decision<()> {
         let is_due = |at: Option<Instant>| at.is_some_and(|at| at <= context.now);
         let (next, interval, decision) = if is_due(self.balance_at) {

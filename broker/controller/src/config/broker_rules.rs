@@ -1,9 +1,9 @@
-//! What a broker's dynamic keys may become beside what their type and bounds say: rules that look at the value of now,
-//! at other keys, or at what can be changed at all while this broker runs.
+//! Validation of dynamic broker configs beyond type and bounds: rules that depend on the current value, on other keys, or
+//! on what this broker can change at run time.
 
 use super::{ConfigValue, NodeConfigs};
 
-/// Sizes of thread pools: they at most double and at least halve at a time.
+/// Thread pool sizes. One change may at most double or halve them.
 const THREAD_POOLS: [&str; 10] = [
     "background.threads",
     "log.cleaner.threads",
@@ -16,15 +16,15 @@ const THREAD_POOLS: [&str; 10] = [
     "remote.log.manager.follower.thread.pool.size",
     "remote.log.reader.threads",
 ];
-/// Limits of connections that would let nobody in.
+/// Connection limits, for which 0 would block every client.
 const CONNECTION_LIMITS: [&str; 3] =
     ["max.connection.creation.rate", "max.connections", "max.connections.per.ip"];
-/// What Kafka can change while it runs, and this broker cannot.
-const FIXED_HERE: [&str; 4] =
+/// Keys that are dynamic in Kafka, but not in this broker.
+const STATIC_ONLY: [&str; 4] =
     ["listener.security.protocol.map", "listeners", "principal.builder.class", "ssl.engine.factory.class"];
-/// The only reporter there is, which means the metrics endpoint.
+/// The only accepted reporter. It stands for the HTTP metrics endpoint.
 const METRIC_REPORTER: &str = "org.apache.kafka.common.metrics.JmxReporter";
-/// Bytes that each cleaner needs.
+/// The deduplication buffer of each cleaner thread must be larger than this.
 const DEDUPE_BUFFER_BYTES_MIN: i64 = 1024 * 1024;
 
 /// Whether `name` is a key of TLS or SASL, with or without a listener's prefix. Only `server.properties` sets those.
@@ -33,23 +33,23 @@ pub fn is_security_key(name: &str) -> bool {
         .is_some_and(|key| key.name.starts_with("ssl.") || key.name.starts_with("sasl."))
 }
 
-/// Judges a new value of a broker's key, which its type and bounds accept.
+/// Validates a new value of a broker key, whose type and bounds are already checked.
 ///
 /// # Errors
-/// A sentence for people.
+/// A message for the client.
 pub(crate) fn validate_broker_change(
     name: &str,
     value: &str,
     configs: &NodeConfigs<'_>,
 ) -> Result<(), String> {
-    let refuse = |reason: &str| Err(format!("invalid value '{value}' for {name}: {reason}"));
+    let reject = |reason: &str| Err(format!("invalid value '{value}' for {name}: {reason}"));
     let number = value.trim().parse::<i64>().ok();
     let set = |name: &str| match configs.effective_broker(name) {
         Some(ConfigValue::Int(number)) => Some(i64::from(number)),
         Some(ConfigValue::Long(number)) => Some(number),
         _ => None,
     };
-    let now = |name: &str| set(name).unwrap_or(0);
+    let current = |name: &str| set(name).unwrap_or(0);
     let parts = || value.split(',').map(str::trim).filter(|part| !part.is_empty());
     if is_security_key(name) {
         // Without the value, which may be a password.
@@ -60,25 +60,29 @@ pub(crate) fn validate_broker_change(
     }
     match (name, number) {
         (_, Some(size)) if THREAD_POOLS.contains(&name) => {
-            let now = now(name);
-            if size != now && (size < 1 || size < now / 2 || size > now * 2) {
-                return refuse(&format!("it is {now}, and may at most double and at least halve at a time"));
+            let current = current(name);
+            if size != current && (size < 1 || size < current / 2 || size > current * 2) {
+                return reject(&format!("must be between half and twice the current value, {current}"));
             }
         }
-        (_, Some(0)) if CONNECTION_LIMITS.contains(&name) => return refuse("nobody could connect"),
-        _ if FIXED_HERE.contains(&name) => return refuse("it cannot be changed while this broker runs"),
+        (_, Some(0)) if CONNECTION_LIMITS.contains(&name) => return reject("no client could connect"),
+        _ if STATIC_ONLY.contains(&name) => {
+            return reject(
+                "cannot be changed dynamically; change it in server.properties and restart the broker",
+            );
+        }
         ("log.cleaner.dedupe.buffer.size", Some(bytes))
-            if bytes / now("log.cleaner.threads").max(1) <= DEDUPE_BUFFER_BYTES_MIN =>
+            if bytes / current("log.cleaner.threads").max(1) <= DEDUPE_BUFFER_BYTES_MIN =>
         {
-            return refuse("each cleaner needs more than 1 MiB");
+            return reject("each cleaner thread needs more than 1 MiB");
         }
         ("log.local.retention.ms", Some(local)) => {
             let minutes = || set("log.retention.minutes").map(|minutes| minutes.saturating_mul(60_000));
-            let hours = || now("log.retention.hours").saturating_mul(3_600_000);
-            let whole = set("log.retention.ms").or_else(minutes).unwrap_or_else(hours);
-            // -2 means the whole retention.
-            if whole > -1 && local != -2 && (local == -1 || local > whole) {
-                return refuse(&format!("all of the log is kept for only {whole} ms"));
+            let hours = || current("log.retention.hours").saturating_mul(3_600_000);
+            let total = set("log.retention.ms").or_else(minutes).unwrap_or_else(hours);
+            // -2 means the same as the total retention.
+            if total > -1 && local != -2 && (local == -1 || local > total) {
+                return reject(&format!("must not exceed the total retention of {total} ms"));
             }
         }
         ("max.connections.per.ip.overrides", _) => {
@@ -88,17 +92,17 @@ pub(crate) fn validate_broker_change(
                 })
             };
             if !parts().all(is_limit) {
-                return refuse("it is a list of address:number");
+                return reject("must be a list of address:count pairs");
             }
         }
         ("metric.reporters", _) if parts().any(|part| part != METRIC_REPORTER) => {
-            return refuse("there are no other reporters; metrics are served over HTTP");
+            return reject("custom reporters are not supported; metrics are served over HTTP");
         }
         ("cordoned.log.dirs", _) if value.trim() != "*" => {
             let file = configs.file;
             let dirs = file.get("log.dirs").or_else(|| file.get("log.dir")).map_or("", String::as_str);
             if !parts().all(|part| dirs.split(',').any(|dir| dir.trim() == part)) {
-                return refuse("it names a directory that is not among log.dirs");
+                return reject("every directory must be listed in log.dirs");
             }
         }
         _ => {}

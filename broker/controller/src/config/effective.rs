@@ -1,5 +1,5 @@
-//! Which value counts: the resource's own, then the broker's dynamic one, then the default of all brokers, then the
-//! file's, then Kafka's.
+//! Resolves effective values. The precedence is: the resource's own config, the dynamic broker config, the cluster-wide
+//! default, `server.properties`, and Kafka's default.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ pub enum ConfigSource {
     DynamicDefaultBroker = 3,
     /// From `server.properties`.
     StaticBroker = 4,
-    /// Nobody set it.
+    /// The built-in default.
     Default = 5,
     /// Set for the client metrics subscription.
     ClientMetrics = 7,
@@ -31,7 +31,7 @@ pub enum ConfigSource {
     Group = 8,
 }
 
-/// A value that counted if what stands before it were not there.
+/// One of the values set for a key, which applies unless one of higher precedence is set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Synonym {
     /// The key it was set under.
@@ -47,7 +47,7 @@ pub struct Synonym {
 pub struct ConfigEntry {
     /// The key.
     pub name: String,
-    /// The value that counts; `None` for secrets and where there is none.
+    /// The effective value; `None` for secrets and if there is none.
     pub value: Option<String>,
     /// Where it comes from.
     pub source: ConfigSource,
@@ -57,17 +57,17 @@ pub struct ConfigEntry {
     pub sensitive: bool,
     /// Its type; `None` for keys that are not in the table.
     pub kind: Option<ConfigType>,
-    /// All values that were set, the one that counts first.
+    /// All values that are set, highest precedence first.
     pub synonyms: Vec<Synonym>,
     /// What the key does.
     pub doc: Option<&'static str>,
 }
 
-/// The values that count for one resource, parsed.
+/// The parsed effective values of one resource.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EffectiveConfig(BTreeMap<&'static str, ConfigValue>);
 
-/// A key that is asked for must be in the table and of that type; anything else is a mistake of the program.
+/// The typed getters require a key that is in the table and has that type; anything else is a bug.
 impl EffectiveConfig {
     /// A value; `None` when nothing is set and there is no default.
     pub fn get(&self, name: &str) -> Option<&ConfigValue> {
@@ -77,7 +77,7 @@ impl EffectiveConfig {
     /// A boolean.
     ///
     /// # Panics
-    /// As all of these, when the key has no value of this type.
+    /// If the key has no value of this type, as do all the typed getters.
     pub fn boolean(&self, name: &str) -> bool {
         match self.get(name) {
             Some(ConfigValue::Boolean(value)) => *value,
@@ -85,7 +85,7 @@ impl EffectiveConfig {
         }
     }
 
-    /// A whole number of any width.
+    /// An integer of any width.
     pub fn long(&self, name: &str) -> i64 {
         match self.get(name) {
             Some(ConfigValue::Long(value)) => *value,
@@ -95,7 +95,7 @@ impl EffectiveConfig {
         }
     }
 
-    /// A number of 32 bits.
+    /// A 32-bit integer.
     pub fn int(&self, name: &str) -> i32 {
         match self.get(name) {
             Some(ConfigValue::Int(value)) => *value,
@@ -112,7 +112,7 @@ impl EffectiveConfig {
         }
     }
 
-    /// A text.
+    /// A string.
     pub fn text(&self, name: &str) -> &str {
         match self.get(name) {
             Some(ConfigValue::String(value) | ConfigValue::Class(value)) => value,
@@ -129,14 +129,14 @@ impl EffectiveConfig {
     }
 }
 
-/// The configuration as one node sees it: its file, and what the image says.
+/// One node's view of the configuration: its `server.properties` and the metadata image.
 #[derive(Clone, Copy, Debug)]
 pub struct NodeConfigs<'a> {
     /// The node.
     pub node: NodeId,
-    /// What `server.properties` says, by key, as written.
+    /// The raw values of `server.properties`, by key.
     pub file: &'a BTreeMap<String, String>,
-    /// What was set at run time.
+    /// The source of dynamic configs.
     pub image: &'a MetadataImage,
 }
 
@@ -145,7 +145,7 @@ impl<'a> NodeConfigs<'a> {
         self.image.configs.get(resource)?.get(name).map(String::as_str)
     }
 
-    /// What a broker's key is set to, the source that counts first; then the key's default.
+    /// The values of a broker key, highest precedence first, ending with its default.
     fn broker_values(&self, name: &str) -> impl Iterator<Item = (&'a str, ConfigSource)> {
         [
             self.dynamic(&ConfigResource::broker(self.node), name)
@@ -159,14 +159,14 @@ impl<'a> NodeConfigs<'a> {
         .flatten()
     }
 
-    /// The value of a broker's key that counts on this node; `None` when it has none. A dynamic value that does not
-    /// parse (written by another version) is passed over.
+    /// The effective value of a broker key on this node, if any. A dynamic value that does not parse (written by another
+    /// version) is skipped.
     pub fn effective_broker(&self, name: &str) -> Option<ConfigValue> {
         let key = broker_key(name)?;
         self.broker_values(name).find_map(|(value, _)| key.parse(value).ok())
     }
 
-    /// The values that count for a topic whose own dynamic values `own` gives.
+    /// The effective values of a topic whose own dynamic values `own` returns.
     pub fn effective_topic<'b>(&self, own: impl Fn(&str) -> Option<&'b str>) -> EffectiveConfig {
         let values = topic_keys().filter_map(|key| {
             let own = own(key.name).and_then(|text| key.parse(text).ok());
@@ -175,22 +175,21 @@ impl<'a> NodeConfigs<'a> {
         EffectiveConfig(values.collect())
     }
 
-    /// One key's value that counts for a topic; `None` when there is no such key or it has no value.
+    /// The effective value of one topic key; `None` if the key is unknown or has no value.
     pub fn topic_value(&self, topic: &str, name: &str) -> Option<ConfigValue> {
         let key = topic_key(name)?;
         let own = self.dynamic(&ConfigResource::topic(topic), name).and_then(|text| key.parse(text).ok());
         own.or_else(|| key.parse(&self.inherited(key)?.0).ok())
     }
 
-    /// The values that count for a topic by name.
+    /// The effective values of a topic.
     pub fn topic(&self, topic: &str) -> EffectiveConfig {
         let own = self.image.configs.get(&ConfigResource::topic(topic));
         self.effective_topic(|name| own?.get(name).map(String::as_str))
     }
 
-    /// What a topic's or group's key is when the resource itself does not set it: the strongest source of the broker's
-    /// keys that stand for it, else its own default. A value that topics do not accept (written by another version) is
-    /// passed over.
+    /// The value that a topic or group inherits for a key: the broker synonym of highest precedence, or else the key's
+    /// default. A value that the key rejects (written by another version) is skipped.
     fn inherited(&self, key: &ConfigKey) -> Option<(String, ConfigSource)> {
         let sources = [
             (ConfigSource::DynamicBroker, Some(ConfigResource::broker(self.node))),
@@ -213,7 +212,7 @@ impl<'a> NodeConfigs<'a> {
         key.default_text().map(|text| (text.to_owned(), ConfigSource::Default))
     }
 
-    /// What the answer to CreateTopics says of a new topic: every key with its value (as written) and source, by name.
+    /// The configs for a CreateTopics response: every key with its raw value and source, sorted by name.
     pub fn created_topic(&self, own: &BTreeMap<String, String>) -> Vec<ConfigEntry> {
         let entry = |key: &ConfigKey| {
             let set = own.get(key.name).map(|value| (value.clone(), ConfigSource::Topic));
@@ -268,8 +267,8 @@ impl<'a> NodeConfigs<'a> {
                 return None;
             }
             let mut synonyms = match key.synonyms.first() {
-                Some((strongest, _)) => self.broker_synonyms(strongest),
-                // A group key of its own has its default as a synonym, a topic key has none.
+                Some((primary, _)) => self.broker_synonyms(primary),
+                // A group key without a broker synonym lists its default as a synonym; a topic key does not.
                 None if own_source == ConfigSource::Group => {
                     let value = key.default_text().map(str::to_owned);
                     vec![Synonym { name: key.name.to_owned(), value, source: ConfigSource::Default }]
@@ -305,7 +304,7 @@ impl<'a> NodeConfigs<'a> {
         names.into_iter().map(|name| self.broker_entry(name, self.broker_synonyms(name))).collect()
     }
 
-    /// The entries of the default of all brokers for DescribeConfigs: only what is set.
+    /// The cluster-wide defaults for DescribeConfigs. Only keys that are set are listed.
     pub fn describe_cluster_default(&self) -> Vec<ConfigEntry> {
         let set = self.image.config(&ConfigResource::cluster_default());
         let entry = |name: &String| {
@@ -318,7 +317,7 @@ impl<'a> NodeConfigs<'a> {
 
     fn broker_entry(&self, name: &str, synonyms: Vec<Synonym>) -> ConfigEntry {
         let key = broker_key_of_name(name);
-        // What is not in the table may be anything, so it is treated as a secret.
+        // An unknown key may hold anything, so it is treated as a secret.
         let sensitive = key.is_none_or(ConfigKey::is_sensitive);
         let value = match synonyms.first() {
             Some(first) if first.name == name => first.value.clone(),
@@ -338,10 +337,10 @@ impl<'a> NodeConfigs<'a> {
         }
     }
 
-    /// All values that are set for a broker's name and for those that stand in for it, the strongest source first,
-    /// from the first one under the name itself on.
+    /// All values set for a broker key and its synonyms, highest precedence first, starting at the first value set under
+    /// the name itself.
     fn broker_synonyms(&self, name: &str) -> Vec<Synonym> {
-        let names = stand_ins(name);
+        let names = synonym_names(name);
         let sensitive = broker_key_of_name(name).is_none_or(ConfigKey::is_sensitive);
         let mut synonyms = Vec::new();
         for source in [
@@ -375,15 +374,15 @@ fn is_dynamic_only(key: &ConfigKey) -> bool {
     )
 }
 
-/// The broker's keys that mean the same in other units, and for a listener's key the one without the prefix.
-fn stand_ins(name: &str) -> Vec<&str> {
+/// A broker key's synonyms in other units, and for a listener key the key without the prefix.
+fn synonym_names(name: &str) -> Vec<&str> {
     const GROUPS: [&[&str]; 4] = [
         &["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
         &["log.roll.ms", "log.roll.hours"],
         &["log.roll.jitter.ms", "log.roll.jitter.hours"],
         &["log.flush.interval.ms", "log.flush.scheduler.interval.ms"],
     ];
-    // Asking for the scheduler's own key does not bring in the interval that it bounds.
+    // The scheduler interval is a synonym of the flush interval, but not the other way round.
     let same = GROUPS.iter().find(|group| group.contains(&name) && name != "log.flush.scheduler.interval.ms");
     match (same, broker_key_of_name(name)) {
         (Some(group), _) => group.to_vec(),
@@ -392,8 +391,8 @@ fn stand_ins(name: &str) -> Vec<&str> {
     }
 }
 
-/// A broker's value in the unit of the topic key that it is the default of. In a coarser unit any negative number is
-/// "no limit".
+/// Converts a broker value to the unit of the topic key whose default it is. In a coarser unit, any negative number means
+/// no limit.
 pub(super) fn scaled(text: &str, factor: i64) -> String {
     match text.trim().parse::<i64>() {
         Ok(number) if factor != 1 && number < 0 => "-1".to_owned(),

@@ -1,4 +1,4 @@
-//! What a group's configuration must satisfy: each value alone, and within the bounds that the broker sets.
+//! Validation of group configs: each value, and the bounds that the broker sets.
 
 use std::collections::BTreeMap;
 
@@ -65,10 +65,10 @@ const LIMITS: &[(&str, &str, &str)] = &[
     ),
 ];
 
-/// Judges a group's complete dynamic configuration.
+/// Validates a group's complete dynamic configuration.
 ///
 /// # Errors
-/// A sentence for people; Kafka's code for it is INVALID_CONFIG.
+/// A message for the client, to be sent with INVALID_CONFIG.
 pub fn validate_group_configs(
     configs: &BTreeMap<String, String>,
     node: &NodeConfigs<'_>,

@@ -1,13 +1,13 @@
-//! One configuration key, and values of it.
+//! The definition of a configuration key, and validation of its values.
 
 use model::{ConfigType, ConfigValue};
 
-/// What a key has when nobody sets it.
+/// A key's default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConfigDefault {
     /// It must be set.
     Required,
-    /// Nothing (`null` in Kafka).
+    /// No value (`null` in Kafka).
     Null,
     /// This text.
     Value(&'static str),
@@ -38,19 +38,19 @@ impl UpdateMode {
 /// Which values a key accepts, beyond their type.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Valid {
-    /// All.
+    /// Any value.
     Any,
-    /// A number from here on.
+    /// A number of at least this.
     AtLeast(i64),
-    /// A number from the first to the second.
+    /// A number in this inclusive range.
     Between(i64, i64),
-    /// A fraction from the first to the second.
+    /// A floating-point number in this inclusive range.
     BetweenFractions(f64, f64),
-    /// One of these texts, or a list of them.
+    /// One of these strings, or a list of them.
     OneOf(&'static [&'static str]),
-    /// One of these texts in upper or lower case.
+    /// One of these strings, ignoring case.
     OneOfIgnoreCase(&'static [&'static str]),
-    /// A text or list that is not empty.
+    /// A non-empty string or list.
     NotEmpty,
     /// 1 to 9, or -1 for the codec's own default.
     GzipLevel,
@@ -67,18 +67,18 @@ pub struct ConfigKey {
     pub name: &'static str,
     /// The type of its values.
     pub kind: ConfigType,
-    /// Its value when nobody sets it.
+    /// Its default.
     pub default: ConfigDefault,
     /// Which values it accepts.
     pub valid: Valid,
     /// How it can be changed at run time; topic, group and client metrics keys always can.
     pub update: UpdateMode,
-    /// For a topic's or group's key: the broker's keys that give its default, the strongest first, with the factor
-    /// that their values have to be multiplied by.
+    /// For a topic or group key: the broker keys that supply its default, highest precedence first, each with the factor
+    /// that converts its unit.
     pub synonyms: &'static [(&'static str, i64)],
-    /// Kafka uses it for tests or for itself; it is accepted, not listed.
+    /// Whether it is internal in Kafka: accepted, but not listed.
     pub internal: bool,
-    /// What it does, for people; empty when it means nothing here.
+    /// The description; empty if the key has no effect here.
     pub doc: &'static str,
 }
 
@@ -141,7 +141,7 @@ impl ConfigKey {
         self.kind == ConfigType::Password
     }
 
-    /// Whether it means something here; the others are known only because Kafka knows them.
+    /// Whether it has an effect here. The other keys are accepted only for compatibility with Kafka.
     pub fn has_meaning(&self) -> bool {
         !self.doc.is_empty()
     }
@@ -160,10 +160,10 @@ impl ConfigKey {
         self.kind.parse(self.default_text()?).ok()
     }
 
-    /// Parses and judges a value.
+    /// Parses and validates a value.
     ///
     /// # Errors
-    /// When the text is not of the key's type or not among what it accepts.
+    /// If the text has the wrong type or is not an accepted value.
     pub fn parse(&self, text: &str) -> Result<ConfigValue, InvalidValue> {
         let value = self.kind.parse(text).map_err(|reason| self.invalid(text, reason))?;
         self.check(&value).map_err(|reason| self.invalid(text, reason))?;
@@ -219,7 +219,7 @@ impl ConfigKey {
                 [] => Ok(()),
                 [all] if all == "*" => Ok(()),
                 _ if parts.iter().all(|part| is_partition_and_broker(part)) => Ok(()),
-                _ => Err("must be '*' or pairs such as 0:101,1:102 of partition and broker".into()),
+                _ => Err("must be '*' or partition:broker pairs such as 0:101,1:102".into()),
             },
             Valid::OffsetReset => match parts {
                 [text] if is_offset_reset(text) => Ok(()),
@@ -238,7 +238,7 @@ fn is_offset_reset(text: &str) -> bool {
     matches!(text, "earliest" | "latest") || text.strip_prefix("by_duration:").is_some_and(is_duration)
 }
 
-/// ISO 8601 `PnDTnHnMn.nS` with at least one part, as Java reads it; negative ones are refused.
+/// ISO 8601 `PnDTnHnMn.nS` with at least one part, as Java reads it; negative ones are rejected.
 fn is_duration(text: &str) -> bool {
     let Some(rest) = text.strip_prefix(['P', 'p']) else { return false };
     let (days, time) = match rest.split_once(['T', 't']) {

@@ -1,4 +1,4 @@
-//! The tables.
+//! The tables of configuration keys.
 
 mod client_metrics;
 mod coordinators;

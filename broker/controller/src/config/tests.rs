@@ -1,4 +1,4 @@
-//! The tables against what Apache Kafka 4.3.1 answered, and the rules of values.
+//! Checks the tables against responses recorded from Apache Kafka 4.3.1, and the validation of values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use wire::{ConfigRecord, MetadataRecord};
 
 use super::*;
 
-/// Kafka's answers to DescribeConfigs; the first line says how they were taken.
+/// Kafka's DescribeConfigs responses; the first line says how they were recorded.
 const RECORDED: &str = include_str!("../../testdata/describe-configs-4.3.1.txt");
 
 /// The `server.properties` of the recorded node, as far as it shows, and the one key that was set at run time.
@@ -91,7 +91,7 @@ fn every_entry_is_described_as_kafka_does() {
 }
 
 #[test]
-fn the_tables_agree_with_themselves() {
+fn the_tables_are_consistent() {
     let mut names = BTreeSet::new();
     for key in broker_keys() {
         assert!(names.insert(key.name), "{} is listed twice", key.name);
@@ -102,7 +102,7 @@ fn the_tables_agree_with_themselves() {
             assert!(*factor >= 1);
             assert!(broker.kind == key.kind || *factor > 1, "{synonym} has the type of {}", key.name);
         }
-        assert!(key.internal || key.has_meaning(), "{} says what it does", key.name);
+        assert!(key.internal || key.has_meaning(), "{} has no description", key.name);
     }
     for key in broker_keys().chain(topic_keys()).chain(group_keys()).chain(client_metrics_keys()) {
         assert_eq!(
@@ -111,7 +111,7 @@ fn the_tables_agree_with_themselves() {
             "{}: default does not parse",
             key.name
         );
-        // No default is refused by its own bounds.
+        // Every default is within its own bounds.
         if let Some(text) = key.default_text() {
             assert_eq!(key.parse(text).err(), None);
         }
@@ -121,8 +121,8 @@ fn the_tables_agree_with_themselves() {
 }
 
 #[test]
-fn values_are_judged_as_kafka_judges_them() {
-    // (key, value, whether Kafka 4.3.1 took it in CreateTopics)
+fn values_are_validated_as_in_kafka() {
+    // (key, value, whether Kafka 4.3.1 accepted it in CreateTopics)
     for (name, value, accepted) in [
         ("retention.ms", "abc", false),
         ("retention.ms", "-2", false),
@@ -191,7 +191,7 @@ fn numbers_print_as_java_does() {
     }
 }
 
-/// Kafka 4.3.1 described the topic `a` so, with these keys set.
+/// The expected values are from Kafka 4.3.1, for topic `a` with these keys set.
 #[test]
 fn synonyms_are_in_order_of_precedence() {
     let file = BTreeMap::new();
@@ -235,7 +235,7 @@ fn synonyms_are_in_order_of_precedence() {
 }
 
 #[test]
-fn a_coarser_unit_counts_when_the_finer_is_not_set() {
+fn a_coarser_unit_applies_when_the_finer_is_not_set() {
     let image = MetadataImage::default();
     for (name, value, expected) in [
         ("log.retention.hours", "2", 7_200_000),
@@ -257,7 +257,7 @@ fn a_coarser_unit_counts_when_the_finer_is_not_set() {
 }
 
 #[test]
-fn listener_names_lead_to_their_key() {
+fn listener_prefixed_names_resolve_to_their_key() {
     let name = |text: &str| broker_key_of_name(text).map(|key| key.name);
     assert_eq!(name("listener.name.internal.ssl.keystore.location"), Some("ssl.keystore.location"));
     assert_eq!(name("listener.name.internal.scram-sha-256.sasl.jaas.config"), Some("sasl.jaas.config"));
@@ -271,7 +271,7 @@ fn listener_names_lead_to_their_key() {
 fn groups_stay_within_the_brokers_bounds() {
     let (file, image) = (BTreeMap::new(), MetadataImage::default());
     let node = NodeConfigs { node: NodeId(1), file: &file, image: &image };
-    // As Kafka 4.3.1 judged them with default bounds.
+    // Kafka 4.3.1's results with the default bounds.
     for (name, value, accepted) in [
         ("consumer.session.timeout.ms", "50000", true),
         ("consumer.session.timeout.ms", "4999", false),
@@ -292,12 +292,15 @@ fn groups_stay_within_the_brokers_bounds() {
     ]);
     let node = NodeConfigs { node: NodeId(1), file: &wide, image: &image };
     let configs = BTreeMap::from([("consumer.heartbeat.interval.ms".to_owned(), "45000".to_owned())]);
-    assert!(validate_group_configs(&configs, &node).is_err(), "a heartbeat no shorter than the session");
+    assert!(
+        validate_group_configs(&configs, &node).is_err(),
+        "the heartbeat interval must be below the session timeout"
+    );
 }
 
-/// A log of another version may hold anything: what topics do not accept does not count.
+/// A log written by another version may hold any value. Those that topics reject are skipped.
 #[test]
-fn no_value_of_a_broker_takes_a_topics_configuration_away() {
+fn invalid_broker_defaults_leave_topic_configs_defined() {
     let file = BTreeMap::new();
     let synonyms = || topic_keys().flat_map(|key| key.synonyms).map(|(name, _)| *name);
     for name in synonyms() {

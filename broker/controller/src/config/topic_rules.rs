@@ -1,4 +1,4 @@
-//! What a topic's configuration must satisfy as a whole.
+//! Validation of a topic's configuration as a whole.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -6,12 +6,12 @@ use std::sync::LazyLock;
 use super::effective::scaled;
 use super::{ConfigKey, NodeConfigs, topic_key, topic_keys};
 
-/// Judges a topic's complete dynamic configuration, with what the node gives by default. The mirror mark has its
-/// own rules.
+/// Validates a topic's complete dynamic configuration together with the node's defaults. The mirror mark has its own
+/// rules.
 ///
 /// # Errors
-/// A sentence for people; Kafka's code for it is INVALID_CONFIG. Keys that Kafka does not know are refused, and so is
-/// tiered storage, which is not built yet.
+/// A message for the client, to be sent with INVALID_CONFIG. Unknown keys are rejected, and so is tiered storage, which
+/// is not implemented.
 pub fn validate_topic_configs(
     configs: &BTreeMap<String, String>,
     node: &NodeConfigs<'_>,
@@ -33,11 +33,11 @@ pub fn validate_topic_configs(
     Ok(())
 }
 
-/// Judges a broker's value that is a topic key's default, in the unit of the broker's key: it must be one that topics
-/// accept. Any value of any other key passes.
+/// Validates a broker value that is the default of a topic key: converted to that key's unit, topics must accept it. Any
+/// other key passes.
 ///
 /// # Errors
-/// A sentence for people.
+/// A message for the client.
 pub fn validate_topic_default(name: &str, value: &str) -> Result<(), String> {
     /// For each broker key that gives a topic key its default: that key, and the factor between their units.
     static DEFAULTS: LazyLock<BTreeMap<&str, (&ConfigKey, i64)>> = LazyLock::new(|| {

@@ -1,4 +1,4 @@
-//! AlterConfigs and IncrementalAlterConfigs, with the codes that Kafka 4.3.1 answered.
+//! AlterConfigs and IncrementalAlterConfigs, with the codes that Kafka 4.3.1 returned.
 
 use image::ConfigResource;
 use wire::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
@@ -37,7 +37,7 @@ impl World {
 }
 
 #[test]
-fn every_operation_is_taken_or_refused_as_kafka_does() {
+fn every_operation_is_accepted_or_rejected_as_in_kafka() {
     let mut world = World::with_broker();
     world.create(vec![topic("a", 1, 1), topic("dflt", 1, 1)], false);
     let ok = ErrorCode::None;
@@ -67,7 +67,7 @@ fn every_operation_is_taken_or_refused_as_kafka_does() {
         (BROKER, "1", "log.retention.ms", SET, Some("80000"), ok),
         (BROKER, "x", "log.retention.ms", SET, Some("80000"), request),
         (BROKER, "", "log.retention.ms", SET, Some("zz"), request),
-        // Defaults of topics that topics would not take.
+        // Topic defaults that topics would reject.
         (BROKER, "1", "log.retention.ms", SET, Some("-2"), request),
         (BROKER, "", "log.roll.ms", SET, Some("0"), request),
         (BROKER, "", "log.flush.interval.messages", SET, Some("0"), request),
@@ -94,7 +94,7 @@ fn every_operation_is_taken_or_refused_as_kafka_does() {
         (BROKER, "1", "listener.name.plaintext.ssl.keystore.location", SET, Some("/nope"), request),
         (BROKER, "1", "listener.name.plaintext.ssl.client.auth", SET, Some("required"), request),
         (BROKER, "1", "sasl.enabled.mechanisms", SET, Some("PLAIN"), request),
-        // All brokers share one, for the sake of eligible leader replicas.
+        // Eligible leader replicas require one cluster-wide value.
         (BROKER, "1", "min.insync.replicas", SET, Some("1"), config),
         (BROKER, "1", "min.insync.replicas", DELETE, None, config),
         (BROKER, "", "min.insync.replicas", SET, Some("2"), ok),
@@ -127,7 +127,7 @@ fn every_operation_is_taken_or_refused_as_kafka_does() {
         let change = resource(kind, name, key, operation, value);
         assert_eq!(world.alter(vec![change.clone()], false), [expected], "{change:?}");
     }
-    // What Kafka's log had after the same.
+    // The values in Kafka's log after the same requests.
     let value = |resource: &ConfigResource, key: &str| world.image.config(resource).get(key).cloned();
     assert_eq!(value(&ConfigResource::topic("a"), "cleanup.policy").as_deref(), Some(""));
     assert_eq!(
@@ -139,7 +139,7 @@ fn every_operation_is_taken_or_refused_as_kafka_does() {
         [ok]
     );
     let appended = world.image.config(&ConfigResource::topic("dflt")).get("cleanup.policy").cloned();
-    assert_eq!(appended.as_deref(), Some("delete,compact"), "what is not set starts as its default");
+    assert_eq!(appended.as_deref(), Some("delete,compact"), "an unset list starts from its default");
 }
 
 #[test]
@@ -152,13 +152,13 @@ fn records_are_written_when_something_changes_and_always_for_brokers() {
     world.alter(vec![set(TOPIC, "a")], false);
     assert_eq!(world.last.len(), 1);
     world.alter(vec![set(TOPIC, "a")], false);
-    assert_eq!(world.last.len(), 0, "a topic's value that stays is not written");
+    assert_eq!(world.last.len(), 0, "an unchanged topic config is not written");
     for _ in 0..2 {
         world.alter(vec![set(BROKER, "1")], false);
-        assert_eq!(world.last.len(), 1, "a broker's is: the broker reads its files again");
+        assert_eq!(world.last.len(), 1, "an unchanged broker config is written, to trigger a reload");
     }
     world.alter(vec![resource(TOPIC, "a", "retention.ms", SET, Some("8"))], true);
-    assert_eq!(world.last.len(), 0, "it was only to be validated");
+    assert_eq!(world.last.len(), 0, "validate_only writes nothing");
 }
 
 #[test]
@@ -176,13 +176,13 @@ fn a_resource_succeeds_or_fails_as_a_whole_and_only_once() {
     assert_eq!(
         world.alter(vec![good.clone(), good], false),
         [ErrorCode::InvalidRequest, ErrorCode::InvalidRequest],
-        "each is answered"
+        "each duplicate gets a result"
     );
     assert_eq!(world.last.len(), 0);
 }
 
 #[test]
-fn a_controller_knows_which_brokers_there_are() {
+fn per_broker_configs_require_a_registered_broker() {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
     for (broker, expected) in
@@ -193,19 +193,20 @@ fn a_controller_knows_which_brokers_there_are() {
 }
 
 #[test]
-fn a_broker_answers_for_itself_only() {
-    let answer = |kind, name| answer_of_broker(NodeId(1), kind, name, None).map(|(error, _)| code(error));
-    assert_eq!(answer(BROKER, "2"), Some(ErrorCode::InvalidRequest));
-    for asked_of_the_controller in ["1", "", "x"] {
-        assert_eq!(answer(BROKER, asked_of_the_controller), None);
+fn a_broker_rejects_changes_for_other_brokers() {
+    let local_result =
+        |kind, name| answer_of_broker(NodeId(1), kind, name, None).map(|(error, _)| code(error));
+    assert_eq!(local_result(BROKER, "2"), Some(ErrorCode::InvalidRequest));
+    for forwarded in ["1", "", "x"] {
+        assert_eq!(local_result(BROKER, forwarded), None);
     }
-    assert_eq!(answer(BROKER_LOGGER, "1"), Some(ErrorCode::None));
-    assert_eq!(answer(BROKER_LOGGER, "2"), Some(ErrorCode::InvalidRequest));
-    assert_eq!(answer(TOPIC, "2"), None);
+    assert_eq!(local_result(BROKER_LOGGER, "1"), Some(ErrorCode::None));
+    assert_eq!(local_result(BROKER_LOGGER, "2"), Some(ErrorCode::InvalidRequest));
+    assert_eq!(local_result(TOPIC, "2"), None);
 }
 
 #[test]
-fn the_old_request_replaces_everything() {
+fn legacy_alter_configs_replaces_all_keys() {
     use wire::alter_configs_request::{AlterConfigsResource, AlterableConfig};
     let mut world = World::with_broker();
     world.create(vec![topic("a", 1, 1)], false);

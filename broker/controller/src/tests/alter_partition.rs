@@ -7,7 +7,7 @@ use super::reassignments::on;
 use super::*;
 
 impl World {
-    /// What `leader` is answered when it wants an ISR for partition 0, in the epochs that it knows.
+    /// Requests an ISR for partition 0 as `leader`, with these leader and partition epochs.
     fn alter_isr(&mut self, leader: i32, isr: &[i32], epochs: (i32, i32)) -> ErrorCode {
         let state = |id: &i32| {
             let broker = self.image.cluster.brokers.get(&NodeId(*id));
@@ -37,7 +37,7 @@ impl World {
 }
 
 /// Broker 1 leads partition 0 of `a`, whose other replicas are on 2 and 3.
-fn three() -> World {
+fn three_replicas() -> World {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
     world.start_broker(3, 1);
@@ -46,8 +46,8 @@ fn three() -> World {
 }
 
 #[test]
-fn a_leader_says_who_is_in_sync() {
-    let mut world = three();
+fn a_leader_shrinks_and_expands_the_isr() {
+    let mut world = three_replicas();
     assert_eq!(world.alter_isr(1, &[1, 3], (0, 0)), ErrorCode::None);
     assert_eq!(world.last, ["PartitionChangeRecord"]);
     assert_eq!(world.state("a"), (vec![1, 2, 3], vec![1, 3], vec![], vec![], 1, 0));
@@ -56,11 +56,11 @@ fn a_leader_says_who_is_in_sync() {
 }
 
 #[test]
-fn who_has_caught_up_on_a_new_disk_may_lead() {
-    let mut world = three();
+fn a_replica_that_caught_up_on_a_new_disk_may_lead() {
+    let mut world = three_replicas();
     world.fence(3);
     world.register_as(&BrokerRegistrationRequest { log_dirs: vec![Uuid([33; 16])], ..registration(3, 2) });
-    world.heartbeat(&world.beat(3));
+    world.heartbeat(&world.heartbeat_request(3));
     let (_, partition) = world.image.topic("a").unwrap().partitions.get_min().unwrap();
     let epochs = (partition.leader_epoch.0, partition.partition_epoch);
     assert_eq!(world.alter_isr(1, &[1, 2, 3], epochs), ErrorCode::None);
@@ -69,8 +69,8 @@ fn who_has_caught_up_on_a_new_disk_may_lead() {
 }
 
 #[test]
-fn who_does_not_know_the_last_decision_changes_nothing() {
-    let mut world = three();
+fn stale_and_invalid_requests_change_nothing() {
+    let mut world = three_replicas();
     assert_eq!(world.alter_isr(1, &[1, 2], (0, 0)), ErrorCode::None);
     for (leader, isr, epochs, expected) in [
         (1, &[1][..], (0, 0), ErrorCode::InvalidUpdateVersion),
@@ -88,21 +88,21 @@ fn who_does_not_know_the_last_decision_changes_nothing() {
     assert_eq!(world.alter_isr(1, &[1, 2], (0, 2)), ErrorCode::FencedLeaderEpoch);
 }
 
-/// A leader that was not answered asks for what there is, and relies on what that says: the earlier question, which may be
-/// on its way still, must not change it any more.
+/// A leader that got no response requests the current ISR and relies on the result. The earlier request, which may still
+/// be in flight, must not change it afterwards.
 #[test]
-fn an_answer_ends_all_earlier_questions() {
-    let mut world = three();
+fn an_unchanged_isr_fences_earlier_requests() {
+    let mut world = three_replicas();
     assert_eq!(world.alter_isr(1, &[1, 2], (0, 0)), ErrorCode::None);
     assert_eq!(world.alter_isr(1, &[1, 2], (0, 1)), ErrorCode::None);
     assert_eq!(world.state("a").1, [1, 2]);
     assert_eq!(world.alter_isr(1, &[1, 2, 3], (0, 1)), ErrorCode::InvalidUpdateVersion);
 }
 
-/// A replica that was fenced, or has started again since the leader heard of it, may lack what it had (KIP-903).
+/// A replica that was fenced, or has restarted since its last fetch, may have lost records (KIP-903).
 #[test]
-fn who_may_lack_records_does_not_come_back() {
-    let mut world = three();
+fn a_fenced_or_restarted_replica_cannot_join_the_isr() {
+    let mut world = three_replicas();
     let old = world.image.cluster.brokers[&NodeId(3)].epoch.0;
     world.fence(3);
     assert_eq!(world.alter_isr(1, &[1, 2, 3], (0, 1)), ErrorCode::IneligibleReplica);
@@ -117,8 +117,8 @@ fn who_may_lack_records_does_not_come_back() {
 }
 
 #[test]
-fn a_reassignment_ends_when_its_replica_is_in_sync() {
-    let mut world = three();
+fn a_reassignment_completes_when_its_replica_is_in_sync() {
+    let mut world = three_replicas();
     world.start_broker(4, 1);
     assert_eq!(world.reassign("a", 0, Some(&[4, 2])), ErrorCode::None);
     let (replicas, isr, adding, removing, ..) = world.state("a");

@@ -1,4 +1,4 @@
-//! Brokers with several log directories: where replicas are, and what the loss of a directory does.
+//! Brokers with several log directories: replica assignment and directory failures.
 
 use wire::AssignReplicasToDirsRequest;
 use wire::assign_replicas_to_dirs_request::{DirectoryData, PartitionData, TopicData};
@@ -23,24 +23,24 @@ impl World {
     }
 }
 
-/// Broker 1 has two directories, broker 2 one; both keep partition 0 of `a`.
-fn two() -> World {
+/// Broker 1 has two directories, broker 2 one; both host partition 0 of `a`.
+fn two_replicas() -> World {
     let mut world = World::new();
     world.register_as(&BrokerRegistrationRequest { log_dirs: vec![FIRST, SECOND], ..registration(1, 1) });
-    world.heartbeat(&world.beat(1));
+    world.heartbeat(&world.heartbeat_request(1));
     world.start_broker(2, 1);
     world.create(vec![on("a", &[1, 2])], false);
     world
 }
 
 #[test]
-fn a_broker_says_where_its_replicas_are() {
-    let mut world = two();
+fn a_broker_reports_the_directories_of_its_replicas() {
+    let mut world = two_replicas();
     let topic = world.image.topic("a").unwrap().id;
     let directory = |world: &World| {
         world.image.topic("a").unwrap().partitions.get_min().unwrap().1.directory_of(NodeId(1)).unwrap()
     };
-    assert_eq!(directory(&world), Uuid::ONE, "it has yet to choose");
+    assert_eq!(directory(&world), Uuid::ONE, "the directory is unassigned");
     assert_eq!(world.assign(topic, 0, SECOND), ErrorCode::None);
     assert_eq!((directory(&world), world.last.len()), (SECOND, 1));
     assert_eq!(world.assign(topic, 0, SECOND), ErrorCode::None);
@@ -49,7 +49,7 @@ fn a_broker_says_where_its_replicas_are() {
     assert_eq!(world.assign(SECOND, 0, SECOND), ErrorCode::UnknownTopicId);
     world.create(vec![on("b", &[2])], false);
     assert_eq!(world.assign(world.image.topic("b").unwrap().id, 0, SECOND), ErrorCode::NotLeaderOrFollower);
-    // A directory that does not work.
+    // An offline directory.
     assert_eq!(world.assign(topic, 0, Uuid([13; 16])), ErrorCode::None);
     let (_, isr, .., leader, _) = world.state("a");
     assert_eq!((isr, leader), (vec![2], 2));
@@ -58,19 +58,19 @@ fn a_broker_says_where_its_replicas_are() {
     assert_eq!(code(response.error_code), ErrorCode::StaleBrokerEpoch);
 }
 
-/// It would lead as the last one in sync, and the other replica would cut off what it has.
+/// It would lead as the last in-sync replica, and the other replica would truncate its log.
 #[test]
 fn an_empty_replica_does_not_lead_while_another_has_records() {
-    let mut world = two();
+    let mut world = two_replicas();
     let topic = world.image.topic("a").unwrap().id;
     assert_eq!(world.assign(topic, 0, FIRST), ErrorCode::None);
     world.fence(2);
-    world.heartbeat(&BrokerHeartbeatRequest { offline_log_dirs: vec![FIRST], ..world.beat(1) });
-    world.heartbeat(&world.beat(2));
+    world.heartbeat(&BrokerHeartbeatRequest { offline_log_dirs: vec![FIRST], ..world.heartbeat_request(1) });
+    world.heartbeat(&world.heartbeat_request(2));
     assert_eq!(world.state("a").4, -1, "2 may lack records");
     assert_eq!(world.assign(topic, 0, SECOND), ErrorCode::EligibleLeadersNotAvailable);
     assert_eq!(world.state("a").4, -1);
-    // Somebody has given the other one up: there are no records to wait for.
+    // Once the other broker is unregistered, there are no records to wait for.
     let request = wire::UnregisterBrokerRequest { broker_id: 2 };
     world.append(decide_unregister_broker(&world.context(), &request));
     assert_eq!(world.assign(topic, 0, SECOND), ErrorCode::None);
@@ -78,35 +78,35 @@ fn an_empty_replica_does_not_lead_while_another_has_records() {
 }
 
 #[test]
-fn a_replica_that_begins_anew_has_no_log_to_compare() {
-    let mut world = two();
+fn a_recreated_replica_has_no_log_to_compare() {
+    let mut world = two_replicas();
     assert_eq!(world.set_config(2, "a", "min.insync.replicas", "2"), ErrorCode::None);
     let topic = world.image.topic("a").unwrap().id;
     assert_eq!(world.assign(topic, 0, FIRST), ErrorCode::None);
-    world.heartbeat(&BrokerHeartbeatRequest { offline_log_dirs: vec![FIRST], ..world.beat(1) });
+    world.heartbeat(&BrokerHeartbeatRequest { offline_log_dirs: vec![FIRST], ..world.heartbeat_request(1) });
     assert_eq!(world.assign(topic, 0, SECOND), ErrorCode::None);
     let request = wire::UnregisterBrokerRequest { broker_id: 2 };
     world.append(decide_unregister_broker(&world.context(), &request));
-    assert_eq!(world.state("a").4, -1, "an empty one leads only when somebody asks for it");
+    assert_eq!(world.state("a").4, -1, "an empty replica leads only after a requested election");
 }
 
 #[test]
-fn what_was_in_a_failed_directory_gets_another_leader() {
-    let mut world = two();
+fn partitions_in_a_failed_directory_get_new_leaders() {
+    let mut world = two_replicas();
     world.create(vec![on("b", &[1, 2]), on("c", &[1])], false);
     for (name, directory) in [("a", FIRST), ("b", SECOND), ("c", SECOND)] {
         assert_eq!(world.assign(world.image.topic(name).unwrap().id, 0, directory), ErrorCode::None);
     }
-    let failed = BrokerHeartbeatRequest { offline_log_dirs: vec![SECOND], ..world.beat(1) };
+    let failed = BrokerHeartbeatRequest { offline_log_dirs: vec![SECOND], ..world.heartbeat_request(1) };
     assert!(!world.heartbeat(&failed).is_fenced);
     let leader = |world: &World, name| world.state(name).4;
     assert_eq!((leader(&world, "a"), leader(&world, "b"), leader(&world, "c")), (1, 2, -1));
     assert_eq!(world.image.cluster.brokers[&NodeId(1)].log_dirs, [FIRST]);
     world.heartbeat(&failed);
-    assert!(world.last.is_empty(), "it is told with each heartbeat");
-    // Nobody else has `c`; it does not come back by the broker's return, which has no disk for it.
+    assert!(world.last.is_empty(), "repeating the report changes nothing");
+    // `c` has no other replica. It stays offline when the broker returns, because its directory has failed.
     world.fence(1);
-    world.heartbeat(&world.beat(1));
+    world.heartbeat(&world.heartbeat_request(1));
     assert_eq!(leader(&world, "c"), -1);
     assert_eq!(world.assign(world.image.topic("c").unwrap().id, 0, FIRST), ErrorCode::None);
     assert_eq!(leader(&world, "c"), 1, "an operator has moved it");

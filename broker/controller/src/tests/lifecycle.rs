@@ -1,4 +1,4 @@
-//! The life of brokers and controllers, features and producer ids: records in the order in which Kafka 4.3.1 wrote them.
+//! Broker and controller lifecycle, features and producer ids, with records in the order that Kafka 4.3.1 writes them.
 
 use image::{FeatureRange, METADATA_VERSION_FEATURE};
 use wire::update_features_request::FeatureUpdateKey;
@@ -22,7 +22,7 @@ fn an_empty_log_gets_the_bootstrap_records_as_one_transaction() {
         "eligible leader replicas need one min.insync.replicas for all"
     );
     assert_eq!(world.image.features.metadata_version(), Some(MetadataVersion::MAX));
-    // The next leader finds it done.
+    // The next controller has nothing to bootstrap.
     assert!(decide_activation(&world.context(), &[]).records.is_empty());
     let features = BTreeMap::from([("group.version".to_owned(), 0), ("x.version".to_owned(), 2)]);
     let records = bootstrap_records(MetadataVersion(21), &features);
@@ -54,45 +54,46 @@ fn start_and_stop_write_what_kafka_writes() {
     let response = world.register(1, 1);
     assert_eq!(world.last, ["RegisterBrokerRecord"]);
     assert_eq!(response.broker_epoch, world.next_offset.0 - 1, "the epoch is the record's offset");
-    // It has not read its registration yet: still fenced, but what it says of its directories counts.
+    // It has not replayed its registration yet, so it stays fenced, but its cordoned directories are recorded.
     let early = BrokerHeartbeatRequest {
         current_metadata_offset: response.broker_epoch - 1,
         cordoned_log_dirs: Some(vec![]),
-        ..world.beat(1)
+        ..world.heartbeat_request(1)
     };
-    let answer = world.heartbeat(&early);
-    assert!(answer.is_fenced && !answer.is_caught_up);
+    let heartbeat = world.heartbeat(&early);
+    assert!(heartbeat.is_fenced && !heartbeat.is_caught_up);
     assert_eq!(world.last, ["BrokerRegistrationChangeRecord"]);
-    let answer =
-        world.heartbeat(&BrokerHeartbeatRequest { cordoned_log_dirs: Some(vec![]), ..world.beat(1) });
-    assert!(!answer.is_fenced && answer.is_caught_up);
+    let heartbeat = world
+        .heartbeat(&BrokerHeartbeatRequest { cordoned_log_dirs: Some(vec![]), ..world.heartbeat_request(1) });
+    assert!(!heartbeat.is_fenced && heartbeat.is_caught_up);
     assert_eq!(world.last, ["BrokerRegistrationChangeRecord"]);
-    world.heartbeat(&BrokerHeartbeatRequest { cordoned_log_dirs: Some(vec![]), ..world.beat(1) });
+    world
+        .heartbeat(&BrokerHeartbeatRequest { cordoned_log_dirs: Some(vec![]), ..world.heartbeat_request(1) });
     assert!(world.last.is_empty(), "nothing changed");
 
     world.create(vec![topic("a", 2, 1)], false);
     let leaders = |world: &World| -> Vec<(i32, i32)> {
         world.image.topics.partitions().map(|(_, _, p)| (p.leader.0, p.leader_epoch.0)).collect()
     };
-    // Controlled shutdown: leaderships go, then the broker is fenced and may stop.
-    let stop = BrokerHeartbeatRequest { want_shut_down: true, ..world.beat(1) };
-    let answer = world.heartbeat(&stop);
-    assert!(!answer.should_shut_down && !answer.is_fenced);
+    // Controlled shutdown: it loses its leaderships, then it is fenced and may stop.
+    let stop = BrokerHeartbeatRequest { want_shut_down: true, ..world.heartbeat_request(1) };
+    let heartbeat = world.heartbeat(&stop);
+    assert!(!heartbeat.should_shut_down && !heartbeat.is_fenced);
     assert_eq!(
         world.last,
         ["BrokerRegistrationChangeRecord", "PartitionChangeRecord", "PartitionChangeRecord"]
     );
     assert_eq!(leaders(&world), [(-1, 1), (-1, 1)]);
-    let answer = world.heartbeat(&stop);
-    assert!(answer.should_shut_down && answer.is_fenced);
+    let heartbeat = world.heartbeat(&stop);
+    assert!(heartbeat.should_shut_down && heartbeat.is_fenced);
     assert_eq!(world.last, ["BrokerRegistrationChangeRecord"]);
-    // The replica that has everything stays eligible, else it could never lead again.
+    // The replica with all committed records stays eligible, or it could never lead again.
     assert!(world.image.topics.partitions().all(|(_, _, partition)| partition.elr == [NodeId(1)]));
 
     world.register_after(1, 2, response.broker_epoch);
-    assert_eq!(world.last, ["RegisterBrokerRecord"], "its predecessor led nothing any more");
-    let answer = world.heartbeat(&world.beat(1));
-    assert!(!answer.is_fenced);
+    assert_eq!(world.last, ["RegisterBrokerRecord"], "the previous incarnation led no partition");
+    let heartbeat = world.heartbeat(&world.heartbeat_request(1));
+    assert!(!heartbeat.is_fenced);
     assert_eq!(
         world.last,
         ["BrokerRegistrationChangeRecord", "PartitionChangeRecord", "PartitionChangeRecord"]
@@ -110,20 +111,25 @@ fn after_a_crash_the_nodes_own_successor_need_not_wait_for_the_session() {
     assert_eq!(world.last, ["PartitionChangeRecord", "RegisterBrokerRecord"]);
     assert_eq!(response.broker_epoch, world.next_offset.0 - 2, "the epoch is the first offset of the batch");
     // It must have read the registration itself, not only the batch's first record.
-    let early = BrokerHeartbeatRequest { current_metadata_offset: response.broker_epoch, ..world.beat(1) };
+    let early = BrokerHeartbeatRequest {
+        current_metadata_offset: response.broker_epoch,
+        ..world.heartbeat_request(1)
+    };
     assert!(world.heartbeat(&early).is_fenced);
-    assert!(!world.heartbeat(&world.beat(1)).is_fenced);
+    assert!(!world.heartbeat(&world.heartbeat_request(1)).is_fenced);
     let partition = world.image.topics.partitions().next().unwrap().2.clone();
     assert_eq!((partition.leader, partition.leader_epoch.0), (NodeId(1), 2));
 }
 
-/// It recovers its logs, for minutes maybe, and says so.
+/// It may recover its logs for minutes, and sends heartbeats meanwhile.
 #[test]
-fn a_broker_that_starts_is_not_displaced() {
+fn a_starting_broker_keeps_its_registration() {
     let mut world = World::new();
     world.register(2, 1);
     assert!(
-        world.heartbeat(&BrokerHeartbeatRequest { current_metadata_offset: 0, ..world.beat(2) }).is_fenced
+        world
+            .heartbeat(&BrokerHeartbeatRequest { current_metadata_offset: 0, ..world.heartbeat_request(2) })
+            .is_fenced
     );
     assert_eq!(code(world.register(2, 2).error_code), ErrorCode::DuplicateBrokerRegistration);
     world.advance(9000);
@@ -135,7 +141,7 @@ fn a_broker_that_starts_is_not_displaced() {
 fn a_cleanly_stopped_broker_registers_again_within_its_session() {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
-    let epoch = world.beat(2).broker_epoch;
+    let epoch = world.heartbeat_request(2).broker_epoch;
     assert_eq!(
         code(world.register_after(2, 2, epoch - 1).error_code),
         ErrorCode::DuplicateBrokerRegistration
@@ -144,10 +150,10 @@ fn a_cleanly_stopped_broker_registers_again_within_its_session() {
 }
 
 #[test]
-fn registrations_are_refused_for_kafkas_reasons() {
+fn registrations_are_rejected_as_in_kafka() {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
-    let mut refused = |change: &dyn Fn(&mut BrokerRegistrationRequest)| {
+    let mut rejected = |change: &dyn Fn(&mut BrokerRegistrationRequest)| {
         let mut request = registration(2, 2);
         change(&mut request);
         let context = Context {
@@ -163,30 +169,30 @@ fn registrations_are_refused_for_kafkas_reasons() {
         code(decision.response.error_code)
     };
     let same = |request: &mut BrokerRegistrationRequest| request.incarnation_id = Uuid([1; 16]);
-    assert_eq!(refused(&|_| {}), ErrorCode::DuplicateBrokerRegistration, "the other one is alive");
-    assert_eq!(refused(&|r| r.cluster_id = "other".into()), ErrorCode::InconsistentClusterId);
+    assert_eq!(rejected(&|_| {}), ErrorCode::DuplicateBrokerRegistration, "the other one is alive");
+    assert_eq!(rejected(&|r| r.cluster_id = "other".into()), ErrorCode::InconsistentClusterId);
     for dirs in [vec![], vec![Uuid::ONE], vec![Uuid([5; 16]); 2], registration(1, 1).log_dirs] {
-        let refuse = |r: &mut BrokerRegistrationRequest| {
+        let with_dirs = |r: &mut BrokerRegistrationRequest| {
             same(r);
             r.log_dirs.clone_from(&dirs);
         };
-        assert_eq!(refused(&refuse), ErrorCode::InvalidRegistration, "{dirs:?}");
+        assert_eq!(rejected(&with_dirs), ErrorCode::InvalidRegistration, "{dirs:?}");
     }
     let old = |r: &mut BrokerRegistrationRequest| {
         same(r);
         r.features.retain(|feature| feature.name != METADATA_VERSION_FEATURE);
     };
-    assert_eq!(refused(&old), ErrorCode::UnsupportedVersion, "it does not know metadata.version");
+    assert_eq!(rejected(&old), ErrorCode::UnsupportedVersion, "it does not know metadata.version");
     let older = |r: &mut BrokerRegistrationRequest| {
         same(r);
         r.features.iter_mut().for_each(|feature| feature.max_supported_version = 29);
     };
-    assert_eq!(refused(&older), ErrorCode::UnsupportedVersion);
+    assert_eq!(rejected(&older), ErrorCode::UnsupportedVersion);
     let zookeeper = |r: &mut BrokerRegistrationRequest| {
         same(r);
         r.is_migrating_zk_broker = true;
     };
-    assert_eq!(refused(&zookeeper), ErrorCode::BrokerIdNotRegistered);
+    assert_eq!(rejected(&zookeeper), ErrorCode::BrokerIdNotRegistered);
 }
 
 #[test]
@@ -220,7 +226,7 @@ fn fence_as(world: &mut World, node: i32) -> Vec<NodeId> {
     world.append(decision)
 }
 
-/// Its own heartbeats may have waited for the commit that a slow disk held up.
+/// Its own heartbeats may have waited for a commit that a slow disk delayed.
 #[test]
 fn a_controller_does_not_fence_its_own_broker() {
     let mut world = World::with_broker();
@@ -231,14 +237,14 @@ fn a_controller_does_not_fence_its_own_broker() {
 }
 
 #[test]
-fn a_silent_broker_is_fenced_after_its_session() {
+fn a_broker_is_fenced_when_its_session_expires() {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
     world.create(vec![topic("a", 2, 2)], false);
     world.advance(8_999);
-    world.heartbeat(&world.beat(1));
+    world.heartbeat(&world.heartbeat_request(1));
     assert_eq!(world.heartbeats.next_deadline(), Some(world.now + Duration::from_millis(1)));
-    // Another node decides.
+    // The controller is on another node.
     let fence = |world: &mut World| fence_as(world, 3);
     assert_eq!(fence(&mut world), []);
     world.advance(1);
@@ -251,16 +257,16 @@ fn a_silent_broker_is_fenced_after_its_session() {
     for (_, _, partition) in world.image.topics.partitions() {
         assert_eq!((partition.leader, &*partition.isr), (NodeId(1), &[NodeId(1)][..]));
     }
-    // Both at once: what the first leaves to the second goes with it.
-    world.heartbeat(&world.beat(2));
+    // Both at once: leaderships that the first passes to the second must move again.
+    world.heartbeat(&world.heartbeat_request(2));
     world.advance(9_000);
     assert_eq!(fence(&mut world), [NodeId(1), NodeId(2)]);
     assert!(world.image.topics.partitions().all(|(_, _, partition)| partition.leader == NodeId::NONE));
     assert_eq!(fence(&mut world), [], "once");
-    // A heartbeat of an incarnation that is over changes nothing.
-    let stale = BrokerHeartbeatRequest { broker_epoch: 1, ..world.beat(2) };
-    let answer = world.heartbeat(&stale);
-    assert_eq!((code(answer.error_code), world.last.len()), (ErrorCode::StaleBrokerEpoch, 0));
+    // A heartbeat with a stale broker epoch changes nothing.
+    let stale = BrokerHeartbeatRequest { broker_epoch: 1, ..world.heartbeat_request(2) };
+    let heartbeat = world.heartbeat(&stale);
+    assert_eq!((code(heartbeat.error_code), world.last.len()), (ErrorCode::StaleBrokerEpoch, 0));
 }
 
 #[test]
@@ -274,11 +280,11 @@ fn an_unclean_election_needs_permission_and_leaves_the_leader_recovering() {
         }
         world.create(vec![topic("a", 1, 2)], false);
         let partition = |world: &World| world.image.topics.partitions().next().unwrap().2.clone();
-        // Broker 2 falls out of the ISR and comes back without having caught up; then broker 1 goes.
-        world.heartbeat(&BrokerHeartbeatRequest { want_fence: true, ..world.beat(2) });
+        // Broker 2 leaves the ISR and returns without catching up; then broker 1 is fenced.
+        world.heartbeat(&BrokerHeartbeatRequest { want_fence: true, ..world.heartbeat_request(2) });
         assert_eq!(partition(&world).isr, [NodeId(1)]);
-        world.heartbeat(&world.beat(2));
-        world.heartbeat(&BrokerHeartbeatRequest { want_fence: true, ..world.beat(1) });
+        world.heartbeat(&world.heartbeat_request(2));
+        world.heartbeat(&BrokerHeartbeatRequest { want_fence: true, ..world.heartbeat_request(1) });
         let after = partition(&world);
         let recovering = image::LEADER_RECOVERING;
         let expected =
@@ -289,7 +295,7 @@ fn an_unclean_election_needs_permission_and_leaves_the_leader_recovering() {
 }
 
 #[test]
-fn a_broker_that_is_unregistered_is_forgotten() {
+fn an_unregistered_broker_leaves_every_isr() {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
     world.create(vec![topic("a", 1, 2)], false);
@@ -307,19 +313,19 @@ fn a_broker_that_is_unregistered_is_forgotten() {
 }
 
 #[test]
-fn shutdown_waits_until_the_others_know() {
+fn controlled_shutdown_waits_for_the_other_brokers_to_catch_up() {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
     world.create(vec![topic("a", 2, 2)], false);
-    let before = world.beat(1);
-    world.heartbeat(&BrokerHeartbeatRequest { want_shut_down: true, ..world.beat(2) });
+    let before = world.heartbeat_request(1);
+    world.heartbeat(&BrokerHeartbeatRequest { want_shut_down: true, ..world.heartbeat_request(2) });
     for (_, _, partition) in world.image.topics.partitions() {
         assert_eq!((partition.leader, &*partition.isr), (NodeId(1), &[NodeId(1)][..]));
     }
     world.heartbeat(&before);
-    let stop = BrokerHeartbeatRequest { want_shut_down: true, ..world.beat(2) };
+    let stop = BrokerHeartbeatRequest { want_shut_down: true, ..world.heartbeat_request(2) };
     assert!(!world.heartbeat(&stop).should_shut_down, "broker 1 has not read the new leaders");
-    world.heartbeat(&world.beat(1));
+    world.heartbeat(&world.heartbeat_request(1));
     assert!(world.heartbeat(&stop).should_shut_down);
 }
 
@@ -339,11 +345,15 @@ fn producer_ids_never_repeat() {
     world.image.next_producer_id = i64::MAX - 999;
     let request = AllocateProducerIdsRequest { broker_id: 1, broker_epoch: epoch };
     let decision = decide_allocate_producer_ids(&world.context(), &request);
-    assert_eq!(code(world.append(decision).error_code), ErrorCode::UnknownServerError, "there are no more");
+    assert_eq!(
+        code(world.append(decision).error_code),
+        ErrorCode::UnknownServerError,
+        "the ids are exhausted"
+    );
 }
 
 #[test]
-fn feature_levels_change_only_within_what_is_built() {
+fn feature_levels_change_only_within_the_supported_ranges() {
     let mut world = World::with_broker();
     let update = |world: &mut World, feature: &str, level, upgrade_type| {
         let feature_updates = vec![FeatureUpdateKey {
@@ -356,19 +366,19 @@ fn feature_levels_change_only_within_what_is_built() {
         let decision = decide_update_features(&world.context(), &request, 2);
         code(world.append(decision).error_code)
     };
-    let refused = ErrorCode::InvalidUpdateVersion;
+    let rejected = ErrorCode::InvalidUpdateVersion;
     for (feature, level, upgrade_type, expected) in [
-        ("nofeature", 1, 1, refused),
-        ("transaction.version", 1, 1, refused),
-        ("group.version", 1, 1, refused),
-        ("metadata.version", 31, 1, refused),
-        ("metadata.version", 7, 2, refused),
-        ("metadata.version", 29, 2, refused),
-        ("metadata.version", 29, 1, refused),
+        ("nofeature", 1, 1, rejected),
+        ("transaction.version", 1, 1, rejected),
+        ("group.version", 1, 1, rejected),
+        ("metadata.version", 31, 1, rejected),
+        ("metadata.version", 7, 2, rejected),
+        ("metadata.version", 29, 2, rejected),
+        ("metadata.version", 29, 1, rejected),
         ("metadata.version", 30, 1, ErrorCode::None),
-        ("metadata.version", -1, 1, refused),
-        ("metadata.version", 30, 4, refused),
-        ("kraft.version", 1, 1, refused),
+        ("metadata.version", -1, 1, rejected),
+        ("metadata.version", 30, 4, rejected),
+        ("kraft.version", 1, 1, rejected),
         ("transaction.version", 0, 2, ErrorCode::None),
     ] {
         assert_eq!(
@@ -376,18 +386,18 @@ fn feature_levels_change_only_within_what_is_built() {
             expected,
             "{feature} {level} {upgrade_type}"
         );
-        assert!(world.last.is_empty(), "nothing that is so already is written");
+        assert!(world.last.is_empty(), "an unchanged level is not written");
     }
-    // From an older level up is possible, and back where the format did not change.
+    // An older level can be upgraded, and downgraded if the record format did not change.
     world.image.features.levels.insert(METADATA_VERSION_FEATURE.into(), 24);
     assert_eq!(update(&mut world, "metadata.version", 29, 1), ErrorCode::None);
     assert_eq!(update(&mut world, "metadata.version", 23, 2), ErrorCode::None);
-    assert_eq!(update(&mut world, "metadata.version", 22, 2), refused);
+    assert_eq!(update(&mut world, "metadata.version", 22, 2), rejected);
     assert_eq!(world.image.features.level(METADATA_VERSION_FEATURE), 23);
 }
 
 #[test]
-fn a_cluster_that_finalized_more_is_refused_by_name() {
+fn an_unsupported_finalized_level_is_reported() {
     let mut world = World::new();
     assert_eq!(check_finalized_features(&world.image), Ok(()));
     world.image.features.levels.insert("transaction.version".into(), 2);

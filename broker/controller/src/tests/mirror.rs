@@ -37,7 +37,7 @@ fn a_mark_is_compared_and_set_together_with_new_partitions() {
     assert!(created.configs.unwrap().iter().all(|config| config.name != MIRROR_LINK_CONFIG));
     let grow = |partition_count, change| AlterMirrorTopic { partition_count, ..change };
     let long_info = "i".repeat(MIRROR_INFO_BYTES_MAX + 1);
-    for (refused, code) in [
+    for (rejected, code) in [
         (grow(2, change("t", "other", "b")), ErrorCode::InvalidUpdateVersion),
         (
             AlterMirrorTopic { topic_id: Uuid([9; 16]), ..change("t", "a", "b") },
@@ -49,7 +49,7 @@ fn a_mark_is_compared_and_set_together_with_new_partitions() {
         (change("missing", "", "b"), ErrorCode::UnknownTopicOrPartition),
         (change("__consumer_offsets", "", "b"), ErrorCode::InvalidTopicException),
     ] {
-        assert_eq!(world.alter_marks(vec![refused]), [code]);
+        assert_eq!(world.alter_marks(vec![rejected]), [code]);
         assert!(world.last.is_empty());
     }
     assert_eq!(world.alter_marks(vec![change("t", "a", "b"); 2]), [ErrorCode::InvalidRequest]);
@@ -87,7 +87,7 @@ fn an_old_broker_prevents_new_mirror_topics_but_no_failover() {
 }
 
 #[test]
-fn what_does_not_fit_one_metadata_batch_gets_a_retriable_error() {
+fn changes_beyond_one_metadata_batch_get_a_retriable_error() {
     let mut world = World::with_broker();
     let names: Vec<String> = (0..200).map(|index| format!("t{index}")).collect();
     world.create(names.iter().map(|name| topic(name, 1, 1)).collect(), false);

@@ -65,7 +65,7 @@ fn check(image: &MetadataImage, placed: &[Vec<NodeId>], factor: usize, unfenced:
     for replicas in placed {
         let unique: BTreeSet<_> = replicas.iter().collect();
         assert_eq!((replicas.len(), unique.len()), (factor, factor));
-        assert!(unfenced.contains(&replicas[0]), "a fenced broker is to lead");
+        assert!(unfenced.contains(&replicas[0]), "a fenced broker is the leader");
         *leaders.entry(replicas[0]).or_default() += 1;
         let rack = |id: &NodeId| image.cluster.brokers[id].rack.clone();
         let all: BTreeSet<_> = image.cluster.brokers.keys().filter_map(rack).collect();

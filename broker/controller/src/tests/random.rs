@@ -1,6 +1,6 @@
-//! Goal: whatever is asked, what is decided keeps the metadata sound and loses nothing that was committed. Method: random
-//! requests, good and bad, and failures of a small cluster. After each the invariants hold, and a new leader that reads a
-//! snapshot comes to the same image; once everything is well again, every reassignment ends as asked.
+//! Checks that no sequence of requests corrupts the metadata or loses committed records. A small cluster gets random
+//! valid and invalid requests and failures. After each step the invariants must hold, and a snapshot must rebuild the
+//! same image. Once the cluster has recovered, every reassignment must complete.
 
 mod requests;
 
@@ -35,24 +35,24 @@ fn metadata_stays_sound_over_random_histories() {
     }
 }
 
-/// What a step means for who has what.
+/// A step's effect on which replicas have all committed records.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Effect {
     /// Nothing.
     None,
-    /// A broker came back without having been stopped in order: it may lack what it had.
+    /// A broker restarted after an unclean shutdown, and may have lost records.
     Lost(NodeId),
-    /// Leaders said who is in sync: who came new into an ISR has everything.
+    /// Leaders changed ISRs: a replica that joined one has all committed records.
     CaughtUp,
 }
 
-/// What a partition was after the last step.
+/// A partition's state after the previous step.
 #[derive(Clone)]
-struct Seen {
+struct PartitionHistory {
     registration: PartitionRegistration,
-    /// Who has all that was committed; `None` where nobody can say.
+    /// The replicas with all committed records; `None` if unknown.
     complete: Option<BTreeSet<NodeId>>,
-    /// The replicas before the reassignment that is under way, if one is.
+    /// The replicas before the ongoing reassignment, if any.
     settled: BTreeSet<NodeId>,
 }
 
@@ -61,7 +61,7 @@ struct History {
     world: World,
     draw: Draw,
     incarnation: u8,
-    seen: BTreeMap<(Uuid, PartitionIndex), Seen>,
+    seen: BTreeMap<(Uuid, PartitionIndex), PartitionHistory>,
 }
 
 impl History {
@@ -100,7 +100,7 @@ impl History {
             2..=7 => {
                 let request = draw.heartbeat(world);
                 let response = world.heartbeat(&request);
-                only(&response, &[E::StaleBrokerEpoch]);
+                assert_errors_among(&response, &[E::StaleBrokerEpoch]);
             }
             8 => {
                 world.advance(draw.below(6000));
@@ -111,14 +111,14 @@ impl History {
                 let request = UnregisterBrokerRequest { broker_id: draw.broker() };
                 if draw.one_in(3) {
                     let response = world.decide(|context, _| decide_unregister_broker(context, &request));
-                    only(&response, &[E::BrokerIdNotRegistered]);
+                    assert_errors_among(&response, &[E::BrokerIdNotRegistered]);
                 }
             }
             10 | 11 => {
                 let request = draw.create_topics();
                 let response =
                     world.decide(|context, _| decide_create_topics(context, &request, &mut random));
-                only(
+                assert_errors_among(
                     &response,
                     &[
                         E::InvalidTopicException,
@@ -135,13 +135,16 @@ impl History {
             12 if draw.one_in(3) => {
                 let request = draw.delete_topics(world);
                 let response = world.decide(|context, _| decide_delete_topics(context, &request, 6));
-                only(&response, &[E::InvalidRequest, E::UnknownTopicOrPartition, E::UnknownTopicId]);
+                assert_errors_among(
+                    &response,
+                    &[E::InvalidRequest, E::UnknownTopicOrPartition, E::UnknownTopicId],
+                );
             }
             13 => {
                 let request = draw.create_partitions();
                 let response =
                     world.decide(|context, _| decide_create_partitions(context, &request, &mut random));
-                only(
+                assert_errors_among(
                     &response,
                     &[
                         E::UnknownTopicOrPartition,
@@ -157,7 +160,7 @@ impl History {
                 let request = draw.reassign();
                 let response =
                     world.decide(|context, _| decide_alter_partition_reassignments(context, &request));
-                only(
+                assert_errors_among(
                     &response,
                     &[
                         E::UnknownTopicOrPartition,
@@ -171,7 +174,7 @@ impl History {
             17 => {
                 let request = draw.elect();
                 let response = world.decide(|context, _| decide_elect_leaders(context, &request));
-                only(
+                assert_errors_among(
                     &response,
                     &[
                         E::UnknownTopicOrPartition,
@@ -187,7 +190,7 @@ impl History {
             20 | 21 => {
                 let request = draw.alter_partition(world);
                 let response = world.decide(|context, _| decide_alter_partition(context, &request));
-                only(
+                assert_errors_among(
                     &response,
                     &[
                         E::StaleBrokerEpoch,
@@ -206,7 +209,7 @@ impl History {
             22 => {
                 let request = draw.assign_directories(world);
                 let response = world.decide(|context, _| decide_assign_replicas_to_dirs(context, &request));
-                only(
+                assert_errors_among(
                     &response,
                     &[
                         E::StaleBrokerEpoch,
@@ -219,12 +222,12 @@ impl History {
             23 if draw.one_in(3) => {
                 let (request, version) = (draw.update_features(), draw.below(3) as i16);
                 let response = world.decide(|context, _| decide_update_features(context, &request, version));
-                only(&response, &[E::InvalidUpdateVersion]);
+                assert_errors_among(&response, &[E::InvalidUpdateVersion]);
             }
             24 => {
                 let request = draw.alter_configs();
                 let response = world.decide(|context, _| decide_incremental_alter_configs(context, &request));
-                only(
+                assert_errors_among(
                     &response,
                     &[
                         E::InvalidRequest,
@@ -249,7 +252,7 @@ impl History {
         Effect::None
     }
 
-    /// Starts a broker, if its last process is over; whether it did.
+    /// Starts a broker unless its previous incarnation still has a session. Returns whether it did.
     fn restart(&mut self, id: i32, is_clean: bool) -> bool {
         let world = &mut self.world;
         let epoch = world.image.cluster.brokers.get(&NodeId(id)).map_or(-1, |broker| broker.epoch.0);
@@ -261,9 +264,9 @@ impl History {
         };
         let response = world
             .decide(|context, heartbeats| decide_register_broker(context, heartbeats, CLUSTER_ID, &request));
-        only(&response, &[ErrorCode::DuplicateBrokerRegistration]);
+        assert_errors_among(&response, &[ErrorCode::DuplicateBrokerRegistration]);
         if response.error_code == 0 {
-            world.heartbeat(&world.beat(id));
+            world.heartbeat(&world.heartbeat_request(id));
         }
         response.error_code == 0
     }
@@ -293,11 +296,11 @@ impl History {
                 topics: topics.collect(),
             };
             let response = world.decide(|context, _| decide_alter_partition(context, &request));
-            only(&response, &[ErrorCode::NewLeaderElected]);
+            assert_errors_among(&response, &[ErrorCode::NewLeaderElected]);
         }
     }
 
-    /// All brokers are well again, and all replicas catch up: everything is as it was asked for.
+    /// Restarts all brokers and lets all replicas catch up; every partition must then be healthy.
     fn heal(mut self) {
         self.world.advance(60_000);
         for id in 1..=BROKER_COUNT {
@@ -314,12 +317,12 @@ impl History {
         for (topic, index, partition) in self.world.image.topics.partitions() {
             let at = format!("seed {}: {}-{index} {partition:?}", self.seed, topic.name);
             assert!(partition.leader != NodeId::NONE, "it has no leader: {at}");
-            assert!(!partition.is_reassigning(), "its reassignment does not end: {at}");
+            assert!(!partition.is_reassigning(), "its reassignment does not complete: {at}");
             assert_eq!(partition.isr.len(), partition.replicas.len(), "{at}");
         }
     }
 
-    /// A broker begins replicas anew whose directory it does not have.
+    /// The broker recreates the replicas whose directory it has lost.
     fn leave_lost_directories(&mut self, id: i32) {
         let broker = self.world.image.cluster.brokers[&NodeId(id)].clone();
         let lost = self
@@ -341,7 +344,10 @@ impl History {
             broker_epoch: broker.epoch.0,
             directories: vec![directory],
         };
-        only(&self.world.decide(|context, _| decide_assign_replicas_to_dirs(context, &request)), &[]);
+        assert_errors_among(
+            &self.world.decide(|context, _| decide_assign_replicas_to_dirs(context, &request)),
+            &[],
+        );
     }
 
     fn check(&mut self, effect: Effect) {
@@ -365,7 +371,7 @@ impl History {
                 _ => now,
             };
             let registration = PartitionRegistration::clone(partition);
-            seen.insert((topic.id, index), Seen { registration, complete, settled });
+            seen.insert((topic.id, index), PartitionHistory { registration, complete, settled });
         }
         self.seen = seen;
         let dense = |topic: &image::TopicImage| {
@@ -376,13 +382,13 @@ impl History {
         assert!(!(has("c.d") && has("c_d")), "seed {}", self.seed);
     }
 
-    /// Who has all that was committed, as far as the leaders' rule says: nothing is, with too few in sync. Whoever leads is
-    /// one of them, or says that it recovers.
+    /// The replicas with all committed records, given that nothing commits below the minimum ISR. The leader must be one
+    /// of them, or be marked as recovering.
     fn complete(
         &self,
         topic: &str,
         partition: &PartitionRegistration,
-        before: Option<&Seen>,
+        before: Option<&PartitionHistory>,
         effect: Effect,
         at: &str,
     ) -> Option<BTreeSet<NodeId>> {
@@ -421,7 +427,12 @@ impl History {
     }
 }
 
-fn check_partition(world: &World, partition: &PartitionRegistration, before: Option<&Seen>, at: &str) {
+fn check_partition(
+    world: &World,
+    partition: &PartitionRegistration,
+    before: Option<&PartitionHistory>,
+    at: &str,
+) {
     let brokers = &world.image.cluster.brokers;
     let is_replica = |id: &NodeId| partition.replicas.contains(id);
     assert!(!partition.replicas.is_empty(), "{at}");
@@ -434,10 +445,10 @@ fn check_partition(world: &World, partition: &PartitionRegistration, before: Opt
     };
     if partition.leader == NodeId::NONE {
         let candidates = if partition.isr.is_empty() { &partition.elr } else { &partition.isr };
-        assert!(!candidates.iter().any(can_lead), "a replica that has everything could lead: {at}");
+        assert!(!candidates.iter().any(can_lead), "a replica with all committed records could lead: {at}");
     } else {
         assert!(partition.isr.contains(&partition.leader), "{at}");
-        assert!(can_lead(&partition.leader), "its leader is gone: {at}");
+        assert!(can_lead(&partition.leader), "its leader is offline: {at}");
     }
     let epochs = |partition: &PartitionRegistration| (partition.leader_epoch, partition.partition_epoch);
     let (epoch, partition_epoch) = before.map_or((LeaderEpoch(0), 0), |before| epochs(&before.registration));
@@ -446,7 +457,7 @@ fn check_partition(world: &World, partition: &PartitionRegistration, before: Opt
     assert!(is_same || partition.leader_epoch > epoch, "two leaders in one epoch: {at}");
 }
 
-/// What another node makes of a snapshot.
+/// The image that another node builds from a snapshot.
 fn replayed(image: &MetadataImage) -> MetadataImage {
     let mut replayed = MetadataImage::default();
     for (record, version) in image.to_records().unwrap() {
@@ -456,7 +467,7 @@ fn replayed(image: &MetadataImage) -> MetadataImage {
 }
 
 /// Checks that a response has no other errors than these, wherever in it they are.
-fn only(response: &impl Debug, expected: &[ErrorCode]) {
+fn assert_errors_among(response: &impl Debug, expected: &[ErrorCode]) {
     let text = format!("{response:?}");
     for code in text.split("error_code: ").skip(1) {
         let code: i16 = code.split([',', ' ']).next().unwrap().parse().unwrap();

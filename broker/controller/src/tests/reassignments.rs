@@ -101,7 +101,7 @@ impl World {
         response.topics.into_iter().map(of).collect()
     }
 
-    /// Says that replicas of all partitions of a topic are in sync, as AlterPartition will.
+    /// Sets the ISR of all partitions of a topic, as AlterPartition would.
     pub(super) fn catch_up(&mut self, name: &str, isr: &[i32]) {
         let topic = self.image.topic(name).unwrap();
         let record = |index: &model::PartitionIndex| PartitionChangeRecord {
@@ -115,7 +115,7 @@ impl World {
     }
 
     pub(super) fn fence(&mut self, id: i32) {
-        let request = BrokerHeartbeatRequest { want_fence: true, ..self.beat(id) };
+        let request = BrokerHeartbeatRequest { want_fence: true, ..self.heartbeat_request(id) };
         assert!(self.heartbeat(&request).is_fenced);
         self.heartbeats.process_ended(NodeId(id), BrokerEpoch(request.broker_epoch));
     }
@@ -130,17 +130,21 @@ pub(super) fn on(name: &str, replicas: &[i32]) -> CreatableTopic {
 fn on_one_broker_no_election_is_needed() {
     let mut world = World::with_broker();
     world.create(vec![topic("a", 2, 1)], false);
-    let asked: &[(&str, &[i32])] = &[("a", &[0, 7]), ("nope", &[0])];
+    let requested: &[(&str, &[i32])] = &[("a", &[0, 7]), ("nope", &[0])];
     for election in [PREFERRED, UNCLEAN] {
         assert_eq!(
-            world.elect(election, Some(asked)),
+            world.elect(election, Some(requested)),
             [
                 ("a".into(), 0, ErrorCode::ElectionNotNeeded),
                 ("a".into(), 7, ErrorCode::UnknownTopicOrPartition),
                 ("nope".into(), 0, ErrorCode::UnknownTopicOrPartition),
             ]
         );
-        assert_eq!(world.elect(election, None), [], "where all are meant, only what changes is told");
+        assert_eq!(
+            world.elect(election, None),
+            [],
+            "an election of all partitions lists only those that need one"
+        );
     }
     let topic_partitions = Some(vec![TopicPartitions { topic: "a".into(), partitions: vec![0] }]);
     let request = ElectLeadersRequest { election_type: 2, topic_partitions, ..Default::default() };
@@ -148,7 +152,7 @@ fn on_one_broker_no_election_is_needed() {
     let response = world.append(decision);
     assert_eq!(code(response.error_code), ErrorCode::InvalidRequest);
     let partition = &response.replica_election_results[0].partition_result[0];
-    assert_eq!(code(partition.error_code), ErrorCode::InvalidRequest, "each partition says so as well");
+    assert_eq!(code(partition.error_code), ErrorCode::InvalidRequest, "each partition carries the error too");
     assert!(partition.error_message.is_some());
 }
 
@@ -163,7 +167,7 @@ fn the_preferred_leader_is_elected_once_it_is_back_in_sync() {
     let a: &[(&str, &[i32])] = &[("a", &[0])];
     let unavailable = [("a".to_owned(), 0, ErrorCode::PreferredLeaderNotAvailable)];
     assert_eq!(world.elect(PREFERRED, Some(a)), unavailable);
-    world.heartbeat(&world.beat(2));
+    world.heartbeat(&world.heartbeat_request(2));
     assert_eq!(world.elect(PREFERRED, None), unavailable, "it has to be in sync as well");
     world.catch_up("a", &[1, 2]);
     assert_eq!(
@@ -188,9 +192,9 @@ fn an_unclean_election_takes_a_replica_that_lacks_records() {
     assert_eq!(
         world.elect(UNCLEAN, Some(a)),
         [("a".into(), 0, ErrorCode::EligibleLeadersNotAvailable)],
-        "no broker of it is there"
+        "all its brokers are fenced"
     );
-    world.heartbeat(&world.beat(1));
+    world.heartbeat(&world.heartbeat_request(1));
     assert_eq!(world.elect(PREFERRED, Some(a)), [("a".into(), 0, ErrorCode::PreferredLeaderNotAvailable)]);
     assert_eq!(world.elect(UNCLEAN, None), [("a".into(), 0, ErrorCode::None)]);
     let (_, isr, .., leader, _) = world.state("a");
@@ -198,7 +202,7 @@ fn an_unclean_election_takes_a_replica_that_lacks_records() {
 }
 
 #[test]
-fn reassignments_are_refused_for_kafkas_reasons() {
+fn reassignments_are_rejected_as_in_kafka() {
     let mut world = World::with_broker();
     world.create(vec![topic("a", 1, 1)], false);
     for (name, partition, replicas, expected) in [
@@ -221,11 +225,11 @@ fn reassignments_are_refused_for_kafkas_reasons() {
     let request = AlterPartitionReassignmentsRequest { topics, ..Default::default() };
     let response = world.append(decide_alter_partition_reassignments(&world.context(), &request));
     let codes: Vec<i16> = response.responses[0].partitions.iter().map(|p| p.error_code).collect();
-    assert_eq!(codes, [0, 0], "named twice, it may be where it is twice");
+    assert_eq!(codes, [0, 0], "a duplicate entry that changes nothing succeeds");
 }
 
 #[test]
-fn what_a_code_says_alone_is_not_said_again() {
+fn a_self_explanatory_error_code_has_no_message() {
     let mut world = World::with_broker();
     world.create(vec![topic("a", 1, 1)], false);
     let partition = ReassignablePartition { partition_index: 0, replicas: None };
@@ -241,7 +245,7 @@ fn what_a_code_says_alone_is_not_said_again() {
 }
 
 #[test]
-fn a_request_that_names_absurdly_many_partitions_is_refused_as_a_whole() {
+fn a_request_with_too_many_partitions_is_rejected_as_a_whole() {
     let mut world = World::with_broker();
     let partitions: Vec<i32> = (0..200_001).collect();
     let named =
@@ -265,7 +269,11 @@ fn a_reassignment_adds_the_new_replicas_and_then_drops_the_old_ones() {
     world.create(vec![on("a", &[1, 2]), topic("b", 1, 1)], false);
     assert_eq!(world.reassign_with("a", 0, Some(&[3]), false), ErrorCode::InvalidReplicationFactor);
     assert_eq!(world.reassign("a", 0, Some(&[2, 1])), ErrorCode::None);
-    assert_eq!(world.state("a"), (vec![2, 1], vec![1, 2], vec![], vec![], 1, 0), "another order is no move");
+    assert_eq!(
+        world.state("a"),
+        (vec![2, 1], vec![1, 2], vec![], vec![], 1, 0),
+        "reordering adds no replica"
+    );
 
     assert_eq!(world.reassign_with("a", 0, Some(&[3, 2]), false), ErrorCode::None);
     assert_eq!(world.state("a"), (vec![3, 2, 1], vec![1, 2], vec![3], vec![1], 1, 0));
@@ -273,7 +281,7 @@ fn a_reassignment_adds_the_new_replicas_and_then_drops_the_old_ones() {
     assert_eq!(world.listed(Some(&[("a", &[0, 5]), ("b", &[0]), ("nope", &[0])])), [("a".into(), vec![0])]);
     assert_eq!(world.listed(Some(&[("a", &[1])])), []);
 
-    // Taken back, then asked for again, and the new replica catches up.
+    // Cancelled, then requested again, and the new replica catches up.
     assert_eq!(world.reassign("a", 0, None), ErrorCode::None);
     assert_eq!(world.state("a"), (vec![2, 1], vec![1, 2], vec![], vec![], 1, 1));
     assert_eq!(world.reassign("a", 0, Some(&[3])), ErrorCode::None);
@@ -285,7 +293,7 @@ fn a_reassignment_adds_the_new_replicas_and_then_drops_the_old_ones() {
 }
 
 #[test]
-fn fewer_replicas_are_there_at_once() {
+fn removing_replicas_completes_immediately() {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
     world.create(vec![on("a", &[1, 2])], false);

@@ -81,7 +81,7 @@ impl World {
 }
 
 #[test]
-fn creating_topics_is_refused_for_kafkas_reasons() {
+fn topic_creation_is_rejected_as_in_kafka() {
     let mut world = World::with_broker();
     assert_eq!(world.create_code(topic("a", 2, 1)), ErrorCode::None);
     assert_eq!(world.create_code(topic("x.y", 1, 1)), ErrorCode::None);
@@ -123,7 +123,7 @@ fn creating_topics_is_refused_for_kafkas_reasons() {
 }
 
 #[test]
-fn a_created_topic_is_written_and_answered_as_kafka_does() {
+fn a_created_topic_has_kafkas_records_and_response() {
     let mut world = World::with_broker();
     let directory = registration(1, 1).log_dirs[0];
     let request = CreatableTopic {
@@ -151,18 +151,18 @@ fn a_created_topic_is_written_and_answered_as_kafka_does() {
     let isr_min = ("min.insync.replicas", Some("1"));
     assert_eq!(set, [("cleanup.policy", Some("compact")), isr_min, ("retention.ms", Some("1000"))]);
 
-    // The broker's own settings are what -1 means, and show in the answer.
+    // -1 selects the broker's defaults, which the response shows.
     world.file.insert("num.partitions".into(), "4".into());
     world.file.insert("log.retention.hours".into(), "1".into());
     let results = world.create(vec![topic("dflt", -1, -1)], true);
     assert_eq!((results[0].num_partitions, results[0].error_code), (4, 0));
     let retention = results[0].configs.iter().flatten().find(|config| config.name == "retention.ms").unwrap();
     assert_eq!((retention.value.as_deref(), retention.config_source), (Some("3600000"), 4));
-    assert!(world.last.is_empty() && world.image.topic("dflt").is_none(), "it was only to be validated");
+    assert!(world.last.is_empty() && world.image.topic("dflt").is_none(), "validate_only writes nothing");
 }
 
 #[test]
-fn topics_of_one_request_succeed_and_fail_alone() {
+fn topics_of_one_request_succeed_and_fail_independently() {
     let mut world = World::with_broker();
     let request = vec![
         topic("a", 1, 1),
@@ -195,13 +195,17 @@ fn no_topic_is_created_on_fenced_or_cordoned_brokers() {
     assert_eq!(world.create_code(topic("t", 1, 1)), ErrorCode::InvalidReplicationFactor, "a fenced broker");
     assert_eq!(world.create_code(assigned("t", &[(0, &[1])])), ErrorCode::InvalidReplicaAssignment);
     let cordoned = Some(registration(1, 1).log_dirs);
-    world.heartbeat(&BrokerHeartbeatRequest { cordoned_log_dirs: cordoned, ..world.beat(1) });
+    world.heartbeat(&BrokerHeartbeatRequest { cordoned_log_dirs: cordoned, ..world.heartbeat_request(1) });
     assert_eq!(world.create_code(topic("t", 1, 1)), ErrorCode::InvalidReplicationFactor, "a cordoned broker");
-    assert_eq!(world.create_code(assigned("t", &[(0, &[1])])), ErrorCode::None, "by hand it is possible");
+    assert_eq!(
+        world.create_code(assigned("t", &[(0, &[1])])),
+        ErrorCode::None,
+        "a manual assignment is allowed"
+    );
 }
 
 #[test]
-fn partitions_are_added_or_refused_as_kafka_does() {
+fn partitions_are_added_or_rejected_as_in_kafka() {
     let mut world = World::with_broker();
     world.create(vec![topic("a", 2, 1)], false);
     for (name, count, assignments, expected) in [
@@ -231,7 +235,7 @@ fn topics_are_deleted_by_name_and_by_id_but_not_twice() {
     let (b, c) = (id(&world, "b"), id(&world, "c"));
     let unknown = Uuid([3; 16]);
     let none = Uuid::ZERO;
-    let mut answers = world.delete(
+    let mut results = world.delete(
         &[
             (Some("a"), none),
             (None, b),
@@ -246,8 +250,8 @@ fn topics_are_deleted_by_name_and_by_id_but_not_twice() {
         ],
         6,
     );
-    answers.sort_by_key(|(name, id, code)| (name.clone(), *id, code.code()));
-    let codes: Vec<_> = answers.iter().map(|(name, _, code)| (name.as_deref(), *code)).collect();
+    results.sort_by_key(|(name, id, code)| (name.clone(), *id, code.code()));
+    let codes: Vec<_> = results.iter().map(|(name, _, code)| (name.as_deref(), *code)).collect();
     assert_eq!(
         codes,
         [
@@ -265,7 +269,7 @@ fn topics_are_deleted_by_name_and_by_id_but_not_twice() {
     let left: Vec<_> = world.image.topics.by_name.keys().map(|name| &**name).collect();
     assert_eq!(left, ["c", "d"]);
 
-    // The old form, and deletion switched off.
+    // The old request format, and deletion disabled.
     let request = DeleteTopicsRequest { topic_names: vec!["c".into()], ..Default::default() };
     world.file.insert("delete.topic.enable".into(), "false".into());
     for (version, expected) in [(1, ErrorCode::InvalidRequest), (3, ErrorCode::TopicDeletionDisabled)] {

@@ -1,15 +1,15 @@
-//! What the active controller does unasked.
+//! The active controller's periodic elections.
 
 use super::reassignments::on;
 use super::topics::topic;
 use super::*;
 
 impl World {
-    /// Everything that is due now; answers how many decisions it took.
-    fn keep_up(&mut self, upkeep: &mut Upkeep) -> usize {
+    /// Runs everything that is due, and returns the number of decisions.
+    fn run_due(&mut self, elections: &mut Upkeep) -> usize {
         let mut count = 0;
-        while upkeep.is_due(self.now) {
-            let decision = upkeep.decide(&self.context());
+        while elections.is_due(self.now) {
+            let decision = elections.decide(&self.context());
             self.append(decision);
             count += 1;
         }
@@ -24,14 +24,14 @@ fn leadership_returns_to_the_first_replica_by_itself() {
         world.start_broker(2, 1);
         world.file.insert("auto.leader.rebalance.enable".into(), is_enabled.to_string());
         world.create(vec![on("a", &[2, 1])], false);
-        let mut upkeep = Upkeep::at_leadership(&world.context());
+        let mut elections = Upkeep::at_leadership(&world.context());
         world.fence(2);
-        world.heartbeat(&world.beat(2));
+        world.heartbeat(&world.heartbeat_request(2));
         world.catch_up("a", &[1, 2]);
         world.advance(299_999);
-        assert_eq!(world.keep_up(&mut upkeep), 0);
+        assert_eq!(world.run_due(&mut elections), 0);
         world.advance(1);
-        world.keep_up(&mut upkeep);
+        world.run_due(&mut elections);
         assert_eq!(world.state("a").4, if is_enabled { 2 } else { 1 });
     }
 }
@@ -42,12 +42,12 @@ fn many_leaders_return_a_thousand_at_a_time() {
     world.start_broker(2, 1);
     world.create(vec![topic("a", 3000, 2)], false);
     world.fence(2);
-    world.heartbeat(&world.beat(2));
+    world.heartbeat(&world.heartbeat_request(2));
     world.catch_up("a", &[1, 2]);
-    let mut upkeep = Upkeep::at_leadership(&world.context());
+    let mut elections = Upkeep::at_leadership(&world.context());
     world.advance(300_000);
-    // 1500 of them belong to broker 2; then nobody needs an unclean election.
-    assert_eq!(world.keep_up(&mut upkeep), 3);
+    // Broker 2 is the preferred leader of 1500, which takes two decisions; the third is the unclean election check.
+    assert_eq!(world.run_due(&mut elections), 3);
     let is_preferred = |partition: &image::PartitionRegistration| partition.replicas[0] == partition.leader;
     assert!(world.image.topics.partitions().all(|(_, _, partition)| is_preferred(partition)));
 }
@@ -58,12 +58,12 @@ fn a_partition_without_a_leader_gets_one_once_unclean_elections_are_allowed() {
     world.start_broker(2, 1);
     world.create(vec![on("a", &[2, 1])], false);
     world.fence(1);
-    world.heartbeat(&world.beat(1));
+    world.heartbeat(&world.heartbeat_request(1));
     world.fence(2);
-    let mut upkeep = Upkeep::at_leadership(&world.context());
+    let mut elections = Upkeep::at_leadership(&world.context());
     assert_eq!(world.state("a").4, -1, "broker 1 may lack records");
     assert_eq!(world.set_config(2, "a", "unclean.leader.election.enable", "true"), ErrorCode::None);
     world.advance(300_000);
-    world.keep_up(&mut upkeep);
+    world.run_due(&mut elections);
     assert_eq!(world.state("a").4, 1);
 }

@@ -1,4 +1,4 @@
-//! Requests of every kind that a controller decides about: mostly of what there is, often at an edge, always well formed.
+//! Random well-formed requests of every kind. Most refer to things that exist, and many use edge values.
 
 use wire::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use wire::assign_replicas_to_dirs_request as assign;
@@ -88,12 +88,12 @@ impl Draw {
             value: Some(draw.pick(&["2", "true", "x"]).into()),
         };
         let topic = |draw: &mut Draw| {
-            let is_by_hand = draw.one_in(2);
+            let is_manual = draw.one_in(2);
             CreatableTopic {
                 name: draw.topic_name(),
-                num_partitions: if is_by_hand { -1 } else { draw.number() },
-                replication_factor: if is_by_hand { -1 } else { draw.number() as i16 },
-                assignments: if is_by_hand { draw.some(2, assignment) } else { Vec::new() },
+                num_partitions: if is_manual { -1 } else { draw.number() },
+                replication_factor: if is_manual { -1 } else { draw.number() as i16 },
+                assignments: if is_manual { draw.some(2, assignment) } else { Vec::new() },
                 configs: if draw.one_in(3) { draw.some(2, config) } else { Vec::new() },
             }
         };
@@ -149,7 +149,7 @@ impl Draw {
         }
     }
 
-    /// What some broker, be it the leader or not, may say of ISRs.
+    /// An AlterPartition request from a random broker, which need not be the leader.
     pub(super) fn alter_partition(&mut self, world: &World) -> AlterPartitionRequest {
         let (broker_id, broker_epoch) = self.incarnation(world);
         let state = |draw: &mut Draw| {
