@@ -17,20 +17,20 @@ use crate::group::{Group, GroupState};
 use crate::record::{ForeignGroupKind, GroupRecord};
 use crate::request::{GroupResponse, RequestContext};
 
-/// From this version a missing group is an error; before, it is a dead one (KIP-1043).
+/// From this version a missing group is an error; before, it is reported as Dead (KIP-1043).
 const DESCRIBE_GROUPS_KNOWS_MISSING_GROUPS: i16 = 6;
-/// What a group is called that does not exist.
+/// The state of a group that does not exist.
 const DEAD: &str = "Dead";
-/// How ListGroups calls our kind of groups.
+/// The group type of classic groups in ListGroups.
 const CLASSIC: &str = "classic";
-/// How clients call a state that they cannot know.
+/// The state that clients use for one that they do not recognize.
 const UNKNOWN: &str = "Unknown";
 
 impl GroupCoordinator {
-    /// One group, as DescribeGroups shows it; the operations that the client is allowed are left for the caller to fill.
+    /// Describes one group for DescribeGroups. The caller fills in the authorized operations.
     ///
-    /// Protocol, metadata and assignments are shown of stable groups only. The answer rests on everything accepted so
-    /// far, as [`crate::Held`] answers do.
+    /// The protocol, metadata and assignments are shown only for stable groups. The result reflects every accepted
+    /// decision, so it must wait for the commit as [`crate::PendingReplies`] do.
     pub fn describe_group(&self, group_id: &str, version: i16) -> DescribedGroup {
         if let Some(kind) = self.foreign_kind(group_id) {
             let kind = kind.name();
@@ -63,9 +63,9 @@ impl GroupCoordinator {
         }
     }
 
-    /// The groups that pass the filters, which are empty or name states and types in any case; by group id.
+    /// The groups that match the state and type filters, sorted by id. Filters ignore case, and an empty one matches all.
     ///
-    /// Groups of other kinds are listed in a state that is unknown.
+    /// Non-classic groups are listed with the state Unknown.
     pub fn list_groups(&self, request: &ListGroupsRequest) -> Vec<ListedGroup> {
         let lower =
             |texts: &[String]| texts.iter().map(|text| text.trim().to_lowercase()).collect::<BTreeSet<_>>();
@@ -104,8 +104,8 @@ impl GroupCoordinator {
     ) -> Decision {
         let mut records = Vec::new();
         let mut results = Vec::new();
-        let mut asked = BTreeSet::new();
-        for group_id in request.groups_names.iter().filter(|group_id| asked.insert(group_id.as_str())) {
+        let mut seen = BTreeSet::new();
+        for group_id in request.groups_names.iter().filter(|group_id| seen.insert(group_id.as_str())) {
             let error = match self.group(group_id) {
                 _ if self.foreign_kind(group_id).is_some() => ErrorCode::UnsupportedVersion,
                 None => ErrorCode::GroupIdNotFound,
@@ -122,10 +122,10 @@ impl GroupCoordinator {
             });
         }
         let response = DeleteGroupsResponse { results, ..DeleteGroupsResponse::default() };
-        Decision { records, ..self.answer(context, GroupResponse::DeleteGroups(response)) }
+        Decision { records, ..self.respond(context, GroupResponse::DeleteGroups(response)) }
     }
 
-    /// What deletes a group and all its offsets, the offsets first.
+    /// The tombstones that delete a group's offsets, and then the group.
     fn group_tombstones(&self, group_id: &str) -> Vec<GroupRecord> {
         let committed = self.offsets().of_group(group_id).into_iter().flatten();
         let partitions: BTreeSet<(&str, i32)> = committed
@@ -154,7 +154,7 @@ fn missing(group_id: &str, version: i16, message: String) -> DescribedGroup {
 /// How many groups are in each state, for metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GroupCounts {
-    /// Classic groups in all.
+    /// All classic groups.
     pub total: usize,
     /// Without members.
     pub empty: usize,
@@ -168,19 +168,19 @@ pub struct GroupCounts {
     pub offsets: usize,
 }
 
-/// One group as consumer lag needs it, for metrics.
+/// The data that the consumer lag metrics need for one group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupOffsetsView {
     /// The group.
     pub group_id: Arc<str>,
-    /// Its members.
+    /// Its number of members.
     pub member_count: usize,
-    /// What it has committed: topic, partition, offset.
+    /// Its committed offsets: topic, partition, offset.
     pub offsets: Vec<(Arc<str>, i32, i64)>,
 }
 
 impl GroupCoordinator {
-    /// The groups that have members or committed offsets, each with what it has committed.
+    /// The groups that have members or committed offsets, with those offsets.
     pub fn offsets_view(&self) -> Vec<GroupOffsetsView> {
         let mut views: BTreeMap<&Arc<str>, GroupOffsetsView> = BTreeMap::new();
         let empty = |group_id: &Arc<str>| GroupOffsetsView {
@@ -200,7 +200,7 @@ impl GroupCoordinator {
         views.into_values().collect()
     }
 
-    /// What there is, counted one by one.
+    /// Counts groups and offsets by scanning them all.
     pub fn counts(&self) -> GroupCounts {
         let mut counts = GroupCounts { offsets: self.offsets().count(), ..GroupCounts::default() };
         for group in self.groups().map(|(_, group)| group as &Group) {

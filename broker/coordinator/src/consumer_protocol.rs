@@ -1,4 +1,4 @@
-//! The one thing that the coordinator reads in the consumers' own protocol: which topics a member subscribes to.
+//! Reads a member's subscribed topics, the only part of the consumer protocol that the coordinator needs.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,10 +9,10 @@ use wire::{DecodeError, Decoder, Limits};
 /// The protocol type of consumers, as opposed to Connect's workers and others.
 pub(crate) const PROTOCOL_TYPE: &str = "consumer";
 
-/// The topics in a subscription. Every version begins like version 0, so later versions need not be known.
+/// The topics in a subscription. Every version starts like version 0, so unknown versions decode too.
 ///
 /// # Errors
-/// When the bytes are no subscription.
+/// If the bytes are not a subscription.
 pub(crate) fn subscribed_topics(subscription: Bytes) -> Result<BTreeSet<Arc<str>>, DecodeError> {
     let mut decoder = Decoder::new(subscription, Limits::REQUEST);
     let _version = decoder.i16()?;

@@ -1,16 +1,16 @@
-//! The coordinator of the groups of one partition of `__consumer_offsets`.
+//! The group coordinator for one partition of `__consumer_offsets`.
 //!
-//! Its state has two parts. *What the log says*: committed offsets, and each group as of the end of its last rebalance.
-//! [`GroupCoordinator::apply`] builds that part from records, cannot fail, and a coordinator elsewhere builds the same.
-//! *What only this node knows*: members on their way in or out, parked requests, sessions and other deadlines. It
-//! changes with accepted decisions and is lost with the node, after which members start over as the protocol lets them.
-//! Both share their structure between clones, so that a copy of the whole state costs next to nothing.
+//! Its state has two parts. The *persistent state* is the committed offsets and each group as of its last completed
+//! rebalance. [`GroupCoordinator::apply`] builds it from records, cannot fail, and gives the same result on every node.
+//! The *soft state* is joining and leaving members, parked requests, sessions and other timers. It changes with accepted
+//! decisions and is lost with the node, after which members rejoin as the protocol prescribes. Both share structure
+//! between clones, so cloning is cheap.
 //!
-//! The caller's loop: `decide`, append [`Decision::records`], [`GroupCoordinator::accept`], and give away [`Held`]
-//! answers once the log is committed that far; when the append fails, [`GroupCoordinator::refused`] instead. Reads
-//! ([`GroupCoordinator::fetch_offsets`], [`GroupCoordinator::describe_group`], [`GroupCoordinator::list_groups`]) are
-//! answered from the accepted state, so their answers, too, wait until the log is committed up to its end at that
-//! moment; with one replica that is at once.
+//! The caller's loop is: `decide`, append [`Decision::records`], [`GroupCoordinator::accept`], and send the
+//! [`PendingReplies`] once the log is committed that far. If the append fails, it calls [`GroupCoordinator::abort`]
+//! instead. Reads ([`GroupCoordinator::fetch_offsets`], [`GroupCoordinator::describe_group`],
+//! [`GroupCoordinator::list_groups`]) see the accepted state, so their responses must also wait until the log is
+//! committed up to its current end. With one replica, that is immediate.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,10 +30,10 @@ use crate::timers::{Timer, Timers};
 use crate::transition::Transition;
 use crate::{join, membership};
 
-/// How long a deadline waits whose decision could not be appended.
+/// The backoff of a timer whose decision could not be appended.
 const TIMER_RETRY: Duration = Duration::from_millis(500);
 
-/// The groups of one partition of `__consumer_offsets`, and their offsets. See the module's text for how it is used.
+/// The groups and committed offsets of one partition of `__consumer_offsets`. The module docs describe its use.
 #[derive(Clone, Debug)]
 pub struct GroupCoordinator {
     config: Arc<GroupCoordinatorConfig>,
@@ -41,11 +41,11 @@ pub struct GroupCoordinator {
     offsets: Offsets,
     foreign: ForeignGroups,
     timers: Timers,
-    /// Counts accepted decisions: one that was made on another state is a bug of the caller.
+    /// Counts accepted decisions, to detect a caller that accepts a stale one.
     revision: u64,
 }
 
-/// Where a record stands in the log.
+/// A record's position in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordPosition {
     /// The record's offset.
@@ -56,7 +56,7 @@ pub struct RecordPosition {
 
 // Loading and unloading.
 impl GroupCoordinator {
-    /// A coordinator that knows of no groups: records are to be applied, then [`GroupCoordinator::start`] called.
+    /// An empty coordinator. Apply the log's records, then call [`GroupCoordinator::start`].
     pub fn new(config: Arc<GroupCoordinatorConfig>) -> Self {
         Self {
             config,
@@ -68,24 +68,24 @@ impl GroupCoordinator {
         }
     }
 
-    /// Takes in a record of the log, in the log's order.
+    /// Applies a record. Records must be applied in log order.
     pub fn apply(&mut self, record: &LogRecord, position: RecordPosition) {
         match record {
-            LogRecord::Served(record) => self.apply_served(record, position),
+            LogRecord::Served(record) => self.apply_group_record(record, position),
             LogRecord::Foreign(record) => self.foreign.apply(record),
         }
     }
 
-    /// Takes in a transaction's end marker.
+    /// Applies a transaction's end marker.
     pub fn apply_end_transaction(&mut self, producer_id: ProducerId, is_commit: bool) {
         self.offsets.end_transaction(producer_id, is_commit);
     }
 
-    fn apply_served(&mut self, record: &GroupRecord, position: RecordPosition) {
+    fn apply_group_record(&mut self, record: &GroupRecord, position: RecordPosition) {
         match record {
             GroupRecord::Offset { key, value } => {
                 if value.is_some() && !self.groups.contains_key(key.group.as_str()) {
-                    // Somebody commits offsets and uses nothing else of a group.
+                    // A simple consumer group: it only commits offsets, and has no members.
                     self.put_group(Arc::from(key.group.as_str()), Group::empty(model::TimestampMs::NONE));
                 }
                 self.offsets.apply(key, value.as_ref(), position.offset, position.producer_id);
@@ -97,11 +97,11 @@ impl GroupCoordinator {
         }
     }
 
-    /// Begins to serve: everything committed is applied. Members have a whole session timeout to be heard of.
+    /// Starts the coordinator once all committed records are applied. Every member gets a full session timeout.
     pub fn start(&mut self, now: Now) {
         for (group_id, group) in self.groups.clone() {
             if self.foreign.kind(&group_id).is_some() {
-                // Only its offsets are ours to know.
+                // Only the offsets of a non-classic group are managed here.
                 self.groups.remove(&group_id);
                 continue;
             }
@@ -122,15 +122,15 @@ impl GroupCoordinator {
         self.timers.schedule(search, now.instant + self.config.offsets_retention_check_interval);
     }
 
-    /// Stops to serve, because leadership or the node goes: everybody whose request is parked is told to look for the
-    /// coordinator. Answers that are still held are to be failed with the same error.
+    /// Stops the coordinator, on loss of leadership or shutdown. Returns NOT_COORDINATOR for every parked request. The
+    /// caller must fail its pending replies with the same error.
     pub fn stop(self) -> Vec<Reply> {
         let mut replies = Vec::new();
         for (group_id, group) in &self.groups {
             let now = Now { instant: Instant::default(), wall: group.state_timestamp };
             let mut transition = Transition::new(&self.config, now, group_id.clone(), Group::clone(group));
             for member in group.members() {
-                transition.answer_removed(member, &member.id, ErrorCode::NotCoordinator);
+                transition.fail_parked_requests(member, &member.id, ErrorCode::NotCoordinator);
             }
             replies.append(&mut transition.into_replies());
         }
@@ -138,12 +138,12 @@ impl GroupCoordinator {
     }
 }
 
-// Deciding, and what follows.
+// Deciding and accepting.
 impl GroupCoordinator {
-    /// What to do about a request. The request is decoded, its group belongs to this coordinator, and the client may do
-    /// to the group what it asks; what it may do to topics, `topics` knows.
+    /// Decides a request. The caller has checked that the group belongs to this coordinator and has authorized the client
+    /// for it; `topics` authorizes the topics.
     ///
-    /// A JoinGroup or SyncGroup may find no answer in the decision: it is parked, and a later decision answers it.
+    /// A JoinGroup or SyncGroup may be parked, and get its response from a later decision.
     pub fn decide(
         &self,
         context: &RequestContext<'_>,
@@ -154,14 +154,14 @@ impl GroupCoordinator {
         match request {
             GroupRequest::JoinGroup(join) => {
                 if let Err(error) = join::validate(&self.config, join) {
-                    return self.refuse(context, request, error);
+                    return self.reject(context, request, error);
                 }
                 if self.foreign_kind(&join.group_id).is_some() {
-                    return self.refuse(context, request, ErrorCode::InconsistentGroupProtocol);
+                    return self.reject(context, request, ErrorCode::InconsistentGroupProtocol);
                 }
                 let is_new_group = !self.groups.contains_key(join.group_id.as_str());
                 if is_new_group && !join.member_id.is_empty() {
-                    return self.refuse(context, request, ErrorCode::UnknownMemberId);
+                    return self.reject(context, request, ErrorCode::UnknownMemberId);
                 }
                 let mut transition = self.transition(&join.group_id, now);
                 transition.join(context, join, is_new_group);
@@ -169,10 +169,10 @@ impl GroupCoordinator {
             }
             GroupRequest::SyncGroup(sync) => {
                 if let Err(error) = membership::validate_sync(context.version, sync) {
-                    return self.refuse(context, request, error);
+                    return self.reject(context, request, error);
                 }
                 if !self.groups.contains_key(sync.group_id.as_str()) {
-                    return self.refuse(context, request, ErrorCode::UnknownMemberId);
+                    return self.reject(context, request, ErrorCode::UnknownMemberId);
                 }
                 let mut transition = self.transition(&sync.group_id, now);
                 transition.sync(context, sync);
@@ -180,10 +180,10 @@ impl GroupCoordinator {
             }
             GroupRequest::Heartbeat(heartbeat) => {
                 if heartbeat.group_id.is_empty() {
-                    return self.refuse(context, request, ErrorCode::InvalidGroupId);
+                    return self.reject(context, request, ErrorCode::InvalidGroupId);
                 }
                 if !self.groups.contains_key(heartbeat.group_id.as_str()) {
-                    return self.refuse(context, request, ErrorCode::UnknownMemberId);
+                    return self.reject(context, request, ErrorCode::UnknownMemberId);
                 }
                 let mut transition = self.transition(&heartbeat.group_id, now);
                 transition.heartbeat(context, heartbeat);
@@ -191,9 +191,9 @@ impl GroupCoordinator {
             }
             GroupRequest::LeaveGroup(leave) => {
                 if leave.group_id.is_empty() {
-                    return self.refuse(context, request, ErrorCode::InvalidGroupId);
+                    return self.reject(context, request, ErrorCode::InvalidGroupId);
                 }
-                // In a group that does not exist every member is unknown, one by one.
+                // If the group does not exist, each member gets UNKNOWN_MEMBER_ID.
                 let mut transition = self.transition(&leave.group_id, now);
                 transition.leave(context, leave);
                 if self.groups.contains_key(leave.group_id.as_str()) {
@@ -212,17 +212,16 @@ impl GroupCoordinator {
         self.timers.next().map(|(deadline, _)| deadline)
     }
 
-    /// What to do about the earliest deadline, if it has passed. To be called, and its decision accepted, until there is
-    /// none.
+    /// Decides the earliest timer, if it has expired. Call it, and accept its decision, until it returns `None`.
     pub fn on_timer(&self, now: Now) -> Option<Decision> {
         let (_, timer) = self.timers.next().filter(|(deadline, _)| *deadline <= now.instant)?;
         let timer = timer.clone();
         let cancel = Change::Cancel { timer: timer.clone() };
         let group_id = match &timer {
             Timer::OffsetExpiry { after } => {
-                let Expired { records, is_through, resume_after } = self.expired(after.as_ref(), now);
+                let Expired { records, is_complete, resume_after } = self.expired(after.as_ref(), now);
                 let wait =
-                    if is_through { self.config.offsets_retention_check_interval } else { Duration::ZERO };
+                    if is_complete { self.config.offsets_retention_check_interval } else { Duration::ZERO };
                 let next = Timer::OffsetExpiry { after: resume_after };
                 let again = Change::Schedule { timer: next, deadline: now.instant + wait };
                 return Some(Decision {
@@ -244,33 +243,33 @@ impl GroupCoordinator {
             Timer::OffsetExpiry { .. } => {}
         }
         let mut decision = transition.into_decision(self.revision, Some(timer));
-        // First, so that what the transition schedules anew stays.
+        // Cancel first, so that the transition can schedule the same timer again.
         decision.changes.insert(0, cancel);
         Some(decision)
     }
 
-    /// Makes a decision the state, after its records were appended from `first_offset` on (which says nothing when it
-    /// has none). The answers are to be given away when the log is committed up to its present end.
+    /// Applies a decision whose records were appended at `first_offset` (ignored if it has none). Send the replies once
+    /// the log is committed up to its current end.
     ///
     /// # Panics
     /// When another decision was accepted since this one was made.
     pub fn accept(&mut self, decision: Decision, first_offset: Offset) -> Held {
-        assert_eq!(decision.revision, self.revision, "the decision was made on another state");
+        assert_eq!(decision.revision, self.revision, "the decision is stale");
         self.revision += 1;
         self.change(decision.changes);
         for (index, record) in decision.records.iter().enumerate() {
             if matches!(record, GroupRecord::Group { value: Some(_), .. }) {
-                // The changes had more of the group than the record has.
+                // The changes hold the full group; its record lacks the soft state.
                 continue;
             }
             let offset = first_offset.plus(i64::try_from(index).unwrap_or(i64::MAX));
-            self.apply_served(record, RecordPosition { offset, producer_id: ProducerId::NONE });
+            self.apply_group_record(record, RecordPosition { offset, producer_id: ProducerId::NONE });
         }
         Held::new(decision.replies)
     }
 
-    /// Drops a decision whose records could not be appended: nothing has happened. Whoever asked for it is answered by
-    /// [`GroupRequest::append_failed`]; a deadline that asked for it is tried again a little later.
+    /// Discards a decision whose records could not be appended. A request gets its response from
+    /// [`GroupRequest::append_failed`]; a timer is retried after a backoff.
     pub fn refused(&mut self, decision: Decision, now: Now) {
         if let Some(timer) = decision.timer {
             self.timers.schedule(timer, now.instant + TIMER_RETRY);
@@ -308,12 +307,12 @@ impl GroupCoordinator {
         }
     }
 
-    fn refuse(&self, context: &RequestContext<'_>, request: &GroupRequest, error: ErrorCode) -> Decision {
-        self.answer(context, request.failed(context.version, error))
+    fn reject(&self, context: &RequestContext<'_>, request: &GroupRequest, error: ErrorCode) -> Decision {
+        self.respond(context, request.failed(context.version, error))
     }
 
-    pub(crate) fn answer(&self, context: &RequestContext<'_>, response: GroupResponse) -> Decision {
-        Decision::answer(self.revision, Reply { token: context.token, response })
+    pub(crate) fn respond(&self, context: &RequestContext<'_>, response: GroupResponse) -> Decision {
+        Decision::respond(self.revision, Reply { token: context.token, response })
     }
 
     pub(crate) fn decide_records(&self, records: Vec<GroupRecord>) -> Decision {
@@ -321,7 +320,7 @@ impl GroupCoordinator {
     }
 }
 
-// What the parts in other files read.
+// Accessors for the other modules.
 impl GroupCoordinator {
     pub(crate) fn config(&self) -> &GroupCoordinatorConfig {
         &self.config
@@ -355,7 +354,7 @@ impl GroupCoordinator {
         self.foreign.kind(group_id)
     }
 
-    /// The groups of other kinds in the log, which are kept and not served.
+    /// The non-classic groups in the log, which are preserved but not coordinated.
     pub fn foreign_groups(&self) -> impl Iterator<Item = (&Arc<str>, ForeignGroupKind)> {
         self.foreign.iter()
     }

@@ -1,9 +1,9 @@
-//! What the coordinator decides, and what becomes of it.
+//! The coordinator's decisions, and the replies that wait for their commit.
 //!
-//! A [`Decision`] changes nothing by itself. Its records are appended first; then
-//! [`GroupCoordinator::accept`](crate::GroupCoordinator::accept) turns it into the coordinator's new state and hands out
-//! the answers as [`Held`], which are given away only when the log is committed that far. So no client hears of what a
-//! failing node may still lose, and a decision whose append failed is dropped as if it never was.
+//! A [`Decision`] has no effect by itself. Its records are appended first. Then
+//! [`GroupCoordinator::accept`](crate::GroupCoordinator::accept) applies it and returns [`PendingReplies`], which are
+//! sent only once the log is committed that far. So no client sees state that a failure could still lose, and a decision
+//! whose append failed is simply dropped.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use crate::record::GroupRecord;
 use crate::request::Reply;
 use crate::timers::Timer;
 
-/// Records to append, and with them a change of state and answers that nobody sees before. To be appended and accepted,
-/// or dropped, before anything else is decided.
+/// Records to append, with the state changes and replies that depend on them. It must be accepted or dropped before the
+/// next decision is made.
 #[derive(Debug)]
 #[must_use = "a decision has no effect until it is accepted"]
 pub struct Decision {
@@ -23,7 +23,7 @@ pub struct Decision {
     pub(crate) records: Vec<GroupRecord>,
     pub(crate) changes: Vec<Change>,
     pub(crate) replies: Vec<Reply>,
-    /// The timer whose deadline made us decide, to be tried again if the append fails.
+    /// The timer that caused this decision; it is retried if the append fails.
     pub(crate) timer: Option<Timer>,
 }
 
@@ -36,20 +36,20 @@ pub(crate) enum Change {
 }
 
 impl Decision {
-    /// What to append, in this order, before the decision is accepted. Often nothing. In one batch, or in several where
-    /// one would be too large: whatever survives from the front leaves a state that could have been decided.
+    /// The records to append, in order, before the decision is accepted; often none. They may be split into several
+    /// batches, because every prefix leaves a valid state.
     pub fn records(&self) -> &[GroupRecord] {
         &self.records
     }
 
-    pub(crate) fn answer(revision: u64, reply: Reply) -> Self {
+    pub(crate) fn respond(revision: u64, reply: Reply) -> Self {
         Decision { revision, records: Vec::new(), changes: Vec::new(), replies: vec![reply], timer: None }
     }
 }
 
-/// Answers that rest on records, their own decision's or earlier ones.
+/// Replies that wait for the commit of their own decision's records, or of earlier ones.
 #[derive(Debug, Default)]
-#[must_use = "clients wait for these answers"]
+#[must_use = "clients wait for these replies"]
 pub struct Held {
     replies: Vec<Reply>,
 }
@@ -59,18 +59,18 @@ impl Held {
         Held { replies }
     }
 
-    /// Whether there is nobody to answer.
+    /// Whether there are no replies.
     pub fn is_empty(&self) -> bool {
         self.replies.is_empty()
     }
 
-    /// The answers, once everything is committed that was in the log when the decision was accepted.
+    /// The replies. Call it once everything that was in the log when the decision was accepted is committed.
     pub fn release(self) -> Vec<Reply> {
         self.replies
     }
 
-    /// What to answer instead when that will not happen here, such as NOT_COORDINATOR when leadership is lost, or
-    /// COORDINATOR_NOT_AVAILABLE when it takes too long.
+    /// Fails the replies instead, for example with NOT_COORDINATOR when leadership is lost, or with
+    /// COORDINATOR_NOT_AVAILABLE when the commit times out.
     pub fn fail(mut self, error: ErrorCode) -> Vec<Reply> {
         self.replies.iter_mut().for_each(|reply| reply.response.fail(error));
         self.replies

@@ -1,10 +1,9 @@
-//! Offsets that nobody needs any more: expired ones, and those of deleted topics.
+//! Removes expired offsets and the offsets of deleted topics.
 //!
-//! An offset of a classic group expires `offsets.retention.minutes` after the group became empty. While consumers are
-//! in the group, and stable, those of topics that none of them subscribes to expire that long after their commit; so do
-//! those of groups that never had members. Of other groups with members none expires. A client's own retention time,
-//! which old versions of OffsetCommit had, counts from the commit instead. An empty group that has no offset left is
-//! deleted.
+//! A classic group's offsets expire `offsets.retention.minutes` after it became empty. In a stable consumer group, the
+//! offsets of unsubscribed topics expire that long after their commit, as do those of groups that never had members. No
+//! offset expires in any other group with members. A retention time that the client set (old OffsetCommit versions)
+//! counts from the commit instead. An empty group without offsets is deleted.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,37 +17,37 @@ use crate::offsets::CommittedOffset;
 use crate::record::GroupRecord;
 use crate::request::Now;
 
-/// The most records of one decision about offsets that nobody needs: the rest waits for the next.
+/// The most tombstones in one decision; the rest waits for the next.
 pub(crate) const EXPIRY_RECORDS_MAX: usize = 1_000;
-/// The most offsets that one decision about expiry looks at, and those of one group more.
+/// One expiry decision starts no further group after scanning this many offsets.
 pub(crate) const EXPIRY_SCAN_MAX: usize = 20_000;
 
-/// A part of the search for expired offsets.
+/// One step of the scan for expired offsets.
 pub(crate) struct Expired {
     pub(crate) records: Vec<GroupRecord>,
-    /// Whether all groups were looked at.
-    pub(crate) is_through: bool,
-    /// Where the search goes on, or begins anew.
+    /// Whether the scan has reached the last group.
+    pub(crate) is_complete: bool,
+    /// The group after which the scan resumes; `None` starts from the first.
     pub(crate) resume_after: Option<Arc<str>>,
 }
 
 impl GroupCoordinator {
-    /// Looks for expired offsets in the groups after this one, or from the first on.
+    /// Scans for expired offsets in the groups after `after`, or from the first.
     pub(crate) fn expired(&self, after: Option<&Arc<str>>, now: Now) -> Expired {
         let mut records = Vec::new();
         let mut scanned = 0;
         let mut done = after.cloned();
         for (group_id, group) in self.groups_after(after) {
             if scanned >= EXPIRY_SCAN_MAX || records.len() >= EXPIRY_RECORDS_MAX {
-                return Expired { records, is_through: false, resume_after: done };
+                return Expired { records, is_complete: false, resume_after: done };
             }
             scanned += 1;
             let mut has_offsets = false;
             for (topic, partitions) in self.offsets().of_group(group_id).into_iter().flatten() {
                 for (index, committed) in partitions {
                     if records.len() >= EXPIRY_RECORDS_MAX {
-                        // The same group again, of which less is left then.
-                        return Expired { records, is_through: false, resume_after: done };
+                        // The next step resumes with the rest of this group.
+                        return Expired { records, is_complete: false, resume_after: done };
                     }
                     scanned += 1;
                     let is_expired = !group.is_subscribed_to(topic)
@@ -70,7 +69,7 @@ impl GroupCoordinator {
             }
             done = Some(group_id.clone());
         }
-        Expired { records, is_through: true, resume_after: None }
+        Expired { records, is_complete: true, resume_after: None }
     }
 
     fn is_expired(&self, group: &Group, committed: &CommittedOffset, now: Now) -> bool {
@@ -92,8 +91,8 @@ impl GroupCoordinator {
         now.wall.0.saturating_sub(since.0) >= retention_ms
     }
 
-    /// What to do when topics were deleted, by name with their ids: all groups forget their offsets in them, a thousand at a
-    /// time. To be called again, after its decision was accepted, until there are no records.
+    /// Deletes every group's offsets of the deleted topics (ids by name), up to 1,000 per decision. Call it, and accept
+    /// its decision, until that has no records.
     pub fn on_topics_deleted(&self, topics: &BTreeMap<String, Uuid>) -> Decision {
         let committed = self.offsets().groups().flat_map(|(group_id, offsets)| {
             let deleted =

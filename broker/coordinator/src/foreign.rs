@@ -1,6 +1,6 @@
-//! Groups of other kinds in the same log: remembered, so that nothing of ours takes their name, and never touched.
+//! Non-classic groups in the same log. They are tracked so that no classic group takes their id, and are never modified.
 //!
-//! A group of another kind exists as long as one of its records does; what the records say is not read.
+//! Such a group exists as long as one of its records does. The record values are not read.
 
 use std::sync::Arc;
 

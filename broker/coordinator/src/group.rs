@@ -1,7 +1,7 @@
-//! A classic group as a value: its members, its generation, and the questions and edits that the protocol is made of.
+//! The state of a classic group: its members and generation, with the queries and edits that the protocol needs.
 //!
-//! Promises that the counters agree with the members, and that a clone shares its structure. Knows no timers, no
-//! records' positions and no requests: when to do what is [`crate::transition`]'s.
+//! The counters always agree with the members, and clones share structure. Timers and requests are handled in
+//! [`crate::transition`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,21 +16,21 @@ use wire::join_group_request::JoinGroupRequestProtocol;
 use crate::consumer_protocol;
 use crate::request::RequestToken;
 
-/// Where a group is in its life. A group that does not exist is what Kafka calls dead.
+/// A group's state. Kafka's Dead state corresponds to a group that does not exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupState {
-    /// No members; perhaps offsets.
+    /// No members, but possibly offsets.
     Empty,
     /// Waiting for members to join.
     PreparingRebalance,
     /// Waiting for the leader's assignment.
     CompletingRebalance,
-    /// Every member can have its assignment.
+    /// The assignment is available to every member.
     Stable,
 }
 
 impl GroupState {
-    /// As DescribeGroups and ListGroups spell it.
+    /// The name in DescribeGroups and ListGroups.
     pub fn name(self) -> &'static str {
         match self {
             GroupState::Empty => "Empty",
@@ -41,9 +41,9 @@ impl GroupState {
     }
 }
 
-/// A request whose answer waits, and the version to answer in.
+/// A parked request, with the version for its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Waiting {
+pub(crate) struct ParkedRequest {
     pub(crate) token: RequestToken,
     pub(crate) version: i16,
 }
@@ -51,7 +51,7 @@ pub(crate) struct Waiting {
 /// The protocols that a member supports, best first, with its metadata for each.
 pub(crate) type Protocols = Arc<[(Arc<str>, Bytes)]>;
 
-/// A member. What a record keeps of it comes first; the rest is soft and lost with the coordinator.
+/// A group member. The persisted fields come first; the rest is soft state.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Member {
     pub(crate) id: Arc<str>,
@@ -64,15 +64,15 @@ pub(crate) struct Member {
     pub(crate) protocols: Protocols,
     pub(crate) assignment: Bytes,
 
-    pub(crate) awaiting_join: Option<Waiting>,
-    pub(crate) awaiting_sync: Option<Waiting>,
-    /// Joined, but in no generation yet: may be timed out although it waits.
+    pub(crate) awaiting_join: Option<ParkedRequest>,
+    pub(crate) awaiting_sync: Option<ParkedRequest>,
+    /// Has joined, but is in no generation yet. Its session can expire even while its request is parked.
     pub(crate) is_new: bool,
 }
 
 impl Member {
-    /// Whether silence is no sign of death: the member waits for our answer.
-    pub(crate) fn is_excused(&self) -> bool {
+    /// Whether the member is exempt from session expiry, because it waits for a response.
+    pub(crate) fn is_awaiting_response(&self) -> bool {
         !self.is_new && (self.awaiting_join.is_some() || self.awaiting_sync.is_some())
     }
 
@@ -85,7 +85,7 @@ impl Member {
     }
 }
 
-/// Copies what a request slices out of its frame, so that a member does not keep the frame.
+/// Copies the protocols out of the request, so that a member does not keep the request's buffer alive.
 pub(crate) fn copy_protocols(protocols: &[JoinGroupRequestProtocol]) -> Protocols {
     protocols
         .iter()
@@ -98,7 +98,7 @@ pub(crate) fn copy_protocols(protocols: &[JoinGroupRequestProtocol]) -> Protocol
 pub(crate) struct InitialDelay {
     pub(crate) current_ms: i64,
     pub(crate) remaining_ms: i64,
-    /// Somebody joined since the current delay began.
+    /// Whether a member joined during the current delay.
     pub(crate) was_joined: bool,
 }
 
@@ -114,12 +114,12 @@ pub(crate) struct Group {
     pub(crate) leader: Option<Arc<str>>,
     members: OrdMap<Arc<str>, Arc<Member>>,
     static_members: OrdMap<Arc<str>, Arc<str>>,
-    /// What the members subscribe to, if they are consumers and it could be read.
+    /// The subscribed topics, if the members are consumers and their subscriptions could be decoded.
     subscribed_topics: Option<Arc<BTreeSet<Arc<str>>>>,
 
-    /// Ids given out to clients that have not joined with them yet.
+    /// Member ids assigned to clients that have not joined with them yet.
     pending_joins: OrdSet<Arc<str>>,
-    /// Members of this generation that have not asked for their assignment.
+    /// Members of this generation that have not sent SyncGroup.
     pub(crate) pending_syncs: OrdSet<Arc<str>>,
     /// Set while the first rebalance of an empty group is prepared.
     pub(crate) initial_delay: Option<InitialDelay>,
@@ -148,11 +148,11 @@ impl Group {
         }
     }
 
-    /// The group as a coordinator finds it in a record: stable, or empty.
+    /// Loads a group from its record. It is Stable or Empty.
     pub(crate) fn from_record(value: &GroupMetadataValue) -> Self {
         let mut group = Group::empty(TimestampMs(value.current_state_timestamp));
         group.generation = value.generation;
-        group.protocol_type = text_if_any(&value.protocol_type);
+        group.protocol_type = non_empty(&value.protocol_type);
         group.protocol = value.protocol.as_deref().map(Arc::from);
         group.leader = value.leader.as_deref().map(Arc::from);
         let protocol = group.protocol.clone().unwrap_or_default();
@@ -180,7 +180,7 @@ impl Group {
                 is_new: false,
             });
         }
-        // What no coordinator writes does no harm: a leader that is no member, an empty group with a protocol.
+        // Tolerate inconsistent records: a leader that is not a member, or an empty group with a protocol.
         if group.members.is_empty() {
             (group.leader, group.protocol) = (None, None);
         } else {
@@ -194,7 +194,7 @@ impl Group {
         group
     }
 
-    /// What a record keeps of the group.
+    /// The group's persistent state.
     pub(crate) fn to_record(&self) -> GroupMetadataValue {
         let protocol = self.protocol.as_deref().unwrap_or_default();
         GroupMetadataValue {
@@ -257,8 +257,7 @@ impl Group {
         self.subscribed_topics.as_deref()
     }
 
-    /// Whether a member reads the topic, as far as we can know: consumers whose subscriptions cannot be read may read
-    /// any.
+    /// Whether a member may read the topic. Consumers whose subscription cannot be decoded may read any.
     pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
         match &self.subscribed_topics {
             Some(topics) => topics.contains(topic),
@@ -266,7 +265,7 @@ impl Group {
         }
     }
 
-    /// Whether every member, and everybody who was told to join, waits for the rebalance to complete.
+    /// Whether every member has sent JoinGroup, and no pending member is outstanding.
     pub(crate) fn has_all_joined(&self) -> bool {
         self.members.len() == self.awaiting_join_count && self.pending_joins.is_empty()
     }
@@ -296,7 +295,7 @@ impl Group {
         self.pending_joins.remove(member_id);
     }
 
-    /// Adds a member; the first one decides the protocol type and leads.
+    /// Adds a member. The first one becomes the leader.
     pub(crate) fn add(&mut self, member: Member) {
         if let Some(instance_id) = &member.instance_id {
             self.static_members.insert(instance_id.clone(), member.id.clone());
@@ -309,7 +308,7 @@ impl Group {
         self.members.insert(member.id.clone(), Arc::new(member));
     }
 
-    /// Takes a member out; if it led, another member leads.
+    /// Removes a member. If it was the leader, another member takes over.
     pub(crate) fn remove(&mut self, member_id: &str) -> Option<Arc<Member>> {
         let member = self.members.remove(member_id)?;
         self.count(&member, false);
@@ -372,7 +371,7 @@ impl Group {
         }
     }
 
-    /// Who may speak for a member.
+    /// Checks that the member exists and that its instance id is not fenced.
     pub(crate) fn validate_member(
         &self,
         member_id: &str,
@@ -388,7 +387,7 @@ impl Group {
         if self.members.contains_key(member_id) { Ok(()) } else { Err(ErrorCode::UnknownMemberId) }
     }
 
-    /// Whether a member with these protocols fits in: of the same type, with one that everybody supports.
+    /// Whether a member can join: its protocol type matches, and all members support one of its protocols.
     pub(crate) fn supports(&self, protocol_type: &str, protocols: &[JoinGroupRequestProtocol]) -> bool {
         if self.state == GroupState::Empty {
             return !protocol_type.is_empty() && !protocols.is_empty();
@@ -399,7 +398,7 @@ impl Group {
             })
     }
 
-    /// Of the protocols that all members support the one that most prefer; of several the first by name. `None` when
+    /// Among the protocols that all members support, the one that most prefer; ties go to the first by name. `None` if
     /// there are no members.
     pub(crate) fn select_protocol(&self) -> Option<Arc<str>> {
         let is_candidate = |name: &Arc<str>| self.supporters.get(name).copied() == Some(self.members.len());
@@ -412,7 +411,7 @@ impl Group {
         votes.into_iter().rev().max_by_key(|(_, count)| *count).map(|(name, _)| name.clone())
     }
 
-    /// Makes sure that a member who takes part leads. `false` when nobody takes part.
+    /// Ensures that the leader is a member that has rejoined. Returns `false` if none has.
     pub(crate) fn elect_joined_leader(&mut self) -> bool {
         let has_joined = |member: &Arc<Member>| member.awaiting_join.is_some();
         let Some(leader) = &self.leader else { return false };
@@ -433,7 +432,7 @@ impl Group {
         self.state_timestamp = now;
     }
 
-    /// Starts the next generation with the members that there are; without any the group is empty.
+    /// Starts the next generation with the current members. Without any, the group becomes Empty.
     pub(crate) fn start_generation(&mut self, now: TimestampMs) {
         self.generation += 1;
         mistakes::inject!(GenerationDoesNotGrow => self.generation -= 1);
@@ -479,7 +478,7 @@ impl Group {
             assert_eq!(*count, supporters, "members that support {name}");
         }
         for (instance_id, member_id) in &self.static_members {
-            let member = self.members.get(member_id).expect("a static member's id is a member's");
+            let member = self.members.get(member_id).expect("a static member is a member");
             assert_eq!(member.instance_id.as_ref(), Some(instance_id));
         }
         assert!(self.members.keys().all(|id| !self.pending_joins.contains(id)));
@@ -492,7 +491,7 @@ impl Group {
             }
             GroupState::CompletingRebalance | GroupState::Stable => {
                 assert!(self.protocol.is_some() && !self.members.is_empty());
-                assert_eq!(waiting, 0, "nobody waits to join outside a rebalance");
+                assert_eq!(waiting, 0, "a JoinGroup is parked outside PreparingRebalance");
                 assert!(self.select_protocol().is_some());
             }
         }
@@ -502,6 +501,6 @@ impl Group {
     }
 }
 
-fn text_if_any(text: &str) -> Option<Arc<str>> {
+fn non_empty(text: &str) -> Option<Arc<str>> {
     if text.is_empty() { None } else { Some(Arc::from(text)) }
 }

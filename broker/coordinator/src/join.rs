@@ -1,8 +1,8 @@
 //! JoinGroup: how a client becomes a member, and how a member starts a rebalance.
 //!
-//! A client without a member id gets one. A dynamic one is sent back (from version 4) to join again with it, so that a
-//! client that gave up waiting leaves no member behind; a static one takes the place of the member with its instance id,
-//! which is fenced from then on, and in a stable group it does so without a rebalance.
+//! A client without a member id is assigned one. From version 4, a dynamic member must rejoin with that id, so that a
+//! client that stopped waiting leaves no member behind. A static member replaces and fences the member with the same
+//! instance id; in a stable group, that needs no rebalance.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,22 +12,22 @@ use model::ErrorCode;
 use wire::{JoinGroupRequest, JoinGroupResponse};
 
 use crate::config::GroupCoordinatorConfig;
-use crate::group::{Group, GroupState, Member, Waiting, copy_protocols};
-use crate::request::{GroupResponse, RequestContext, join_error, shape_join};
+use crate::group::{Group, GroupState, Member, ParkedRequest, copy_protocols};
+use crate::request::{GroupResponse, RequestContext, adapt_join_response, join_error};
 use crate::transition::Transition;
 
-/// From this version a dynamic member must join with an id that we gave it (KIP-394).
+/// From this version a dynamic member must join with an id that the coordinator assigned (KIP-394).
 const JOIN_GROUP_REQUIRES_MEMBER_ID: i16 = 4;
 /// From this version a restarted static leader is told to skip the assignment (KIP-814).
 const JOIN_GROUP_SKIPS_ASSIGNMENT: i16 = 9;
-/// How long a new member may wait for its first rebalance before it is taken for dead: it cannot send heartbeats yet.
+/// How long a new member, which cannot send heartbeats yet, may wait for its first rebalance before it is removed.
 const NEW_MEMBER_JOIN_TIMEOUT: Duration = Duration::from_secs(5 * 60);
-/// The most ids that may be given out in one group to clients that have not come back with them. Kafka has no such bound.
+/// The most pending member ids in one group. Kafka has no such limit.
 pub(crate) const PENDING_MEMBERS_MAX: usize = 10_000;
-/// The longest part of a member id that comes from the client; with the random part it fits a string of the protocol.
+/// The longest client-supplied prefix of a member id, so that the whole id fits a protocol string.
 const MEMBER_ID_PREFIX_BYTES_MAX: usize = 32_000;
 
-/// What is wrong with a request whatever the group is like.
+/// Validates the parts of a request that do not depend on the group.
 pub(crate) fn validate(config: &GroupCoordinatorConfig, request: &JoinGroupRequest) -> Result<(), ErrorCode> {
     let session_timeouts = config.group_min_session_timeout_ms..=config.group_max_session_timeout_ms;
     if request.group_id.is_empty() {
@@ -40,7 +40,7 @@ pub(crate) fn validate(config: &GroupCoordinatorConfig, request: &JoinGroupReque
 }
 
 impl Transition<'_> {
-    /// Handles a valid request. `is_new_group` when the group was made for it.
+    /// Handles a valid request. `is_new_group` is set if the request created the group.
     pub(crate) fn join(
         &mut self,
         context: &RequestContext<'_>,
@@ -48,19 +48,22 @@ impl Transition<'_> {
         is_new_group: bool,
     ) {
         if is_new_group {
-            // Whatever becomes of the request, the group exists from now on.
+            // The group exists from now on, even if the request fails.
             self.record_group();
         }
-        let joining =
-            Joining { context, request, waiting: Waiting { token: context.token, version: context.version } };
+        let joining = Joining {
+            context,
+            request,
+            waiting: ParkedRequest { token: context.token, version: context.version },
+        };
         let is_unknown = request.member_id.is_empty();
-        if !accepts(&self.group, &request.member_id, self.config.group_max_size) {
+        if !has_capacity(&self.group, &request.member_id, self.config.group_max_size) {
             if let Some(member) = self.group.member(&request.member_id).cloned() {
                 self.remove_member(&member);
             }
-            self.refuse(&joining, "", ErrorCode::GroupMaxSizeReached);
+            self.reject(&joining, "", ErrorCode::GroupMaxSizeReached);
         } else if !self.group.supports(&request.protocol_type, &request.protocols) {
-            self.refuse(&joining, &request.member_id, ErrorCode::InconsistentGroupProtocol);
+            self.reject(&joining, &request.member_id, ErrorCode::InconsistentGroupProtocol);
         } else if is_unknown {
             self.join_unknown(&joining);
         } else if self.group.is_pending(&request.member_id) {
@@ -81,12 +84,12 @@ impl Transition<'_> {
             }
         } else if context.version >= JOIN_GROUP_REQUIRES_MEMBER_ID {
             if self.group.pending_count() >= PENDING_MEMBERS_MAX {
-                self.refuse(joining, "", ErrorCode::CoordinatorNotAvailable);
+                self.reject(joining, "", ErrorCode::CoordinatorNotAvailable);
                 return;
             }
             self.group.add_pending(member_id.clone());
             self.schedule_session(&member_id, i64::from(request.session_timeout_ms));
-            self.refuse(joining, &member_id, ErrorCode::MemberIdRequired);
+            self.reject(joining, &member_id, ErrorCode::MemberIdRequired);
         } else {
             self.add_member(joining, member_id);
         }
@@ -102,7 +105,7 @@ impl Transition<'_> {
         }
         self.group.add(Member {
             id: member_id.clone(),
-            // An id that we gave out on the way to a dynamic member stays one.
+            // A member id that was assigned to a dynamic member stays dynamic.
             instance_id: request
                 .group_instance_id
                 .as_deref()
@@ -119,7 +122,7 @@ impl Transition<'_> {
             is_new: true,
         });
         self.schedule_session(&member_id, NEW_MEMBER_JOIN_TIMEOUT.as_millis() as i64);
-        self.rebalance(&format!("a member joins{}", Because(request)));
+        self.rebalance(&format!("a new member joined{}", ClientReason(request)));
     }
 
     fn join_known(&mut self, joining: &Joining<'_>) {
@@ -127,33 +130,34 @@ impl Transition<'_> {
         if let Err(error) =
             self.group.validate_member(&request.member_id, request.group_instance_id.as_deref())
         {
-            self.refuse(joining, &request.member_id, error);
+            self.reject(joining, &request.member_id, error);
             return;
         }
         let is_leader = self.group.is_leader(&request.member_id);
         let is_unchanged = self.group.member(&request.member_id).is_some_and(|member| {
-            let asked = request.protocols.iter().map(|protocol| (protocol.name.as_str(), &protocol.metadata));
-            asked.eq(member.protocols.iter().map(|(name, metadata)| (&**name, metadata)))
+            let requested =
+                request.protocols.iter().map(|protocol| (protocol.name.as_str(), &protocol.metadata));
+            requested.eq(member.protocols.iter().map(|(name, metadata)| (&**name, metadata)))
         });
         match self.group.state {
-            // The answer to its JoinGroup may have been lost: the generation still stands.
+            // Its JoinGroup response may have been lost; the generation is still valid.
             GroupState::CompletingRebalance if is_unchanged => {
                 let response = self.join_response(&request.member_id, is_leader);
-                self.answer(joining, response);
+                self.respond(joining, response);
             }
-            // A leader joins again when what it assigns has changed, such as the number of partitions.
+            // A leader rejoins to trigger a new assignment, for example when the partition count changes.
             GroupState::Stable if is_unchanged && !is_leader => {
                 let response = self.join_response(&request.member_id, false);
-                self.answer(joining, response);
+                self.respond(joining, response);
             }
             GroupState::PreparingRebalance | GroupState::CompletingRebalance | GroupState::Stable => {
                 let member_id = request.member_id.as_str();
                 self.update_member(joining, member_id);
                 self.await_join(member_id, joining.waiting);
-                self.rebalance(&format!("a member joins again{}", Because(request)));
+                self.rebalance(&format!("a member rejoined{}", ClientReason(request)));
             }
             // Unreachable: an empty group has no member to validate.
-            GroupState::Empty => self.refuse(joining, &request.member_id, ErrorCode::UnknownMemberId),
+            GroupState::Empty => self.reject(joining, &request.member_id, ErrorCode::UnknownMemberId),
         }
     }
 
@@ -161,27 +165,27 @@ impl Transition<'_> {
         let old_leader = self.group.leader.clone();
         let Some(old) = self.group.replace_static_member(old_id, member_id.clone()) else { return };
         self.cancel_session(old_id);
-        self.answer_removed(&old, old_id, ErrorCode::FencedInstanceId);
+        self.fail_parked_requests(&old, old_id, ErrorCode::FencedInstanceId);
         self.update_member(joining, &member_id);
         self.restart_session(&member_id);
 
         if self.group.state == GroupState::Stable && self.group.select_protocol() == self.group.protocol {
-            // The assignment stands, whoever holds the instance id: remember the new member id, and that is all.
+            // The assignment belongs to the instance id, so only the new member id needs to be recorded.
             self.record_group();
             let is_leader = self.group.is_leader(&member_id);
             let response = if joining.context.version >= JOIN_GROUP_SKIPS_ASSIGNMENT {
                 JoinGroupResponse { skip_assignment: is_leader, ..self.join_response(&member_id, is_leader) }
             } else {
-                // An older client that took itself for the leader would assign: name the one that it replaced.
+                // An older client would compute an assignment if it were named the leader, so name the replaced member.
                 let leader = old_leader.as_deref().unwrap_or_default().to_owned();
                 JoinGroupResponse { leader, ..self.join_response(&member_id, false) }
             };
-            self.answer(joining, response);
+            self.respond(joining, response);
             return;
         }
         self.await_join(&member_id, joining.waiting);
-        // In CompletingRebalance the leader may be assigning to the old id already: everybody joins again.
-        self.rebalance(&format!("a static member restarts{}", Because(joining.request)));
+        // In CompletingRebalance the leader may already be assigning to the old id, so all members must rejoin.
+        self.rebalance(&format!("a static member restarted{}", ClientReason(joining.request)));
     }
 
     fn update_member(&mut self, joining: &Joining<'_>, member_id: &str) {
@@ -193,21 +197,21 @@ impl Transition<'_> {
         });
     }
 
-    fn answer(&mut self, joining: &Joining<'_>, response: JoinGroupResponse) {
-        let response = shape_join(joining.context.version, response);
+    fn respond(&mut self, joining: &Joining<'_>, response: JoinGroupResponse) {
+        let response = adapt_join_response(joining.context.version, response);
         self.reply(joining.context.token, GroupResponse::JoinGroup(response));
     }
 
-    fn refuse(&mut self, joining: &Joining<'_>, member_id: &str, error: ErrorCode) {
-        self.answer(joining, join_error(joining.context.version, member_id, error));
+    fn reject(&mut self, joining: &Joining<'_>, member_id: &str, error: ErrorCode) {
+        self.respond(joining, join_error(joining.context.version, member_id, error));
     }
 }
 
-/// One request on its way.
+/// A JoinGroup request being handled.
 struct Joining<'a> {
     context: &'a RequestContext<'a>,
     request: &'a JoinGroupRequest,
-    waiting: Waiting,
+    waiting: ParkedRequest,
 }
 
 impl Joining<'_> {
@@ -221,10 +225,10 @@ impl Joining<'_> {
     }
 }
 
-/// The client's own words, for the log.
-struct Because<'a>(&'a JoinGroupRequest);
+/// Formats the client's reason for the log.
+struct ClientReason<'a>(&'a JoinGroupRequest);
 
-impl fmt::Display for Because<'_> {
+impl fmt::Display for ClientReason<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0.reason.as_deref() {
             None | Some("") => Ok(()),
@@ -233,9 +237,9 @@ impl fmt::Display for Because<'_> {
     }
 }
 
-/// Whether there is room. While members join, those count that have joined, so that the last ones to come are left out
-/// when the bound was lowered.
-fn accepts(group: &Group, member_id: &str, group_max_size: usize) -> bool {
+/// Whether the group has capacity for the member. During a rebalance only rejoined members count, so that the last to
+/// arrive are rejected if the limit was lowered.
+fn has_capacity(group: &Group, member_id: &str, group_max_size: usize) -> bool {
     match group.state {
         GroupState::Empty => true,
         GroupState::PreparingRebalance => {

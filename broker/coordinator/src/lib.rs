@@ -1,11 +1,10 @@
 //! Consumer groups of the classic protocol, and committed offsets.
 //!
-//! A [`GroupCoordinator`] holds the groups of one partition of `__consumer_offsets` (which one a group belongs to,
-//! [`model::group_partition`] says). It is a state machine over that partition's records: requests and deadlines go in,
-//! a [`Decision`] comes out; its records are appended, then it is accepted, and its answers are given away when the
-//! records are committed.
+//! A [`GroupCoordinator`] holds the groups of one partition of `__consumer_offsets`; [`model::group_partition`] maps a
+//! group to its partition. It is a state machine over that partition's records. Requests and timers produce a
+//! [`Decision`]: the caller appends its records, accepts it, and sends its replies once the records are committed.
 //!
-//! Invariant: this crate sees records, not segments; it knows no clock, no network and no log.
+//! Invariant: this crate sees records, not segments, and uses no clock, network or log.
 
 mod administration;
 mod config;

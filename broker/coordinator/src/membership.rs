@@ -9,16 +9,16 @@ use wire::leave_group_request::MemberIdentity;
 use wire::leave_group_response::MemberResponse;
 use wire::{HeartbeatRequest, SyncGroupRequest};
 
-use crate::group::{Group, GroupState, Waiting};
+use crate::group::{Group, GroupState, ParkedRequest};
 use crate::request::{
     GroupResponse, RequestContext, heartbeat_error, leave_response, leaving_members, sync_error,
 };
 use crate::transition::Transition;
 
-/// From this version SyncGroup names the protocol, and must.
+/// From this version SyncGroup must name the protocol.
 const SYNC_GROUP_NAMES_PROTOCOL: i16 = 5;
 
-/// What is wrong with a request whatever the group is like.
+/// Validates the parts of a request that do not depend on the group.
 pub(crate) fn validate_sync(version: i16, request: &SyncGroupRequest) -> Result<(), ErrorCode> {
     let names_protocol = request.protocol_type.is_some() && request.protocol_name.is_some();
     if version >= SYNC_GROUP_NAMES_PROTOCOL && !names_protocol {
@@ -31,8 +31,8 @@ pub(crate) fn validate_sync(version: i16, request: &SyncGroupRequest) -> Result<
 }
 
 fn validate_sync_of_group(group: &Group, request: &SyncGroupRequest) -> Result<(), ErrorCode> {
-    let differs = |asked: &Option<String>, known: &Option<Arc<str>>| match (asked, known) {
-        (Some(asked), Some(known)) => **asked != **known,
+    let differs = |requested: &Option<String>, known: &Option<Arc<str>>| match (requested, known) {
+        (Some(requested), Some(known)) => **requested != **known,
         _ => false,
     };
     if group.state == GroupState::Empty {
@@ -53,7 +53,7 @@ fn validate_sync_of_group(group: &Group, request: &SyncGroupRequest) -> Result<(
     Ok(())
 }
 
-/// Whether a heartbeat is a member's of this generation; the answer when the group is about to rebalance comes later.
+/// Checks that a heartbeat comes from a member of the current generation. The caller checks for a rebalance.
 fn validate_heartbeat(group: &Group, request: &HeartbeatRequest) -> Result<(), ErrorCode> {
     group.validate_member(&request.member_id, request.group_instance_id.as_deref())?;
     if request.generation_id != group.generation {
@@ -80,9 +80,9 @@ impl Transition<'_> {
             self.reply(context.token, GroupResponse::SyncGroup(response));
             return;
         }
-        self.await_sync(member_id, Waiting { token: context.token, version: context.version });
+        self.await_sync(member_id, ParkedRequest { token: context.token, version: context.version });
         if self.group.is_leader(member_id) {
-            // Of several for one member the last counts.
+            // The last assignment for a member wins.
             let assignments: BTreeMap<&str, &Bytes> =
                 request.assignments.iter().map(|a| (a.member_id.as_str(), &a.assignment)).collect();
             self.complete_sync(|member_id| {
@@ -128,7 +128,7 @@ impl Transition<'_> {
         self.reply(context.token, GroupResponse::LeaveGroup(leave_response(responses, context.version)));
     }
 
-    /// An administrator names a static member by its instance id alone.
+    /// Removes one member. An administrator may identify a static member by its instance id alone.
     fn leave_one(&mut self, leaving: &MemberIdentity) -> Result<(), ErrorCode> {
         let instance_id = leaving.group_instance_id.as_deref();
         let member_id: Arc<str> = if leaving.member_id.is_empty() {
@@ -149,7 +149,7 @@ impl Transition<'_> {
             group_id = &*self.group_id,
             member_id = &*member_id,
             reason = leaving.reason.as_deref(),
-            "member leaves its group"
+            "member left the group"
         );
         self.remove_member(&member);
         Ok(())

@@ -1,7 +1,7 @@
-//! OffsetCommit and OffsetDelete: who may move a group's offsets, and where to.
+//! OffsetCommit and OffsetDelete.
 //!
-//! Members commit with their generation. Who is no member (an administrator, a consumer with partitions of its own
-//! choice) commits with generation -1, and only while the group is empty; a group that does not exist is made by that.
+//! Members commit with their generation. Non-members (an administrator, or a consumer with a manual assignment) commit
+//! with generation -1, and only while the group is empty. Such a commit creates the group if necessary.
 
 use model::ErrorCode;
 use wire::offset_commit_request::OffsetCommitRequestPartition;
@@ -19,12 +19,12 @@ use crate::record::GroupRecord;
 use crate::request::{GroupResponse, Now, RequestContext, TopicInfo, TopicLookup, commit_error};
 use crate::transition::Transition;
 
-/// From this version an unknown group is called that; before, its members' generation was called illegal (KIP-848).
+/// From this version an unknown group is GROUP_ID_NOT_FOUND; before, it is ILLEGAL_GENERATION (KIP-848).
 const OFFSET_COMMIT_KNOWS_MISSING_GROUPS: i16 = 9;
 /// From this version topics are named by their ids.
 pub(crate) const OFFSET_COMMIT_TOPIC_IDS: i16 = 10;
-/// "Keep the offset as long as the broker does."
-const RETENTION_OF_BROKER: i64 = -1;
+/// The retention time that selects the broker's default.
+const DEFAULT_RETENTION: i64 = -1;
 
 impl GroupCoordinator {
     pub(crate) fn decide_offset_commit(
@@ -34,8 +34,8 @@ impl GroupCoordinator {
         now: Now,
         topics: &dyn TopicLookup,
     ) -> Decision {
-        let refused = |error| self.answer(context, GroupResponse::OffsetCommit(commit_error(request, error)));
-        // What is wrong with a partition is said first: a request without a valid one asks nothing of the group.
+        let reject = |error| self.respond(context, GroupResponse::OffsetCommit(commit_error(request, error)));
+        // Partition errors come first: a request without a valid partition is not checked against the group.
         let resolved = request.topics.iter().map(|topic| {
             if context.version >= OFFSET_COMMIT_TOPIC_IDS {
                 topics.by_id(topic.topic_id)
@@ -46,12 +46,12 @@ impl GroupCoordinator {
         let resolved: Vec<Result<TopicInfo, ErrorCode>> = resolved.collect();
         let mut response = OffsetCommitResponse::default();
         let mut records = Vec::new();
-        let mut is_group_asked = false;
+        let mut has_valid_partition = false;
         for (topic, info) in request.topics.iter().zip(&resolved) {
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for partition in &topic.partitions {
                 let checked = check_partition(info, partition.partition_index);
-                is_group_asked |= checked.is_ok();
+                has_valid_partition |= checked.is_ok();
                 let record = checked.and_then(|info| self.offset_record(request, info, partition, now));
                 let error_code = record.as_ref().err().copied().unwrap_or(ErrorCode::None).code();
                 records.extend(record.ok());
@@ -66,25 +66,25 @@ impl GroupCoordinator {
                 partitions,
             });
         }
-        if !is_group_asked {
-            return self.answer(context, GroupResponse::OffsetCommit(response));
+        if !has_valid_partition {
+            return self.respond(context, GroupResponse::OffsetCommit(response));
         }
         if self.foreign_kind(&request.group_id).is_some() {
-            return refused(ErrorCode::UnsupportedVersion);
+            return reject(ErrorCode::UnsupportedVersion);
         }
 
         let Some((group_id, group)) = self.group(&request.group_id) else {
             return match request.generation_id_or_member_epoch {
-                // The records make the group.
-                ..0 => Decision { records, ..self.answer(context, GroupResponse::OffsetCommit(response)) },
+                // Applying the records creates the group.
+                ..0 => Decision { records, ..self.respond(context, GroupResponse::OffsetCommit(response)) },
                 _ if context.version >= OFFSET_COMMIT_KNOWS_MISSING_GROUPS => {
-                    refused(ErrorCode::GroupIdNotFound)
+                    reject(ErrorCode::GroupIdNotFound)
                 }
-                _ => refused(ErrorCode::IllegalGeneration),
+                _ => reject(ErrorCode::IllegalGeneration),
             };
         };
         if let Err(error) = validate_commit(group, request) {
-            return refused(error);
+            return reject(error);
         }
         let mut transition = Transition::new(self.config(), now, group_id.clone(), group.clone());
         if matches!(group.state, GroupState::Stable | GroupState::PreparingRebalance) {
@@ -112,7 +112,7 @@ impl GroupCoordinator {
             partition: partition.partition_index,
         };
         let expire_timestamp = match request.retention_time_ms {
-            RETENTION_OF_BROKER => -1,
+            DEFAULT_RETENTION => -1,
             retention_ms => now.wall.0.saturating_add(retention_ms),
         };
         let value = OffsetCommitValue {
@@ -132,22 +132,22 @@ impl GroupCoordinator {
         request: &OffsetDeleteRequest,
         topics: &dyn TopicLookup,
     ) -> Decision {
-        let refused = |error: ErrorCode| {
+        let reject = |error: ErrorCode| {
             let response =
                 OffsetDeleteResponse { error_code: error.code(), ..OffsetDeleteResponse::default() };
-            self.answer(context, GroupResponse::OffsetDelete(response))
+            self.respond(context, GroupResponse::OffsetDelete(response))
         };
         if request.group_id.is_empty() {
-            return refused(ErrorCode::InvalidGroupId);
+            return reject(ErrorCode::InvalidGroupId);
         }
         if self.foreign_kind(&request.group_id).is_some() {
-            return refused(ErrorCode::UnsupportedVersion);
+            return reject(ErrorCode::UnsupportedVersion);
         }
         let Some((_, group)) = self.group(&request.group_id) else {
-            return refused(ErrorCode::GroupIdNotFound);
+            return reject(ErrorCode::GroupIdNotFound);
         };
         if group.state != GroupState::Empty && !group.uses_consumer_protocol() {
-            return refused(ErrorCode::NonEmptyGroup);
+            return reject(ErrorCode::NonEmptyGroup);
         }
 
         let mut records = Vec::new();
@@ -173,7 +173,7 @@ impl GroupCoordinator {
             }
             response.topics.push(OffsetDeleteResponseTopic { name: topic.name.clone(), partitions });
         }
-        Decision { records, ..self.answer(context, GroupResponse::OffsetDelete(response)) }
+        Decision { records, ..self.respond(context, GroupResponse::OffsetDelete(response)) }
     }
 
     /// The record that deletes an offset, if there is one to delete.

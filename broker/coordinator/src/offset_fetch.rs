@@ -1,7 +1,7 @@
-//! OffsetFetch: a group's committed offsets, for some partitions or all, in the shape of every version.
+//! OffsetFetch: a group's committed offsets for some or all partitions, in every version.
 //!
-//! A request may ask for several groups, and these may have several coordinators: [`groups_of`] takes it apart,
-//! [`GroupCoordinator::fetch_offsets`] answers for one group, [`response`] puts the answers together.
+//! A request may list several groups with different coordinators. [`groups_of`] splits it,
+//! [`GroupCoordinator::fetch_offsets`] handles one group, and [`response`] merges the results.
 
 use model::ErrorCode;
 use wire::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
@@ -15,16 +15,16 @@ use crate::coordinator::GroupCoordinator;
 use crate::offsets::CommittedOffset;
 use crate::request::TopicLookup;
 
-/// From this version an error of the whole group has a field of its own.
+/// From this version the response has a group-level error code.
 const OFFSET_FETCH_GROUP_ERROR: i16 = 2;
-/// From this version several groups are asked for at once.
+/// From this version a request can list several groups.
 const OFFSET_FETCH_BATCHED: i16 = 8;
 /// From this version topics are named by their ids.
 const OFFSET_FETCH_TOPIC_IDS: i16 = 10;
-/// What stands for "no offset" in an answer.
+/// The offset that is returned if none is committed.
 const NO_OFFSET: i64 = -1;
 
-/// The groups that a request of any version asks for.
+/// The groups in a request of any version.
 pub fn groups_of(request: OffsetFetchRequest, version: i16) -> Vec<OffsetFetchRequestGroup> {
     if version >= OFFSET_FETCH_BATCHED {
         return request.groups;
@@ -42,7 +42,7 @@ pub fn groups_of(request: OffsetFetchRequest, version: i16) -> Vec<OffsetFetchRe
     vec![OffsetFetchRequestGroup { group_id: request.group_id, topics, ..OffsetFetchRequestGroup::default() }]
 }
 
-/// The answer to a request of any version, from the answers for its groups in order.
+/// Builds the response of any version from the results of its groups, in order.
 pub fn response(mut groups: Vec<OffsetFetchResponseGroup>, version: i16) -> OffsetFetchResponse {
     if version >= OFFSET_FETCH_BATCHED {
         return OffsetFetchResponse { groups, ..OffsetFetchResponse::default() };
@@ -69,7 +69,7 @@ pub fn response(mut groups: Vec<OffsetFetchResponseGroup>, version: i16) -> Offs
     }
 }
 
-/// The answer for a group that cannot be asked: its coordinator is elsewhere or loading, or the client may not.
+/// The result for a group whose coordinator is elsewhere or loading, or for which the client is not authorized.
 pub fn group_error(
     group: &OffsetFetchRequestGroup,
     version: i16,
@@ -116,10 +116,10 @@ fn partition_offset(partition_index: i32, committed: &CommittedOffset) -> Offset
 }
 
 impl GroupCoordinator {
-    /// The offsets of one group. An unknown group, and a partition without an offset, are no errors: the offset is -1.
+    /// The offsets of one group. An unknown group or a partition without an offset is not an error: the offset is -1.
     ///
-    /// The answer rests on everything accepted so far, as [`crate::Held`] answers do. The member id and epoch of
-    /// version 9 are of groups that we do not serve and are not looked at, as Kafka does not for classic groups.
+    /// The result reflects every accepted decision, so it must wait for the commit as [`crate::PendingReplies`] do. The
+    /// member id and epoch of version 9 are ignored, as Kafka ignores them for classic groups.
     pub fn fetch_offsets(
         &self,
         group: &OffsetFetchRequestGroup,
@@ -128,7 +128,7 @@ impl GroupCoordinator {
         topics: &dyn TopicLookup,
     ) -> OffsetFetchResponseGroup {
         let topics = match &group.topics {
-            Some(asked) => asked
+            Some(requested) => requested
                 .iter()
                 .map(|topic| self.fetch_topic(&group.group_id, topic, version, require_stable, topics))
                 .collect(),
@@ -155,7 +155,7 @@ impl GroupCoordinator {
                 Err(error) => return topic_error(topic, error),
             }
         } else {
-            // A topic that is gone has no offsets either; only what may not be seen is said.
+            // An unknown topic is not an error; only an authorization failure is reported.
             match topics.by_name(&topic.name) {
                 Err(error @ ErrorCode::TopicAuthorizationFailed) => return topic_error(topic, error),
                 known => (topic.name.clone(), known.map(|info| info.id).unwrap_or_default()),
@@ -174,7 +174,7 @@ impl GroupCoordinator {
         OffsetFetchResponseTopics { name: topic.name.clone(), topic_id: topic.topic_id, partitions }
     }
 
-    /// All offsets of topics that the client may see; with ids, of topics that have one.
+    /// All offsets of the topics that the client may describe. Versions with topic ids omit deleted topics.
     fn fetch_all(
         &self,
         group_id: &str,
@@ -182,7 +182,7 @@ impl GroupCoordinator {
         require_stable: bool,
         topics: &dyn TopicLookup,
     ) -> Vec<OffsetFetchResponseTopics> {
-        let mut answers = Vec::new();
+        let mut results = Vec::new();
         for (name, partitions) in self.offsets().of_group(group_id).into_iter().flatten() {
             let topic_id = match topics.by_name(name) {
                 Ok(info) => info.id,
@@ -199,9 +199,9 @@ impl GroupCoordinator {
             let partitions = partitions.iter().filter(|(_, committed)| committed.is_of(topic_id));
             let partitions: Vec<_> = partitions.map(fetch).collect();
             if !partitions.is_empty() {
-                answers.push(OffsetFetchResponseTopics { name: name.to_string(), topic_id, partitions });
+                results.push(OffsetFetchResponseTopics { name: name.to_string(), topic_id, partitions });
             }
         }
-        answers
+        results
     }
 }

@@ -1,7 +1,7 @@
-//! Committed offsets of the groups of one coordinator: exactly what the records say, in the order of the log.
+//! The committed offsets of one coordinator, built by applying records in log order.
 //!
-//! Offsets that a transaction committed wait beside the others until its marker is read. We write none of these yet,
-//! but a log that Apache Kafka wrote has them.
+//! Transactional offsets stay pending until their marker is applied. Ottla does not write them yet, but a log written by
+//! Apache Kafka can contain them.
 
 use std::sync::Arc;
 
@@ -14,17 +14,17 @@ use wire::OffsetCommitValue;
 pub struct CommittedOffset {
     /// The position, as the client sent it.
     pub offset: i64,
-    /// The leader epoch of the record before the position; -1 when the client did not say.
+    /// The leader epoch of the record before the position; -1 if the client sent none.
     pub leader_epoch: i32,
-    /// The client's own text.
+    /// The client's metadata string.
     pub metadata: Arc<str>,
     /// When it was committed.
     pub commit_timestamp: TimestampMs,
-    /// When it expires, if the client said so; else [`TimestampMs::NONE`].
+    /// When it expires, if the client set a retention time; otherwise [`TimestampMs::NONE`].
     pub expire_timestamp: TimestampMs,
     /// The topic's id when it was committed; zero in records of older versions.
     pub topic_id: Uuid,
-    /// Where the record stands in the coordinator's log.
+    /// The record's offset in the coordinator's log.
     pub recorded_at: Offset,
 }
 
@@ -41,8 +41,8 @@ impl CommittedOffset {
         }
     }
 
-    /// Whether it belongs to the topic with this id, and not to an earlier one of the same name. Where one of the two ids is
-    /// not known, the name decides.
+    /// Whether it belongs to the topic with this id, and not to an earlier one of the same name. True if either id is
+    /// unknown.
     pub(crate) fn is_of(&self, topic_id: Uuid) -> bool {
         mistakes::inject!(OffsetsOutliveTheirTopic => return true);
         self.topic_id == topic_id || [self.topic_id, topic_id].contains(&Uuid::ZERO)
@@ -72,7 +72,7 @@ impl Offsets {
         self.committed.get(group_id)
     }
 
-    /// Every group that has offsets, and them.
+    /// Every group that has offsets, with those offsets.
     pub(crate) fn groups(&self) -> impl Iterator<Item = (&Arc<str>, &GroupOffsets)> {
         self.committed.iter()
     }
@@ -82,7 +82,7 @@ impl Offsets {
         self.pending.values().flat_map(OrdMap::keys).map(|(group_id, topic, index)| (group_id, topic, *index))
     }
 
-    /// Those of one group: topic, partition.
+    /// One group's offsets in open transactions: topic, partition.
     pub(crate) fn pending_of_group(&self, group_id: &str) -> impl Iterator<Item = (&Arc<str>, i32)> {
         self.pending()
             .filter(move |(group, _, _)| ***group == *group_id)
@@ -118,8 +118,8 @@ impl Offsets {
         }
     }
 
-    /// The producer's transaction ended: its offsets count from now on, or never did. An offset that was committed
-    /// later in the log, outside the transaction, stays.
+    /// Commits or discards a transaction's offsets. An offset that was committed later in the log, outside the
+    /// transaction, takes precedence.
     pub(crate) fn end_transaction(&mut self, producer_id: ProducerId, is_commit: bool) {
         let Some(pending) = self.pending.remove(&producer_id) else { return };
         if !is_commit {

@@ -1,7 +1,7 @@
-//! The records of `__consumer_offsets`: decoded when a partition is loaded, made when something is decided.
+//! Encodes and decodes the records of `__consumer_offsets`.
 //!
-//! Written are the versions that Apache Kafka 4.3.1 writes: offset commits as version 4 (version 1 when the client set a
-//! retention time, which no later version can express), group metadata as version 3. Read is every version.
+//! Every version is read. The versions written are those of Apache Kafka 4.3.1: offset commits as version 4 (version 1 if
+//! the client set a retention time, which no later version can express), and group metadata as version 3.
 
 use bytes::Bytes;
 use wire::{
@@ -13,25 +13,25 @@ const OFFSET_COMMIT_VALUE_VERSION: i16 = 4;
 const OFFSET_COMMIT_VALUE_VERSION_WITH_EXPIRY: i16 = 1;
 const GROUP_METADATA_VALUE_VERSION: i16 = 3;
 
-/// What a record of `__consumer_offsets` may be, read from a log.
+/// A decoded record of `__consumer_offsets`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum LogRecord {
-    /// Of a kind that we serve.
+    /// A record of a classic group or of a committed offset.
     Served(GroupRecord),
-    /// Of a group that is not a classic one.
+    /// A record of a non-classic group.
     Foreign(ForeignRecord),
 }
 
-/// A record of a group that is not a classic one: kept in the log, and never written by us.
+/// A record of a non-classic group. It is preserved in the log, but never written by this coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ForeignRecord {
-    /// What kind of group.
+    /// The group type.
     pub kind: ForeignGroupKind,
     /// The group's id.
     pub group_id: String,
     /// The whole key.
     pub key: Bytes,
-    /// Whether this deletes what the key stands for.
+    /// Whether the record is a tombstone.
     pub is_tombstone: bool,
 }
 
@@ -40,7 +40,7 @@ pub struct ForeignRecord {
 pub enum GroupRecord {
     /// A committed offset, or its deletion.
     Offset {
-        /// Whose, and of which partition.
+        /// The group and the partition.
         key: OffsetCommitKey,
         /// `None` deletes it.
         value: Option<OffsetCommitValue>,
@@ -54,7 +54,7 @@ pub enum GroupRecord {
     },
 }
 
-/// The kinds of groups that we keep but do not serve.
+/// The group types that are preserved in the log, but not coordinated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ForeignGroupKind {
     /// Groups of the consumer protocol (KIP-848).
@@ -66,7 +66,7 @@ pub enum ForeignGroupKind {
 }
 
 impl ForeignGroupKind {
-    /// As ListGroups spells it.
+    /// The name in ListGroups.
     pub fn name(self) -> &'static str {
         match self {
             ForeignGroupKind::Consumer => "consumer",
@@ -77,11 +77,11 @@ impl ForeignGroupKind {
 }
 
 impl LogRecord {
-    /// The record that these bytes are.
+    /// Decodes a record's key and value.
     ///
     /// # Errors
-    /// `UnknownType` when the key is of a type that we do not know, which Kafka skips with a warning; others when the
-    /// record is damaged, or newer than what we read.
+    /// `UnknownType` for an unknown key type, which Kafka skips with a warning. Other errors mean that the record is
+    /// corrupt or has a newer version.
     pub fn decode(key: Bytes, value: Option<Bytes>) -> Result<LogRecord, DecodeError> {
         let decoded = GroupRecordKey::decode(key.clone())?;
         if let Some((kind, group_id)) = foreign_group(&decoded) {
@@ -137,7 +137,7 @@ impl GroupRecord {
     /// The record's key and value.
     ///
     /// # Errors
-    /// When a string is too long for the protocol, which strings that came in by the protocol are not.
+    /// If a string is too long for the protocol, which cannot happen to one that came from a request.
     pub fn encode(&self) -> Result<(Bytes, Option<Bytes>), EncodeError> {
         match self {
             GroupRecord::Offset { key, value } => {

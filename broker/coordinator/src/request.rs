@@ -1,5 +1,4 @@
-//! What groups are asked and answered: the requests that change something, who sends them, and their answers in the
-//! shape of each version, errors included.
+//! The requests that change a group, their context, and their responses and errors in each version.
 
 use model::{ErrorCode, Instant, TimestampMs};
 use wire::leave_group_request::MemberIdentity;
@@ -16,7 +15,7 @@ const LEAVE_GROUP_BATCHED: i16 = 3;
 /// The first JoinGroup whose protocol name may be null.
 const JOIN_GROUP_NULLABLE_PROTOCOL: i16 = 7;
 
-/// The caller's name for a request, by which it finds the connection again when the answer comes.
+/// The caller's id for a request, which routes the reply to its connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestToken(pub u64);
 
@@ -25,16 +24,16 @@ pub struct RequestToken(pub u64);
 pub struct Now {
     /// For timers.
     pub instant: Instant,
-    /// For what is written down.
+    /// For timestamps in records.
     pub wall: TimestampMs,
 }
 
-/// Who asks, and how.
+/// The client and the version of a request.
 #[derive(Clone, Copy, Debug)]
 pub struct RequestContext<'a> {
-    /// Comes back with the answer.
+    /// Returned with the reply.
     pub token: RequestToken,
-    /// The request's version; answers have the same.
+    /// The request's version, and so the response's.
     pub version: i16,
     /// From the request's header; empty when there is none.
     pub client_id: &'a str,
@@ -44,29 +43,29 @@ pub struct RequestContext<'a> {
     pub random: u128,
 }
 
-/// What a request may be refused for about a topic, and what the coordinator needs to know of it.
+/// Resolves topics for the coordinator.
 ///
-/// Implemented over the metadata image by whoever also knows what the client may read or describe.
+/// The caller implements it over the metadata image, with the client's authorization applied.
 pub trait TopicLookup {
-    /// The topic of this name: UNKNOWN_TOPIC_OR_PARTITION, or TOPIC_AUTHORIZATION_FAILED.
+    /// The topic with this name, or UNKNOWN_TOPIC_OR_PARTITION or TOPIC_AUTHORIZATION_FAILED.
     fn by_name(&self, name: &str) -> Result<TopicInfo, ErrorCode>;
 
-    /// The topic with this id: UNKNOWN_TOPIC_ID, or TOPIC_AUTHORIZATION_FAILED.
+    /// The topic with this id, or UNKNOWN_TOPIC_ID or TOPIC_AUTHORIZATION_FAILED.
     fn by_id(&self, id: model::Uuid) -> Result<TopicInfo, ErrorCode>;
 }
 
-/// A topic, as far as offsets go.
+/// The topic metadata that offset requests need.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicInfo {
     /// Its name.
     pub name: String,
     /// Its id.
     pub id: model::Uuid,
-    /// Partitions are numbered from 0 up to this.
+    /// Its number of partitions.
     pub partition_count: i32,
 }
 
-/// A request that may change a group, or its offsets. Decoded, and authorised for the group.
+/// A request that may change a group, or its offsets. Decoded, and authorized for the group.
 #[derive(Clone, Debug, PartialEq)]
 #[allow(missing_docs)] // the names are the protocol's
 pub enum GroupRequest {
@@ -76,20 +75,20 @@ pub enum GroupRequest {
     LeaveGroup(LeaveGroupRequest),
     OffsetCommit(OffsetCommitRequest),
     OffsetDelete(OffsetDeleteRequest),
-    /// Only with groups that belong to the coordinator asked.
+    /// Lists only groups that belong to this coordinator.
     DeleteGroups(DeleteGroupsRequest),
 }
 
 impl GroupRequest {
-    /// The answer to this request when it could not be handled at all: the coordinator is elsewhere or loading, or the
-    /// group may not be touched.
+    /// The response if the request cannot be handled at all: the coordinator is elsewhere or loading, or the client is
+    /// not authorized for the group.
     pub fn failed(&self, version: i16, error: ErrorCode) -> GroupResponse {
         match self {
             GroupRequest::JoinGroup(request) => {
                 GroupResponse::JoinGroup(join_error(version, &request.member_id, error))
             }
             GroupRequest::SyncGroup(_) => GroupResponse::SyncGroup(sync_error(error)),
-            // A heartbeat that comes while its group is loading is believed.
+            // A heartbeat succeeds while its group is loading.
             GroupRequest::Heartbeat(_) if error == ErrorCode::CoordinatorLoadInProgress => {
                 GroupResponse::Heartbeat(HeartbeatResponse::default())
             }
@@ -118,8 +117,8 @@ impl GroupRequest {
         }
     }
 
-    /// The answer when the records of the decision could not be appended, or not be committed in time; `error` is the
-    /// log's. Clients are told what makes them look for the coordinator and try again, where that helps.
+    /// The response if the decision's records could not be appended, or committed in time. The log's `error` is mapped to
+    /// one that makes the client find the coordinator and retry, where that helps.
     pub fn append_failed(&self, version: i16, error: ErrorCode) -> GroupResponse {
         self.failed(version, error_of_append(error, matches!(self, GroupRequest::OffsetCommit(_))))
     }
@@ -140,7 +139,7 @@ fn error_of_append(error: ErrorCode, is_offset_commit: bool) -> ErrorCode {
     }
 }
 
-/// The answer to a [`GroupRequest`].
+/// The response to a [`GroupRequest`].
 #[derive(Clone, Debug, PartialEq)]
 #[allow(missing_docs)] // the names are the protocol's
 pub enum GroupResponse {
@@ -154,7 +153,7 @@ pub enum GroupResponse {
 }
 
 impl GroupResponse {
-    /// Turns an answer whose records never became durable into an error; answers that are errors already stay.
+    /// Fails a response whose records were not committed. Existing errors are kept.
     pub(crate) fn fail(&mut self, error: ErrorCode) {
         let code = error.code();
         let fail = |field: &mut i16| {
@@ -164,7 +163,7 @@ impl GroupResponse {
         };
         match self {
             GroupResponse::JoinGroup(response) if response.error_code == 0 => {
-                // An empty protocol name is right in every version; an error has no generation to name one in.
+                // An empty protocol name is valid in every version, and an error has no generation to take one from.
                 *response = JoinGroupResponse {
                     error_code: code,
                     protocol_name: Some(String::new()),
@@ -196,17 +195,17 @@ impl GroupResponse {
     }
 }
 
-/// An answer, and whose.
+/// A response, with the request that it belongs to.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Reply {
-    /// The request that is answered.
+    /// The request.
     pub token: RequestToken,
-    /// The answer, in the shape of the request's version.
+    /// The response, valid for the request's version.
     pub response: GroupResponse,
 }
 
-/// Makes a JoinGroup answer fit its version.
-pub(crate) fn shape_join(version: i16, mut response: JoinGroupResponse) -> JoinGroupResponse {
+/// Adapts a JoinGroup response to its version.
+pub(crate) fn adapt_join_response(version: i16, mut response: JoinGroupResponse) -> JoinGroupResponse {
     if version < JOIN_GROUP_NULLABLE_PROTOCOL && response.protocol_name.is_none() {
         response.protocol_name = Some(String::new());
     }
@@ -220,7 +219,7 @@ pub(crate) fn join_error(version: i16, member_id: &str, error: ErrorCode) -> Joi
         member_id: member_id.to_owned(),
         ..JoinGroupResponse::default()
     };
-    shape_join(version, response)
+    adapt_join_response(version, response)
 }
 
 pub(crate) fn sync_error(error: ErrorCode) -> SyncGroupResponse {
@@ -261,7 +260,7 @@ pub(crate) fn leaving_members(request: &LeaveGroupRequest, version: i16) -> Vec<
     vec![MemberIdentity { member_id: request.member_id.clone(), ..MemberIdentity::default() }]
 }
 
-/// The answer to a LeaveGroup of any version: before there were several members, the one's error is the answer's.
+/// The LeaveGroup response of any version. Before batching, the single member's error is the top-level error.
 pub(crate) fn leave_response(members: Vec<MemberResponse>, version: i16) -> LeaveGroupResponse {
     if version >= LEAVE_GROUP_BATCHED {
         return LeaveGroupResponse { members, ..LeaveGroupResponse::default() };

@@ -1,4 +1,4 @@
-//! A coordinator with a log and a clock of its own, and tests that read as what clients do.
+//! A test harness: a coordinator with its own log and clock, driven as clients would drive it.
 
 mod administration;
 mod membership;
@@ -119,26 +119,26 @@ pub(crate) fn subscription(topics: &[&str]) -> Vec<u8> {
     bytes
 }
 
-/// A coordinator, the log that it writes, and the answers that it gave.
-pub(crate) struct Bench {
+/// A coordinator, its log, and its responses.
+pub(crate) struct Harness {
     pub(crate) coordinator: GroupCoordinator,
     pub(crate) log: Vec<(Bytes, Option<Bytes>)>,
     pub(crate) now: Now,
     pub(crate) config: GroupCoordinatorConfig,
     token: u64,
-    answers: BTreeMap<RequestToken, GroupResponse>,
+    responses: BTreeMap<RequestToken, GroupResponse>,
 }
 
-impl Bench {
+impl Harness {
     pub(crate) fn new() -> Self {
-        Bench::with_config(GroupCoordinatorConfig::default())
+        Harness::with_config(GroupCoordinatorConfig::default())
     }
 
     pub(crate) fn with_config(config: GroupCoordinatorConfig) -> Self {
         let now = Now { instant: Instant::default(), wall: TimestampMs(WALL_AT_START) };
         let mut coordinator = GroupCoordinator::new(Arc::new(config.clone()));
         coordinator.start(now);
-        Bench { coordinator, log: Vec::new(), now, config, token: 0, answers: BTreeMap::new() }
+        Harness { coordinator, log: Vec::new(), now, config, token: 0, responses: BTreeMap::new() }
     }
 
     pub(crate) fn next_token(&mut self) -> RequestToken {
@@ -146,19 +146,19 @@ impl Bench {
         RequestToken(self.token)
     }
 
-    /// What the next call of [`Bench::next_token`] returns.
+    /// What the next call of [`Harness::next_token`] returns.
     pub(crate) fn peek_token(&self) -> RequestToken {
         RequestToken(self.token + 1)
     }
 
-    /// Appends a decision's records, accepts it, and keeps the answers.
+    /// Appends a decision's records, accepts it, and stores the responses.
     pub(crate) fn settle(&mut self, decision: Decision) {
         let first_offset = Offset(self.log.len() as i64);
         for record in decision.records() {
-            self.log.push(record.encode().expect("what is decided can be written"));
+            self.log.push(record.encode().expect("decided records can be encoded"));
         }
         for Reply { token, response } in self.coordinator.accept(decision, first_offset).release() {
-            assert!(self.answers.insert(token, response).is_none(), "{token:?} is answered twice");
+            assert!(self.responses.insert(token, response).is_none(), "{token:?} got two responses");
         }
     }
 
@@ -185,9 +185,9 @@ impl Bench {
         self.send_from("client", version, request)
     }
 
-    /// The answer to a request, if there is one by now.
-    pub(crate) fn answer(&mut self, token: RequestToken) -> Option<GroupResponse> {
-        self.answers.remove(&token)
+    /// The response to a request, if there is one yet.
+    pub(crate) fn take_response(&mut self, token: RequestToken) -> Option<GroupResponse> {
+        self.responses.remove(&token)
     }
 
     pub(crate) fn start_join(&mut self, join: Join) -> RequestToken {
@@ -195,23 +195,23 @@ impl Bench {
     }
 
     pub(crate) fn joined(&mut self, token: RequestToken) -> Option<JoinGroupResponse> {
-        match self.answer(token)? {
+        match self.take_response(token)? {
             GroupResponse::JoinGroup(response) => Some(response),
-            other => panic!("{other:?} answers a JoinGroup"),
+            other => panic!("expected a JoinGroup response, got {other:?}"),
         }
     }
 
-    /// A JoinGroup that is answered at once.
+    /// A JoinGroup that gets an immediate response.
     pub(crate) fn join(&mut self, join: Join) -> JoinGroupResponse {
         let token = self.start_join(join);
-        self.joined(token).expect("an answer to JoinGroup")
+        self.joined(token).expect("a JoinGroup response")
     }
 
     /// A dynamic member's two JoinGroups; the second is parked.
     pub(crate) fn start_dynamic(&mut self, join: Join) -> (String, RequestToken) {
-        let told = self.join(join.clone());
-        assert_eq!(told.error_code, ErrorCode::MemberIdRequired.code());
-        (told.member_id.clone(), self.start_join(join.member(&told.member_id)))
+        let assigned = self.join(join.clone());
+        assert_eq!(assigned.error_code, ErrorCode::MemberIdRequired.code());
+        (assigned.member_id.clone(), self.start_join(join.member(&assigned.member_id)))
     }
 
     pub(crate) fn start_sync(
@@ -239,9 +239,9 @@ impl Bench {
     }
 
     pub(crate) fn synced(&mut self, token: RequestToken) -> Option<SyncGroupResponse> {
-        match self.answer(token)? {
+        match self.take_response(token)? {
             GroupResponse::SyncGroup(response) => Some(response),
-            other => panic!("{other:?} answers a SyncGroup"),
+            other => panic!("expected a SyncGroup response, got {other:?}"),
         }
     }
 
@@ -263,13 +263,13 @@ impl Bench {
             group_instance_id: instance_id.map(str::to_owned),
         };
         let token = self.send(4, GroupRequest::Heartbeat(request));
-        match self.answer(token) {
+        match self.take_response(token) {
             Some(GroupResponse::Heartbeat(response)) => ErrorCode::from_code(response.error_code),
-            other => panic!("{other:?} answers a Heartbeat"),
+            other => panic!("expected a Heartbeat response, got {other:?}"),
         }
     }
 
-    /// Who is named by (member id, instance id) leaves; the errors, one each.
+    /// Removes the members given as (member id, instance id), and returns each one's error.
     pub(crate) fn leave(&mut self, group_id: &str, members: &[(&str, Option<&str>)]) -> Vec<ErrorCode> {
         let request = LeaveGroupRequest {
             group_id: group_id.to_owned(),
@@ -284,16 +284,16 @@ impl Bench {
             ..LeaveGroupRequest::default()
         };
         let token = self.send(5, GroupRequest::LeaveGroup(request));
-        match self.answer(token) {
+        match self.take_response(token) {
             Some(GroupResponse::LeaveGroup(response)) => {
                 assert_eq!(response.error_code, 0);
                 response.members.iter().map(|member| ErrorCode::from_code(member.error_code)).collect()
             }
-            other => panic!("{other:?} answers a LeaveGroup"),
+            other => panic!("expected a LeaveGroup response, got {other:?}"),
         }
     }
 
-    /// Commits one offset; generation -1 and no member id for who is no member.
+    /// Commits one offset. A non-member uses generation -1 and no member id.
     pub(crate) fn commit(
         &mut self,
         version: i16,
@@ -307,11 +307,11 @@ impl Bench {
 
     pub(crate) fn send_commit(&mut self, version: i16, request: OffsetCommitRequest) -> ErrorCode {
         let token = self.send(version, GroupRequest::OffsetCommit(request));
-        match self.answer(token) {
+        match self.take_response(token) {
             Some(GroupResponse::OffsetCommit(response)) => {
                 ErrorCode::from_code(response.topics[0].partitions[0].error_code)
             }
-            other => panic!("{other:?} answers an OffsetCommit"),
+            other => panic!("expected an OffsetCommit response, got {other:?}"),
         }
     }
 
@@ -334,7 +334,7 @@ impl Bench {
     }
 
     /// Lets time pass, deadline by deadline.
-    pub(crate) fn pass(&mut self, milliseconds: u64) {
+    pub(crate) fn advance_ms(&mut self, milliseconds: u64) {
         let end = self.now.instant + Duration::from_millis(milliseconds);
         while let Some(deadline) = self.coordinator.next_deadline().filter(|deadline| *deadline <= end) {
             self.set_clock(deadline.max(self.now.instant));
@@ -356,7 +356,8 @@ impl Bench {
     pub(crate) fn rebuilt(&self) -> GroupCoordinator {
         let mut coordinator = GroupCoordinator::new(Arc::new(self.config.clone()));
         for (offset, (key, value)) in self.log.iter().enumerate() {
-            let record = LogRecord::decode(key.clone(), value.clone()).expect("what we write can be read");
+            let record =
+                LogRecord::decode(key.clone(), value.clone()).expect("written records can be decoded");
             let position = RecordPosition { offset: Offset(offset as i64), producer_id: ProducerId::NONE };
             coordinator.apply(&record, position);
         }
@@ -364,7 +365,7 @@ impl Bench {
         coordinator
     }
 
-    /// Another node takes over; the answers to what was parked.
+    /// Fails over to another node, and returns the replies to the parked requests.
     pub(crate) fn fail_over(&mut self) -> Vec<Reply> {
         let rebuilt = self.rebuilt();
         std::mem::replace(&mut self.coordinator, rebuilt).stop()
@@ -374,16 +375,18 @@ impl Bench {
         self.coordinator.group_state(group_id)
     }
 
-    /// A stable group of `count` dynamic members with the session and rebalance timeouts of [`Join::new`]: their joins,
-    /// the leader first. Everybody is assigned its own name.
+    /// Creates a stable group of `count` dynamic members with the timeouts of [`Join::new`], and returns their JoinGroup
+    /// responses, the leader's first. Each member's assignment is its own id.
     pub(crate) fn stable_group(&mut self, group_id: &str, count: usize) -> Vec<JoinGroupResponse> {
         let joins: Vec<RequestToken> =
             (0..count).map(|_| self.start_dynamic(Join::new(group_id)).1).collect();
-        self.pass(self.config.group_initial_rebalance_delay.as_millis() as u64 * (1 + u64::from(count > 1)));
+        self.advance_ms(
+            self.config.group_initial_rebalance_delay.as_millis() as u64 * (1 + u64::from(count > 1)),
+        );
         self.complete(group_id, joins)
     }
 
-    /// Syncs everybody whose join was answered.
+    /// Sends SyncGroup for each completed join.
     pub(crate) fn complete(&mut self, group_id: &str, joins: Vec<RequestToken>) -> Vec<JoinGroupResponse> {
         let mut joined: Vec<JoinGroupResponse> =
             joins.into_iter().map(|token| self.joined(token).expect("the rebalance is over")).collect();

@@ -1,4 +1,4 @@
-//! The deadlines of groups: at most one for each [`Timer`], set anew or cancelled by name.
+//! Group timers: at most one deadline per [`Timer`], which can be rescheduled or cancelled.
 //!
 //! A clone shares its structure with the original, as all state of a coordinator does.
 
@@ -10,13 +10,13 @@ use model::Instant;
 /// What a deadline is for.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Timer {
-    /// A member, or one that was told to join again under its new id, has not been heard of.
+    /// The session of a member or a pending member expires.
     Session { group_id: Arc<str>, member_id: Arc<str> },
-    /// The wait for members to join ends.
+    /// The wait for JoinGroup requests ends.
     Join { group_id: Arc<str> },
-    /// The wait for members to fetch their assignment ends.
+    /// The wait for SyncGroup requests ends.
     Sync { group_id: Arc<str> },
-    /// Expired offsets are to be looked for, in the groups after this one, or from the first on.
+    /// The next scan for expired offsets, in the groups after `after` or from the first.
     OffsetExpiry { after: Option<Arc<str>> },
 }
 

@@ -1,15 +1,16 @@
-//! One group on its way from one state to the next: the rebalance protocol.
+//! State transitions of one group: the classic rebalance protocol.
 //!
-//! A rebalance has two phases. In *PreparingRebalance* the group waits until every member has sent JoinGroup, at most
-//! for the longest rebalance timeout among them; dynamic members that did not come are removed, static ones stay. The
-//! first rebalance of an empty group waits for `group.initial.rebalance.delay.ms` instead, and as long again whenever
-//! somebody new came meanwhile, up to the rebalance timeout. Then the generation grows, all joins are answered at once,
-//! the leader's with everybody's metadata, and in *CompletingRebalance* the group waits for the leader's SyncGroup; its
-//! assignment is the record that makes the generation last. Who does not send SyncGroup within the rebalance timeout is
-//! removed, which makes the group rebalance again. An answer to a parked request is also a sign of life: sessions start
-//! anew with it.
+//! A rebalance has two phases. In *PreparingRebalance* the group waits until every member has sent JoinGroup, for at most
+//! the longest rebalance timeout among them. Dynamic members that did not rejoin are removed; static ones stay. The first
+//! rebalance of an empty group waits for `group.initial.rebalance.delay.ms` instead, and again whenever a new member
+//! joined meanwhile, up to the rebalance timeout.
 //!
-//! Works on a copy of the group and collects what is to happen; [`Transition::into_decision`] is the result.
+//! Then the generation is bumped and all JoinGroup responses are sent, the leader's with every member's metadata. In
+//! *CompletingRebalance* the group waits for the leader's SyncGroup, whose assignment is recorded and makes the
+//! generation durable. A member that sends no SyncGroup within the rebalance timeout is removed, which starts another
+//! rebalance. Responding to a parked request restarts the member's session.
+//!
+//! A transition works on a copy of the group and collects its effects; [`Transition::into_decision`] returns them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,9 +22,9 @@ use wire::{JoinGroupResponse, SyncGroupResponse};
 
 use crate::config::GroupCoordinatorConfig;
 use crate::decision::{Change, Decision};
-use crate::group::{Group, GroupState, InitialDelay, Member, Waiting};
+use crate::group::{Group, GroupState, InitialDelay, Member, ParkedRequest};
 use crate::record::GroupRecord;
-use crate::request::{GroupResponse, Now, Reply, RequestToken, join_error, shape_join, sync_error};
+use crate::request::{GroupResponse, Now, Reply, RequestToken, adapt_join_response, join_error, sync_error};
 use crate::timers::Timer;
 
 pub(crate) struct Transition<'a> {
@@ -55,7 +56,7 @@ impl<'a> Transition<'a> {
         Decision { revision, records: self.records, changes, replies: self.replies, timer }
     }
 
-    /// Only the answers, of a group that does not become a state.
+    /// Returns the replies and discards the changes to the group.
     pub(crate) fn into_replies(self) -> Vec<Reply> {
         self.replies
     }
@@ -64,7 +65,7 @@ impl<'a> Transition<'a> {
         self.replies.push(Reply { token, response });
     }
 
-    /// Puts the group as it now is on record.
+    /// Adds a record with the group's current state.
     pub(crate) fn record_group(&mut self) {
         self.records.push(GroupRecord::Group {
             group_id: self.group_id.to_string(),
@@ -76,7 +77,7 @@ impl<'a> Transition<'a> {
         self.records.push(record);
     }
 
-    /// Starts or continues a rebalance because of something that a member did.
+    /// Starts or continues a rebalance that a member triggered.
     pub(crate) fn rebalance(&mut self, reason: &str) {
         match self.group.state {
             GroupState::PreparingRebalance => self.complete_join_if_all_joined(),
@@ -86,7 +87,7 @@ impl<'a> Transition<'a> {
         }
     }
 
-    /// Leaves whatever phase the group is in and waits for everybody to join again.
+    /// Enters PreparingRebalance and waits for all members to rejoin.
     pub(crate) fn prepare_rebalance(&mut self, reason: &str) {
         if self.group.state == GroupState::CompletingRebalance {
             self.abandon_sync();
@@ -114,7 +115,7 @@ impl<'a> Transition<'a> {
         }
     }
 
-    /// Goes on when nobody is missing any more. An initial rebalance waits out its delay all the same.
+    /// Completes the join phase if all members have joined. An initial rebalance still waits for its delay.
     pub(crate) fn complete_join_if_all_joined(&mut self) {
         let is_preparing = self.group.state == GroupState::PreparingRebalance;
         if is_preparing && self.group.initial_delay.is_none() && self.group.has_all_joined() {
@@ -122,7 +123,7 @@ impl<'a> Transition<'a> {
         }
     }
 
-    /// The wait for members is over.
+    /// Handles the end of the wait for JoinGroup requests.
     pub(crate) fn on_join_deadline(&mut self) {
         let Some(delay) = self.group.initial_delay else {
             if self.group.state == GroupState::PreparingRebalance {
@@ -158,7 +159,7 @@ impl<'a> Transition<'a> {
             }
         }
         if !self.group.elect_joined_leader() && self.group.member_count() > 0 {
-            // Only static members are left and none came: their sessions decide who is still there.
+            // Only static members remain and none has rejoined. Wait until one does or their sessions expire.
             self.schedule_join(self.group.rebalance_timeout_ms());
             return;
         }
@@ -167,7 +168,7 @@ impl<'a> Transition<'a> {
             group_id = &*self.group_id,
             generation = self.group.generation,
             members = self.group.member_count(),
-            "group has a new generation"
+            "started a new group generation"
         );
         if self.group.state == GroupState::Empty {
             self.record_group();
@@ -175,7 +176,7 @@ impl<'a> Transition<'a> {
         }
         for member_id in self.group.member_ids() {
             let response = self.join_response(&member_id, self.group.is_leader(&member_id));
-            self.answer_join(&member_id, response);
+            self.respond_to_join(&member_id, response);
             self.group.edit(&member_id, |member| member.is_new = false);
             self.group.pending_syncs.insert(member_id.clone());
             self.restart_session(&member_id);
@@ -184,7 +185,7 @@ impl<'a> Transition<'a> {
         self.schedule(Timer::Sync { group_id: self.group_id.clone() }, timeout_ms);
     }
 
-    /// The wait for members to fetch their assignment is over.
+    /// Removes the members that did not send SyncGroup in time.
     pub(crate) fn on_sync_deadline(&mut self) {
         let awaits_syncs = matches!(self.group.state, GroupState::CompletingRebalance | GroupState::Stable);
         if !awaits_syncs || self.group.pending_syncs.is_empty() {
@@ -194,10 +195,10 @@ impl<'a> Transition<'a> {
             self.cancel_session(&member_id);
             self.group.remove(&member_id);
         }
-        self.prepare_rebalance("members did not sync in time");
+        self.prepare_rebalance("members did not send SyncGroup within the rebalance timeout");
     }
 
-    /// A member has not been heard of for its session timeout, or did not come back with the id given to it.
+    /// Handles an expired session: a member missed its heartbeats, or a pending member did not rejoin with its id.
     pub(crate) fn on_session_deadline(&mut self, member_id: &str) {
         if self.group.is_pending(member_id) {
             self.group.remove_pending(member_id);
@@ -208,13 +209,13 @@ impl<'a> Transition<'a> {
         }
         let Some(member) = self.group.member(member_id).cloned() else { return };
         mistakes::inject!(SilentMemberStays => return);
-        if member.is_excused() {
+        if member.is_awaiting_response() {
             return;
         }
         tracing::info!(
             group_id = &*self.group_id,
             member_id,
-            "member is silent and is removed from its group"
+            "member missed its heartbeats for the session timeout; removing it from the group"
         );
         self.remove_member(&member);
         match self.group.state {
@@ -226,7 +227,7 @@ impl<'a> Transition<'a> {
         }
     }
 
-    /// The leader's assignment arrived: the generation is complete. Members without one get an empty one.
+    /// Completes the generation with the leader's assignment. Members that it omits get an empty one.
     pub(crate) fn complete_sync(&mut self, assignment: impl Fn(&str) -> Option<Bytes>) {
         for member_id in self.group.member_ids() {
             let assigned = assignment(&member_id).unwrap_or_default();
@@ -237,7 +238,7 @@ impl<'a> Transition<'a> {
         mistakes::inject!(AssignmentIsNotRecorded => self.records.pop());
         for member_id in self.group.member_ids() {
             let response = self.sync_response(&member_id);
-            if self.answer_sync(&member_id, response) {
+            if self.respond_to_sync(&member_id, response) {
                 self.restart_session(&member_id);
             }
         }
@@ -246,30 +247,30 @@ impl<'a> Transition<'a> {
     fn abandon_sync(&mut self) {
         for member_id in self.group.member_ids() {
             self.group.edit(&member_id, |member| member.assignment = Bytes::new());
-            if self.answer_sync(&member_id, sync_error(ErrorCode::RebalanceInProgress)) {
+            if self.respond_to_sync(&member_id, sync_error(ErrorCode::RebalanceInProgress)) {
                 self.restart_session(&member_id);
             }
         }
     }
 
-    /// Takes a member out of the group, and answers it if it waits.
+    /// Removes a member and fails its parked requests.
     pub(crate) fn remove_member(&mut self, member: &Member) {
         self.cancel_session(&member.id);
         self.group.remove(&member.id);
-        self.answer_removed(member, "", ErrorCode::UnknownMemberId);
+        self.fail_parked_requests(member, "", ErrorCode::UnknownMemberId);
     }
 
-    /// Answers what a member that is no more still waits for.
-    pub(crate) fn answer_removed(&mut self, member: &Member, member_id: &str, error: ErrorCode) {
-        if let Some(Waiting { token, version }) = member.awaiting_join {
+    /// Fails the parked requests of a removed member.
+    pub(crate) fn fail_parked_requests(&mut self, member: &Member, member_id: &str, error: ErrorCode) {
+        if let Some(ParkedRequest { token, version }) = member.awaiting_join {
             self.reply(token, GroupResponse::JoinGroup(join_error(version, member_id, error)));
         }
-        if let Some(Waiting { token, .. }) = member.awaiting_sync {
+        if let Some(ParkedRequest { token, .. }) = member.awaiting_sync {
             self.reply(token, GroupResponse::SyncGroup(sync_error(error)));
         }
     }
 
-    /// What a member is told of the current generation; the metadata of all members only if asked for.
+    /// A member's JoinGroup response for the current generation, with every member's metadata if `with_members`.
     pub(crate) fn join_response(&self, member_id: &str, with_members: bool) -> JoinGroupResponse {
         let group = &self.group;
         let members = if with_members { group.subscriptions() } else { Vec::new() };
@@ -305,33 +306,35 @@ impl<'a> Transition<'a> {
         }
     }
 
-    /// Parks a JoinGroup. If the member's previous one still waits, that one is told to try again.
-    pub(crate) fn await_join(&mut self, member_id: &str, waiting: Waiting) {
+    /// Parks a JoinGroup. If the member's previous one is still parked, it gets REBALANCE_IN_PROGRESS.
+    pub(crate) fn await_join(&mut self, member_id: &str, waiting: ParkedRequest) {
         let response = |version| join_error(version, member_id, ErrorCode::RebalanceInProgress);
         let previous = self.group.member(member_id).and_then(|member| member.awaiting_join);
-        if let Some(Waiting { token, version }) = previous {
+        if let Some(ParkedRequest { token, version }) = previous {
             self.reply(token, GroupResponse::JoinGroup(response(version)));
         }
         self.group.edit(member_id, |member| member.awaiting_join = Some(waiting));
     }
 
     /// Parks a SyncGroup, as [`Transition::await_join`] does a JoinGroup.
-    pub(crate) fn await_sync(&mut self, member_id: &str, waiting: Waiting) {
-        self.answer_sync(member_id, sync_error(ErrorCode::RebalanceInProgress));
+    pub(crate) fn await_sync(&mut self, member_id: &str, waiting: ParkedRequest) {
+        self.respond_to_sync(member_id, sync_error(ErrorCode::RebalanceInProgress));
         self.group.edit(member_id, |member| member.awaiting_sync = Some(waiting));
     }
 
-    fn answer_join(&mut self, member_id: &str, response: JoinGroupResponse) {
-        let Some(Waiting { token, version }) = self.group.member(member_id).and_then(|m| m.awaiting_join)
+    fn respond_to_join(&mut self, member_id: &str, response: JoinGroupResponse) {
+        let Some(ParkedRequest { token, version }) =
+            self.group.member(member_id).and_then(|m| m.awaiting_join)
         else {
             return;
         };
         self.group.edit(member_id, |member| member.awaiting_join = None);
-        self.reply(token, GroupResponse::JoinGroup(shape_join(version, response)));
+        self.reply(token, GroupResponse::JoinGroup(adapt_join_response(version, response)));
     }
 
-    fn answer_sync(&mut self, member_id: &str, response: SyncGroupResponse) -> bool {
-        let Some(Waiting { token, .. }) = self.group.member(member_id).and_then(|m| m.awaiting_sync) else {
+    fn respond_to_sync(&mut self, member_id: &str, response: SyncGroupResponse) -> bool {
+        let Some(ParkedRequest { token, .. }) = self.group.member(member_id).and_then(|m| m.awaiting_sync)
+        else {
             return false;
         };
         self.group.edit(member_id, |member| member.awaiting_sync = None);
@@ -339,7 +342,7 @@ impl<'a> Transition<'a> {
         true
     }
 
-    /// The member was heard of: its session starts anew.
+    /// Restarts a member's session timer.
     pub(crate) fn restart_session(&mut self, member_id: &str) {
         let Some(member) = self.group.member(member_id) else { return };
         let timeout_ms = i64::from(member.session_timeout_ms);
@@ -355,7 +358,7 @@ impl<'a> Transition<'a> {
         self.cancel(Timer::Session { group_id: self.group_id.clone(), member_id: Arc::from(member_id) });
     }
 
-    /// Everybody of this generation has asked for the assignment.
+    /// Cancels the sync timer, once every member has sent SyncGroup.
     pub(crate) fn cancel_sync_deadline(&mut self) {
         self.cancel(Timer::Sync { group_id: self.group_id.clone() });
     }

@@ -1,4 +1,4 @@
-//! Records: those that Apache Kafka writes are read, ours are the same bytes, and those of other groups stay.
+//! Apache Kafka's records are read, ours have the same bytes, and those of non-classic groups are preserved.
 
 use super::*;
 
@@ -38,22 +38,22 @@ fn kafkas_records_are_read_and_written_back_byte_for_byte() {
     }
 }
 
-/// A group that Apache Kafka left behind goes on here.
+/// A group that Apache Kafka wrote keeps working.
 #[test]
 fn kafkas_group_is_taken_over() {
-    let mut bench = Bench::new();
+    let mut harness = Harness::new();
     for (key, value) in [(KAFKA_COMMIT_KEY, KAFKA_COMMIT), (KAFKA_GROUP_KEY, KAFKA_STABLE_GROUP)] {
-        bench.log.push((hex(key), Some(hex(value))));
+        harness.log.push((hex(key), Some(hex(value))));
     }
-    bench.fail_over();
-    let committed = bench.coordinator.offsets().get("g1", "t", 0).map(|committed| committed.offset);
-    assert_eq!((committed, bench.state("g1")), (Some(7), Some(GroupState::Empty)));
-    let described = bench.coordinator.describe_group("sg1x", 6);
+    harness.fail_over();
+    let committed = harness.coordinator.offsets().get("g1", "t", 0).map(|committed| committed.offset);
+    assert_eq!((committed, harness.state("g1")), (Some(7), Some(GroupState::Empty)));
+    let described = harness.coordinator.describe_group("sg1x", 6);
     assert_eq!(
         (described.group_state.as_str(), &described.members[0].member_assignment[..]),
         ("Stable", &b"asg"[..])
     );
-    let restarted = bench.join(Join::new("sg1x").instance("i1"));
+    let restarted = harness.join(Join::new("sg1x").instance("i1"));
     assert_eq!((restarted.generation_id, restarted.skip_assignment), (1, true));
     // Other than its member ids and time, what we write is what Kafka wrote.
     let LogRecord::Served(GroupRecord::Group { value: Some(kafka), .. }) =
@@ -61,7 +61,7 @@ fn kafkas_group_is_taken_over() {
     else {
         panic!("a group")
     };
-    let (key, value) = bench.log.last().unwrap().clone();
+    let (key, value) = harness.log.last().unwrap().clone();
     let LogRecord::Served(GroupRecord::Group { value: Some(ours), .. }) =
         LogRecord::decode(key, value).unwrap()
     else {
@@ -77,7 +77,7 @@ fn kafkas_group_is_taken_over() {
 /// Version 0 of the key, as brokers before 0.9 wrote it.
 #[test]
 fn the_oldest_commits_are_read() {
-    let mut bench = Bench::new();
+    let mut harness = Harness::new();
     let key = GroupRecordKey::LegacyOffsetCommit(LegacyOffsetCommitKey {
         group: "g".to_owned(),
         topic: "t".to_owned(),
@@ -85,26 +85,26 @@ fn the_oldest_commits_are_read() {
     });
     let value =
         LegacyOffsetCommitValue { offset: 42, metadata: "m".to_owned(), commit_timestamp: WALL_AT_START };
-    bench.log.push((key.encode().unwrap(), Some(wire::encode_versioned(&value, 0).unwrap())));
-    bench.fail_over();
-    assert_eq!(bench.fetch("g", "t", 1), 42);
+    harness.log.push((key.encode().unwrap(), Some(wire::encode_versioned(&value, 0).unwrap())));
+    harness.fail_over();
+    assert_eq!(harness.fetch("g", "t", 1), 42);
 }
 
 #[test]
-fn damaged_and_unknown_records_are_told_apart() {
+fn corrupt_and_unknown_records_give_different_errors() {
     let unknown = LogRecord::decode(hex("7fff0001"), Some(hex("0000")));
     assert!(matches!(unknown, Err(DecodeError::UnknownType { .. })), "{unknown:?}");
     for end in 0..KAFKA_COMMIT.len() / 2 {
         let value = hex(KAFKA_COMMIT).slice(..end);
-        assert!(LogRecord::decode(hex(KAFKA_COMMIT_KEY), Some(value)).is_err(), "cut at {end}");
+        assert!(LogRecord::decode(hex(KAFKA_COMMIT_KEY), Some(value)).is_err(), "truncated at {end}");
     }
     let newer = LogRecord::decode(hex(KAFKA_GROUP_KEY), Some(hex("0063")));
     assert!(matches!(newer, Err(DecodeError::UnknownVersion { .. })), "{newer:?}");
 }
 
-/// Bytes that were changed on disk are an error, or a group that works.
+/// Corrupt bytes decode to an error or to a consistent group.
 #[test]
-fn changed_bytes_do_no_harm() {
+fn flipped_bits_never_load_an_inconsistent_group() {
     let (key, value) = (hex(KAFKA_GROUP_KEY), hex(KAFKA_STABLE_GROUP));
     let mut groups = 0;
     for at in 0..value.len() {
@@ -113,20 +113,20 @@ fn changed_bytes_do_no_harm() {
             changed[at] ^= 1 << bit;
             let Ok(record) = LogRecord::decode(key.clone(), Some(Bytes::from(changed))) else { continue };
             groups += 1;
-            let mut bench = Bench::new();
-            bench
+            let mut harness = Harness::new();
+            harness
                 .coordinator
                 .apply(&record, RecordPosition { offset: Offset(0), producer_id: ProducerId::NONE });
-            bench.coordinator.start(bench.now);
-            bench.coordinator.group("sg1x").unwrap().1.check();
-            bench.start_join(Join::new("sg1x").instance("i1"));
+            harness.coordinator.start(harness.now);
+            harness.coordinator.group("sg1x").unwrap().1.check();
+            harness.start_join(Join::new("sg1x").instance("i1"));
         }
     }
     assert!(groups > 500, "{groups}");
 }
 
 #[test]
-fn what_no_coordinator_writes_is_put_right() {
+fn an_inconsistent_group_record_is_repaired() {
     let LogRecord::Served(GroupRecord::Group { group_id, value: Some(mut value) }) =
         decode(KAFKA_GROUP_KEY, Some(KAFKA_STABLE_GROUP))
     else {
@@ -135,10 +135,10 @@ fn what_no_coordinator_writes_is_put_right() {
     value.members.push(value.members[0].clone());
     value.leader = Some("nobody".to_owned());
     value.protocol = None;
-    let mut bench = Bench::new();
+    let mut harness = Harness::new();
     let record = LogRecord::Served(GroupRecord::Group { group_id, value: Some(value) });
-    bench.coordinator.apply(&record, RecordPosition { offset: Offset(0), producer_id: ProducerId::NONE });
-    let (_, group) = bench.coordinator.group("sg1x").unwrap();
+    harness.coordinator.apply(&record, RecordPosition { offset: Offset(0), producer_id: ProducerId::NONE });
+    let (_, group) = harness.coordinator.group("sg1x").unwrap();
     group.check();
     assert_eq!((group.member_count(), group.protocol.as_deref()), (1, Some("")));
 }
@@ -147,53 +147,55 @@ fn consumer_group_key(group_id: &str) -> GroupRecordKey {
     GroupRecordKey::ConsumerGroupMetadata(ConsumerGroupMetadataKey { group_id: group_id.to_owned() })
 }
 
-/// A group of another kind answers clear errors, and nothing is ever written over it; its offsets can be read.
+/// Requests for a non-classic group get clear errors and never overwrite it. Its offsets can be read.
 #[test]
 fn groups_of_other_kinds_are_left_alone() {
-    let mut bench = Bench::new();
-    bench.commit(9, "new", (-1, ""), ("t", 0, 5));
+    let mut harness = Harness::new();
+    harness.commit(9, "new", (-1, ""), ("t", 0, 5));
     let member = ConsumerGroupMemberMetadataKey { group_id: "new".to_owned(), member_id: "m".to_owned() };
     let keys = [consumer_group_key("new"), GroupRecordKey::ConsumerGroupMemberMetadata(member)];
     for key in &keys {
-        bench.log.push((key.encode().unwrap(), Some(Bytes::from_static(b"not read"))));
+        harness.log.push((key.encode().unwrap(), Some(Bytes::from_static(b"not read"))));
     }
-    bench.fail_over();
-    let written = bench.log.len();
-    assert_eq!(bench.coordinator.foreign_kind("new"), Some(ForeignGroupKind::Consumer));
-    assert_eq!(bench.fetch("new", "t", 0), 5);
-    assert_eq!(bench.join(Join::new("new")).error_code, ErrorCode::InconsistentGroupProtocol.code());
-    assert_eq!(bench.heartbeat("new", 1, "m"), ErrorCode::UnknownMemberId);
-    assert_eq!(bench.leave("new", &[("m", None)]), [ErrorCode::UnknownMemberId]);
-    assert_eq!(bench.commit(9, "new", (1, "m"), ("t", 0, 9)), ErrorCode::UnsupportedVersion);
-    assert_eq!(bench.commit(9, "new", (-1, ""), ("t", 0, 9)), ErrorCode::UnsupportedVersion);
+    harness.fail_over();
+    let written = harness.log.len();
+    assert_eq!(harness.coordinator.foreign_kind("new"), Some(ForeignGroupKind::Consumer));
+    assert_eq!(harness.fetch("new", "t", 0), 5);
+    assert_eq!(harness.join(Join::new("new")).error_code, ErrorCode::InconsistentGroupProtocol.code());
+    assert_eq!(harness.heartbeat("new", 1, "m"), ErrorCode::UnknownMemberId);
+    assert_eq!(harness.leave("new", &[("m", None)]), [ErrorCode::UnknownMemberId]);
+    assert_eq!(harness.commit(9, "new", (1, "m"), ("t", 0, 9)), ErrorCode::UnsupportedVersion);
+    assert_eq!(harness.commit(9, "new", (-1, ""), ("t", 0, 9)), ErrorCode::UnsupportedVersion);
     let delete = DeleteGroupsRequest { groups_names: vec!["new".to_owned()] };
-    let token = bench.send(2, GroupRequest::DeleteGroups(delete));
-    let Some(GroupResponse::DeleteGroups(deleted)) = bench.answer(token) else { panic!("no answer") };
+    let token = harness.send(2, GroupRequest::DeleteGroups(delete));
+    let Some(GroupResponse::DeleteGroups(deleted)) = harness.take_response(token) else {
+        panic!("no response")
+    };
     assert_eq!(deleted.results[0].error_code, ErrorCode::UnsupportedVersion.code());
-    let described = bench.coordinator.describe_group("new", 6);
+    let described = harness.coordinator.describe_group("new", 6);
     assert_eq!(described.error_code, ErrorCode::GroupIdNotFound.code());
     assert_eq!(
         described.error_message.as_deref(),
         Some("Group new is a consumer group, not a classic group.")
     );
-    let listed = bench.coordinator.list_groups(&ListGroupsRequest::default());
+    let listed = harness.coordinator.list_groups(&ListGroupsRequest::default());
     assert_eq!(
         (listed.len(), listed[0].group_type.as_str(), listed[0].group_state.as_str()),
         (1, "consumer", "Unknown")
     );
-    bench.pass(30 * 24 * 60 * 60 * 1_000);
-    assert_eq!((bench.log.len(), bench.fetch("new", "t", 0)), (written, 5));
+    harness.advance_ms(30 * 24 * 60 * 60 * 1_000);
+    assert_eq!((harness.log.len(), harness.fetch("new", "t", 0)), (written, 5));
 
     // When its last record is deleted, the name is free.
     for key in &keys {
-        bench.log.push((key.encode().unwrap(), None));
+        harness.log.push((key.encode().unwrap(), None));
     }
-    bench.fail_over();
-    assert_eq!(bench.coordinator.foreign_kind("new"), None);
-    assert_eq!(bench.stable_group("new", 1)[0].generation_id, 1);
+    harness.fail_over();
+    assert_eq!(harness.coordinator.foreign_kind("new"), None);
+    assert_eq!(harness.stable_group("new", 1)[0].generation_id, 1);
 }
 
-/// Offsets of a transaction count from its marker on, unless they were committed anew since.
+/// Transactional offsets take effect at their marker, unless a later commit replaced them.
 #[test]
 fn transactional_offsets_wait_for_their_marker() {
     let commit = |offset: i64| {
@@ -205,26 +207,26 @@ fn transactional_offsets_wait_for_their_marker() {
     };
     let at =
         |offset, producer_id| RecordPosition { offset: Offset(offset), producer_id: ProducerId(producer_id) };
-    let mut bench = Bench::new();
-    bench.coordinator.apply(&commit(1), at(0, -1));
-    bench.coordinator.apply(&commit(2), at(1, 77));
+    let mut harness = Harness::new();
+    harness.coordinator.apply(&commit(1), at(0, -1));
+    harness.coordinator.apply(&commit(2), at(1, 77));
     let pending = OffsetFetchRequestGroup { group_id: "g".to_owned(), topics: None, ..Default::default() };
-    let fetched = |bench: &Bench, require_stable| {
-        let response = bench.coordinator.fetch_offsets(&pending, 8, require_stable, &Topics);
+    let fetched = |harness: &Harness, require_stable| {
+        let response = harness.coordinator.fetch_offsets(&pending, 8, require_stable, &Topics);
         let partition = &response.topics[0].partitions[0];
         (partition.committed_offset, ErrorCode::from_code(partition.error_code))
     };
-    assert_eq!(fetched(&bench, true), (-1, ErrorCode::UnstableOffsetCommit));
-    assert_eq!(fetched(&bench, false), (1, ErrorCode::None));
-    bench.coordinator.apply_end_transaction(ProducerId(77), true);
-    assert_eq!(fetched(&bench, true), (2, ErrorCode::None));
+    assert_eq!(fetched(&harness, true), (-1, ErrorCode::UnstableOffsetCommit));
+    assert_eq!(fetched(&harness, false), (1, ErrorCode::None));
+    harness.coordinator.apply_end_transaction(ProducerId(77), true);
+    assert_eq!(fetched(&harness, true), (2, ErrorCode::None));
 
-    bench.coordinator.apply(&commit(3), at(2, 77));
-    bench.coordinator.apply_end_transaction(ProducerId(77), false);
-    assert_eq!(fetched(&bench, true), (2, ErrorCode::None), "aborted");
+    harness.coordinator.apply(&commit(3), at(2, 77));
+    harness.coordinator.apply_end_transaction(ProducerId(77), false);
+    assert_eq!(fetched(&harness, true), (2, ErrorCode::None), "aborted");
 
-    bench.coordinator.apply(&commit(4), at(3, 77));
-    bench.coordinator.apply(&commit(5), at(4, -1));
-    bench.coordinator.apply_end_transaction(ProducerId(77), true);
-    assert_eq!(fetched(&bench, true), (5, ErrorCode::None), "the later one in the log");
+    harness.coordinator.apply(&commit(4), at(3, 77));
+    harness.coordinator.apply(&commit(5), at(4, -1));
+    harness.coordinator.apply_end_transaction(ProducerId(77), true);
+    assert_eq!(fetched(&harness, true), (5, ErrorCode::None), "the later one in the log");
 }

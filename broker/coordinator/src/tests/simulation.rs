@@ -1,8 +1,8 @@
 //! Random clients against a coordinator whose log loses its uncommitted end now and then.
 //!
 //! Clients join, sync, send heartbeats, commit, leave, die silently and restart, static ones under their instance id.
-//! The log is committed in jumps; answers reach clients only then. Appends fail, and coordinators are replaced by ones
-//! that are built from the committed records alone. What must hold is in [`World::check`] and where answers arrive.
+//! The log is committed in jumps, and only then do responses reach clients. Appends fail, and coordinators are replaced
+//! by ones built from the committed records alone. The invariants are in [`World::check`] and the response handlers.
 
 use std::collections::VecDeque;
 
@@ -36,14 +36,14 @@ impl Random {
 #[derive(Clone, Debug, PartialEq)]
 enum Phase {
     Out,
-    /// Waits for the answer to a request.
-    Asking(RequestToken, Asked),
+    /// Waits for the response to a request.
+    Awaiting(RequestToken, RequestKind),
     Joined(Box<JoinGroupResponse>),
     In,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-enum Asked {
+enum RequestKind {
     Join,
     Sync,
     Heartbeat,
@@ -60,25 +60,25 @@ struct Client {
     generation: i32,
     phase: Phase,
     /// Changes what it subscribes with, so that it must rebalance.
-    edition: u64,
+    subscription_version: u64,
 }
 
 struct World {
     seed: u64,
     random: Random,
-    bench: Bench,
+    harness: Harness,
     /// How much of the log survives the loss of the coordinator.
     committed: usize,
-    held: VecDeque<Held>,
+    pending: VecDeque<Held>,
     clients: Vec<Client>,
-    /// Counts assignments, so that each is told from every other.
+    /// Numbers the assignments, so that each is unique.
     attempts: u64,
-    /// Which of them members of a generation were given.
+    /// The assignment that each generation's members received.
     attempt_of_generation: BTreeMap<i32, u64>,
     offsets: BTreeMap<i32, i64>,
-    /// Commits that are on their way: they count even if who made them is gone.
+    /// Commits in flight. They apply even if their client is gone.
     commits: BTreeMap<RequestToken, (i32, i64)>,
-    is_calm: bool,
+    is_fault_free: bool,
     stable_seen: u64,
     fail_overs: u64,
 }
@@ -94,7 +94,7 @@ impl World {
                 member_id: String::new(),
                 generation: -1,
                 phase: Phase::Out,
-                edition: 0,
+                subscription_version: 0,
             })
             .map(|client| match client.instance_id {
                 Some(_) => Client { version: client.version.max(5), ..client },
@@ -104,15 +104,15 @@ impl World {
         World {
             seed,
             random,
-            bench: Bench::new(),
+            harness: Harness::new(),
             committed: 0,
-            held: VecDeque::new(),
+            pending: VecDeque::new(),
             clients,
             attempts: 0,
             attempt_of_generation: BTreeMap::new(),
             offsets: BTreeMap::new(),
             commits: BTreeMap::new(),
-            is_calm: false,
+            is_fault_free: false,
             stable_seen: 0,
             fail_overs: 0,
         }
@@ -125,38 +125,38 @@ impl World {
             70..80 => self.pass_up_to(3_000),
             80..95 => self.commit_log(),
             95 => self.pass_up_to(30_000),
-            96 if !self.is_calm => self.fail_over(),
-            97 if !self.is_calm => self.restart(client),
+            96 if !self.is_fault_free => self.fail_over(),
+            97 if !self.is_fault_free => self.restart(client),
             _ => {}
         }
         self.check();
     }
 
-    /// The client's process dies and another begins, which remembers nothing.
+    /// The client restarts and loses its state.
     fn restart(&mut self, client: usize) {
         let client = &mut self.clients[client];
         (client.member_id, client.generation, client.phase) = (String::new(), -1, Phase::Out);
-        client.edition += 1;
+        client.subscription_version += 1;
     }
 
     fn act(&mut self, index: usize) {
         let client = self.clients[index].clone();
         match &client.phase {
-            Phase::Asking(..) => {}
+            Phase::Awaiting(..) => {}
             Phase::Out => {
-                if self.is_calm || !self.random.one_in(4) {
+                if self.is_fault_free || !self.random.one_in(4) {
                     self.join(index);
                 }
             }
             Phase::Joined(joined) => {
-                if self.is_calm || !self.random.one_in(10) {
+                if self.is_fault_free || !self.random.one_in(10) {
                     self.sync(index, joined);
                 }
             }
             Phase::In => match self.random.below(20) {
-                0 if !self.is_calm => self.leave(index),
-                1 if !self.is_calm => {
-                    self.clients[index].edition += 1;
+                0 if !self.is_fault_free => self.leave(index),
+                1 if !self.is_fault_free => {
+                    self.clients[index].subscription_version += 1;
                     self.join(index);
                 }
                 2..8 => self.commit_offset(index),
@@ -167,12 +167,12 @@ impl World {
 
     fn join(&mut self, index: usize) {
         let client = self.clients[index].clone();
-        let metadata = [subscription(&["t"]), client.edition.to_be_bytes().to_vec()].concat();
+        let metadata = [subscription(&["t"]), client.subscription_version.to_be_bytes().to_vec()].concat();
         let mut join = Join::new(GROUP).version(client.version).timeouts(SESSION_MS, REBALANCE_MS);
         join = join.member(&client.member_id);
         join.request.group_instance_id = client.instance_id.map(str::to_owned);
         join.request.protocols = vec![protocol("range", &metadata)];
-        self.ask(index, client.version, GroupRequest::JoinGroup(join.request), Asked::Join);
+        self.send(index, client.version, GroupRequest::JoinGroup(join.request), RequestKind::Join);
     }
 
     fn sync(&mut self, index: usize, joined: &JoinGroupResponse) {
@@ -199,7 +199,7 @@ impl World {
             protocol_name: Some("range".to_owned()),
             assignments: assignments.collect(),
         };
-        self.ask(index, 5, GroupRequest::SyncGroup(request), Asked::Sync);
+        self.send(index, 5, GroupRequest::SyncGroup(request), RequestKind::Sync);
     }
 
     fn heartbeat(&mut self, index: usize) {
@@ -210,7 +210,7 @@ impl World {
             member_id: client.member_id.clone(),
             group_instance_id: client.instance_id.map(str::to_owned),
         };
-        self.ask(index, 4, GroupRequest::Heartbeat(request), Asked::Heartbeat);
+        self.send(index, 4, GroupRequest::Heartbeat(request), RequestKind::Heartbeat);
     }
 
     fn commit_offset(&mut self, index: usize) {
@@ -219,8 +219,8 @@ impl World {
         let mut request =
             commit_request(GROUP, (client.generation, &client.member_id), ("t", partition, offset));
         request.group_instance_id = client.instance_id.map(str::to_owned);
-        self.commits.insert(self.bench.peek_token(), (partition, offset));
-        self.ask(index, 9, GroupRequest::OffsetCommit(request), Asked::Commit);
+        self.commits.insert(self.harness.peek_token(), (partition, offset));
+        self.send(index, 9, GroupRequest::OffsetCommit(request), RequestKind::Commit);
     }
 
     fn leave(&mut self, index: usize) {
@@ -235,91 +235,93 @@ impl World {
             members: vec![member],
             ..LeaveGroupRequest::default()
         };
-        self.ask(index, 5, GroupRequest::LeaveGroup(request), Asked::Leave);
+        self.send(index, 5, GroupRequest::LeaveGroup(request), RequestKind::Leave);
     }
 
-    fn ask(&mut self, index: usize, version: i16, request: GroupRequest, asked: Asked) {
-        let token = self.bench.next_token();
-        self.clients[index].phase = Phase::Asking(token, asked);
-        let decision = self.bench.decide(token, "client", version, &request);
-        if !decision.records().is_empty() && !self.is_calm && self.random.one_in(10) {
-            self.bench.coordinator.refused(decision, self.bench.now);
+    fn send(&mut self, index: usize, version: i16, request: GroupRequest, kind: RequestKind) {
+        let token = self.harness.next_token();
+        self.clients[index].phase = Phase::Awaiting(token, kind);
+        let decision = self.harness.decide(token, "client", version, &request);
+        if !decision.records().is_empty() && !self.is_fault_free && self.random.one_in(10) {
+            self.harness.coordinator.refused(decision, self.harness.now);
             let response = request.append_failed(version, ErrorCode::NotEnoughReplicas);
-            self.arrive(Reply { token, response });
+            self.deliver(Reply { token, response });
             return;
         }
         self.accept(decision);
     }
 
     fn accept(&mut self, decision: Decision) {
-        let first_offset = Offset(self.bench.log.len() as i64);
+        let first_offset = Offset(self.harness.log.len() as i64);
         for record in decision.records() {
-            self.bench.log.push(record.encode().expect("what is decided can be written"));
+            self.harness.log.push(record.encode().expect("decided records can be encoded"));
         }
-        self.held.push_back(self.bench.coordinator.accept(decision, first_offset));
+        self.pending.push_back(self.harness.coordinator.accept(decision, first_offset));
     }
 
     fn commit_log(&mut self) {
-        self.committed = self.bench.log.len();
-        for held in std::mem::take(&mut self.held) {
-            held.release().into_iter().for_each(|reply| self.arrive(reply));
+        self.committed = self.harness.log.len();
+        for pending in std::mem::take(&mut self.pending) {
+            pending.release().into_iter().for_each(|reply| self.deliver(reply));
         }
         for (partition, offset) in &self.offsets {
-            assert_eq!(self.bench.fetch(GROUP, "t", *partition), *offset, "the last acknowledged commit");
+            assert_eq!(self.harness.fetch(GROUP, "t", *partition), *offset, "the last acknowledged commit");
         }
-        if !self.is_calm && self.random.one_in(8) {
+        if !self.is_fault_free && self.random.one_in(8) {
             self.check_rebuilt();
         }
     }
 
     fn fail_over(&mut self) {
         self.fail_overs += 1;
-        self.bench.log.truncate(self.committed);
-        let mut replies = self.bench.fail_over();
-        for held in std::mem::take(&mut self.held) {
-            replies.extend(held.fail(ErrorCode::NotCoordinator));
+        self.harness.log.truncate(self.committed);
+        let mut replies = self.harness.fail_over();
+        for pending in std::mem::take(&mut self.pending) {
+            replies.extend(pending.fail(ErrorCode::NotCoordinator));
         }
-        replies.into_iter().for_each(|reply| self.arrive(reply));
+        replies.into_iter().for_each(|reply| self.deliver(reply));
     }
 
     fn pass_up_to(&mut self, milliseconds: u64) {
-        let end = self.bench.now.instant + Duration::from_millis(self.random.below(milliseconds));
-        while let Some(deadline) = self.bench.coordinator.next_deadline().filter(|deadline| *deadline <= end)
+        let end = self.harness.now.instant + Duration::from_millis(self.random.below(milliseconds));
+        while let Some(deadline) =
+            self.harness.coordinator.next_deadline().filter(|deadline| *deadline <= end)
         {
-            self.bench.set_clock(deadline.max(self.bench.now.instant));
-            while let Some(decision) = self.bench.coordinator.on_timer(self.bench.now) {
-                if !decision.records().is_empty() && !self.is_calm && self.random.one_in(4) {
-                    self.bench.coordinator.refused(decision, self.bench.now);
+            self.harness.set_clock(deadline.max(self.harness.now.instant));
+            while let Some(decision) = self.harness.coordinator.on_timer(self.harness.now) {
+                if !decision.records().is_empty() && !self.is_fault_free && self.random.one_in(4) {
+                    self.harness.coordinator.refused(decision, self.harness.now);
                 } else {
                     self.accept(decision);
                 }
             }
         }
-        self.bench.set_clock(end);
+        self.harness.set_clock(end);
     }
 
-    /// An answer reaches its client, if that still waits for it.
-    fn arrive(&mut self, Reply { token, response }: Reply) {
+    /// Delivers a response, if its client still waits for it.
+    fn deliver(&mut self, Reply { token, response }: Reply) {
         if let (Some((partition, offset)), GroupResponse::OffsetCommit(response)) =
             (self.commits.remove(&token), &response)
             && response.topics[0].partitions[0].error_code == 0
         {
             self.offsets.insert(partition, offset);
         }
-        let waits = |client: &Client| matches!(&client.phase, Phase::Asking(asking, _) if *asking == token);
+        let waits =
+            |client: &Client| matches!(&client.phase, Phase::Awaiting(awaited, _) if *awaited == token);
         let Some(index) = self.clients.iter().position(waits) else { return };
-        let Phase::Asking(_, asked) = self.clients[index].phase.clone() else { return };
-        match (asked, response) {
-            (Asked::Join, GroupResponse::JoinGroup(response)) => self.on_joined(index, response),
-            (Asked::Sync, GroupResponse::SyncGroup(response)) => self.on_synced(index, &response),
-            (Asked::Heartbeat, GroupResponse::Heartbeat(response)) => {
-                self.on_answer(index, ErrorCode::from_code(response.error_code));
+        let Phase::Awaiting(_, kind) = self.clients[index].phase.clone() else { return };
+        match (kind, response) {
+            (RequestKind::Join, GroupResponse::JoinGroup(response)) => self.on_joined(index, response),
+            (RequestKind::Sync, GroupResponse::SyncGroup(response)) => self.on_synced(index, &response),
+            (RequestKind::Heartbeat, GroupResponse::Heartbeat(response)) => {
+                self.on_error_code(index, ErrorCode::from_code(response.error_code));
             }
-            (Asked::Commit, GroupResponse::OffsetCommit(response)) => {
-                self.on_answer(index, ErrorCode::from_code(response.topics[0].partitions[0].error_code));
+            (RequestKind::Commit, GroupResponse::OffsetCommit(response)) => {
+                self.on_error_code(index, ErrorCode::from_code(response.topics[0].partitions[0].error_code));
             }
-            (Asked::Leave, GroupResponse::LeaveGroup(_)) => self.restart(index),
-            (asked, response) => panic!("{response:?} answers {asked:?}"),
+            (RequestKind::Leave, GroupResponse::LeaveGroup(_)) => self.restart(index),
+            (kind, response) => panic!("expected a response to {kind:?}, got {response:?}"),
         }
     }
 
@@ -337,17 +339,17 @@ impl World {
                 client.member_id = response.member_id;
                 client.phase = Phase::Out;
             }
-            _ => self.on_answer(index, error),
+            _ => self.on_error_code(index, error),
         }
     }
 
     fn on_synced(&mut self, index: usize, response: &SyncGroupResponse) {
         let error = ErrorCode::from_code(response.error_code);
         if !error.is_none() {
-            self.on_answer(index, error);
+            self.on_error_code(index, error);
             return;
         }
-        // Everybody in a generation has what one leader sent, each its own part.
+        // All members of a generation get their parts of the same assignment.
         let client = &mut self.clients[index];
         let text = std::str::from_utf8(&response.assignment).expect("an assignment");
         let attempt: u64 = text.split(' ').next().and_then(|text| text.parse().ok()).expect("an attempt");
@@ -360,7 +362,7 @@ impl World {
     }
 
     /// What a client does about an error, as Kafka's clients do.
-    fn on_answer(&mut self, index: usize, error: ErrorCode) {
+    fn on_error_code(&mut self, index: usize, error: ErrorCode) {
         let client = &mut self.clients[index];
         match error {
             ErrorCode::None => client.phase = Phase::In,
@@ -371,18 +373,18 @@ impl World {
             ErrorCode::UnknownMemberId | ErrorCode::FencedInstanceId => {
                 (client.member_id, client.generation, client.phase) = (String::new(), -1, Phase::Out);
             }
-            other => panic!("{other} was not to be expected"),
+            other => panic!("unexpected error {other}"),
         }
     }
 
     fn check(&self) {
-        let timers = |timer: &Timer| self.bench.coordinator.deadline_of(timer).is_some();
-        for (group_id, group) in self.bench.coordinator.groups() {
+        let timers = |timer: &Timer| self.harness.coordinator.deadline_of(timer).is_some();
+        for (group_id, group) in self.harness.coordinator.groups() {
             group.check();
             let group_id = group_id.clone();
-            for member in group.members().filter(|member| !member.is_excused()) {
+            for member in group.members().filter(|member| !member.is_awaiting_response()) {
                 let timer = Timer::Session { group_id: group_id.clone(), member_id: member.id.clone() };
-                assert!(timers(&timer), "{} can never be missed", member.id);
+                assert!(timers(&timer), "{} has no session timer", member.id);
             }
             match group.state {
                 GroupState::PreparingRebalance => assert!(timers(&Timer::Join { group_id })),
@@ -392,25 +394,25 @@ impl World {
         }
     }
 
-    /// Another node would know the same.
+    /// Checks that another node would load the same state.
     fn check_rebuilt(&self) {
-        let (ours, rebuilt) = (&self.bench.coordinator, self.bench.rebuilt());
+        let (ours, rebuilt) = (&self.harness.coordinator, self.harness.rebuilt());
         assert_eq!(ours.offsets(), rebuilt.offsets());
         for (group_id, group) in ours.groups() {
             match (group.state, rebuilt.group(group_id)) {
                 (GroupState::Empty | GroupState::Stable, Some((_, rebuilt))) => {
                     assert_eq!(group.to_record(), rebuilt.to_record());
                 }
-                // It had offsets once, and nothing else.
+                // A group that only ever had offsets.
                 (state, None) => assert!(state == GroupState::Empty && group.protocol_type.is_none()),
                 _ => {}
             }
         }
     }
 
-    /// Nothing fails any more and every client does its work: they end in one stable generation.
-    fn calm_down(&mut self) {
-        self.is_calm = true;
+    /// Without further faults, all clients must converge on one stable generation.
+    fn converge(&mut self) {
+        self.is_fault_free = true;
         for _ in 0..100 {
             self.commit_log();
             for index in 0..self.clients.len() {
@@ -421,8 +423,8 @@ impl World {
             self.check();
         }
         self.check_rebuilt();
-        assert_eq!(self.bench.state(GROUP), Some(GroupState::Stable));
-        let group = self.bench.coordinator.group(GROUP).unwrap().1;
+        assert_eq!(self.harness.state(GROUP), Some(GroupState::Stable));
+        let group = self.harness.coordinator.group(GROUP).unwrap().1;
         for client in &self.clients {
             assert!(group.member(&client.member_id).is_some(), "{client:?} is not in the group");
             assert_eq!(client.generation, group.generation);
@@ -436,8 +438,8 @@ fn assignment(attempt: u64, generation: i32, name: &str) -> Bytes {
 }
 
 fn run(seed: u64, steps: usize) -> World {
-    struct Told(u64);
-    impl Drop for Told {
+    struct PrintSeedOnPanic(u64);
+    impl Drop for PrintSeedOnPanic {
         #[allow(clippy::print_stderr)] // how to repeat it
         fn drop(&mut self) {
             if std::thread::panicking() {
@@ -445,12 +447,12 @@ fn run(seed: u64, steps: usize) -> World {
             }
         }
     }
-    let _told = Told(seed);
+    let _guard = PrintSeedOnPanic(seed);
     let mut world = World::new(seed);
     for _ in 0..steps {
         world.step();
     }
-    world.calm_down();
+    world.converge();
     assert_eq!(world.seed, seed);
     world
 }
@@ -469,5 +471,5 @@ fn random_clients_and_failing_coordinators() {
 /// The same seed gives the same log, byte for byte.
 #[test]
 fn a_seed_repeats() {
-    assert_eq!(run(7, 500).bench.log, run(7, 500).bench.log);
+    assert_eq!(run(7, 500).harness.log, run(7, 500).harness.log);
 }
