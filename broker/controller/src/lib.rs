@@ -24,12 +24,12 @@ mod heartbeats;
 mod mirror;
 mod partition_change;
 mod partitions;
+mod periodic_elections;
 mod placement;
 mod producer_ids;
 mod reassignments;
 mod scram;
 mod topics;
-mod upkeep;
 
 pub use acls::{
     acl_of, decide_create_acls, decide_delete_acls, describe_acls, failed_acl_creation, failed_acl_deletion,
@@ -55,6 +55,7 @@ pub use features::{
 pub use heartbeats::Heartbeats;
 pub use mirror::{MIRROR_FEATURE, decide_alter_mirror_topics, describe_mirror_topics};
 pub use partitions::decide_create_partitions;
+pub use periodic_elections::Upkeep;
 pub use producer_ids::{PRODUCER_ID_BLOCK_LEN, decide_allocate_producer_ids};
 pub use reassignments::{decide_alter_partition_reassignments, list_partition_reassignments};
 pub use scram::{
@@ -62,7 +63,6 @@ pub use scram::{
     failed_scram_description,
 };
 pub use topics::{METADATA_TOPIC, PARTITIONS_PER_REQUEST_MAX, decide_create_topics, decide_delete_topics};
-pub use upkeep::Upkeep;
 
 #[cfg(test)]
 mod tests;

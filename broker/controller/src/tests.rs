@@ -7,11 +7,11 @@ mod directories;
 mod eligible_leaders;
 mod lifecycle;
 mod mirror;
+mod periodic_elections;
 mod placement;
 mod random;
 mod reassignments;
 mod topics;
-mod upkeep;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
