@@ -1,4 +1,4 @@
-//! Aborted transactions, as the `.txnindex` beside a segment lists those whose abort marker is in it.
+//! The transaction index (`.txnindex`): the aborted transactions whose abort marker is in a segment.
 //!
 //! An entry has 34 bytes, big-endian: version int16 = 0, producer id, first offset, last offset and last stable offset,
 //! int64 each. Entries ascend by last offset. A segment without aborted transactions has no such file.
@@ -10,17 +10,17 @@ use crate::index_file::Entry;
 
 const VERSION: i16 = 0;
 
-/// One transaction that was taken back.
+/// An aborted transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AbortedTransaction {
-    /// Whose it was.
+    /// The producer that aborted it.
     pub producer_id: ProducerId,
-    /// Its first record.
+    /// The offset of its first record.
     pub first_offset: Offset,
-    /// Its marker.
+    /// The offset of its abort marker.
     pub last_offset: Offset,
-    /// Where the first transaction started that was still open then, else the offset behind the marker: entries that
-    /// follow are of transactions that start there or later.
+    /// The first offset of the oldest transaction that was still open, or else the offset after the marker. Later entries
+    /// describe transactions that start at or after it.
     pub last_stable_offset: Offset,
 }
 

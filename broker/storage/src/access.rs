@@ -1,4 +1,4 @@
-//! Operations on a log that may have to wait for the disk, without its lock.
+//! Log operations that may wait for the disk. They do not hold the log's lock while they wait.
 
 use env::{Env, FileOf};
 use model::{LeaderEpoch, Offset, TimestampMs};
@@ -7,15 +7,15 @@ use crate::aborted_transaction::AbortedTransaction;
 use crate::error::{AppendError, LogError, ReadError, StorageError, TimestampedOffset};
 use crate::large_records::first_record;
 use crate::leader_epochs::LeaderEpochs;
-use crate::log::{AppendInfo, Dirt, Log, ReadRequest, ReadSlice, Removal};
+use crate::log::{AppendInfo, Dirtiness, Log, ReadRequest, ReadSlice, Removal};
 use crate::mirrored_batches::MirroredBatches;
 use crate::pages::{Missing, Pages};
 use crate::produced_batch::ProducedBatch;
 
-/// An operation that needs more attempts than this asks for bytes that never come.
+/// An operation that needs more attempts than this is not making progress.
 const ATTEMPT_COUNT_MAX: usize = 1000;
 
-/// A log behind its owner's short lock.
+/// A log protected by its owner's lock, which is only held briefly.
 pub trait LogAccess<E: Env>: Send + Sync {
     /// Runs `operation` under the lock.
     fn with<R>(&self, operation: impl FnOnce(&mut Log<E>) -> R) -> R;
@@ -27,8 +27,9 @@ impl<E: Env> LogAccess<E> for parking_lot::Mutex<Log<E>> {
     }
 }
 
-/// Appends a client's batch; see [`Log::append_as_leader`]. Waits only when a log that was idle since it was opened is
-/// not in memory, or has no files yet. `epoch` is asked under the lock for the epoch that this node leads in, `None` when it does not.
+/// Appends a client's batch; see [`Log::append_as_leader`]. Waits only if the log has no files yet, or has been idle
+/// since it was opened and is not in the page cache. `epoch` runs under the lock and returns the leader epoch, or `None`
+/// if this node is not the leader.
 pub async fn append_as_leader<E: Env>(
     log: &impl LogAccess<E>,
     batch: &ProducedBatch,
@@ -40,15 +41,15 @@ pub async fn append_as_leader<E: Env>(
     attempt(log, append).await
 }
 
-/// Appends batches with their offsets; see [`Log::append_as_follower`], also for what `epochs` are. `may` is asked under the
-/// lock whether they are still wanted.
+/// Appends batches that already have offsets; see [`Log::append_as_follower`], which also explains `epochs`. `is_allowed`
+/// runs under the lock and can cancel the append.
 pub async fn append_as_follower<E: Env>(
     log: &impl LogAccess<E>,
     records: &bytes::Bytes,
     epochs: &LeaderEpochs,
-    may: impl Fn() -> bool,
+    is_allowed: impl Fn() -> bool,
 ) -> Result<AppendInfo, AppendError> {
-    let append = |log: &mut Log<E>, pages: &Pages| match may() {
+    let append = |log: &mut Log<E>, pages: &Pages| match is_allowed() {
         true => log.append_as_follower(records, epochs, pages),
         false => Err(AppendError::NotLeader),
     };
@@ -65,8 +66,8 @@ pub async fn append_mirrored<E: Env>(
     attempt(log, |log, pages| log.append_mirrored(batches, admit(log)?, pages)).await
 }
 
-/// Reads by offset; see [`Log::read`]. Waits when an index or the headers of batches are not in memory, and to check
-/// batches of an earlier process that nobody has read since. No damaged one is ever in an answer.
+/// Reads by offset; see [`Log::read`]. Waits if an index or batch headers are not in the page cache, and to verify
+/// batches that an earlier process wrote. Never returns a corrupt batch.
 pub async fn read<E: Env>(
     log: &impl LogAccess<E>,
     request: &ReadRequest,
@@ -79,7 +80,7 @@ pub async fn read<E: Env>(
     }
 }
 
-/// Reads by offset for who wants only what is committed; see [`Log::read_committed`].
+/// Reads by offset with `read_committed` isolation; see [`Log::read_committed`].
 pub async fn read_committed<E: Env>(
     log: &impl LogAccess<E>,
     request: &ReadRequest,
@@ -92,16 +93,18 @@ pub async fn read_committed<E: Env>(
     }
 }
 
-/// Whether what was read may be passed on; else it has to be read again, since the log was changed or only what is on the way
-/// to the batches was looked at.
+/// Whether `slice` may be returned. If not, the read is repeated: the log has changed, or only the batches before the
+/// requested ones were verified.
 async fn is_intact<E: Env>(log: &impl LogAccess<E>, slice: &ReadSlice<FileOf<E>>) -> Result<bool, ReadError> {
-    match &slice.unchecked {
-        Some(unchecked) => Ok(unchecked.check(log, u64::MAX).await?.is_some() && !unchecked.is_on_the_way),
+    match &slice.unverified {
+        Some(unverified) => {
+            Ok(unverified.verify(log, u64::MAX).await?.is_some() && !unverified.precedes_read)
+        }
         None => Ok(true),
     }
 }
 
-/// The first record with this timestamp or a later one. The caller drops an answer beyond what its client may see.
+/// Finds the first record with this timestamp or a later one. The caller discards a result that its client may not see.
 pub async fn offset_for_timestamp<E: Env>(
     log: &impl LogAccess<E>,
     timestamp: TimestampMs,
@@ -116,7 +119,7 @@ pub async fn offset_for_timestamp<E: Env>(
         if record.is_some() {
             return Ok(record);
         }
-        // The header promised more than the records have, or the log starts within the batch.
+        // The header's maximum timestamp is later than those of the records, or the log starts within the batch.
         from = batch.header.next_offset();
     }
 }
@@ -131,21 +134,21 @@ pub async fn max_timestamp_offset<E: Env>(
     }
 }
 
-/// Flushes the log at least up to `up_to`. Calls at the same time share flushes: who waited while another flush ran
-/// finds its records flushed by it, or by the next one, which then covers all who wait.
+/// Flushes the log at least up to `up_to`. Concurrent calls share flushes (group commit): a caller that waited is covered
+/// by the flush that was running, or by the next one, which covers all waiting callers.
 pub async fn flush<E: Env>(log: &impl LogAccess<E>, up_to: Offset) -> Result<(), LogError> {
-    let gate = log.with(|log| log.file_gate());
-    let _turn = gate.turn.lock().await;
+    let locks = log.with(|log| log.file_locks());
+    let _guard = locks.io.lock().await;
     if log.with(|log| log.is_flushed(up_to)) {
         return Ok(());
     }
     flush_now(log).await
 }
 
-/// Flushes all that is there, names and indexes included; for use soon after a roll, and before checkpoints.
+/// Flushes everything, including directory entries and indexes. Call it soon after a roll, and before a checkpoint.
 pub async fn flush_all<E: Env>(log: &impl LogAccess<E>) -> Result<(), LogError> {
-    let gate = log.with(|log| log.file_gate());
-    let _turn = gate.turn.lock().await;
+    let locks = log.with(|log| log.file_locks());
+    let _guard = locks.io.lock().await;
     flush_now(log).await
 }
 
@@ -158,74 +161,74 @@ async fn flush_now<E: Env>(log: &impl LogAccess<E>) -> Result<(), LogError> {
     })
 }
 
-/// Ends once nothing is at work on the log's files without its lock.
+/// Waits until no operation is using the log's files outside the log's lock.
 pub async fn settled<E: Env>(log: &impl LogAccess<E>) {
-    let gate = log.with(|log| log.file_gate());
-    drop(gate.turn.lock().await);
+    let locks = log.with(|log| log.file_locks());
+    drop(locks.io.lock().await);
 }
 
-/// Ends a log, so that its directory may be renamed: lets every operation answer that the log is not led here, and waits
-/// for what is at work on its files. Nothing touches a path after that, where the directory of another log may be by
-/// then. What was read before can still be sent.
+/// Retires a log so that its directory can be renamed: all further operations fail with `NotLeader`, and running file
+/// operations are awaited. Afterwards nothing accesses the log's paths, which another log may reuse. Slices that were
+/// read earlier can still be sent.
 pub async fn retire<E: Env>(log: &impl LogAccess<E>) {
     log.with(Log::retire);
     settled(log).await;
     log.with(|log| log.close_files());
 }
 
-/// Applies retention; see [`Log::delete_old_segments`]. The files are hidden already; the caller purges them after
-/// [`Removal::delay_ms`].
+/// Applies retention; see [`Log::delete_old_segments`]. The files are already renamed to `.deleted`; the caller purges
+/// them after [`Removal::delay_ms`].
 pub async fn delete_old_segments<E: Env>(
     env: &E,
     log: &impl LogAccess<E>,
     now: TimestampMs,
 ) -> Result<Removal, ReadError> {
-    let gate = log.with(|log| log.file_gate());
-    let _turn = gate.turn.lock().await;
+    let locks = log.with(|log| log.file_locks());
+    let _guard = locks.io.lock().await;
     let removal = attempt(log, |log, pages| log.delete_old_segments(now, pages)).await?;
-    removal.hide(env.disk()).await?;
+    removal.mark_deleted(env.disk()).await?;
     Ok(removal)
 }
 
-/// How much the log cleaner would find; see [`Log::dirt`].
-pub async fn dirt<E: Env>(log: &impl LogAccess<E>, now: TimestampMs) -> Result<Option<Dirt>, ReadError> {
+/// How much of the log is dirty; see [`Log::dirtiness`].
+pub async fn dirt<E: Env>(log: &impl LogAccess<E>, now: TimestampMs) -> Result<Option<Dirtiness>, ReadError> {
     attempt(log, |log, pages| log.dirt(now, pages)).await
 }
 
-/// Cuts off everything from `offset` on, if `may` says under the lock that it is still wanted. One truncation of a log runs
-/// at a time. What is cut off does not come back after a loss of power.
+/// Truncates the log to `offset`, unless `is_allowed`, which runs under the lock, returns false. Truncations of one log
+/// run one at a time. The truncation survives a power loss.
 pub async fn truncate_to<E: Env>(
     log: &impl LogAccess<E>,
     offset: Offset,
-    may: impl FnOnce() -> bool,
+    is_allowed: impl FnOnce() -> bool,
 ) -> Result<(), LogError> {
-    let gate = log.with(|log| log.file_gate());
-    let _turn = gate.turn.lock().await;
-    let begin = |log: &mut Log<E>| if may() { log.begin_truncate_to(offset) } else { Ok(None) };
+    let locks = log.with(|log| log.file_locks());
+    let _guard = locks.io.lock().await;
+    let begin = |log: &mut Log<E>| if is_allowed() { log.begin_truncate_to(offset) } else { Ok(None) };
     let Some(truncation) = log.with(begin)? else { return Ok(()) };
     let result = truncation.run().await;
-    let synced = truncation.sync(log.with(|log| log.cut(result))?).await;
+    let synced = truncation.sync(log.with(|log| log.truncate_last_segment(result))?).await;
     Ok(log.with(|log| log.end_truncation(synced))?)
 }
 
-/// Cuts off everything and starts anew at `offset`, if `may` says under the lock that it is still wanted. That is on disk then:
-/// no record says it.
+/// Deletes all records and restarts the log at `offset`, unless `is_allowed`, which runs under the lock, returns false.
+/// The log is flushed, because no record holds the new start offset.
 pub async fn truncate_fully_and_start_at<E: Env>(
     log: &impl LogAccess<E>,
     offset: Offset,
-    may: impl FnOnce() -> bool,
+    is_allowed: impl FnOnce() -> bool,
 ) -> Result<(), LogError> {
-    let gate = log.with(|log| log.file_gate());
-    let _turn = gate.turn.lock().await;
+    let locks = log.with(|log| log.file_locks());
+    let _guard = locks.io.lock().await;
     create_now(log).await?;
-    let begin = |log: &mut Log<E>| may().then(|| log.begin_truncate_fully(offset)).transpose();
+    let begin = |log: &mut Log<E>| is_allowed().then(|| log.begin_truncate_fully(offset)).transpose();
     let Some(truncation) = log.with(begin)? else { return Ok(()) };
     let result = truncation.run().await;
     log.with(|log| log.finish_truncation(result))?;
     flush_now(log).await
 }
 
-/// An error that may ask for bytes.
+/// An error that may name data to fetch before a retry.
 pub(crate) trait Attempt: From<StorageError> {
     fn missing(&self) -> Option<&Missing>;
 }
@@ -248,9 +251,9 @@ impl Attempt for ReadError {
     }
 }
 
-/// Runs `operation` under the lock until it has all it needs. What is fetched in between is looked for by its path: where
-/// that fails, the next look says whether the log still wants it, or whether its file went in the meantime (by
-/// retention, or with the log). While files are on their way to other names, that is waited for.
+/// Runs `operation` under the lock, and fetches what it is missing between attempts. Fetches open files by path, so a
+/// failed fetch is an error only if the next attempt needs the same data: retention may have deleted the file, or the log
+/// may be gone. Waits while files are being renamed.
 pub(crate) async fn attempt<E: Env, T, X: Attempt>(
     log: &impl LogAccess<E>,
     mut operation: impl FnMut(&mut Log<E>, &Pages) -> Result<T, X>,
@@ -271,11 +274,11 @@ pub(crate) async fn attempt<E: Env, T, X: Attempt>(
         if attempt_count == ATTEMPT_COUNT_MAX {
             return result;
         }
-        if let Some(gate) = renaming {
-            drop(gate.turn.lock().await);
+        if let Some(locks) = renaming {
+            drop(locks.io.lock().await);
             continue;
         }
-        if let Some((_, error)) = failed.take_if(|(asked, _)| asked == missing) {
+        if let Some((_, error)) = failed.take_if(|(requested, _)| requested == missing) {
             return Err(error.into());
         }
         let fetched = match missing {
@@ -293,13 +296,13 @@ pub(crate) async fn attempt<E: Env, T, X: Attempt>(
     }
 }
 
-/// Creates the files of a log that has none yet, which its first append does otherwise.
+/// Creates the files of a log that has none yet. Otherwise the first append creates them.
 pub async fn create<E: Env>(log: &impl LogAccess<E>) -> Result<(), StorageError> {
-    let gate = log.with(|log| log.file_gate());
-    let _turn = gate.turn.lock().await;
+    let locks = log.with(|log| log.file_locks());
+    let _guard = locks.io.lock().await;
     match create_now(log).await {
         Err(LogError::Storage(error)) => Err(error),
-        // Of a log that is over, the next attempt says so.
+        // The next attempt reports that the log is retired.
         Ok(()) | Err(LogError::NotLeader) => Ok(()),
     }
 }

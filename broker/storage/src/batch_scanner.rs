@@ -1,7 +1,7 @@
-//! Reads the batches of one segment file from front to back, waiting for the disk: for recovery and to rebuild what is
-//! derived from batches.
+//! Sequential, asynchronous reading of a segment file, for recovery and to rebuild derived state.
 //!
-//! Where checksums are checked, every byte is read; elsewhere only headers and the bodies of control batches.
+//! Batches whose CRC is verified are read in full. Of the others, only headers and the bodies of control batches are
+//! read.
 
 use bytes::Bytes;
 use env::File;
@@ -15,13 +15,13 @@ const CHUNK_BYTES: usize = 1024 * 1024;
 /// How much is read at once when only headers are needed.
 const HEADER_CHUNK_BYTES: usize = 64 * 1024;
 
-/// See the module.
+/// Yields the batches in a byte range of a segment file.
 pub(crate) struct BatchScanner<'a, F> {
     file: &'a F,
     position: u64,
     end: u64,
     verify_from: Option<Offset>,
-    /// Whether the last batch was checked.
+    /// Whether the last batch was verified.
     verifies: bool,
     chunk: Bytes,
     chunk_start: u64,
@@ -35,12 +35,12 @@ pub(crate) enum Scanned {
     Batch { header: BatchHeader, body: Bytes },
     /// No intact batch starts here.
     Torn { reason: String },
-    /// The end.
+    /// The end of the range.
     End,
 }
 
 impl<'a, F: File> BatchScanner<'a, F> {
-    /// Scans `position..end`. Checksums are checked of batches that have a record at or behind `verify_from`.
+    /// Scans `position..end`. Verifies the CRC of batches that have a record at or after `verify_from`.
     pub fn new(file: &'a F, position: u64, end: u64, verify_from: Option<Offset>) -> Self {
         let chunk = Bytes::new();
         Self {
@@ -69,7 +69,7 @@ impl<'a, F: File> BatchScanner<'a, F> {
         Ok(self.bytes(BATCH_HEADER_SIZE_BYTES).await?.and_then(|bytes| BatchHeader::parse(&bytes).ok()))
     }
 
-    /// The next batch. After `Torn` or `End` the scan is over.
+    /// The next batch. `Torn` and `End` end the scan.
     pub async fn next(&mut self) -> std::io::Result<Scanned> {
         if self.position >= self.end {
             return Ok(Scanned::End);
@@ -106,7 +106,7 @@ impl<'a, F: File> BatchScanner<'a, F> {
         Ok(Scanned::Batch { header, body })
     }
 
-    /// The next `size_bytes` bytes, without moving on; `None` when the file ends before.
+    /// The next `size_bytes` bytes, without advancing; `None` if the file is too short.
     async fn bytes(&mut self, size_bytes: usize) -> std::io::Result<Option<Bytes>> {
         let chunk_end = self.chunk_start + self.chunk.len() as u64;
         if self.position < self.chunk_start || self.position + size_bytes as u64 > chunk_end {

@@ -1,16 +1,16 @@
-//! Which bytes of a segment this process knows to be what was written.
+//! The byte ranges of a segment that this process knows to be intact.
 
 use std::ops::Range;
 
-/// How many ranges are kept apart. Most segments have one, or two until who reads has come to where was written.
+/// The maximum number of ranges. Most segments have one, or two until readers reach the batches that this process wrote.
 const RANGE_COUNT_MAX: usize = 8;
 
-/// The batches that this process has written, or whose checksums it has checked. All ranges begin and end between two
-/// batches; they ascend and do not touch.
+/// The batches that this process has written or verified. Ranges start and end at batch boundaries, are sorted, and are
+/// not adjacent.
 #[derive(Debug, Default)]
-pub(crate) struct CheckedRanges(Vec<Range<u64>>);
+pub(crate) struct VerifiedRanges(Vec<Range<u64>>);
 
-impl CheckedRanges {
+impl VerifiedRanges {
     pub fn contains(&self, range: &Range<u64>) -> bool {
         self.0.iter().any(|known| known.start <= range.start && range.end <= known.end)
     }
@@ -32,7 +32,7 @@ impl CheckedRanges {
         let position = self.0.partition_point(|known| known.start < range.start);
         self.0.insert(position, range);
         if self.0.len() > RANGE_COUNT_MAX {
-            // Who has checked the new one counts on it.
+            // Keep the new range: the caller that just verified it relies on it.
             let others = self.0.iter().enumerate().filter(|(index, _)| *index != position);
             let smallest = others.map(|(index, known)| (known.end - known.start, index)).min();
             self.0.remove(smallest.map_or(0, |(_, index)| index));
@@ -47,8 +47,8 @@ impl CheckedRanges {
         self.0 = parts.filter(|part| !part.is_empty()).collect();
     }
 
-    /// Forgets what is behind `size_bytes`, where the segment was cut.
-    pub fn cut(&mut self, size_bytes: u64) {
+    /// Forgets everything after `size_bytes`, where the segment was truncated.
+    pub fn truncate(&mut self, size_bytes: u64) {
         self.0.retain_mut(|known| {
             known.end = known.end.min(size_bytes);
             known.start < known.end
@@ -75,37 +75,37 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_reads_and_who_writes_meet() {
-        let mut checked = CheckedRanges::default();
-        checked.insert(100..110);
-        checked.insert(110..120);
-        assert_eq!(checked.first_gap(120), Some(0..100));
-        checked.insert(0..40);
-        assert!(!checked.contains(&(30..110)));
-        checked.insert(40..100);
-        assert!(checked.contains(&(30..110)));
-        assert_eq!(checked.first_gap(120), None);
-        checked.cut(50);
-        assert_eq!(checked.first_gap(60), Some(50..60));
+    fn read_and_written_ranges_merge() {
+        let mut verified = VerifiedRanges::default();
+        verified.insert(100..110);
+        verified.insert(110..120);
+        assert_eq!(verified.first_gap(120), Some(0..100));
+        verified.insert(0..40);
+        assert!(!verified.contains(&(30..110)));
+        verified.insert(40..100);
+        assert!(verified.contains(&(30..110)));
+        assert_eq!(verified.first_gap(120), None);
+        verified.truncate(50);
+        assert_eq!(verified.first_gap(60), Some(50..60));
     }
 
     proptest! {
-        /// What it says is checked was, whatever it forgets.
+        /// Ranges may be forgotten, but an unverified byte is never reported as verified.
         #[test]
-        fn nothing_is_made_up(inserted in prop::collection::vec((0u64..60, 1u64..8), 0..40), cut in 0u64..70) {
-            let mut checked = CheckedRanges::default();
+        fn only_inserted_ranges_are_contained(inserted in prop::collection::vec((0u64..60, 1u64..8), 0..40), size_bytes in 0u64..70) {
+            let mut verified = VerifiedRanges::default();
             let mut known = [false; 70];
             for (start, size) in inserted {
-                checked.insert(start..start + size);
+                verified.insert(start..start + size);
                 known[start as usize..(start + size) as usize].fill(true);
             }
-            checked.cut(cut);
-            known[cut as usize..].fill(false);
+            verified.truncate(size_bytes);
+            known[size_bytes as usize..].fill(false);
             for at in 0..70u64 {
-                prop_assert!(known[at as usize] || !checked.contains(&(at..at + 1)), "{at} of {checked:?}");
+                prop_assert!(known[at as usize] || !verified.contains(&(at..at + 1)), "{at} of {verified:?}");
             }
-            let gap = checked.first_gap(70);
-            prop_assert!(gap.is_none_or(|gap| !checked.contains(&(gap.start..gap.start + 1))));
+            let gap = verified.first_gap(70);
+            prop_assert!(gap.is_none_or(|gap| !verified.contains(&(gap.start..gap.start + 1))));
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The text files of a log directory that map partitions to offsets: a line `0` (the version), a line with the count
-//! of entries, then `topic partition offset` a line. An empty file has no entries.
+//! The offset checkpoint files of a log directory: a line `0` (the version), a line with the number of entries, then one
+//! `topic partition offset` line per entry. An empty file has no entries.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -16,13 +16,13 @@ const VERSION: &str = "0";
 /// Which offset of each partition a file holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OffsetCheckpoint {
-    /// Up to where the log is known to be on disk: recovery starts there.
+    /// The offset up to which the log is flushed; recovery starts there.
     RecoveryPoint,
     /// The high watermarks.
     HighWatermark,
     /// The log start offsets that are not the base offset of a segment.
     LogStart,
-    /// Up to where the cleaner came.
+    /// The first dirty offset of the log cleaner.
     Cleaner,
 }
 
@@ -40,10 +40,10 @@ impl OffsetCheckpoint {
         }
     }
 
-    /// Reads the file of the log directory `dir`; no file has no entries.
+    /// Reads the file in the log directory `dir`. A missing file has no entries.
     ///
-    /// A damaged recovery point or log start checkpoint may be taken as empty (recovery then scans everything); a
-    /// damaged high watermark may not.
+    /// A corrupt recovery point or log start checkpoint may be treated as empty (recovery then scans everything); a
+    /// corrupt high watermark checkpoint may not.
     pub async fn read<E: Env>(
         self,
         env: &E,
@@ -77,7 +77,7 @@ fn parse(text: &str) -> Result<BTreeMap<TopicPartition, Offset>, String> {
     let mut lines = text.lines();
     let Some(version) = lines.next() else { return Ok(BTreeMap::new()) };
     if version != VERSION {
-        return Err(format!("version '{version}' is unknown"));
+        return Err(format!("unsupported version '{version}'"));
     }
     let count = lines.next().ok_or("the count of entries is missing")?;
     let count: usize = count.parse().map_err(|_| format!("'{count}' is not a count of entries"))?;
@@ -85,12 +85,12 @@ fn parse(text: &str) -> Result<BTreeMap<TopicPartition, Offset>, String> {
     let mut line_count = 0;
     for line in lines {
         let (at, offset) =
-            parse_entry(line).ok_or_else(|| format!("'{line}' is not a topic, a partition and an offset"))?;
+            parse_entry(line).ok_or_else(|| format!("expected 'topic partition offset', found '{line}'"))?;
         offsets.insert(at, offset);
         line_count += 1;
     }
     if line_count != count {
-        return Err(format!("{count} entries are announced, {line_count} are there"));
+        return Err(format!("expected {count} entries, found {line_count}"));
     }
     Ok(offsets)
 }
@@ -138,8 +138,8 @@ mod tests {
             assert!(parse(bad).is_err(), "{bad:?}");
         }
         let whole = "0\n2\nabc 0 123\nabc 1 456\n";
-        for cut in 1..whole.len() - 4 {
-            assert!(parse(&whole[..cut]).is_err(), "{cut}");
+        for length in 1..whole.len() - 4 {
+            assert!(parse(&whole[..length]).is_err(), "{length}");
         }
     }
 }

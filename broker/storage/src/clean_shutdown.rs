@@ -1,4 +1,4 @@
-//! `.kafka_cleanshutdown`: present only while no broker uses the log directory and the last one closed all its logs.
+//! `.kafka_cleanshutdown`: a marker that exists only between a clean shutdown and the next start.
 
 use std::io;
 use std::path::Path;
@@ -12,10 +12,10 @@ use crate::small_file;
 
 const FILE_NAME: &str = ".kafka_cleanshutdown";
 
-/// What the last broker left when it stopped in order.
+/// The contents of the clean shutdown marker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CleanShutdown {
-    /// Its epoch, to be sent as PreviousBrokerEpoch at registration; older brokers leave none.
+    /// The broker's epoch, sent as `PreviousBrokerEpoch` at registration. Older brokers do not write it.
     pub broker_epoch: Option<BrokerEpoch>,
 }
 
@@ -26,8 +26,8 @@ struct Contents {
 }
 
 impl CleanShutdown {
-    /// Removes the file for good and says what it held; `None` when the last stop was not in order, so that logs need
-    /// recovery. To be called before any log changes. Unreadable contents count as a file without an epoch.
+    /// Durably removes the marker and returns its contents; `None` after an unclean shutdown, when logs need recovery.
+    /// Call it before any log changes. Unparsable contents count as a marker without an epoch.
     pub async fn take<E: Env>(env: &E, dir: &Path) -> Result<Option<CleanShutdown>, StorageError> {
         let path = dir.join(FILE_NAME);
         let Some(bytes) = small_file::read(env, &path).await? else { return Ok(None) };
@@ -44,7 +44,7 @@ impl CleanShutdown {
         Ok(Some(marker))
     }
 
-    /// Leaves the file: all logs of the directory are closed and on disk.
+    /// Writes the marker. All logs in the directory must be closed and flushed.
     pub async fn write<E: Env>(env: &E, dir: &Path, broker_epoch: BrokerEpoch) -> Result<(), StorageError> {
         let contents = format!(r#"{{"version":0,"brokerEpoch":{broker_epoch}}}"#);
         small_file::write(env, &dir.join(FILE_NAME), contents).await

@@ -1,16 +1,16 @@
-//! The log cleaner: of the records of a compacted log it keeps the newest of each key.
+//! The log cleaner, which keeps the newest record of each key in a compacted log.
 //!
-//! A pass over a log goes as in Apache Kafka:
+//! A pass works as in Apache Kafka:
 //!
-//! 1. What was written since the last pass is flushed, and read, to learn where the newest record of each key is. When that
-//!    is more than the map has room for, the pass ends there, and another one goes on behind it.
-//! 2. All segments up to there are written anew without what has a newer record (see [`batch_filter`]), several small ones
-//!    as one. Older segments come first: a tombstone never goes before what it deletes.
-//! 3. Each new segment takes the place of the old ones as a whole (see [`crate::log`]'s `replacement`).
+//! 1. The dirty part is flushed and read to build the offset map. If the map fills up, the pass covers the log only up to
+//!    there, and the next pass continues.
+//! 2. All segments up to there are rewritten without superseded records (see [`batch_filter`]), and small ones are
+//!    merged. Older segments come first, so a tombstone is never removed before the records that it deletes.
+//! 3. Each new segment replaces the old ones atomically (see [`crate::log`]'s `replacement`).
 //!
-//! The active segment, and what is not committed or belongs to an open transaction, is never touched. A log that is read,
-//! written, truncated or removed meanwhile knows nothing of it: what has changed under a pass ends it. So does a damaged
-//! batch, before anything of its segment is replaced.
+//! The active segment, uncommitted records and open transactions are never cleaned. Reads, appends, truncation and
+//! deletion do not wait for a pass: a pass stops if its segments change. It also stops at a corrupt batch, before that
+//! segment is replaced.
 
 mod batch_filter;
 mod offset_map;
@@ -25,21 +25,21 @@ use env::{Env, File};
 use model::{Instant, Offset};
 use records::{BatchHeader, PAUSE_BYTES, RecordViews};
 
-use self::batch_filter::{BatchFilter, Kept, ascending, decompressed};
+use self::batch_filter::{BatchFilter, Retained, ascending, decompressed};
 use self::offset_map::OffsetMap;
-use self::transactions::PassedTransactions;
+use self::transactions::CleanedTransactions;
 use crate::access::{LogAccess, attempt, flush};
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::config::LogConfig;
 use crate::error::{ReadError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::log::{CleaningRound, SourceSegment, commit_cleaned, drop_cleaned, finish_committed};
-use crate::segment::{AppendedBatch, Place, Segment};
+use crate::segment::{AppendedBatch, LogLocation, Segment};
 
 /// How much is written at once.
 const WRITE_BYTES: usize = 256 * 1024;
 
-/// What the log cleaner may use.
+/// The resource limits of the log cleaner.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct CleanerConfig {
     /// `log.cleaner.dedupe.buffer.size`: memory for keys, 24 bytes each.
@@ -55,32 +55,33 @@ impl Default for CleanerConfig {
     }
 }
 
-/// Makes one pass over a log. Whether more of it is clean than before; not if it has changed meanwhile. A call that is not
-/// waited for to its end may leave a log that must be opened again before it is cleaned again.
+/// Runs one cleaning pass. Returns whether the first dirty offset advanced; it does not if the log changed meanwhile. If
+/// the future is dropped, the log may have to be reopened before it is cleaned again.
 ///
 /// # Errors
-/// [`ReadError::Corrupt`] for a log that cannot be cleaned: a batch is damaged, or decompresses to more than
-/// [`records::DECOMPRESSED_BYTES_MAX`]. It is as it was, and so it is after other errors, unless it
-/// [failed](crate::Log::failure).
+/// [`ReadError::Corrupt`] if a batch is corrupt, or decompresses to more than [`records::DECOMPRESSED_BYTES_MAX`]. After
+/// any error the log is unchanged, unless it has [failed](crate::Log::failure).
 pub async fn clean<E: Env>(
     env: &E,
     log: &impl LogAccess<E>,
     config: &CleanerConfig,
 ) -> Result<bool, ReadError> {
-    let gate = log.with(|log| log.file_gate());
-    let _rewriting = gate.rewriting.lock().await;
+    let locks = log.with(|log| log.file_locks());
+    let _rewriting = locks.rewriting.lock().await;
     let now = env.wall_clock();
     let Some(mut round) = attempt(log, |log, pages| log.begin_cleaning(now, pages)).await? else {
         return Ok(false);
     };
     flush(log, round.committed_end).await?;
-    let mut pace = Pace::new(env, config);
-    let Some((keys, keys_end)) = map_keys(log, &round, config, &mut pace).await? else { return Ok(false) };
+    let mut throttler = Throttler::new(env, config);
+    let Some((keys, keys_end)) = build_offset_map(log, &round, config, &mut throttler).await? else {
+        return Ok(false);
+    };
     let last_batches = std::mem::take(&mut round.last_batches);
     let mut filter = BatchFilter {
         keys: &keys,
         keys_end,
-        transactions: PassedTransactions::new(&round.aborted, round.segments[0].base),
+        transactions: CleanedTransactions::new(&round.aborted, round.segments[0].base),
         last_batches: &last_batches,
         now,
         delete_retention_ms: round.config.delete_retention_ms,
@@ -88,41 +89,41 @@ pub async fn clean<E: Env>(
     let count = round.segments.partition_point(|segment| segment.base < keys_end);
     let segments = std::mem::take(&mut round.segments);
     for sources in groups(&segments[..count], &round.config) {
-        match clean_group(log, &round, sources, &mut filter, &mut pace).await? {
+        match clean_group(log, &round, sources, &mut filter, &mut throttler).await? {
             Some(generation) => round.generation = generation,
             None => return Ok(false),
         }
     }
-    log.with(|log| log.note_cleaned(keys_end, round.generation));
+    log.with(|log| log.mark_cleaned(keys_end, round.generation));
     Ok(true)
 }
 
-/// Where the newest records of keys are in the dirty part of a log, and up to where that is known.
-async fn map_keys<E: Env>(
+/// Builds the offset map of the dirty part. Also returns the offset up to which the map is complete.
+async fn build_offset_map<E: Env>(
     log: &impl LogAccess<E>,
     round: &CleaningRound<E>,
     config: &CleanerConfig,
-    pace: &mut Pace<E>,
+    throttler: &mut Throttler<E>,
 ) -> Result<Option<(OffsetMap, Offset)>, ReadError> {
     let offset_count = (round.end.0 - round.first_dirty.0).unsigned_abs();
     let seeds = [round.env.random_u64(), round.env.random_u64()];
     let mut keys = OffsetMap::new(offset_count, config.key_bytes_max, seeds);
     let clean_count = round.segments.partition_point(|source| source.end <= round.first_dirty);
     let dirty = &round.segments[clean_count..];
-    let mut transactions = PassedTransactions::new(&round.aborted, dirty[0].base);
+    let mut transactions = CleanedTransactions::new(&round.aborted, dirty[0].base);
     for source in dirty {
         let Some(file) = log.with(|log| log.source(source.base, round.generation))? else { return Ok(None) };
         let mut batches = SourceBatches::new(round, source, &*file);
-        while let Some((batch, body)) = batches.next(pace).await? {
+        while let Some((batch, body)) = batches.next(throttler).await? {
             if batch.attributes.is_control() {
-                transactions.pass_marker(&batch, &body);
+                transactions.on_control_batch(&batch, &body);
                 continue;
             }
-            if transactions.pass_records(&batch) {
+            if transactions.on_data_batch(&batch) {
                 continue;
             }
             let records = decompressed(&batch, &body).map_err(|error| batches.corrupt(error))?;
-            pace.spend(records.len() - body.len().min(records.len())).await;
+            throttler.throttle(records.len() - body.len().min(records.len())).await;
             for record in RecordViews::new(&batch, &records).map(ascending(&batch)) {
                 let record = record.map_err(|error| batches.corrupt(error))?;
                 if let Some(key) = record.key.filter(|_| record.offset >= round.first_dirty)
@@ -136,7 +137,7 @@ async fn map_keys<E: Env>(
     Ok(Some((keys, round.end)))
 }
 
-/// Segments that are to become one each.
+/// Groups the segments that are merged into one.
 fn groups<'a>(
     mut segments: &'a [SourceSegment],
     config: &LogConfig,
@@ -157,119 +158,119 @@ fn groups<'a>(
     })
 }
 
-/// Makes one segment of several. The log's generation after that, unless it has changed meanwhile.
+/// Cleans a group of segments into one. Returns the log's new generation, or `None` if the log changed meanwhile.
 async fn clean_group<E: Env>(
     log: &impl LogAccess<E>,
     round: &CleaningRound<E>,
     sources: &[SourceSegment],
     filter: &mut BatchFilter<'_>,
-    pace: &mut Pace<E>,
+    throttler: &mut Throttler<E>,
 ) -> Result<Option<u64>, ReadError> {
     let base = sources[0].base;
-    let created = log.with(|log| log.create_cleaned(base)).map_err(harmless)?;
-    let Some((place, mut cleaned)) = created else { return Ok(None) };
-    let written = write_cleaned(log, round, sources, filter, (&place, &mut cleaned), pace).await;
-    let dir = &round.place.dir;
-    take_in(log, (&round.env, dir), (sources, round.generation), (&place, cleaned), written).await
+    let created = log.with(|log| log.create_cleaned(base)).map_err(non_fatal)?;
+    let Some((location, mut cleaned)) = created else { return Ok(None) };
+    let written = write_cleaned(log, round, sources, filter, (&location, &mut cleaned), throttler).await;
+    let dir = &round.location.dir;
+    swap_in(log, (&round.env, dir), (sources, round.generation), (&location, cleaned), written).await
 }
 
-/// Puts a segment that was written anew in the place of its sources, if they are as they were in this generation; else, or
-/// where there is nothing to put, its files go. The log's generation after that.
-pub(crate) async fn take_in<E: Env, X: From<ReadError>>(
+/// Replaces `sources` by a rewritten segment, and returns the log's new generation. If the sources have changed since
+/// `generation`, or the rewrite did not complete, the new segment is discarded.
+pub(crate) async fn swap_in<E: Env, X: From<ReadError>>(
     log: &impl LogAccess<E>,
     (env, dir): (&E, &Path),
     (sources, generation): (&[SourceSegment], u64),
-    (place, segment): (&Place<E>, Segment),
+    (location, segment): (&LogLocation<E>, Segment),
     written: Result<bool, X>,
 ) -> Result<Option<u64>, X> {
     let base = segment.base;
-    let gate = log.with(|log| log.file_gate());
-    let _turn = gate.turn.lock().await;
-    // Whoever wants the log to be over waits for its turn: until then its directory is its own.
+    let locks = log.with(|log| log.file_locks());
+    let _guard = locks.io.lock().await;
+    // Retiring the log waits for this lock, so the directory still belongs to this log.
     let is_same = log.with(|log| log.has_sources(sources, generation));
     let replaced = match written {
-        Ok(true) if is_same => match replace(log, (env, dir), sources, place, segment).await {
+        Ok(true) if is_same => match replace(log, (env, dir), sources, location, segment).await {
             Ok(generation) => Ok(Some(generation)),
             Err(error) => Err(error.into()),
         },
         written => written.map(|_| None),
     };
-    place.files.close_log(place.log);
+    location.files.close_log(location.log);
     if !matches!(replaced, Ok(Some(_)))
         && is_same
         && let Err(error) = drop_cleaned(env, dir, base).await
     {
-        tracing::warn!(%error, "remove a segment that is not used; tried again at the next cleaning");
+        tracing::warn!(%error, "failed to remove an unused .cleaned segment; retrying at the next cleaning");
     }
     replaced
 }
 
-/// Writes what stays of the sources, for good. Whether all of them were still there.
+/// Writes and fsyncs the retained batches of `sources`. Returns false if the log changed meanwhile.
 async fn write_cleaned<E: Env>(
     log: &impl LogAccess<E>,
     round: &CleaningRound<E>,
     sources: &[SourceSegment],
     filter: &mut BatchFilter<'_>,
-    (place, cleaned): (&Place<E>, &mut Segment),
-    pace: &mut Pace<E>,
+    (location, cleaned): (&LogLocation<E>, &mut Segment),
+    throttler: &mut Throttler<E>,
 ) -> Result<bool, ReadError> {
     let mut output = Output::default();
     for (index, source) in sources.iter().enumerate() {
         let Some(file) = log.with(|log| log.source(source.base, round.generation))? else { return Ok(false) };
         let mut batches = SourceBatches::new(round, source, &*file);
-        while let Some((batch, body)) = batches.next(pace).await? {
+        while let Some((batch, body)) = batches.next(throttler).await? {
             let is_last = index + 1 == sources.len() && batches.is_at_end();
             let filtered = filter.filter(&batch, &body, is_last);
             let (kept, aborted) = filtered.map_err(|error| batches.corrupt(error))?;
             match kept {
-                Kept::Nothing => {}
-                Kept::All => output.push(&batch, &[&batch.to_bytes(), &body]),
-                Kept::Less(bytes) => {
+                Retained::Nothing => {}
+                Retained::All => output.push(&batch, &[&batch.to_bytes(), &body]),
+                Retained::Rewritten(bytes) => {
                     let header = BatchHeader::parse(&bytes).expect("a batch that was built");
                     output.push(&header, &[&bytes]);
                 }
             }
             if let Some(aborted) = aborted {
-                cleaned.note_aborted(aborted);
+                cleaned.add_aborted(aborted);
             }
             if output.bytes.len() >= WRITE_BYTES {
-                output.write(round, place, cleaned, pace).await?;
+                output.write(round, location, cleaned, throttler).await?;
             }
         }
     }
-    output.write(round, place, cleaned, pace).await?;
-    cleaned.seal(place).map_err(harmless)?;
-    for (path, file) in cleaned.files_to_sync(place, false)? {
+    output.write(round, location, cleaned, throttler).await?;
+    cleaned.seal(location).map_err(non_fatal)?;
+    for (path, file) in cleaned.files_to_sync(location, false)? {
         file.sync().await.map_err(StorageError::of("fsync", &path))?;
     }
     Ok(true)
 }
 
-/// Puts a cleaned segment in the place of its sources. The log's generation after that. The caller has the turn.
+/// Replaces `sources` by a cleaned segment, and returns the log's new generation. The caller holds the log's I/O lock.
 async fn replace<E: Env>(
     log: &impl LogAccess<E>,
     (env, dir): (&E, &Path),
     sources: &[SourceSegment],
-    place: &Place<E>,
+    location: &LogLocation<E>,
     cleaned: Segment,
 ) -> Result<u64, ReadError> {
     let base = cleaned.base;
-    commit_cleaned(env, dir, base).await.map_err(|error| log.with(|log| log.note_failure(error)))?;
+    commit_cleaned(env, dir, base).await.map_err(|error| log.with(|log| log.handle_error(error)))?;
     let (old, generation) = log.with(|log| {
-        log.replace_segments(sources, place.log, cleaned);
+        log.replace_segments(sources, location.log, cleaned);
         (log.replaced_files(sources), log.generation)
     });
     let renamed = finish_committed(env, dir, base, old).await;
-    log.with(|log| log.settle_cleaned(base, renamed))?;
+    log.with(|log| log.finish_swap(base, renamed))?;
     Ok(generation)
 }
 
-/// An error of a file that is not the log's yet.
-fn harmless(error: StorageError) -> StorageError {
+/// Marks an error as non-fatal, because its file is not part of the log yet.
+fn non_fatal(error: StorageError) -> StorageError {
     StorageError { is_log_usable: true, ..error }
 }
 
-/// Batches that are to be written.
+/// The write buffer of a cleaned segment.
 #[derive(Default)]
 struct Output {
     bytes: Vec<u8>,
@@ -285,24 +286,24 @@ impl Output {
     async fn write<E: Env>(
         &mut self,
         round: &CleaningRound<E>,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         cleaned: &mut Segment,
-        pace: &mut Pace<E>,
+        throttler: &mut Throttler<E>,
     ) -> Result<(), ReadError> {
         if self.batches.is_empty() {
             return Ok(());
         }
         let buffers = &mut [std::io::IoSlice::new(&self.bytes)];
-        cleaned.append(place, &round.config, &self.batches, buffers).map_err(harmless)?;
+        cleaned.append(location, &round.config, &self.batches, buffers).map_err(non_fatal)?;
         round.env.settle().await;
-        pace.spend(self.bytes.len()).await;
+        throttler.throttle(self.bytes.len()).await;
         self.bytes.clear();
         self.batches.clear();
         Ok(())
     }
 }
 
-/// The batches of a segment, each checked.
+/// Yields the verified batches of a segment.
 struct SourceBatches<'a, F> {
     scanner: BatchScanner<'a, F>,
     path: PathBuf,
@@ -319,7 +320,7 @@ impl<'a, F: File> SourceBatches<'a, F> {
     fn new<E: Env>(round: &'a CleaningRound<E>, source: &SourceSegment, file: &'a F) -> Self {
         Self {
             scanner: BatchScanner::new(file, 0, source.size_bytes, Some(Offset(0))),
-            path: round.place.path(source.base, "log"),
+            path: round.location.path(source.base, "log"),
             base: source.base,
             offsets: source.base..source.end,
             epochs: &round.epochs,
@@ -328,7 +329,10 @@ impl<'a, F: File> SourceBatches<'a, F> {
         }
     }
 
-    async fn next<E: Env>(&mut self, pace: &mut Pace<E>) -> Result<Option<(BatchHeader, Bytes)>, ReadError> {
+    async fn next<E: Env>(
+        &mut self,
+        throttler: &mut Throttler<E>,
+    ) -> Result<Option<(BatchHeader, Bytes)>, ReadError> {
         match self.scanner.next().await.map_err(StorageError::of("read", &self.path))? {
             Scanned::Batch { header, body } => {
                 self.last = (self.last.1, self.last.1 + header.size_bytes() as u64);
@@ -341,7 +345,7 @@ impl<'a, F: File> SourceBatches<'a, F> {
                 }
                 self.epochs.verify(&header).map_err(|reason| self.corrupt(reason))?;
                 self.offsets.start = header.next_offset();
-                pace.spend(header.size_bytes()).await;
+                throttler.throttle(header.size_bytes()).await;
                 Ok(Some((header, body)))
             }
             Scanned::Torn { reason } => {
@@ -363,8 +367,8 @@ impl<'a, F: File> SourceBatches<'a, F> {
     }
 }
 
-/// Keeps to the bytes that the cleaner may read and write in a second, and lets others run in between.
-struct Pace<E: Env> {
+/// Throttles the cleaner's reads and writes, and yields to other tasks.
+struct Throttler<E: Env> {
     env: E,
     bytes_per_second_max: f64,
     started: Instant,
@@ -372,7 +376,7 @@ struct Pace<E: Env> {
     unpaused_bytes: usize,
 }
 
-impl<E: Env> Pace<E> {
+impl<E: Env> Throttler<E> {
     fn new(env: &E, config: &CleanerConfig) -> Self {
         Self {
             env: env.clone(),
@@ -383,8 +387,8 @@ impl<E: Env> Pace<E> {
         }
     }
 
-    async fn spend(&mut self, size_bytes: usize) {
-        /// However slow it is to be, it goes on within a day.
+    async fn throttle(&mut self, size_bytes: usize) {
+        /// Bounds the delay that a very low limit causes.
         const WAIT_SECONDS_MAX: f64 = 86_400.0;
         self.spent_bytes += size_bytes as u64;
         self.unpaused_bytes += size_bytes;

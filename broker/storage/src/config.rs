@@ -1,11 +1,11 @@
-//! The topic-level settings that one log obeys, as plain values; parsing Kafka's keys is done elsewhere.
+//! The topic-level configuration of a log, as plain values. Kafka's keys are parsed elsewhere.
 
 use records::{Compression, TimestampType};
 
-/// What `cleanup.policy` asks for. Neither means: keep for ever.
+/// `cleanup.policy`. With neither flag, records are kept forever.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CleanupPolicy {
-    /// `delete`: old segments go by time and size.
+    /// `delete`: old segments are deleted by time and size.
     pub delete: bool,
     /// `compact`: records need keys; the newest of each key is kept.
     pub compact: bool,
@@ -14,7 +14,7 @@ pub struct CleanupPolicy {
 /// `compression.type` other than `producer`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BrokerCompression {
-    /// The codec that batches of another one are changed to.
+    /// The codec to which batches with another codec are recompressed.
     pub codec: Compression,
     /// `compression.<codec>.level`; `None` is the codec's default.
     pub level: Option<i32>,
@@ -35,13 +35,13 @@ pub enum ProduceValidation {
 pub struct LogConfig {
     /// `segment.bytes`: a segment is rolled before it grows beyond this; at most `i32::MAX`.
     pub segment_bytes: u32,
-    /// `segment.ms`: a segment is rolled when a batch is that much younger than its first one.
+    /// `segment.ms`: a segment is rolled when a batch is this much newer than its first one.
     pub segment_ms: i64,
-    /// `segment.jitter.ms`: up to that much is taken off `segment_ms`, so that partitions do not roll together.
+    /// `segment.jitter.ms`: the maximum that is subtracted from `segment_ms`, so that partitions do not roll together.
     pub segment_jitter_ms: i64,
     /// `segment.index.bytes`: a segment is rolled when one of its indexes reaches this.
     pub segment_index_bytes: u32,
-    /// `index.interval.bytes`: how much log lies between two index entries.
+    /// `index.interval.bytes`: the number of log bytes between two index entries.
     pub index_interval_bytes: u32,
     /// `retention.ms`; `None` for no limit (-1).
     pub retention_ms: Option<i64>,
@@ -49,13 +49,13 @@ pub struct LogConfig {
     pub retention_bytes: Option<u64>,
     /// `cleanup.policy`.
     pub cleanup_policy: CleanupPolicy,
-    /// `min.cleanable.dirty.ratio`: the share of a compacted log that may wait for the cleaner.
+    /// `min.cleanable.dirty.ratio`: the dirty ratio above which a log is cleaned.
     pub cleanable_ratio_min: f64,
-    /// `min.compaction.lag.ms`: a record is not cleaned before it is so old.
+    /// `min.compaction.lag.ms`: the minimum age of a record that is cleaned.
     pub compaction_lag_min_ms: i64,
-    /// `max.compaction.lag.ms`: a log is cleaned, however little of it is dirty, once a record waits longer.
+    /// `max.compaction.lag.ms`: a log is cleaned regardless of its dirty ratio once a dirty record is this old.
     pub compaction_lag_max_ms: i64,
-    /// `delete.retention.ms`: how long tombstones and transaction markers stay once the cleaner has come by.
+    /// `delete.retention.ms`: how long tombstones and transaction markers are retained after they are first cleaned.
     pub delete_retention_ms: i64,
     /// `file.delete.delay.ms`: how long removed files stay under their `.deleted` names.
     pub file_delete_delay_ms: i64,
@@ -69,11 +69,11 @@ pub struct LogConfig {
     pub message_timestamp_after_max_ms: i64,
     /// `compression.type`; `None` keeps what the producer chose (`producer`).
     pub compression: Option<BrokerCompression>,
-    /// `flush.messages`: an append is answered after an fsync once so many records are not flushed.
+    /// `flush.messages`: an append waits for an fsync once this many records are unflushed.
     pub flush_messages: i64,
     /// `flush.ms`: records are flushed at the latest after this time.
     pub flush_ms: i64,
-    /// `preallocate`: room for a whole segment is reserved at once instead of in steps.
+    /// `preallocate`: disk space for a whole segment is reserved at once instead of in steps.
     pub preallocate: bool,
     /// `producer.id.expiration.ms`: how long an idle producer's state is kept.
     pub producer_id_expiration_ms: i64,
@@ -84,7 +84,7 @@ pub struct LogConfig {
 }
 
 impl LogConfig {
-    /// When a segment is rolled: a compacted log must not keep records in its active one for longer than they may wait.
+    /// The age at which a segment is rolled. In a compacted log, `max.compaction.lag.ms` also limits it.
     pub(crate) fn segment_ms_max(&self) -> i64 {
         match self.cleanup_policy.compact {
             true => self.segment_ms.min(self.compaction_lag_max_ms),
@@ -92,8 +92,8 @@ impl LogConfig {
         }
     }
 
-    /// Whether records are to survive a power loss by themselves, without replicas.
-    pub fn promises_flush(&self) -> bool {
+    /// Whether records must survive a power loss without relying on replicas.
+    pub fn has_flush_policy(&self) -> bool {
         self.flush_messages < i64::MAX || self.flush_ms < i64::MAX
     }
 }

@@ -1,8 +1,8 @@
 //! Detects corrupt records.
 //!
 //! Batches that this process did not write are verified before they are first served, or by the scrub; the others on
-//! [request](verify_again). A batch is intact if it can be read, its CRC is right, it does not overlap the next batch, and its
-//! leader epoch is the one that the log has recorded: the CRC covers neither the base offset nor the epoch. See
+//! [request](verify_again). A batch is intact if it can be read, its CRC is right, it does not overlap the next batch,
+//! and its leader epoch is the one that the log has recorded: the CRC covers neither the base offset nor the epoch. See
 //! [`crate::repair`] for what happens next.
 
 use std::ops::Range;
@@ -19,9 +19,9 @@ use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::error::{ReadError, StorageError, is_media_error};
 use crate::leader_epochs::LeaderEpochs;
 
-/// Whole batches of a segment that are not known to be intact.
+/// Whole batches of a segment that have not been verified.
 #[derive(Debug)]
-pub(crate) struct Unchecked<F> {
+pub(crate) struct Unverified<F> {
     pub file: Arc<F>,
     pub path: PathBuf,
     /// The segment's base offset.
@@ -36,21 +36,21 @@ pub(crate) struct Unchecked<F> {
     pub generation: u64,
     /// The leader epochs of the log.
     pub epochs: LeaderEpochs,
-    /// Whether they are before the ones that are read, and one that is damaged may have led too far.
-    pub is_on_the_way: bool,
+    /// Whether these batches precede the requested ones, so that a corrupt header may have misled the search.
+    pub precedes_read: bool,
 }
 
-/// Intact batches, each as soon as the next one agrees with it, or is damaged itself.
+/// Yields intact batches. Each is returned once the next one is found to be consistent with it, or corrupt itself.
 pub(crate) struct IntactBatches<'a, F> {
-    segment: &'a Unchecked<F>,
+    segment: &'a Unverified<F>,
     scanner: BatchScanner<'a, F>,
-    /// Where the batches end that were given out.
+    /// The end of the batches that were returned.
     pub position: u64,
     next: Scanned,
 }
 
 impl<'a, F: File> IntactBatches<'a, F> {
-    pub async fn new(segment: &'a Unchecked<F>) -> Result<Self, StorageError> {
+    pub async fn new(segment: &'a Unverified<F>) -> Result<Self, StorageError> {
         let position = segment.range.start;
         let scanner = BatchScanner::new(&*segment.file, position, segment.size_bytes, Some(Offset(0)));
         let mut batches = Self { segment, scanner, position, next: Scanned::End };
@@ -96,15 +96,15 @@ impl<'a, F: File> IntactBatches<'a, F> {
     }
 
     fn corrupt(&self, reason: String) -> ReadError {
-        let Unchecked { path, base, .. } = self.segment;
+        let Unverified { path, base, .. } = self.segment;
         ReadError::Corrupt { path: path.clone(), segment: *base, position: self.position, reason }
     }
 }
 
-impl<F: File> Unchecked<F> {
-    /// Checks batches from the first one on until they have `bytes_max` or more. How many bytes they had; `None` when the log
-    /// was changed meanwhile, and they may be none of its batches any more.
-    pub async fn check<E: Env>(
+impl<F: File> Unverified<F> {
+    /// Verifies batches until at least `bytes_max` bytes are verified, and returns their size. Returns `None` if the log
+    /// changed meanwhile, so that they may no longer be part of it.
+    pub async fn verify<E: Env>(
         &self,
         log: &impl LogAccess<E>,
         bytes_max: u64,
@@ -112,37 +112,37 @@ impl<F: File> Unchecked<F> {
         let start = self.range.start;
         let end = self.range.end.min(start.saturating_add(bytes_max));
         let mut batches = IntactBatches::new(self).await?;
-        let mut checked = Ok(());
-        while batches.position < end && checked.is_ok() {
+        let mut verified = Ok(());
+        while batches.position < end && verified.is_ok() {
             match batches.next().await {
                 Ok(Some(_)) => {}
                 Ok(None) => break,
-                Err(error @ ReadError::Corrupt { .. }) => checked = Err(error),
+                Err(error @ ReadError::Corrupt { .. }) => verified = Err(error),
                 Err(error) => return Err(error),
             }
         }
-        let suspect = checked.is_err().then_some(batches.position..self.range.end);
+        let suspect = verified.is_err().then_some(batches.position..self.range.end);
         let intact = start..batches.position;
-        let is_same = log.with(|log| log.note_checked(self.base, intact, suspect, self.generation));
+        let is_same = log.with(|log| log.mark_verified(self.base, intact, suspect, self.generation));
         match is_same {
-            true => checked.map(|()| Some(batches.position - start)),
+            true => verified.map(|()| Some(batches.position - start)),
             false => Ok(None),
         }
     }
 }
 
-/// Checks the next `bytes_max` bytes or so of the segment that [`Log::unchecked_segment`](crate::Log::unchecked_segment) has
-/// named. How many bytes were checked.
+/// Verifies about `bytes_max` more bytes of the segment that [`Log::unverified_segment`](crate::Log::unverified_segment)
+/// returned. Returns the number of bytes verified.
 ///
 /// # Errors
-/// [`ReadError::Corrupt`] where a batch is damaged.
+/// [`ReadError::Corrupt`] if a batch is corrupt.
 pub async fn check_segment<E: Env>(
     log: &impl LogAccess<E>,
     base: Offset,
     bytes_max: u64,
 ) -> Result<u64, ReadError> {
-    match log.with(|log| log.unchecked_in(base))? {
-        Some(unchecked) => Ok(unchecked.check(log, bytes_max).await?.unwrap_or_default()),
+    match log.with(|log| log.unverified_in(base))? {
+        Some(unverified) => Ok(unverified.verify(log, bytes_max).await?.unwrap_or_default()),
         None => Ok(0),
     }
 }
@@ -157,10 +157,10 @@ pub async fn verify_again<E: Env>(
     size_bytes: u64,
 ) -> Result<(), ReadError> {
     for batches in attempt(log, |log, pages| log.batches_read(offset, size_bytes, pages)).await? {
-        batches.check(log, u64::MAX).await?;
+        batches.verify(log, u64::MAX).await?;
     }
     Ok(())
 }
 
-/// As a log has its files open.
-pub(crate) type UncheckedOf<E> = Unchecked<FileOf<E>>;
+/// [`Unverified`] with the file type of an environment.
+pub(crate) type UnverifiedOf<E> = Unverified<FileOf<E>>;

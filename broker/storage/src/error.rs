@@ -1,5 +1,5 @@
-//! What can go wrong with a log: refused batches (answers to the client), failed disks (the log directory goes
-//! offline), and bytes that are not in memory (fetched, then tried again).
+//! The errors of a log: rejected batches (reported to the client), disk failures (the log directory goes offline), and
+//! data that is not in memory (fetched, then retried).
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -22,14 +22,14 @@ pub(crate) fn is_media_error(error: &io::Error) -> bool {
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("failed to {operation} {}: {source}", path.display())]
 pub struct StorageError {
-    /// What was tried, as a verb.
+    /// The operation that failed, as a verb.
     pub operation: &'static str,
     /// The file or directory.
     pub path: PathBuf,
-    /// What the system said.
+    /// The error from the operating system.
     pub source: Arc<io::Error>,
-    /// Whether the log is as it was before and takes further operations. When false it refuses every change until
-    /// it is opened again with recovery.
+    /// Whether the log is unchanged and accepts further operations. If false, it rejects every change until it is
+    /// reopened and recovered.
     pub is_log_usable: bool,
 }
 
@@ -48,7 +48,7 @@ impl StorageError {
         self
     }
 
-    /// Whether the same may succeed later, with the log as it was: there is no room on the volume, or no file handle.
+    /// Whether the log is unchanged and a retry may succeed: the disk is full, or the process is out of file handles.
     pub fn is_transient(&self) -> bool {
         self.is_log_usable && (self.is_disk_full() || env::is_out_of_handles(&self.source))
     }
@@ -65,17 +65,17 @@ impl StorageError {
         parse_offset(stem).filter(|_| is_of_segment && self.is_unreadable())
     }
 
-    /// Whether the volume has no room left.
+    /// Whether the volume has no free space or quota left.
     pub fn is_disk_full(&self) -> bool {
         matches!(self.source.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
     }
 }
 
-/// Why a log was not flushed or cut. [`LogError::code`] is Kafka's answer.
+/// Why a flush or a truncation failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum LogError {
-    /// The log was retired ([`crate::retire`]): this node leads it no more.
-    #[error("the log is not led here any more")]
+    /// The log was [retired](crate::retire), so this node is no longer its leader.
+    #[error("this broker is no longer the leader of the partition")]
     NotLeader,
     /// The disk failed.
     #[error(transparent)]
@@ -83,7 +83,7 @@ pub enum LogError {
 }
 
 impl LogError {
-    /// The code that Kafka answers.
+    /// The Kafka error code.
     pub fn code(&self) -> ErrorCode {
         match self {
             LogError::NotLeader => ErrorCode::NotLeaderOrFollower,
@@ -92,14 +92,14 @@ impl LogError {
     }
 }
 
-/// Why a batch was not appended. [`AppendError::code`] is Kafka's answer.
+/// Why a batch was not appended.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum AppendError {
-    /// The batch breaks the rules for produced batches; single records at fault are in the inner error.
+    /// The batch failed validation; the inner error lists the invalid records.
     #[error(transparent)]
     Invalid(#[from] InvalidProduce),
     /// Larger than `max.message.bytes`.
-    #[error("the batch has {size_bytes} bytes, max.message.bytes is {max_bytes}")]
+    #[error("the batch of {size_bytes} bytes is larger than max.message.bytes ({max_bytes})")]
     MessageTooLarge {
         /// The batch, as it would be stored.
         size_bytes: usize,
@@ -107,7 +107,7 @@ pub enum AppendError {
         max_bytes: u32,
     },
     /// Larger than a segment.
-    #[error("the batch has {size_bytes} bytes, segment.bytes is {max_bytes}")]
+    #[error("the batch of {size_bytes} bytes is larger than segment.bytes ({max_bytes})")]
     RecordListTooLarge {
         /// The batch, as it would be stored.
         size_bytes: usize,
@@ -115,17 +115,19 @@ pub enum AppendError {
         max_bytes: u32,
     },
     /// The producer has been replaced by one with a newer epoch.
-    #[error("producer {producer_id} has epoch {current_epoch}, the batch has {batch_epoch}")]
+    #[error("epoch {batch_epoch} of producer {producer_id} is older than its current epoch {current_epoch}")]
     InvalidProducerEpoch {
         /// The producer.
         producer_id: ProducerId,
         /// Its epoch in the batch.
         batch_epoch: ProducerEpoch,
-        /// Its epoch here.
+        /// Its current epoch in this log.
         current_epoch: ProducerEpoch,
     },
     /// The batch does not continue the producer's sequence.
-    #[error("producer {producer_id} sent sequence {first_sequence} after {last_sequence}")]
+    #[error(
+        "out of order sequence number: producer {producer_id} sent {first_sequence} after {last_sequence}"
+    )]
     OutOfOrderSequence {
         /// The producer.
         producer_id: ProducerId,
@@ -134,9 +136,9 @@ pub enum AppendError {
         /// The last one appended, -1 for none.
         last_sequence: i32,
     },
-    /// Transactional batches are not taken from clients.
-    #[error("transactions are not served: a transactional batch was refused")]
-    TransactionNotServed,
+    /// Clients may not produce transactional batches.
+    #[error("rejected a transactional batch: transactions are not supported")]
+    TransactionsUnsupported,
     /// The topic belongs to a mirror link, and producers may not write to it.
     #[error(
         "the topic is read-only because of mirror link '{link}'; produce to the other cluster of that link, or \
@@ -172,35 +174,35 @@ pub enum AppendError {
         problem: &'static str,
     },
     /// A follower's batch does not continue the log.
-    #[error("a batch starts at offset {offset}, the log ends at {log_end_offset}")]
+    #[error("the batch at offset {offset} does not continue the log, which ends at {log_end_offset}")]
     UnexpectedOffset {
         /// The batch's base offset.
         offset: Offset,
-        /// Where it had to start at the earliest.
+        /// The lowest base offset that was acceptable.
         log_end_offset: Offset,
     },
-    /// The end of the log, to which the batch would be appended, is damaged.
-    #[error("the log cannot be appended to: {0}")]
+    /// The active segment is corrupt.
+    #[error("cannot append to the log: {0}")]
     LogCorrupt(Box<ReadError>),
     /// The log is being truncated; the same append may succeed shortly.
     #[error("the log is being truncated")]
     Truncating,
-    /// This node leads the log no more; a log that was [retired](crate::retire) has no leader ever again.
-    #[error("the log is not led here any more")]
+    /// This node is no longer the leader, or the log was [retired](crate::retire).
+    #[error("this broker is no longer the leader of the partition")]
     NotLeader,
     /// The disk failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// Checking the records takes longer than a task may take at once; see [`crate::validate_large`].
-    #[error("the records are too large to be checked at once")]
+    /// Validating the records would block the task for too long; see [`crate::validate_large`].
+    #[error("the records are too large to be validated inline")]
     LargeRecords,
-    /// Something on disk is needed first; see [`crate::append_as_leader`].
-    #[error("bytes of the log are not in memory")]
+    /// Data must be read from disk first; see [`crate::append_as_leader`].
+    #[error("failed to load the required log data from disk")]
     Missing(Missing),
 }
 
 impl AppendError {
-    /// The code that Kafka answers.
+    /// The Kafka error code.
     pub fn code(&self) -> ErrorCode {
         match self {
             AppendError::Invalid(error) => error.error_code(),
@@ -209,7 +211,7 @@ impl AppendError {
             AppendError::RecordListTooLarge { .. } => ErrorCode::RecordListTooLarge,
             AppendError::InvalidProducerEpoch { .. } => ErrorCode::InvalidProducerEpoch,
             AppendError::OutOfOrderSequence { .. } => ErrorCode::OutOfOrderSequenceNumber,
-            AppendError::TransactionNotServed => ErrorCode::InvalidTxnState,
+            AppendError::TransactionsUnsupported => ErrorCode::InvalidTxnState,
             AppendError::ReadOnlyMirror { .. } => ErrorCode::PolicyViolation,
             AppendError::NotMirrorOf { .. } => ErrorCode::ProducerFenced,
             AppendError::UnexpectedEnd { .. } => ErrorCode::OutOfOrderSequenceNumber,
@@ -223,15 +225,15 @@ impl AppendError {
     }
 }
 
-/// Why a read failed. [`ReadError::code`] is Kafka's answer.
+/// Why a read failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum ReadError {
     /// Before the log's start or after its end.
-    #[error("offset {offset} is not within {log_start_offset}..={log_end_offset}")]
+    #[error("offset {offset} is outside the log's range of {log_start_offset} to {log_end_offset}")]
     OffsetOutOfRange {
-        /// What was asked for.
+        /// The requested offset.
         offset: Offset,
-        /// The first offset there is.
+        /// The log start offset.
         log_start_offset: Offset,
         /// The next offset to be written.
         log_end_offset: Offset,
@@ -243,24 +245,24 @@ pub enum ReadError {
         path: PathBuf,
         /// The segment's base offset.
         segment: Offset,
-        /// Where the batch at fault starts.
+        /// The position of the corrupt batch.
         position: u64,
         /// What is wrong.
         reason: String,
     },
-    /// The log was retired ([`crate::retire`]): this node leads it no more.
-    #[error("the log is not led here any more")]
+    /// The log was [retired](crate::retire), so this node is no longer its leader.
+    #[error("this broker is no longer the leader of the partition")]
     NotLeader,
     /// The disk failed.
     #[error(transparent)]
     Storage(StorageError),
-    /// Something on disk is needed first; see [`crate::read`].
-    #[error("bytes of the log are not in memory")]
+    /// Data must be read from disk first; see [`crate::read`].
+    #[error("failed to load the required log data from disk")]
     Missing(Missing),
 }
 
 impl ReadError {
-    /// The code that Kafka answers.
+    /// The Kafka error code.
     pub fn code(&self) -> ErrorCode {
         match self {
             ReadError::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,
@@ -317,7 +319,7 @@ pub enum OpenError {
     /// The disk failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// What is stored is damaged in a place that recovery does not repair.
+    /// The log is corrupt in a place that recovery does not repair.
     #[error(transparent)]
     Read(ReadError),
 }
@@ -337,7 +339,7 @@ impl From<LogError> for OpenError {
     }
 }
 
-/// A record found by its time.
+/// A record found by its timestamp.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimestampedOffset {
     /// The record's timestamp.

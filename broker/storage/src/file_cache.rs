@@ -1,9 +1,10 @@
-//! The open files of all logs of a broker, at most so many at once; the least recently used one is closed first.
+//! An LRU cache of the open files of all logs of a broker.
 //!
-//! A closed file is opened again when it is needed, and never created by that: its name may belong to another log by
-//! then. Files whose names are about to change are pinned: they stay open. Who holds a handle (a fetch that is being sent) keeps the file open beyond its time here.
+//! An evicted file is reopened on demand, but never created by that: its path may belong to another log by then. Files
+//! that are about to be renamed are pinned, so they stay open. A handle in use, such as by a fetch response that is being
+//! sent, keeps its file open after eviction.
 //!
-//! All logs share the one lock, so no file is opened or closed under it.
+//! All logs share one lock, so no file is opened or closed while it is held.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -16,14 +17,14 @@ use parking_lot::Mutex;
 
 use crate::error::StorageError;
 
-/// How many files are kept open at most, unless told otherwise.
+/// The default capacity of the cache.
 pub const OPEN_FILE_COUNT_MAX_DEFAULT: usize = 8_000;
 
-/// The last use of a pinned file.
+/// The last-use value that marks a pinned file.
 const PINNED: u64 = u64::MAX;
 
-/// How many files are closed at once when handles are short.
-const GIVEN_UP_COUNT: usize = 16;
+/// How many files are evicted at once when the process is out of file handles.
+const EVICTION_COUNT: usize = 16;
 
 /// The kinds of files that are kept open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,21 +35,21 @@ pub(crate) enum FileKind {
     AbortedTransactions,
 }
 
-/// Which file: of which log, which segment, and which of its files.
+/// Identifies a file by its log, its segment's base offset and its kind.
 pub(crate) type FileKey = (u64, Offset, FileKind);
 
 /// A bounded set of open files, shared by the logs of a broker.
 pub struct FileCache<E: Env> {
     disk: E::Disk,
     open_file_count_max: usize,
-    /// For [`crate::large_records`]: one of them at a time, too, in all logs of a broker.
-    pub(crate) large_record_turns: Arc<tokio::sync::Mutex<()>>,
+    /// Lets the broker process one large batch at a time; see [`crate::large_records`].
+    pub(crate) large_record_lock: Arc<tokio::sync::Mutex<()>>,
     state: Mutex<State<FileOf<E>>>,
 }
 
 struct State<F> {
     files: BTreeMap<FileKey, (Arc<F>, u64)>,
-    /// When each that is not pinned was last used, oldest first.
+    /// The unpinned files by last use, oldest first.
     uses: BTreeMap<u64, FileKey>,
     next_use: u64,
     next_log: u64,
@@ -61,7 +62,7 @@ impl<E: Env> FileCache<E> {
         Arc::new(Self {
             disk: env.disk().clone(),
             open_file_count_max: open_file_count_max.max(1),
-            large_record_turns: Arc::default(),
+            large_record_lock: Arc::default(),
             state: Mutex::new(state),
         })
     }
@@ -71,36 +72,36 @@ impl<E: Env> FileCache<E> {
         self.state.lock().files.len()
     }
 
-    /// A number for a log that no other log of this cache has.
+    /// Returns a new log id that is unique within this cache.
     pub(crate) fn register_log(&self) -> u64 {
         let mut state = self.state.lock();
         state.next_log += 1;
         state.next_log
     }
 
-    /// The open file of `key`; opened at `path` when it is not, where it must exist.
+    /// Returns the cached file of `key`, or opens it at `path`, which must exist.
     pub(crate) fn get(
         &self,
         key: FileKey,
         path: impl FnOnce() -> PathBuf,
     ) -> Result<Arc<FileOf<E>>, StorageError> {
-        if let Some(file) = self.state.lock().use_open(key) {
+        if let Some(file) = self.state.lock().touch(key) {
             return Ok(file);
         }
         let path = path();
         let file = self.open(&path, OpenMode::Write)?;
         let mut state = self.state.lock();
-        // Somebody else may have opened it just now; both handles are of the same file.
-        let closed = match state.use_open(key) {
+        // Another thread may have opened it meanwhile; both handles refer to the same file.
+        let closed = match state.touch(key) {
             Some(_) => None,
-            None => state.keep(key, Arc::clone(&file), self.open_file_count_max),
+            None => state.insert(key, Arc::clone(&file), self.open_file_count_max),
         };
         drop(state);
         drop(closed);
         Ok(file)
     }
 
-    /// Opens the file of `key` anew at `path`, where it is created when it does not exist.
+    /// Opens or creates the file at `path`, and replaces any cached file of `key`.
     pub(crate) fn create(
         &self,
         key: FileKey,
@@ -112,14 +113,14 @@ impl<E: Env> FileCache<E> {
         let replaced = state.close(key);
         let closed = match is_pinned {
             true => state.files.insert(key, (Arc::clone(&file), PINNED)).map(|(file, _)| file),
-            false => state.keep(key, Arc::clone(&file), self.open_file_count_max),
+            false => state.insert(key, Arc::clone(&file), self.open_file_count_max),
         };
         drop(state);
         drop((replaced, closed));
         Ok(file)
     }
 
-    /// Opens a file. Where the process has no handle left, files that were not used for long give theirs.
+    /// Opens a file. If the process is out of file handles, the least recently used files are closed first.
     pub(crate) fn open(&self, path: &Path, mode: OpenMode) -> Result<Arc<FileOf<E>>, StorageError> {
         loop {
             match self.disk.open(path, mode) {
@@ -130,16 +131,16 @@ impl<E: Env> FileCache<E> {
         }
     }
 
-    /// Closes some files; `false` when there was none.
+    /// Closes the least recently used files. Returns false if there were none.
     fn close_oldest(&self) -> bool {
         let mut state = self.state.lock();
-        let keys: Vec<_> = state.uses.values().take(GIVEN_UP_COUNT).copied().collect();
+        let keys: Vec<_> = state.uses.values().take(EVICTION_COUNT).copied().collect();
         let closed: Vec<_> = keys.into_iter().filter_map(|key| state.close(key)).collect();
         drop(state);
         !closed.is_empty()
     }
 
-    /// Makes the pinned files of a segment those of another log, where they stay pinned.
+    /// Transfers the pinned files of a segment to another log. They stay pinned.
     pub(crate) fn move_pinned(&self, base: Offset, from_log: u64, to_log: u64) {
         let mut state = self.state.lock();
         for key in state.keys_of(segment_files(from_log, base)) {
@@ -178,29 +179,29 @@ impl<F> State<F> {
         self.files.range(keys).map(|(key, _)| *key).collect()
     }
 
-    /// The file, if it is open, which counts as a use of it.
-    fn use_open(&mut self, key: FileKey) -> Option<Arc<F>> {
+    /// Returns the file if it is open, and marks it as used.
+    fn touch(&mut self, key: FileKey) -> Option<Arc<F>> {
         let (file, last_use) = self.files.get_mut(&key)?;
         let file = Arc::clone(file);
-        // Mostly it is the one that was used last already.
+        // It is usually the most recently used file already.
         if *last_use != PINNED && *last_use + 1 != self.next_use {
             let last_use = std::mem::replace(last_use, self.next_use);
             self.uses.remove(&last_use);
-            self.note_use(key);
+            self.mark_used(key);
         }
         Some(file)
     }
 
-    /// Keeps a file that is not here. What is answered has to go for it, once the lock is free.
-    fn keep(&mut self, key: FileKey, file: Arc<F>, open_file_count_max: usize) -> Option<Arc<F>> {
+    /// Inserts a new file. Returns the evicted file, which the caller drops after releasing the lock.
+    fn insert(&mut self, key: FileKey, file: Arc<F>, open_file_count_max: usize) -> Option<Arc<F>> {
         let oldest = if self.files.len() >= open_file_count_max { self.uses.first_key_value() } else { None };
         let closed = oldest.map(|(_, key)| *key).and_then(|key| self.close(key));
         self.files.insert(key, (file, self.next_use));
-        self.note_use(key);
+        self.mark_used(key);
         closed
     }
 
-    fn note_use(&mut self, key: FileKey) {
+    fn mark_used(&mut self, key: FileKey) {
         self.uses.insert(self.next_use, key);
         self.next_use += 1;
     }

@@ -1,8 +1,8 @@
 //! The file `flushed-offset` of a log that promises to flush, such as the metadata log.
 //!
-//! The recovery point is checkpointed only periodically, and never for the metadata log. This file is overwritten after every
-//! fsync, so that recovery can tell corruption of acknowledged records from a torn write. It is not synced itself: an older
-//! version is still true. A truncation removes it first.
+//! The recovery point is checkpointed only periodically, and never for the metadata log. This file is overwritten after
+//! every fsync, so that recovery can tell corruption of acknowledged records from a torn write. It is not synced itself:
+//! an older version is still true. A truncation removes it first.
 
 use std::io::IoSlice;
 use std::path::Path;

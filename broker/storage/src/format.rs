@@ -1,9 +1,8 @@
-//! Formatting: makes empty directories the log directories of one node of a cluster, as `kafka-storage format
-//! --standalone` of Kafka 4.3 does.
+//! Formats empty directories as the log directories of one node, like `kafka-storage format --standalone` of Kafka 4.3.
 //!
-//! Each directory gets `bootstrap.checkpoint` and, last, `meta.properties`, which is what makes it formatted: an
-//! interrupted formatting may be run again. The one of the metadata log also gets the snapshot that names the first voters
-//! of the quorum (`kraft.version` 1), unless others say who votes.
+//! Each directory gets `bootstrap.checkpoint` and then `meta.properties`, which marks it as formatted, so an interrupted
+//! run can be repeated. The metadata log directory also gets the snapshot with the initial voters (`kraft.version` 1),
+//! unless the voters are defined elsewhere.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -34,24 +33,23 @@ pub struct Format {
     pub log_dirs: Vec<PathBuf>,
     /// The directory of the metadata log: `metadata.log.dir`, or the first of `log.dirs`.
     pub metadata_log_dir: PathBuf,
-    /// The feature levels of the new cluster, `metadata.version` among them, `kraft.version` not. Level 0 is the same
-    /// as not to name the feature.
+    /// The feature levels of the new cluster, including `metadata.version` but not `kraft.version`. Level 0 is the same
+    /// as omitting the feature.
     pub feature_levels: BTreeMap<String, i16>,
-    /// Who votes in the quorum of the new cluster.
+    /// The initial voters of the quorum.
     pub controllers: InitialControllers,
-    /// Whether to leave alone what is formatted already for this cluster and node, instead of refusing.
+    /// Whether to skip directories that are already formatted for this cluster and node, instead of failing.
     pub ignore_formatted: bool,
 }
 
 /// The first voters of a quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InitialControllers {
-    /// This node alone, reached here (`--standalone`).
+    /// This node is the only voter, at this endpoint (`--standalone`).
     Alone(ControllerEndpoint),
-    /// These (`--initial-controllers`): all of them are formatted with the same list.
+    /// The listed voters (`--initial-controllers`), which are all formatted with the same list.
     Listed(Vec<InitialController>),
-    /// Whom `controller.quorum.voters` names, or those of the quorum that this node joins: the directory says nothing
-    /// of them.
+    /// No voters are written: `controller.quorum.voters` lists them, or this node joins an existing quorum.
     Elsewhere,
 }
 
@@ -62,11 +60,11 @@ pub struct InitialController {
     pub node_id: NodeId,
     /// The id that its metadata log directory gets.
     pub directory_id: Uuid,
-    /// How others reach it.
+    /// The endpoint at which other nodes reach it.
     pub endpoint: ControllerEndpoint,
 }
 
-/// A listener of a controller as others see it.
+/// An advertised listener of a controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerEndpoint {
     /// The listener's name, such as `CONTROLLER`.
@@ -77,13 +75,13 @@ pub struct ControllerEndpoint {
     pub port: u16,
 }
 
-/// Why nothing (more) was formatted.
+/// Why formatting failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum FormatError {
     /// There is no level of `metadata.version` to start the cluster with.
     #[error("the feature levels of a new cluster must contain a metadata.version of 1 or more")]
     NoMetadataVersion,
-    /// The directory is formatted.
+    /// The directory is already formatted.
     #[error(
         "log directory {} is already formatted; use --ignore-formatted to leave it and format the others",
         .0.display()
@@ -94,9 +92,9 @@ pub enum FormatError {
     OtherCluster {
         /// The directory.
         dir: PathBuf,
-        /// What was asked for.
+        /// The requested cluster id.
         expected: String,
-        /// Whose it is.
+        /// The cluster id in `meta.properties`.
         found: String,
     },
     /// The directory belongs to another node.
@@ -104,9 +102,9 @@ pub enum FormatError {
     OtherNode {
         /// The directory.
         dir: PathBuf,
-        /// What was asked for.
+        /// The requested node id.
         expected: NodeId,
-        /// Whose it is.
+        /// The node id in `meta.properties`.
         found: NodeId,
     },
     /// A file could not be read or written.
@@ -121,8 +119,8 @@ impl From<StorageError> for FormatError {
 }
 
 impl Format {
-    /// Formats what is not formatted and answers those directories, the metadata directory first. Nothing is written
-    /// before all directories have been looked at.
+    /// Formats the unformatted directories and returns them, the metadata directory first. All directories are checked
+    /// before anything is written.
     pub async fn run<E: Env>(&self, env: &E) -> Result<Vec<PathBuf>, FormatError> {
         self.run_with_records(env, &[]).await
     }
@@ -205,7 +203,7 @@ impl Format {
         let record = |(name, level): (&String, &i16)| {
             FeatureLevelRecord { name: name.clone(), feature_level: *level }.into()
         };
-        // Kafka's controller wants to know the metadata version before anything else.
+        // Kafka's controller needs the metadata version before any other record.
         let (first, others): (Vec<_>, Vec<_>) = self
             .feature_levels
             .iter()
@@ -238,12 +236,12 @@ impl Format {
         };
         let writer = SnapshotWriter::create(env, &metadata_dir, SnapshotId::BOOTSTRAP, &head).await?;
         writer.finish().await?;
-        // The name of the metadata partition's directory.
+        // Makes the metadata partition's directory entry durable.
         env.disk().sync_dir(dir).await.map_err(StorageError::of("sync", dir))
     }
 }
 
-/// Creates a directory and the missing ones above it, each of them durable.
+/// Durably creates a directory and its missing ancestors.
 async fn create_dir<E: Env>(env: &E, dir: &Path) -> Result<(), StorageError> {
     let disk = env.disk();
     let mut missing = Vec::new();

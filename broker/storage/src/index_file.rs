@@ -1,7 +1,7 @@
-//! A segment's index: entries of a fixed size in ascending order, searched by bisection.
+//! A segment index: sorted fixed-size entries, searched by binary search.
 //!
-//! New entries are kept in memory until there are enough for one write; the file holds the older ones, and nothing of
-//! it stays in memory. What the entries mean is said in [`OffsetEntry`] and [`TimeEntry`].
+//! New entries are buffered until there are enough for one write. Older entries are only in the file. See [`OffsetEntry`]
+//! and [`TimeEntry`] for their meaning.
 
 use std::path::PathBuf;
 
@@ -11,9 +11,9 @@ use model::Offset;
 use crate::error::{ReadError, StorageError};
 use crate::pages::Pages;
 
-/// So many entries are collected before they are written.
+/// How many entries are buffered before they are written.
 const PENDING_COUNT_MAX: usize = 128;
-/// A bisection that has come down to so many entries reads them all at once.
+/// A binary search that has narrowed to this many entries reads them all at once.
 const BLOCK_COUNT_MAX: u32 = 256;
 
 /// The longest entry.
@@ -110,12 +110,12 @@ impl<T: Entry> IndexFile<T> {
         self.stored_count + self.pending.len() as u32
     }
 
-    /// How many of them are in the file.
+    /// The number of entries in the file.
     pub fn count_stored(&self) -> u32 {
         self.stored_count
     }
 
-    /// What they take there.
+    /// The size of the entries in the file.
     pub fn stored_bytes(&self) -> u64 {
         u64::from(self.stored_count) * T::SIZE_BYTES as u64
     }
@@ -137,7 +137,7 @@ impl<T: Entry> IndexFile<T> {
         !self.pending.is_empty()
     }
 
-    /// Writes what is not in the file yet, at its place; on an error it is kept, and the next call writes it again.
+    /// Writes the buffered entries. After an error they stay buffered, and the next call writes them again.
     pub fn write_pending(
         &mut self,
         base: Offset,
@@ -165,8 +165,7 @@ impl<T: Entry> IndexFile<T> {
         }
     }
 
-    /// The last entry that is at or before what is looked for: the last one for which `is_before` holds, where it
-    /// holds for all entries up to some point and for none behind it.
+    /// The last entry for which `is_before` holds. It must hold for a prefix of the entries.
     pub fn find(
         &self,
         base: Offset,
@@ -181,12 +180,12 @@ impl<T: Entry> IndexFile<T> {
         while high - low > BLOCK_COUNT_MAX {
             let middle = low + (high - low) / 2;
             if is_before(&self.read_entry(base, stored, middle)?) {
-                low = middle; // kept within the range, so that the answer always is
+                low = middle; // stays in the range, since it may be the result
             } else {
                 high = middle;
             }
         }
-        // What is looked for so is small; aborted transactions are visited.
+        // Only offset and time entries are searched here; the larger aborted transactions use `visit_from`.
         let mut buffer = [0; BLOCK_COUNT_MAX as usize * 12];
         let block = &mut buffer[..(high - low) as usize * T::SIZE_BYTES];
         read_exact(base, stored, u64::from(low) * T::SIZE_BYTES as u64, block)?;
@@ -194,8 +193,8 @@ impl<T: Entry> IndexFile<T> {
         Ok(entries.take_while(|entry| is_before(entry)).last())
     }
 
-    /// Shows `wants_more` the entries from the first one on for which `is_before` does not hold, until it has enough.
-    /// Whether it had. `stored` is there when any entry is.
+    /// Calls `wants_more` for each entry, starting at the first for which `is_before` does not hold, until it returns
+    /// false. Returns whether it did. `stored` is required if the file has entries.
     pub fn visit_from(
         &self,
         base: Offset,

@@ -1,8 +1,7 @@
-//! Looking at the records of compressed batches, however large they are once decompressed.
+//! Reads the records of compressed batches, however large they are when decompressed.
 //!
-//! Most are small, and looked at at once. The others are looked at one batch at a time in the whole broker, so that
-//! what their codecs hold is held once, and in steps, between which other tasks run. Who waits for its turn holds
-//! nothing for it.
+//! Small batches are processed inline. Large ones are processed one at a time per broker, which bounds the memory of the
+//! codecs, and in steps that yield to other tasks. A task that waits for the lock holds no decompression buffers.
 
 use bytes::Bytes;
 use env::{Env, File, FileOf};
@@ -16,10 +15,10 @@ use crate::error::{AppendError, ReadError, StorageError, TimestampedOffset};
 use crate::log::FoundBatch;
 use crate::produced_batch::{INLINE_WINDOW_BYTES_MAX, ProducedBatch};
 
-/// How far zstd may look back in large records: as far as at level 20. It holds as much.
+/// The largest zstd window for large records, that of level 20. The decoder allocates this much.
 pub(crate) const LARGE_WINDOW_BYTES_MAX: usize = 32 << 20;
 
-/// [`ProducedBatch::validate`] for what is too large to be checked at once, in its turn.
+/// [`ProducedBatch::validate`] for a batch that is too large to validate inline. Waits for other large batches.
 pub async fn validate_large<E: Env>(
     log: &impl LogAccess<E>,
     records: &Bytes,
@@ -27,16 +26,16 @@ pub async fn validate_large<E: Env>(
     config: &LogConfig,
     now: TimestampMs,
 ) -> Result<ProducedBatch, AppendError> {
-    let turns = log.with(|log| log.large_record_turns());
-    let _turn = turns.lock().await;
+    let lock = log.with(|log| log.large_record_lock());
+    let _guard = lock.lock().await;
     ProducedBatch::check(records, produce_version, config, now, LARGE_WINDOW_BYTES_MAX).await
 }
 
-/// The first record of a stored batch that `is_it`.
+/// The first record of a stored batch that matches `predicate`.
 pub(crate) async fn first_record<E: Env>(
     log: &impl LogAccess<E>,
     batch: &FoundBatch<FileOf<E>>,
-    is_it: impl Fn(TimestampMs, Offset) -> bool,
+    predicate: impl Fn(TimestampMs, Offset) -> bool,
 ) -> Result<Option<TimestampedOffset>, ReadError> {
     let corrupt = |error: BatchError| ReadError::Corrupt {
         path: batch.path.clone(),
@@ -44,16 +43,16 @@ pub(crate) async fn first_record<E: Env>(
         position: batch.position,
         reason: error.to_string(),
     };
-    let at_once = {
+    let inline = {
         let bytes = read(batch).await?;
-        first_of(&bytes, INLINE_WINDOW_BYTES_MAX, &is_it).now_or_never()
+        first_of(&bytes, INLINE_WINDOW_BYTES_MAX, &predicate).now_or_never()
     };
-    let found = match at_once {
+    let found = match inline {
         Some(found) => found,
         None => {
-            let turns = log.with(|log| log.large_record_turns());
-            let _turn = turns.lock().await;
-            first_of(&read(batch).await?, LARGE_WINDOW_BYTES_MAX, &is_it).await
+            let lock = log.with(|log| log.large_record_lock());
+            let _guard = lock.lock().await;
+            first_of(&read(batch).await?, LARGE_WINDOW_BYTES_MAX, &predicate).await
         }
     };
     let leader_epoch = batch.header.leader_epoch;
@@ -69,13 +68,13 @@ async fn read<F: File>(batch: &FoundBatch<F>) -> Result<Bytes, StorageError> {
 async fn first_of(
     bytes: &[u8],
     window_bytes_max: usize,
-    is_it: impl Fn(TimestampMs, Offset) -> bool,
+    predicate: impl Fn(TimestampMs, Offset) -> bool,
 ) -> Result<Option<(TimestampMs, Offset)>, BatchError> {
     let batch = Batch::parse(bytes)?;
     if batch.header.attributes.compression()? == Compression::None {
         for record in RecordViews::new(&batch.header, batch.body()) {
             let record = record?;
-            if is_it(record.timestamp, record.offset) {
+            if predicate(record.timestamp, record.offset) {
                 return Ok(Some((record.timestamp, record.offset)));
             }
         }
@@ -83,7 +82,7 @@ async fn first_of(
     }
     let mut walk = RecordWalk::new(batch, DECOMPRESSED_BYTES_MAX, window_bytes_max)?;
     while let Some(record) = walk.next().await? {
-        if is_it(record.timestamp, record.offset) {
+        if predicate(record.timestamp, record.offset) {
             return Ok(Some((record.timestamp, record.offset)));
         }
     }

@@ -1,7 +1,7 @@
-//! Which leader epoch starts at which offset of a log; kept in `leader-epoch-checkpoint`.
+//! The leader epoch cache: the start offset of each leader epoch of a log, stored in `leader-epoch-checkpoint`.
 //!
-//! Epochs and offsets both ascend. Of the offsets below the log's recovery point every epoch is in the file; those
-//! behind it are found again by recovery, which reads them from the batches.
+//! Epochs and offsets both increase. The file has every epoch below the recovery point; recovery reads later ones from
+//! the batches.
 
 use std::fmt::Write;
 
@@ -29,8 +29,8 @@ impl LeaderEpochs {
         &self.entries
     }
 
-    /// Says that records from `start` on are of `epoch`. An epoch that is known or negative changes nothing; entries
-    /// that contradict the new one (of later epochs or later offsets) go. Whether anything changed.
+    /// Records that `epoch` starts at `start`. A known or negative epoch is ignored, and conflicting entries (later
+    /// epochs or offsets) are removed. Returns whether anything changed.
     pub fn assign(&mut self, epoch: LeaderEpoch, start: Offset) -> bool {
         if epoch.0 < 0 || self.entries.last().is_some_and(|(last, _)| *last == epoch) {
             return false;
@@ -62,8 +62,8 @@ impl LeaderEpochs {
         }
     }
 
-    /// What OffsetForLeaderEpoch answers: the largest epoch that is at most `epoch`, and where it ends (where the next
-    /// epoch starts; for the newest one the log's end). `None` when there is none so old.
+    /// The result of OffsetForLeaderEpoch: the largest epoch that is at most `epoch`, and its end offset (the start of
+    /// the next epoch, or the log end offset). `None` if `epoch` is negative or newer than all known epochs.
     pub fn end_offset(&self, epoch: LeaderEpoch, log_end_offset: Offset) -> Option<(LeaderEpoch, Offset)> {
         let latest = self.latest()?;
         if epoch > latest || epoch.0 < 0 {
@@ -74,13 +74,13 @@ impl LeaderEpochs {
         }
         let next = self.entries.partition_point(|(known, _)| *known <= epoch);
         match next {
-            // Older than all that is left: the log starts where the first known epoch does.
+            // Older than all known epochs: it ends where the first known epoch starts.
             0 => Some((epoch, self.entries[0].1)),
             _ => Some((self.entries[next - 1].0, self.entries[next].1)),
         }
     }
 
-    /// Forgets what starts at `end` or behind it. Whether anything changed.
+    /// Removes the epochs that start at or after `end`. Returns whether anything changed.
     pub fn truncate_to(&mut self, end: Offset) -> bool {
         let kept = self.entries.partition_point(|(_, start)| *start < end);
         let changed = kept < self.entries.len();
@@ -88,7 +88,8 @@ impl LeaderEpochs {
         changed
     }
 
-    /// Forgets what ends at `start` or before; the epoch of `start` itself then starts there. Whether anything changed.
+    /// Removes the epochs that end at or before `start`, and lets the first remaining one begin there. Returns whether
+    /// anything changed.
     pub fn truncate_from_start(&mut self, start: Offset) -> bool {
         let before = self.entries.partition_point(|(_, offset)| *offset <= start);
         match before.checked_sub(1) {
@@ -112,16 +113,16 @@ impl LeaderEpochs {
         self.entries.extend(later);
     }
 
-    /// The contents of the file: version 0, the count, and an epoch and its first offset a line.
+    /// The contents of the file: version 0, the count, and one line per epoch with its start offset.
     pub fn to_file(&self) -> Bytes {
         let mut text = format!("0\n{}\n", self.entries.len());
         for (epoch, start) in &self.entries {
-            let _ = writeln!(text, "{epoch} {start}"); // a String takes any write
+            let _ = writeln!(text, "{epoch} {start}"); // writing to a String cannot fail
         }
         text.into()
     }
 
-    /// Reads the file; `None` when it is damaged.
+    /// Parses the file; `None` if it is corrupt.
     pub fn from_file(bytes: &[u8]) -> Option<LeaderEpochs> {
         let mut lines = std::str::from_utf8(bytes).ok()?.lines();
         if lines.next()?.trim() != "0" {
@@ -162,7 +163,7 @@ mod tests {
         assert_eq!(
             end_offset(&epochs, 4),
             Some((2, 20)),
-            "the largest epoch that is at most the one asked for"
+            "the largest epoch that is at most the requested one"
         );
         assert_eq!(end_offset(&epochs, 1), Some((1, 10)), "older than all: ends where the log starts");
         assert_eq!(end_offset(&epochs, 7), None);
@@ -173,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_that_contradict_a_new_one_go() {
+    fn conflicting_entries_are_removed() {
         let mut log = epochs(&[(2, 10), (5, 20), (6, 40)]);
         assert!(!log.assign(LeaderEpoch(6), Offset(50)));
         assert!(!log.assign(LeaderEpoch(-1), Offset(50)));
@@ -182,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn both_ends_can_be_cut_off() {
+    fn both_ends_can_be_truncated() {
         let mut log = epochs(&[(2, 10), (5, 20), (6, 40)]);
         assert!(log.truncate_to(Offset(40)));
         assert!(!log.truncate_to(Offset(40)));

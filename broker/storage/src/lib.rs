@@ -1,11 +1,11 @@
-//! One log and everything that is checkpointed with it, in Kafka's layout.
+//! Partition logs and their checkpoints, in Kafka's on-disk layout.
 //!
-//! A [`Log`] is one partition: segments, indexes, leader epochs, producers, and the offsets that bound it. Its methods
-//! are inline and made under its owner's short lock ([`LogAccess`]); what may wait for the disk are the functions beside
-//! it ([`append_as_leader`], [`read`], [`flush`] …), which take the lock only for moments. All logs of a broker share
-//! one bounded [`FileCache`].
+//! A [`Log`] is one partition: its segments, indexes, leader epochs, producer state and offsets. Its methods never wait,
+//! and run under its owner's lock ([`LogAccess`]). Operations that may wait for the disk are free functions
+//! ([`append_as_leader`], [`read`], [`flush`] …), which take the lock only briefly. All logs of a broker share one
+//! bounded [`FileCache`].
 //!
-//! Invariant: this crate alone lays out files, and owns whatever it checkpoints or that bounds deletion.
+//! Invariant: only this crate knows the file layout, and it owns every value that it checkpoints or that limits deletion.
 
 mod aborted_transaction;
 mod access;
@@ -59,7 +59,8 @@ pub use format::{ControllerEndpoint, Format, FormatError, InitialController, Ini
 pub use large_records::validate_large;
 pub use leader_epochs::LeaderEpochs;
 pub use log::{
-    AppendInfo, Dirt, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice, Relocation, Removal,
+    AppendInfo, Dirtiness, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice, Relocation,
+    Removal,
 };
 pub use log_dir::{
     LogDir, LogDirContents, LogDirError, PartitionDir, PartitionDirState, RetireError,

@@ -1,12 +1,11 @@
-//! One partition's log: segments on disk, and everything that is checkpointed with them.
+//! The log of one partition: its segments and the state that is checkpointed with them.
 //!
-//! A log is held behind its owner's short lock. The methods here are inline: they never wait, change nothing when they
-//! fail, and give up with `Missing` where bytes of an idle log are not in memory; the functions of [`crate::access`]
-//! fetch those without the lock and try again. Offsets always satisfy
-//! `log start <= high watermark <= log end` and `recovery point <= log end`.
+//! A log is protected by its owner's lock. The methods here run inline: they never wait, change nothing when they fail,
+//! and return `Missing` if data is not in the page cache. The functions in [`crate::access`] fetch that data without the
+//! lock and retry. Offsets always satisfy `log start <= high watermark <= log end` and `recovery point <= log end`.
 //!
-//! A log knows no replicas and no clients: its owner moves the high watermark, says which epoch it leads in, and runs
-//! what is due (flushes, retention, the removal of files).
+//! A log knows nothing of replicas or clients. Its owner advances the high watermark, supplies the leader epoch, and
+//! schedules flushes, retention and the removal of files.
 
 mod append;
 mod checking;
@@ -38,11 +37,11 @@ use crate::config::LogConfig;
 use crate::error::{LogError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::producer_state::ProducerState;
-use crate::segment::{Place, Segment};
+use crate::segment::{LogLocation, Segment};
 
 pub use append::AppendInfo;
-pub(crate) use checking::MendingRound;
-pub use cleaning::Dirt;
+pub(crate) use checking::RepairRound;
+pub use cleaning::Dirtiness;
 pub(crate) use cleaning::{CleaningRound, LastBatch, SourceSegment};
 pub(crate) use corruption::rebuild_derived_state;
 pub use open::OpenLog;
@@ -55,16 +54,17 @@ pub(crate) use replacement::{commit_cleaned, drop_cleaned, finish_committed};
 pub use retention::Removal;
 pub(crate) use retention::scan_for_unset_timestamps;
 
-/// Says that an fsync of this log failed, or that of a cut did not end, and that nobody has dealt with that yet.
+/// A marker for the next recovery: an fsync of this log failed, or the fsync of a truncation did not complete.
 const FAILED_FSYNC_FILE_NAME: &str = "failed-fsync";
 
-/// Exists while a truncation changes the last segment: the checkpointed recovery point may then be beyond the end of the log.
+/// Exists while a truncation changes the last segment: the checkpointed recovery point may then be beyond the end of the
+/// log.
 const TRUNCATING_FILE_NAME: &str = "truncating";
 
-/// See the module.
+/// The log of one partition.
 pub struct Log<E: Env> {
     pub(crate) env: E,
-    place: Place<E>,
+    location: LogLocation<E>,
     config: Arc<LogConfig>,
     /// By base offset; never empty. The last one is active.
     segments: Vec<Segment>,
@@ -72,31 +72,31 @@ pub struct Log<E: Env> {
     high_watermark: Offset,
     log_end_offset: Offset,
     recovery_point: Offset,
-    /// Up to where the cleaner has come.
+    /// The offset up to which the log is cleaned.
     first_dirty_offset: Offset,
-    /// The base of the first segment whose indexes a flush has not seen complete.
+    /// The base offset of the first segment whose complete indexes have not been flushed.
     unsynced_base: Offset,
     producers: ProducerState,
     epochs: LeaderEpochs,
-    /// The offsets that files of producer snapshots may exist of.
+    /// The offsets for which a producer snapshot file may exist.
     snapshots: BTreeSet<Offset>,
-    /// The newest one, as far as it was written without an error, or read whole.
+    /// The newest snapshot, if it was written or read without an error.
     intact_snapshot: Option<Offset>,
-    /// Which topic the log is of, as far as [`Log::set_topic`] said it.
+    /// The topic id, if [`Log::set_topic`] has set it.
     topic: Option<Uuid>,
-    /// See [`creation`].
+    /// Whether the log's files exist; see [`creation`].
     is_created: bool,
-    /// What is taken off `segment.ms` for the active segment.
+    /// The jitter that is subtracted from `segment.ms` for the active segment.
     jitter_ms: i64,
     unsynced: Unsynced,
-    /// What the last flush was to take care of, unless it succeeded: the next one does so too.
+    /// What the last flush had to write, until it succeeds. Otherwise the next flush writes it too.
     syncing: Unsynced,
     last_flush: TimestampMs,
-    file_gate: Arc<FileGate>,
-    /// Counts truncations: what was found before one may not hold behind it.
+    file_locks: Arc<FileLocks>,
+    /// Incremented by each truncation and segment replacement, which invalidate file positions.
     pub(crate) generation: u64,
-    condition: Condition,
-    /// Whether the files of a cleaned segment have names that are not theirs yet.
+    state: LogState,
+    /// Whether the files of a cleaned segment still have their temporary names.
     is_renaming: bool,
     /// See [`Log::corrupt_segments`].
     corrupt_segments: BTreeSet<Offset>,
@@ -107,26 +107,27 @@ pub struct Log<E: Env> {
 /// What a flush has to write besides batches.
 #[derive(Clone, Copy, Debug, Default)]
 struct Unsynced {
-    /// Names in the log's directory.
+    /// The entries of the log's directory.
     dir: bool,
-    /// The directory's own name.
+    /// The directory's entry in its parent.
     parent: bool,
     /// The leader epochs.
     epochs: bool,
 }
 
-/// The turn of whoever works on the log's files without its lock: a flush, a truncation, a removal of segments.
+/// Serializes work on the log's files that runs outside the log's lock.
 #[derive(Debug, Default)]
-pub(crate) struct FileGate {
-    pub turn: tokio::sync::Mutex<()>,
-    /// Held for as long as segments are written anew, by the cleaner or with another replica's batches: both use the same names.
+pub(crate) struct FileLocks {
+    /// Held by a flush, a truncation or a removal of segments.
+    pub io: tokio::sync::Mutex<()>,
+    /// Held while the cleaner or a repair rewrites segments, because both use the same file names.
     pub rewriting: tokio::sync::Mutex<()>,
-    /// Whether the log is over, so that what is at work need not go on.
+    /// Whether the log is retired, so that running work can stop early.
     is_retired: AtomicBool,
 }
 
 impl Unsynced {
-    fn and(self, other: Self) -> Self {
+    fn union(self, other: Self) -> Self {
         Self {
             dir: self.dir || other.dir,
             parent: self.parent || other.parent,
@@ -136,32 +137,32 @@ impl Unsynced {
 }
 
 #[derive(Debug)]
-enum Condition {
-    Good,
+enum LogState {
+    Healthy,
     Truncating,
-    /// Nothing is changed any more, since what is on disk is not known.
+    /// The state on disk is unknown, so the log rejects all changes.
     Failed(StorageError),
-    /// The log is over. Its directory is another's, or nobody's.
+    /// The log is out of use. Its directory is gone, or belongs to another log.
     Retired,
 }
 
-/// What the broker's checkpoint files say of a log.
+/// A log's entries in the broker's checkpoint files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogCheckpoint {
-    /// For `recovery-point-offset-checkpoint`: all before it is on disk for good.
+    /// For `recovery-point-offset-checkpoint`: everything before it is durable.
     pub recovery_point: Offset,
     /// For `log-start-offset-checkpoint`.
     pub log_start_offset: Offset,
     /// For `replication-offset-checkpoint`.
     pub high_watermark: Offset,
-    /// For `cleaner-offset-checkpoint`: up to where the cleaner has come.
+    /// For `cleaner-offset-checkpoint`: the offset up to which the log is cleaned.
     pub first_dirty_offset: Offset,
 }
 
 impl<E: Env> Log<E> {
     /// The log's directory.
     pub fn dir(&self) -> &Path {
-        &self.place.dir
+        &self.location.dir
     }
 
     /// The settings.
@@ -174,7 +175,7 @@ impl<E: Env> Log<E> {
         self.config = config;
     }
 
-    /// The first offset there is.
+    /// The first offset that can be read.
     pub fn log_start_offset(&self) -> Offset {
         self.log_start_offset
     }
@@ -189,27 +190,27 @@ impl<E: Env> Log<E> {
         self.high_watermark
     }
 
-    /// The offset up to which consumers may read that want only what is committed: the high watermark, or the start of
-    /// the first transaction of which it is not certain below the high watermark how it ended.
+    /// The offset up to which `read_committed` consumers may read: the high watermark, or the first offset of the oldest
+    /// transaction whose marker is not below the high watermark.
     pub fn last_stable_offset(&self) -> Offset {
         let unstable = self.producers.first_unstable_offset().unwrap_or(self.high_watermark);
         unstable.clamp(self.log_start_offset, self.high_watermark)
     }
 
-    /// All before this offset survives a power loss.
+    /// Everything before this offset survives a power loss.
     pub fn recovery_point(&self) -> Offset {
         self.recovery_point
     }
 
-    /// Whose turn it is to look at large records, in all logs of the broker.
-    pub(crate) fn large_record_turns(&self) -> Arc<tokio::sync::Mutex<()>> {
-        Arc::clone(&self.place.files.large_record_turns)
+    /// The broker-wide lock for processing large batches.
+    pub(crate) fn large_record_lock(&self) -> Arc<tokio::sync::Mutex<()>> {
+        Arc::clone(&self.location.files.large_record_lock)
     }
 
-    /// What the broker's checkpoint files should say of this log.
+    /// The values to write to the broker's checkpoint files.
     pub fn checkpoint(&self) -> LogCheckpoint {
-        // The batches of a segment may be on disk for good while its indexes are not: recovery then has to begin with
-        // that segment, where it rebuilds them.
+        // A segment's batches may be durable while its indexes are not. Recovery must then start at that segment, to
+        // rebuild them.
         let next = self.segments.partition_point(|segment| segment.base <= self.unsynced_base);
         let with_indexes = self.segments.get(next).map_or(self.recovery_point, |next| next.base);
         let log_start_offset = self.log_start_offset;
@@ -222,16 +223,16 @@ impl<E: Env> Log<E> {
         }
     }
 
-    /// Moves the high watermark up to `offset`, as far as the log goes; it never moves back. Whether it moved.
+    /// Advances the high watermark to `offset`, at most to the log end offset. Returns whether it advanced.
     pub fn update_high_watermark(&mut self, offset: Offset) -> bool {
         let bounded = offset.min(self.log_end_offset);
-        let moves = bounded > self.high_watermark;
-        if moves {
+        let advances = bounded > self.high_watermark;
+        if advances {
             self.high_watermark = bounded;
             self.producers.commit(bounded);
             self.env.expose(self);
         }
-        moves
+        advances
     }
 
     /// The bytes of all segments' batches.
@@ -269,71 +270,71 @@ impl<E: Env> Log<E> {
         &self.epochs
     }
 
-    /// Says that what is appended next is of `epoch`: a new leader calls it before its first append.
+    /// Starts `epoch` at the log end offset. A new leader calls it before its first append.
     pub fn assign_leader_epoch(&mut self, epoch: LeaderEpoch) {
         self.unsynced.epochs |= self.epochs.assign(epoch, self.log_end_offset);
     }
 
-    /// What OffsetForLeaderEpoch answers; see [`LeaderEpochs::end_offset`].
+    /// The result of OffsetForLeaderEpoch; see [`LeaderEpochs::end_offset`].
     pub fn epoch_end_offset(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
         self.epochs.end_offset(epoch, self.log_end_offset)
     }
 
-    /// Why the log refuses changes, when it does: the disk failed in a way that leaves open what is stored.
+    /// The disk failure that left the stored state unknown, if any. The log then rejects all changes.
     pub fn failure(&self) -> Option<&StorageError> {
-        match &self.condition {
-            Condition::Failed(error) => Some(error),
+        match &self.state {
+            LogState::Failed(error) => Some(error),
             _ => None,
         }
     }
 
-    pub(crate) fn file_gate(&self) -> Arc<FileGate> {
-        Arc::clone(&self.file_gate)
+    pub(crate) fn file_locks(&self) -> Arc<FileLocks> {
+        Arc::clone(&self.file_locks)
     }
 
-    /// The turn to wait for, while files of the log do not have their names, or are about to have others.
-    pub(crate) fn renaming(&self) -> Option<Arc<FileGate>> {
-        (self.is_renaming || self.is_being_taken_over()).then(|| self.file_gate())
+    /// The locks to wait for while the log's files are being renamed or moved.
+    pub(crate) fn renaming(&self) -> Option<Arc<FileLocks>> {
+        (self.is_renaming || self.is_being_taken_over()).then(|| self.file_locks())
     }
 
-    /// Ends the log; see [`crate::retire`].
+    /// Takes the log out of use; see [`crate::retire`].
     pub(crate) fn retire(&mut self) {
-        self.condition = Condition::Retired;
-        self.file_gate.is_retired.store(true, Ordering::Relaxed);
+        self.state = LogState::Retired;
+        self.file_locks.is_retired.store(true, Ordering::Relaxed);
     }
 
     /// Closes all files, until they are used again.
     pub(crate) fn close_files(&self) {
-        self.place.files.close_log(self.place.log);
+        self.location.files.close_log(self.location.log);
     }
 
     fn is_retired(&self) -> bool {
-        matches!(self.condition, Condition::Retired)
+        matches!(self.state, LogState::Retired)
     }
 
-    /// Refuses changes to a log that is over, or whose disk failed.
-    fn check_changeable(&self) -> Result<(), LogError> {
-        match &self.condition {
-            Condition::Good | Condition::Truncating => Ok(()),
-            Condition::Failed(error) => Err(error.clone().into()),
-            Condition::Retired => Err(LogError::NotLeader),
+    /// Rejects changes to a retired or failed log.
+    fn check_mutable(&self) -> Result<(), LogError> {
+        match &self.state {
+            LogState::Healthy | LogState::Truncating => Ok(()),
+            LogState::Failed(error) => Err(error.clone().into()),
+            LogState::Retired => Err(LogError::NotLeader),
         }
     }
 
-    /// Passes an error on, and refuses all further changes if it left the log unusable.
-    pub(crate) fn note_failure(&mut self, error: StorageError) -> StorageError {
-        if !error.is_log_usable && !matches!(self.condition, Condition::Failed(_) | Condition::Retired) {
-            tracing::error!(dir = %self.place.dir.display(), %error, "the log takes no further changes");
-            self.condition = Condition::Failed(error.clone());
-            self.distrust_memory();
+    /// Returns `error`, and fails the log if the error has left it unusable.
+    pub(crate) fn handle_error(&mut self, error: StorageError) -> StorageError {
+        if !error.is_log_usable && !matches!(self.state, LogState::Failed(_) | LogState::Retired) {
+            tracing::error!(dir = %self.location.dir.display(), %error, "a disk error left the log in an unknown state; rejecting all writes until it is recovered at the next start");
+            self.state = LogState::Failed(error.clone());
+            self.write_failed_fsync_marker();
         }
         error
     }
 
-    /// Leaves a file for the next process, which sees what is in memory as if it were on disk. That file needs no fsync: it is
-    /// lost with the same memory.
-    fn distrust_memory(&self) {
-        let _ = self.env.disk().open(&self.place.dir.join(FAILED_FSYNC_FILE_NAME), OpenMode::Create);
+    /// Warns the next process that the page cache may hold data that is not on disk. The marker needs no fsync: it is
+    /// only lost together with the page cache.
+    fn write_failed_fsync_marker(&self) {
+        let _ = self.env.disk().open(&self.location.dir.join(FAILED_FSYNC_FILE_NAME), OpenMode::Create);
     }
 
     fn active(&mut self) -> &mut Segment {
@@ -351,7 +352,7 @@ impl<E: Env> Log<E> {
     }
 
     fn snapshot_path(&self, offset: Offset) -> PathBuf {
-        self.place.path(offset, "snapshot")
+        self.location.path(offset, "snapshot")
     }
 
     fn draw_jitter(&mut self) {

@@ -1,8 +1,8 @@
-//! A log directory in use: locked, known to be this node's, and the list of what is in it.
+//! An open log directory: locked, verified to belong to this node, and able to list its partitions.
 //!
-//! It knows names and small files, not the logs inside the partition directories. Deleting a partition has two steps: its
-//! directory is renamed, which takes it out of use at once and survives a crash, and is removed later, when nothing
-//! reads from it any more.
+//! It handles directory names and small files, not the logs. A partition is deleted in two steps: its directory is
+//! renamed, which takes it out of use immediately and survives a crash, and is removed later, when nothing reads from it
+//! any more.
 
 mod partition_dir;
 
@@ -33,7 +33,7 @@ pub fn metadata_partition_dir(log_dir: &Path) -> PathBuf {
     log_dir.join(METADATA_PARTITION_DIR_NAME)
 }
 
-/// Why a partition's directory was not taken out of use, or not for good.
+/// Why a partition's directory was not renamed, or not durably.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{source}")]
 pub struct RetireError {
@@ -57,7 +57,7 @@ pub enum LogDirError {
     NotWritable {
         /// The directory.
         dir: PathBuf,
-        /// What the system said.
+        /// The error from the operating system.
         reason: String,
     },
     /// It belongs to another cluster.
@@ -67,7 +67,7 @@ pub enum LogDirError {
         dir: PathBuf,
         /// This node's cluster.
         expected: String,
-        /// Whose it is.
+        /// The cluster id in `meta.properties`.
         found: String,
     },
     /// It belongs to another node.
@@ -77,10 +77,10 @@ pub enum LogDirError {
         dir: PathBuf,
         /// This node.
         expected: NodeId,
-        /// Whose it is.
+        /// The node id in `meta.properties`.
         found: NodeId,
     },
-    /// Two directories of a node have a log of the same partition, and nothing says which one counts.
+    /// Two log directories of a node have a log of the same partition, and neither supersedes the other.
     #[error(
         "{} and {} are logs of the same partition: move the one that is out of date out of its log directory",
         .0.display(),
@@ -103,11 +103,11 @@ impl From<StorageError> for LogDirError {
 pub struct LogDirContents {
     /// The partition directories in every state, sorted by name; the metadata log's is not among them.
     pub partitions: Vec<PartitionDir>,
-    /// Directories that are nobody's, for a warning: Kafka does not start on them.
+    /// Unrecognized directories, for a warning: Kafka refuses to start with them.
     pub unknown: Vec<String>,
 }
 
-/// A locked log directory. The lock goes when this is dropped.
+/// A locked log directory. Dropping it releases the lock.
 pub struct LogDir<E: Env> {
     env: E,
     path: PathBuf,
@@ -117,8 +117,8 @@ pub struct LogDir<E: Env> {
 }
 
 impl<E: Env> LogDir<E> {
-    /// Locks the directory for `node_id`. The first directory of a node says which cluster it is in (`cluster_id` is
-    /// `None`), the others must agree. A directory without an id of its own, as Kafka before 3.7 formatted it, gets
+    /// Locks the directory for `node_id`. A node's first directory determines the cluster id (`cluster_id` is `None`),
+    /// and the others must match it. A directory without a directory id, as formatted by Kafka before 3.7, is assigned
     /// one.
     pub async fn open(
         env: &E,
@@ -162,7 +162,7 @@ impl<E: Env> LogDir<E> {
         Ok(Self { env: env.clone(), path: dir, cluster_id: meta.cluster_id, directory_id, _lock: lock })
     }
 
-    /// Where it is.
+    /// The directory's path.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -172,7 +172,7 @@ impl<E: Env> LogDir<E> {
         &self.cluster_id
     }
 
-    /// Its own id.
+    /// The directory id.
     pub fn directory_id(&self) -> Uuid {
         self.directory_id
     }
@@ -200,7 +200,7 @@ impl<E: Env> LogDir<E> {
         Ok(self.files_of(at).await?.into_iter().flatten().any(|entry| entry.name == SUPERSEDES_FILE_NAME))
     }
 
-    /// The partition directories, and what does not belong here.
+    /// Lists the partition directories and the unrecognized ones.
     pub async fn list(&self) -> Result<LogDirContents, StorageError> {
         let entries = self.env.disk().list(&self.path).await.map_err(StorageError::of("list", &self.path))?;
         let mut contents = LogDirContents::default();
@@ -216,12 +216,11 @@ impl<E: Env> LogDir<E> {
         Ok(contents)
     }
 
-    /// Takes a partition out of use: renames its directory, for good once this returns. The log must be closed to
-    /// writes. `state` is `Deleted`, or `Stray` for a partition that the cluster no longer assigns to this node.
-    /// Answers the directory's new name.
+    /// Takes a partition out of use by durably renaming its directory, and returns the new name. The log must be closed
+    /// to writes. `state` is `Deleted`, or `Stray` for a partition that the cluster no longer assigns to this node.
     ///
     /// # Errors
-    /// [`RetireError`], which may be of a directory that has its new name.
+    /// [`RetireError`]; the directory may have been renamed anyway.
     pub async fn retire(
         &self,
         at: &TopicPartition,
@@ -243,7 +242,7 @@ impl<E: Env> LogDir<E> {
         }
     }
 
-    /// Removes a partition directory that is no longer in use, with all in it. Panics for one that is current.
+    /// Removes a retired partition directory and its contents. Panics for a current one.
     pub async fn remove(&self, partition: &PartitionDir) -> Result<(), StorageError> {
         assert_ne!(partition.state, PartitionDirState::Current, "only retired partitions are removed");
         let path = self.path.join(&partition.name);
@@ -283,26 +282,31 @@ impl<E: Env> LogDir<E> {
     }
 }
 
-/// Leaves each partition one directory among those of a node: a crash at the end of a [move](crate::Relocation) leaves two.
+/// Leaves each partition with one directory on this node: a crash at the end of a [move](crate::Relocation) leaves two.
 ///
 /// # Errors
-/// [`LogDirError::Duplicate`] for two that are there for another reason.
+/// [`LogDirError::Duplicate`] if a partition has two directories for another reason.
 pub async fn retire_superseded<E: Env>(log_dirs: &[LogDir<E>]) -> Result<(), LogDirError> {
-    let mut homes: BTreeMap<TopicPartition, &LogDir<E>> = BTreeMap::new();
-    for one in log_dirs.iter().filter(|_| log_dirs.len() > 1) {
-        // The last process may have changed names in memory alone. What is decided by them here, and the mark that goes when a
-        // log is opened, must not outlive them.
-        one.env.disk().sync_dir(&one.path).await.map_err(StorageError::of("sync", &one.path))?;
-        let current = one.list().await?.partitions.into_iter();
+    let mut dir_by_partition: BTreeMap<TopicPartition, &LogDir<E>> = BTreeMap::new();
+    for log_dir in log_dirs.iter().filter(|_| log_dirs.len() > 1) {
+        // Renames by the previous process may not be durable. They must be before anything is decided from them, and
+        // before opening a log removes its marker.
+        log_dir.env.disk().sync_dir(&log_dir.path).await.map_err(StorageError::of("sync", &log_dir.path))?;
+        let current = log_dir.list().await?.partitions.into_iter();
         for at in current.filter(|dir| dir.state == PartitionDirState::Current).map(|dir| dir.partition) {
-            let Some(other) = homes.insert(at.clone(), one) else { continue };
-            let (new, old) = match (one.supersedes(&at).await?, other.supersedes(&at).await?) {
-                (true, false) => (one, other),
-                (false, true) => (other, one),
-                _ => return Err(LogDirError::Duplicate(other.partition_path(&at), one.partition_path(&at))),
+            let Some(other) = dir_by_partition.insert(at.clone(), log_dir) else { continue };
+            let (new, old) = match (log_dir.supersedes(&at).await?, other.supersedes(&at).await?) {
+                (true, false) => (log_dir, other),
+                (false, true) => (other, log_dir),
+                _ => {
+                    return Err(LogDirError::Duplicate(
+                        other.partition_path(&at),
+                        log_dir.partition_path(&at),
+                    ));
+                }
             };
             old.retire(&at, PartitionDirState::Deleted).await.map_err(|error| error.source)?;
-            homes.insert(at, new);
+            dir_by_partition.insert(at, new);
         }
     }
     Ok(())

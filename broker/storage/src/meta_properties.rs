@@ -1,4 +1,4 @@
-//! `meta.properties`: whose log directory this is. Java properties, as Kafka writes them.
+//! `meta.properties`: the cluster and node that own a log directory, in Java properties format as Kafka writes it.
 
 use std::fmt::Write;
 use std::path::Path;
@@ -11,10 +11,10 @@ use crate::small_file::{self, FileError};
 
 const FILE_NAME: &str = "meta.properties";
 
-/// What a formatted log directory says about itself (version 1, KRaft).
+/// The identity of a formatted log directory (version 1, KRaft).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetaProperties {
-    /// The cluster's id; usually, but not by rule, a UUID.
+    /// The cluster's id; usually a UUID, but not necessarily.
     pub cluster_id: String,
     /// The node that owns the directory.
     pub node_id: NodeId,
@@ -30,7 +30,7 @@ impl MetaProperties {
         parse(&text).map(Some).map_err(|reason| FileError::damaged(&path, reason))
     }
 
-    /// Writes the file of the log directory `dir`, which makes it a formatted one.
+    /// Writes the file in the log directory `dir`, which marks it as formatted.
     pub async fn write<E: Env>(&self, env: &E, dir: &Path) -> Result<(), StorageError> {
         small_file::write(env, &dir.join(FILE_NAME), self.to_text(env.wall_clock())).await
     }
@@ -55,8 +55,8 @@ fn parse(text: impl AsRef<[u8]>) -> Result<MetaProperties, String> {
     let get = |key: &str| properties.get(key).ok_or_else(|| format!("{key} is missing"));
     match get("version")?.value.as_str() {
         "1" => {}
-        "0" => return Err("it is of a broker with ZooKeeper, which is not supported".to_owned()),
-        version => return Err(format!("version '{version}' is unknown")),
+        "0" => return Err("it belongs to a ZooKeeper-based broker, which is not supported".to_owned()),
+        version => return Err(format!("unsupported version '{version}'")),
     }
     let node_id = &get("node.id")?.value;
     let directory_id = match properties.get("directory.id") {
@@ -76,7 +76,7 @@ fn parse(text: impl AsRef<[u8]>) -> Result<MetaProperties, String> {
     })
 }
 
-/// A time as in the comment that Java puts on top: `Sun Nov 22 17:55:25 UTC 2026`.
+/// Formats a time like the header comment of Java's properties files: `Sun Nov 22 17:55:25 UTC 2026`.
 fn java_date(at: TimestampMs) -> String {
     const WEEKDAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
     const MONTHS: [&str; 12] =
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn javas_liberties_are_read() {
+    fn all_java_properties_syntax_is_accepted() {
         let text = "\u{feff}! a comment\r  node.id : 7 \r\ncluster.id\tx\\\n  \\u0041\nversion=1\n\nunknown=ignored\n";
         let expected = MetaProperties { cluster_id: "xA".to_owned(), node_id: NodeId(7), directory_id: None };
         assert_eq!(parse(text), Ok(expected));

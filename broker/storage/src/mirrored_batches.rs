@@ -39,10 +39,10 @@ impl MirroredBatches {
             check_header(&batch.header, next_offset)?;
             if reads_records {
                 match check_records(batch, INLINE_WINDOW_BYTES_MAX).now_or_never() {
-                    Some(checked) => checked?,
+                    Some(verified) => verified?,
                     None => {
-                        let turns = log.with(|log| log.large_record_turns());
-                        let _turn = turns.lock().await;
+                        let lock = log.with(|log| log.large_record_lock());
+                        let _guard = lock.lock().await;
                         check_records(batch, LARGE_WINDOW_BYTES_MAX).await?;
                     }
                 }

@@ -1,9 +1,8 @@
-//! Bytes of a log that inline calls need but that are not in memory.
+//! Data that inline operations need but that is not in the page cache.
 //!
-//! Operations on a log run under its owner's short lock and never wait for the disk. One that meets bytes outside the
-//! page cache gives up with [`Missing`], before it changed anything; its caller fetches them into [`Pages`] without the
-//! lock and tries again. Bytes once fetched are served from here, so each attempt gets further even when the system
-//! drops them from its cache at once.
+//! Operations on a log run under its owner's lock and never wait for the disk. One that needs uncached bytes returns
+//! [`Missing`] before it changes anything; its caller fetches them into [`Pages`] without the lock and retries. Fetched
+//! bytes are read from here, so each attempt makes progress even if the kernel evicts them immediately.
 
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
@@ -17,13 +16,13 @@ use crate::error::{ReadError, StorageError, is_media_error};
 
 /// The least that is fetched at once.
 const PAGE_BYTES_MIN: usize = 64 * 1024;
-/// How many fetched ranges are kept for one operation; the oldest go first. More than any operation needs.
+/// How many fetched ranges are kept for one operation, which is more than any needs. The oldest are dropped first.
 const PAGE_COUNT_MAX: usize = 256;
 
 /// How many failed fetches an operation sees itself, which lets it rebuild each of a segment's two indexes.
 const READ_ERROR_COUNT_MAX: usize = 2;
 
-/// What has to be fetched or repaired before an operation can go on.
+/// What must be fetched or repaired before an operation can continue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Missing {
     /// A range of a file.
@@ -35,11 +34,11 @@ pub enum Missing {
         /// Its length.
         size_bytes: usize,
     },
-    /// The indexes of the segment with this base offset, which turned out to be damaged.
+    /// The indexes of the segment with this base offset, which are corrupt.
     Indexes(Offset),
     /// Whether the segment with this base offset has batches with an unset maximum timestamp.
     UnsetTimestamps(Offset),
-    /// The log's files, which it has from its first record on, but for the last moment of a move.
+    /// The log's files: they are created for its first record, and unavailable during the final round of a move.
     Files,
 }
 

@@ -44,7 +44,7 @@ fn parse(text: &str) -> Result<Uuid, String> {
     }
     match lines.next() {
         None => Ok(topic_id),
-        Some(line) => Err(format!("'{line}' does not belong here")),
+        Some(line) => Err(format!("unexpected line '{line}'")),
     }
 }
 
@@ -57,8 +57,8 @@ mod tests {
         let text = to_text(Uuid::ONE);
         assert_eq!(text, "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ");
         assert_eq!(parse(&text), Ok(Uuid::ONE));
-        for cut in 0..text.len() {
-            assert!(parse(&text[..cut]).is_err(), "{cut}");
+        for length in 0..text.len() {
+            assert!(parse(&text[..length]).is_err(), "{length}");
         }
         for bad in
             ["version: 1\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ", &to_text(Uuid::ZERO), &format!("{text}\nx")]

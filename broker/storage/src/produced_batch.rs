@@ -15,28 +15,28 @@ use records::{
 use crate::config::{BrokerCompression, LogConfig, ProduceValidation};
 use crate::error::AppendError;
 
-/// How far zstd may look back in records that are passed over at once: as far as it can, since it has come no further
-/// than [`records::PAUSE_BYTES`] by then.
+/// The largest zstd window for inline validation. It can be the maximum, because inline validation decompresses at most
+/// [`records::PAUSE_BYTES`].
 pub(crate) const INLINE_WINDOW_BYTES_MAX: usize = 128 << 20;
 
-/// The largest records, decompressed, that are compressed anew; they are held while that goes on.
+/// The largest decompressed size of a batch that is recompressed, which is held in memory meanwhile.
 const RECOMPRESSED_BYTES_MAX: usize = 16 << 20;
 
-/// One batch that may be appended, offsets and producer sequence aside.
+/// A validated batch. Its offsets are assigned and its sequence number is checked when it is appended.
 #[derive(Clone, Debug)]
 pub struct ProducedBatch {
     /// Its header.
     pub(crate) header: BatchHeader,
     /// All its bytes.
     pub(crate) bytes: Bytes,
-    /// When the topic wants it: the time that all records got.
+    /// The timestamp of all records, if the topic uses `LogAppendTime`.
     pub(crate) log_append_time: Option<TimestampMs>,
 }
 
 impl ProducedBatch {
-    /// Checks what a client produced to one partition at `now` with this version of the Produce request.
+    /// Validates the records that a client produced to one partition at `now`, with this version of the Produce request.
     ///
-    /// Errors: `LargeRecords` when that takes longer than a task may take at once; see [`crate::validate_large`].
+    /// Errors: `LargeRecords` if that would block the task for too long; see [`crate::validate_large`].
     pub fn validate(
         records: &Bytes,
         produce_version: i16,
@@ -47,7 +47,7 @@ impl ProducedBatch {
         check.now_or_never().unwrap_or(Err(AppendError::LargeRecords))
     }
 
-    /// The same in steps, between which others run.
+    /// Like [`ProducedBatch::validate`], but yields to other tasks between steps.
     pub(crate) async fn check(
         records: &Bytes,
         produce_version: i16,
@@ -59,7 +59,7 @@ impl ProducedBatch {
         check_size(size_bytes, config)?;
         let batch = check_produced(records, produce_version)?;
         if batch.header.attributes.is_transactional() {
-            return Err(AppendError::TransactionNotServed);
+            return Err(AppendError::TransactionsUnsupported);
         }
         let codec = batch.header.attributes.compression()?;
         let wanted = config.compression.filter(|wanted| wanted.codec != codec);

@@ -1,8 +1,9 @@
-//! What a log knows of the producers that wrote to it: for idempotence, and for open transactions.
+//! The producer state of a log, for idempotence and open transactions.
 //!
-//! Each producer id keeps its epoch and its last five batches, so that a retry of one of them is recognised and answered
-//! as the first time. `check` reads and refuses, `apply` cannot fail: it also rebuilds the state from batches that are
-//! in the log already. The state as of some offset is kept in snapshot files (see [`ProducerState::to_snapshot`]).
+//! Each producer id has its epoch and its last five batches, so that a retry is detected as a duplicate and gets the
+//! original response. `check` validates a batch without changing anything. `apply` cannot fail, because it also rebuilds
+//! the state from batches that are already in the log. Snapshot files hold the state at an offset (see
+//! [`ProducerState::to_snapshot`]).
 
 mod snapshot;
 
@@ -16,9 +17,9 @@ use crate::error::AppendError;
 
 pub use snapshot::SnapshotError;
 
-/// How many batches of a producer a retry may repeat.
+/// How many batches per producer are kept for duplicate detection.
 const BATCH_COUNT_MAX: usize = 5;
-/// How many producers a log remembers. Beyond it, those that were idle longest are forgotten, as if expired.
+/// The maximum number of producers per log. Beyond it, those that were idle longest are evicted as if they had expired.
 pub const PRODUCER_COUNT_MAX: usize = 100_000;
 
 /// One batch of a producer.
@@ -78,25 +79,25 @@ impl ProducerEntry {
     }
 }
 
-/// The producers of a log. Empty, it costs nothing.
+/// The producers of a log. An empty state allocates nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProducerState {
     producers: BTreeMap<ProducerId, ProducerEntry>,
-    /// Where each open transaction starts, and whose it is.
+    /// The first offset and the producer of each open transaction.
     open_transactions: BTreeSet<(Offset, ProducerId)>,
     /// The first offset of each transaction that has ended, with that of its marker, until the marker is committed.
     ended_transactions: BTreeMap<Offset, Offset>,
 }
 
 impl ProducerState {
-    /// Whether the leader may append this batch of a client's. `Some` is the earlier append of the same batch: nothing
-    /// is to be written, and the client gets the old answer.
+    /// Validates the epoch and sequence number of a client's batch. `Some` is the earlier append of a duplicate: nothing
+    /// is written, and the client gets the original offsets.
     pub fn check(&self, batch: &BatchHeader) -> Result<Option<ProducedRange>, AppendError> {
         mistakes::inject!(SequencesAreNotChecked => return Ok(None));
         if !batch.has_producer_id() {
             return Ok(None);
         }
-        // Nothing known: accept any sequence, since what is known may have expired or been deleted.
+        // An unknown producer may start at any sequence number, since its state may have expired or been deleted.
         let Some(entry) = self.producers.get(&batch.producer_id) else { return Ok(None) };
         if batch.producer_epoch < entry.epoch {
             return Err(AppendError::InvalidProducerEpoch {
@@ -113,10 +114,10 @@ impl ProducerState {
         if batch.producer_epoch > entry.epoch {
             return if batch.base_sequence == 0 { Ok(None) } else { Err(out_of_order(-1)) };
         }
-        let repeated = entry.batches.iter().find(|range| {
+        let duplicate = entry.batches.iter().find(|range| {
             range.first_sequence() == batch.base_sequence && range.last_sequence == batch.last_sequence()
         });
-        if let Some(range) = repeated {
+        if let Some(range) = duplicate {
             return Ok(Some(*range));
         }
         let last_sequence = entry.last_sequence();
@@ -125,8 +126,8 @@ impl ProducerState {
         if batch.base_sequence == expected { Ok(None) } else { Err(out_of_order(last_sequence)) }
     }
 
-    /// Takes note of a batch in the log, its offsets assigned. `body` is needed for control batches. Answers the
-    /// transaction that the batch aborts.
+    /// Applies a batch whose offsets are assigned. `body` is needed for control batches. Returns the transaction that the
+    /// batch aborts, if any.
     pub fn apply(&mut self, batch: &BatchHeader, body: &[u8]) -> Option<AbortedTransaction> {
         if !batch.has_producer_id() {
             return None;
@@ -176,9 +177,8 @@ impl ProducerState {
         })
     }
 
-    /// Says that all transactions that began before `offset` have ended, though their markers may be gone: the cleaner has
-    /// been there.
-    pub fn end_before(&mut self, offset: Offset) {
+    /// Ends all transactions that began before `offset`. The cleaner has passed them, and may have removed their markers.
+    pub fn end_transactions_before(&mut self, offset: Offset) {
         while let Some((first, producer_id)) = self.open_transactions.first().copied()
             && first < offset
         {
@@ -189,17 +189,17 @@ impl ProducerState {
         }
     }
 
-    /// Says that everything before `high_watermark` is committed, markers too.
+    /// Forgets the ended transactions whose markers are below `high_watermark`.
     pub fn commit(&mut self, high_watermark: Offset) {
         if !self.ended_transactions.is_empty() {
             self.ended_transactions.retain(|_, marker| *marker >= high_watermark);
         }
     }
 
-    /// The entry of a producer, in its epoch of now.
+    /// The entry of a producer, created or reset for `epoch` if necessary.
     fn entry(&mut self, id: ProducerId, epoch: ProducerEpoch) -> &mut ProducerEntry {
         if self.producers.len() >= PRODUCER_COUNT_MAX && !self.producers.contains_key(&id) {
-            self.forget_idlest();
+            self.evict_idle_producers();
         }
         let entry = self.producers.entry(id).or_insert_with(|| ProducerEntry::new(epoch));
         if entry.epoch != epoch {
@@ -209,8 +209,8 @@ impl ProducerState {
         entry
     }
 
-    /// Makes room for a tenth of the bound, sparing producers with open transactions.
-    fn forget_idlest(&mut self) {
+    /// Evicts a tenth of the maximum number of producers, except for those with open transactions.
+    fn evict_idle_producers(&mut self) {
         let is_idle = |entry: &ProducerEntry| entry.transaction_first_offset.is_none();
         let mut idle: Vec<_> = (self.producers.iter())
             .filter(|(_, entry)| is_idle(entry))

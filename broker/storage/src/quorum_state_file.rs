@@ -15,8 +15,7 @@ use crate::small_file::{self, FileError};
 
 const FILE_NAME: &str = "quorum-state";
 
-/// Reads the file in the metadata partition's directory `dir`, and its version; `None` when this member never took
-/// part.
+/// Reads the file in the metadata partition's directory `dir`, and its version; `None` if the file does not exist yet.
 pub async fn read_quorum_state<E: Env>(
     env: &E,
     dir: &Path,
@@ -26,8 +25,8 @@ pub async fn read_quorum_state<E: Env>(
     parse(&bytes).map(Some).map_err(|reason| FileError::damaged(&path, reason))
 }
 
-/// Replaces the file; once this returns, a crash cannot bring back the old epoch or vote. `version` is 0 or 1; what it
-/// has no field for is not written.
+/// Durably replaces the file, so that a crash cannot restore the old epoch or vote. `version` is 0 or 1; fields that it
+/// lacks are not written.
 pub async fn write_quorum_state<E: Env>(
     env: &E,
     dir: &Path,
@@ -142,8 +141,8 @@ mod tests {
     #[test]
     fn damage_is_an_error() {
         let good = to_json(&QuorumStateData { leader_epoch: 3, ..Default::default() }, 1);
-        for cut in 0..good.len() {
-            assert!(parse(&good.as_bytes()[..cut]).is_err(), "{cut}");
+        for length in 0..good.len() {
+            assert!(parse(&good.as_bytes()[..length]).is_err(), "{length}");
         }
         for (from, to) in [
             (r#""data_version":1"#, r#""data_version":2"#),

@@ -13,14 +13,14 @@ use model::{LeaderEpoch, Offset};
 use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader, Batches};
 
 use crate::access::LogAccess;
-use crate::cleaner::take_in;
+use crate::cleaner::swap_in;
 use crate::damage::IntactBatches;
 use crate::error::{ReadError, StorageError, is_media_error};
 use crate::index_file::entries;
 use crate::leader_epochs::LeaderEpochs;
-use crate::log::{MendingRound, SourceSegment, rebuild_derived_state};
+use crate::log::{RepairRound, SourceSegment, rebuild_derived_state};
 use crate::salvage::{Bounds, CorruptRange, Piece, Salvage, restore_header};
-use crate::segment::{AppendedBatch, Place, Segment, file_path};
+use crate::segment::{AppendedBatch, LogLocation, Segment, file_path};
 use crate::small_file;
 
 /// How much of a corrupt range is copied at once when it is set aside.
@@ -74,8 +74,8 @@ pub async fn mend_segment<E: Env, C: Future<Output = Result<Bytes, String>> + Se
     unrecoverable: Unrecoverable,
     copy: impl Fn(Offset) -> C + Send + Sync,
 ) -> Result<bool, MendError> {
-    let gate = log.with(|log| log.file_gate());
-    let _rewriting = gate.rewriting.lock().await;
+    let locks = log.with(|log| log.file_locks());
+    let _rewriting = locks.rewriting.lock().await;
     let (env, aborted_path) =
         log.with(|log| (log.env.clone(), file_path(log.dir(), log.segment_base_of(at), "txnindex")));
     if small_file::read(&env, &aborted_path).await.is_err_and(|error| error.is_unreadable()) {
@@ -97,11 +97,11 @@ pub async fn mend_segment<E: Env, C: Future<Output = Result<Bytes, String>> + Se
     Ok(outcome == Outcome::Rewritten)
 }
 
-/// `leader-epoch-checkpoint` has no checksum either. One batch that contradicts it is corrupt, but if several intact ones do,
-/// and their epochs never decrease, the checkpoint is wrong.
+/// `leader-epoch-checkpoint` has no checksum either. One batch that contradicts it is corrupt, but if several intact ones
+/// do, and their epochs never decrease, the checkpoint is wrong.
 async fn correct_epochs<E: Env>(log: &impl LogAccess<E>, at: Offset) -> Result<(), ReadError> {
-    let Some(round) = log.with(|log| log.begin_mending(at))? else { return Ok(()) };
-    let (SourceSegment { base, end, size_bytes, .. }, epochs) = (&round.source, &round.unchecked.epochs);
+    let Some(round) = log.with(|log| log.begin_repair(at))? else { return Ok(()) };
+    let (SourceSegment { base, end, size_bytes, .. }, epochs) = (&round.source, &round.unverified.epochs);
     let bounds = Bounds {
         base: *base,
         size_bytes: *size_bytes,
@@ -110,9 +110,9 @@ async fn correct_epochs<E: Env>(log: &impl LogAccess<E>, at: Offset) -> Result<(
         epochs,
         epochs_end: *base,
     };
-    let mut pieces = Salvage::new(&*round.unchecked.file, bounds);
+    let mut pieces = Salvage::new(&*round.unverified.file, bounds);
     let (mut found, mut conflict_count) = (LeaderEpochs::default(), 0);
-    while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &round.unchecked.path))? {
+    while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &round.unverified.path))? {
         let Piece::Batch(header, _) = piece else { continue };
         if found.latest() > Some(header.leader_epoch) {
             return Ok(());
@@ -121,7 +121,7 @@ async fn correct_epochs<E: Env>(log: &impl LogAccess<E>, at: Offset) -> Result<(
         conflict_count += usize::from(epochs.verify(&header).is_err());
     }
     if conflict_count > 1 {
-        log.with(|log| log.correct_epochs(*base..*end, &found, round.unchecked.generation));
+        log.with(|log| log.correct_epochs(*base..*end, &found, round.unverified.generation));
     }
     Ok(())
 }
@@ -143,12 +143,13 @@ async fn rewrite<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
     if !log.with(|log| log.may_repair()) {
         return Ok(Outcome::Interrupted);
     }
-    let Some(round) = log.with(|log| log.begin_mending(at))? else { return Ok(Outcome::Intact) };
+    let Some(round) = log.with(|log| log.begin_repair(at))? else { return Ok(Outcome::Intact) };
     let Some(corrupt) = first_corrupt(&round).await? else { return Ok(Outcome::Intact) };
-    let Some((place, mut segment)) = log.with(|log| log.create_cleaned(round.source.base))? else {
+    let Some((location, mut segment)) = log.with(|log| log.create_cleaned(round.source.base))? else {
         return Ok(Outcome::Interrupted);
     };
-    let mut output = Output { round: &round, place: &place, segment: &mut segment, next: round.source.base };
+    let mut output =
+        Output { round: &round, location: &location, segment: &mut segment, next: round.source.base };
     let written = async {
         match strategy {
             Strategy::CopyRest => output.copy_rest(corrupt, copy).await?,
@@ -157,20 +158,20 @@ async fn rewrite<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
         output.finish().await.map(|()| true)
     };
     let written = written.await;
-    let MendingRound { env, dir, source, unchecked, .. } = &round;
-    let sources = (std::slice::from_ref(source), unchecked.generation);
-    if take_in(log, (env, dir), sources, (&place, segment), written).await?.is_none() {
+    let RepairRound { env, dir, source, unverified, .. } = &round;
+    let sources = (std::slice::from_ref(source), unverified.generation);
+    if swap_in(log, (env, dir), sources, (&location, segment), written).await?.is_none() {
         return Ok(Outcome::Interrupted);
     }
     // The copied batches may be less compacted than those that they replace.
-    log.with(|log| log.note_dirty(source.base));
+    log.with(|log| log.mark_dirty(source.base));
     Ok(Outcome::Rewritten)
 }
 
 /// The position of the first corrupt batch, and the offset after the batch before it.
-async fn first_corrupt<E: Env>(round: &MendingRound<E>) -> Result<Option<(u64, Offset)>, ReadError> {
+async fn first_corrupt<E: Env>(round: &RepairRound<E>) -> Result<Option<(u64, Offset)>, ReadError> {
     let mut next = round.source.base;
-    let mut batches = IntactBatches::new(&round.unchecked).await?;
+    let mut batches = IntactBatches::new(&round.unverified).await?;
     loop {
         match batches.next().await {
             Ok(Some((header, _))) => next = header.next_offset(),
@@ -183,8 +184,8 @@ async fn first_corrupt<E: Env>(round: &MendingRound<E>) -> Result<Option<(u64, O
 
 /// The segment that replaces the corrupt one.
 struct Output<'a, E: Env> {
-    round: &'a MendingRound<E>,
-    place: &'a Place<E>,
+    round: &'a RepairRound<E>,
+    location: &'a LogLocation<E>,
     segment: &'a mut Segment,
     /// The offset after its last batch.
     next: Offset,
@@ -195,7 +196,7 @@ impl<E: Env> Output<'_, E> {
         let batch = AppendedBatch::of(header);
         let head = header.to_bytes();
         let buffers = &mut [IoSlice::new(&head), IoSlice::new(body)];
-        let appended = self.segment.append(self.place, &self.round.config, &[batch], buffers);
+        let appended = self.segment.append(self.location, &self.round.config, &[batch], buffers);
         // The file is not part of the log yet.
         appended.map_err(|error| StorageError { is_log_usable: true, ..error })?;
         self.next = header.next_offset();
@@ -213,7 +214,7 @@ impl<E: Env> Output<'_, E> {
         let offsets = offset..round.source.end;
         // First, so that nothing is written in vain while no replica is available.
         let first = copy(offset).await.map_err(|reason| MendError::NoCopy { offsets, reason })?;
-        let mut batches = IntactBatches::new(&round.unchecked).await?;
+        let mut batches = IntactBatches::new(&round.unverified).await?;
         while batches.position < position
             && let Some((header, body)) = batches.next().await?
         {
@@ -229,14 +230,14 @@ impl<E: Env> Output<'_, E> {
         copy: &(impl Fn(Offset) -> C + Send + Sync),
     ) -> Result<(), MendError> {
         let round = self.round;
-        let (file, epochs) = (&*round.unchecked.file, &round.unchecked.epochs);
-        let read_failed = |error| StorageError::new("read", &round.unchecked.path, error);
+        let (file, epochs) = (&*round.unverified.file, &round.unverified.epochs);
+        let read_failed = |error| StorageError::new("read", &round.unverified.path, error);
         let SourceSegment { base, end, size_bytes, .. } = round.source;
         let batch_end = (!round.config.cleanup_policy.compact).then_some(end);
         let bounds = Bounds { base, size_bytes, end_offset: end, batch_end, epochs, epochs_end: end };
         let all_pieces = || {
             let mut pieces = Salvage::new(file, bounds);
-            pieces.must_reach_end = round.unchecked.must_reach_end;
+            pieces.must_reach_end = round.unverified.must_reach_end;
             pieces
         };
         // A first pass, so that a repair that is retried for days does not write the segment each time.
@@ -299,7 +300,7 @@ impl<E: Env> Output<'_, E> {
                 if header.base_offset < self.next || header.next_offset() > end {
                     return Err(no_copy(format!("the other replica has a batch at {}", header.base_offset)));
                 }
-                self.round.unchecked.epochs.verify(header).map_err(no_copy)?;
+                self.round.unverified.epochs.verify(header).map_err(no_copy)?;
                 self.append(header, &batch.bytes[BATCH_HEADER_SIZE_BYTES..]).await?;
             }
             if self.next == before {
@@ -310,24 +311,24 @@ impl<E: Env> Output<'_, E> {
 
     /// Saves the bytes of a corrupt range beside the segment. Those that cannot be read are zeros there.
     async fn set_aside(&self, corrupt: &CorruptRange, lost: Range<Offset>) -> Result<(), StorageError> {
-        let MendingRound { env, dir, unchecked, .. } = self.round;
+        let RepairRound { env, dir, unverified, .. } = self.round;
         let path = file_path(dir, corrupt.offsets.start, "damaged");
         let file = env.disk().open(&path, OpenMode::Create).map_err(StorageError::of("create", &path))?;
         let Range { start, end } = corrupt.bytes;
         file.set_size(end - start).map_err(StorageError::of("write", &path))?;
         for position in (start..end).step_by(SET_ASIDE_STEP_BYTES as usize) {
             let size_bytes = SET_ASIDE_STEP_BYTES.min(end - position) as usize;
-            match unchecked.file.read_at(position, size_bytes).await {
+            match unverified.file.read_at(position, size_bytes).await {
                 Ok(bytes) => file
                     .write_at(&mut [IoSlice::new(&bytes)], position - start)
                     .map_err(StorageError::of("write", &path))?,
                 Err(error) if is_media_error(&error) => {}
-                Err(error) => return Err(StorageError::new("read", &unchecked.path, error)),
+                Err(error) => return Err(StorageError::new("read", &unverified.path, error)),
             }
             env.settle().await;
         }
         file.sync().await.map_err(StorageError::of("fsync", &path))?;
-        tracing::error!(file = %unchecked.path.display(), first_offset = lost.start.0, last_offset = lost.end.0 - 1,
+        tracing::error!(file = %unverified.path.display(), first_offset = lost.start.0, last_offset = lost.end.0 - 1,
             saved_to = %path.display(), reason = corrupt.reason,
             "removing corrupt records that no replica has; consumers will skip their offsets");
         Ok(())
@@ -337,19 +338,20 @@ impl<E: Env> Output<'_, E> {
     async fn finish(&mut self) -> Result<(), MendError> {
         let round = self.round;
         let SourceSegment { base, end, .. } = round.source;
-        // Recovery takes a hole between segments for the end of the log, unless it is too large for one segment. An empty batch
-        // for the last offset alone closes it: epochs, and the logs of other replicas, may end anywhere in the hole.
+        // Recovery takes a hole between segments for the end of the log, unless it is too large for one segment. An empty
+        // batch for the last offset alone closes it: epochs, and the logs of other replicas, may end anywhere in the
+        // hole.
         if self.next < end && i32::try_from(end.0 - 1 - base.0).is_ok() {
             let last = end.plus(-1);
-            let epoch = round.unchecked.epochs.epoch_of(last).unwrap_or(LeaderEpoch::NONE);
+            let epoch = round.unverified.epochs.epoch_of(last).unwrap_or(LeaderEpoch::NONE);
             self.append(&BatchHeader::of_removed(last, epoch), &[]).await?;
         }
         let aborted = small_file::read(&round.env, &file_path(&round.dir, base, "txnindex")).await?;
         for aborted in entries(base, &aborted.unwrap_or_default()) {
-            self.segment.note_aborted(aborted);
+            self.segment.add_aborted(aborted);
         }
-        self.segment.seal(self.place)?;
-        for (path, file) in self.segment.files_to_sync(self.place, false)? {
+        self.segment.seal(self.location)?;
+        for (path, file) in self.segment.files_to_sync(self.location, false)? {
             file.sync().await.map_err(StorageError::of("fsync", &path))?;
         }
         Ok(())

@@ -1,7 +1,7 @@
-//! One segment of a log: its file of batches, the two indexes over it, and its list of aborted transactions.
+//! One segment of a log: its log file, offset index, time index and transaction index.
 //!
-//! A segment knows offsets, positions and timestamps; that batches are valid and in order is its log's business. All
-//! calls are inline; those that read give up with [`ReadError::Missing`] where the bytes are not in memory.
+//! A segment tracks offsets, positions and timestamps; its log ensures that batches are valid and in order. All calls run
+//! inline. Those that read return [`ReadError::Missing`] if the bytes are not in the page cache.
 
 use std::collections::VecDeque;
 use std::fmt::Write;
@@ -16,47 +16,52 @@ use model::{Offset, TimestampMs};
 use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
 
 use crate::aborted_transaction::AbortedTransaction;
-use crate::checked_ranges::CheckedRanges;
+use crate::checked_ranges::VerifiedRanges;
 use crate::config::LogConfig;
-use crate::damage::{Unchecked, UncheckedOf};
+use crate::damage::{Unverified, UnverifiedOf};
 use crate::error::{ReadError, StorageError};
 use crate::file_cache::{FileCache, FileKind};
 use crate::index_file::{Entry, IndexFile, OffsetEntry, Stored, TimeEntry};
 use crate::leader_epochs::LeaderEpochs;
 use crate::pages::{Missing, Pages};
 
-/// Headers are looked for in windows of so many bytes.
+/// How many bytes are read at once when searching for a batch header.
 const SEARCH_WINDOW_BYTES: usize = 4096;
-/// Room is reserved once this much was appended to a segment.
+/// Disk space is preallocated once this much was appended to a segment.
 const RESERVE_AFTER_BYTES: u64 = 1024 * 1024;
-/// The largest step by which room is reserved; smaller steps double.
+/// The largest preallocation step; smaller steps double.
 const RESERVE_STEP_BYTES_MAX: u64 = 16 * 1024 * 1024;
-/// Where fewer batches than this may fit a read, looking at each costs less than the index.
+/// If fewer batches than this fit into a read, walking their headers is cheaper than an index lookup.
 const FEW_BATCHES: u64 = 5;
-/// How many ends of reads a segment remembers.
+/// How many read end positions a segment caches.
 const READ_END_COUNT_MAX: usize = 4;
-/// Write-back is started each time this much was appended, so that writers never meet the system's dirty limit.
+/// Write-back is started each time this much was appended, so that writers never hit the kernel's dirty page limit.
 const WRITE_BACK_STEP_BYTES: u64 = 8 * 1024 * 1024;
 
-/// Where a log's files are, and its open ones.
-pub(crate) struct Place<E: Env> {
+/// The directory of a log's files, and their place in the file cache.
+pub(crate) struct LogLocation<E: Env> {
     pub files: Arc<FileCache<E>>,
     pub log: u64,
     pub dir: PathBuf,
-    /// What the names end in, while the files are not part of the log.
-    pub ending: &'static str,
+    /// The temporary suffix of the file names, while the files are not part of the log.
+    pub temporary_suffix: &'static str,
 }
 
-impl<E: Env> Clone for Place<E> {
+impl<E: Env> Clone for LogLocation<E> {
     fn clone(&self) -> Self {
-        Self { files: Arc::clone(&self.files), log: self.log, dir: self.dir.clone(), ending: self.ending }
+        Self {
+            files: Arc::clone(&self.files),
+            log: self.log,
+            dir: self.dir.clone(),
+            temporary_suffix: self.temporary_suffix,
+        }
     }
 }
 
-impl<E: Env> Place<E> {
+impl<E: Env> LogLocation<E> {
     pub fn path(&self, base: Offset, suffix: &str) -> PathBuf {
         let mut path = file_path(&self.dir, base, suffix);
-        path.as_mut_os_string().push(self.ending);
+        path.as_mut_os_string().push(self.temporary_suffix);
         path
     }
 
@@ -66,18 +71,18 @@ impl<E: Env> Place<E> {
 
     fn create(&self, base: Offset, kind: FileKind) -> Result<Arc<FileOf<E>>, StorageError> {
         let path = self.path(base, suffix_of(kind));
-        // What is not part of a log yet is not opened again by its name.
-        self.files.create((self.log, base, kind), &path, !self.ending.is_empty())
+        // Files with a temporary name are pinned, because they cannot be reopened by path.
+        self.files.create((self.log, base, kind), &path, !self.temporary_suffix.is_empty())
     }
 }
 
-/// Room for the name of any file of a segment.
+/// The maximum length of a segment file's name.
 const NAME_BYTES_MAX: usize = 48;
 
 /// `<dir>/<20-digit offset>.<suffix>`.
 pub(crate) fn file_path(dir: &Path, base: Offset, suffix: &str) -> PathBuf {
     let mut name = String::with_capacity(NAME_BYTES_MAX);
-    write!(name, "{:020}.{suffix}", base.0).expect("a string takes all");
+    write!(name, "{:020}.{suffix}", base.0).expect("writing to a String cannot fail");
     let mut path = PathBuf::with_capacity(dir.as_os_str().len() + NAME_BYTES_MAX);
     path.extend([dir, Path::new(&name)]);
     path
@@ -118,37 +123,37 @@ impl AppendedBatch {
     }
 }
 
-/// A place between two batches of a segment: all before `position` is before `offset`, all from it on is not.
+/// A boundary between two batches: those before `position` end before `offset`, and the others do not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Boundary {
     pub offset: Offset,
     pub position: u64,
-    /// The header of the batch behind it, where that was looked at.
+    /// The header of the next batch, if it was read.
     pub next: Option<BatchHeader>,
 }
 
 impl Boundary {
-    /// The one before a batch that is at `position`.
+    /// The boundary before the batch at `position`.
     pub fn before(position: u64, header: BatchHeader) -> Self {
         Self { offset: header.base_offset, position, next: Some(header) }
     }
 
-    /// The one behind a batch that is at `position`.
-    pub fn behind(position: u64, header: &BatchHeader) -> Self {
+    /// The boundary after the batch at `position`.
+    pub fn after(position: u64, header: &BatchHeader) -> Self {
         Self { offset: header.next_offset(), position: position + header.size_bytes() as u64, next: None }
     }
 }
 
-/// See the module.
+/// The in-memory state of a segment.
 #[derive(Debug)]
 pub(crate) struct Segment {
     pub base: Offset,
     pub size_bytes: u64,
-    /// Where the last reads ended, which is where most go on. True until the file is cut.
+    /// Where the last reads ended, which is where most reads start. Valid until the file is truncated.
     read_ends: VecDeque<Boundary>,
-    /// What need not be checked before anybody gets it.
-    pub checked: CheckedRanges,
-    /// Set by who copies its files, and cleared by whatever is not an append to them.
+    /// The batches that need no verification before they are read.
+    pub verified: VerifiedRanges,
+    /// Set by a move that copies the files, and cleared by every change other than an append.
     pub has_only_grown: bool,
     /// Whether a batch has an unset maximum timestamp, so that records may be newer than the time index says. `None`
     /// until the batches that existed when the log was opened have been scanned.
@@ -156,13 +161,13 @@ pub(crate) struct Segment {
     index: IndexFile<OffsetEntry>,
     time_index: IndexFile<TimeEntry>,
     aborted: IndexFile<AbortedTransaction>,
-    /// Whether the file of them has or had anything in it: a loss of power may bring back what was cut off.
+    /// Whether the transaction index has or had entries: a power loss may restore truncated ones.
     has_aborted_file: bool,
     /// Whether the offset index was found plausible since the log was opened.
     is_index_checked: AtomicBool,
     /// The largest timestamp of all batches, once it is known.
     largest: Option<TimeEntry>,
-    /// The maximal timestamp of the first batch, once it is known.
+    /// The maximum timestamp of the first batch, once it is known.
     first_timestamp: Option<i64>,
     /// The last timestamp in the time index, as far as `largest` is known.
     indexed_timestamp: i64,
@@ -178,7 +183,7 @@ const ONLY_GAPS: i64 = i64::MIN;
 const NO_LARGEST: TimeEntry = TimeEntry { timestamp: -1, offset: Offset(-1) };
 
 impl Segment {
-    /// A segment without anything in it.
+    /// An empty segment.
     pub fn empty(base: Offset) -> Self {
         Self::existing(base, [0; 4])
     }
@@ -190,7 +195,7 @@ impl Segment {
             base,
             size_bytes,
             read_ends: VecDeque::new(),
-            checked: CheckedRanges::default(),
+            verified: VerifiedRanges::default(),
             has_only_grown: false,
             has_unset_timestamps: (size_bytes == 0).then_some(false),
             index: IndexFile::new(index_bytes),
@@ -208,12 +213,13 @@ impl Segment {
         }
     }
 
-    /// Creates the files of an empty segment. What is there under these names is emptied. The file of batches comes
-    /// last: where there is none there is no segment, however many of the others could be created.
-    pub fn create<E: Env>(place: &Place<E>, base: Offset) -> Result<Self, StorageError> {
+    /// Creates the files of an empty segment, and truncates existing ones. The log file is created last, because the
+    /// segment exists only once that file does.
+    pub fn create<E: Env>(location: &LogLocation<E>, base: Offset) -> Result<Self, StorageError> {
         for kind in [FileKind::OffsetIndex, FileKind::TimeIndex, FileKind::Log] {
-            let file = place.create(base, kind)?;
-            let of = |source| StorageError::new("create", &place.path(base, suffix_of(kind)), source).fatal();
+            let file = location.create(base, kind)?;
+            let of =
+                |source| StorageError::new("create", &location.path(base, suffix_of(kind)), source).fatal();
             if file.size_bytes().map_err(of)? != 0 {
                 file.set_size(0).map_err(of)?;
             }
@@ -221,21 +227,21 @@ impl Segment {
         Ok(Self::empty(base))
     }
 
-    pub fn log_file<E: Env>(&self, place: &Place<E>) -> Result<Arc<FileOf<E>>, StorageError> {
-        place.file(self.base, FileKind::Log)
+    pub fn log_file<E: Env>(&self, location: &LogLocation<E>) -> Result<Arc<FileOf<E>>, StorageError> {
+        location.file(self.base, FileKind::Log)
     }
 
-    /// Whole batches of it that are to be checked; the next segment, or the log's end, is at `end_offset`.
-    pub fn unchecked<E: Env>(
+    /// The batches in `range`, for verification. `end_offset` is the next segment's base offset, or the log end offset.
+    pub fn unverified<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         range: Range<u64>,
         end_offset: Offset,
         (generation, epochs): (u64, &LeaderEpochs),
-    ) -> Result<UncheckedOf<E>, StorageError> {
-        Ok(Unchecked {
-            file: self.log_file(place)?,
-            path: place.path(self.base, "log"),
+    ) -> Result<UnverifiedOf<E>, StorageError> {
+        Ok(Unverified {
+            file: self.log_file(location)?,
+            path: location.path(self.base, "log"),
             base: self.base,
             end_offset,
             size_bytes: self.size_bytes,
@@ -243,46 +249,45 @@ impl Segment {
             generation,
             epochs: epochs.clone(),
             must_reach_end: false,
-            is_on_the_way: false,
+            precedes_read: false,
         })
     }
 
-    /// What was looked at to find `offset`, and the batches behind it up to `end`, unless they are known to be intact.
-    pub fn unchecked_to<E: Env>(
+    /// The range from where the search for `offset` starts up to `end`, unless it is verified.
+    pub fn unverified_to<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         offset: Offset,
         end: u64,
     ) -> Result<Option<Range<u64>>, ReadError> {
-        if self.checked.first_gap(end).is_none() {
+        if self.verified.first_gap(end).is_none() {
             return Ok(None);
         }
-        let range = self.search_start(place, pages, offset)?..end;
-        Ok(Some(range).filter(|range| !range.is_empty() && !self.checked.contains(range)))
+        let range = self.search_start(location, pages, offset)?..end;
+        Ok(Some(range).filter(|range| !range.is_empty() && !self.verified.contains(range)))
     }
 
     /// The position from which a search for `offset` walks through the batches.
     pub fn search_start<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         offset: Offset,
     ) -> Result<u64, ReadError> {
-        self.indexed_start(place, pages, |entry| entry.last_offset <= offset)
+        self.indexed_start(location, pages, |entry| entry.last_offset <= offset)
     }
 
-    /// When batches were written to it last.
-    pub fn modified<E: Env>(&self, place: &Place<E>) -> Result<TimestampMs, StorageError> {
-        let modified = self.log_file(place)?.modified();
-        modified.map_err(|source| StorageError::new("look at", &place.path(self.base, "log"), source))
+    /// The modification time of the log file.
+    pub fn modified<E: Env>(&self, location: &LogLocation<E>) -> Result<TimestampMs, StorageError> {
+        let modified = self.log_file(location)?.modified();
+        modified.map_err(|source| StorageError::new("stat", &location.path(self.base, "log"), source))
     }
 
-    /// The segment's files that a flush has to make durable: the batches alone while it is `active`, else the
-    /// indexes too.
+    /// The files that a flush must sync: only the log file of the `active` segment, and otherwise the indexes too.
     pub fn files_to_sync<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         active: bool,
     ) -> Result<Vec<NamedFile<E>>, StorageError> {
         let all = [FileKind::Log, FileKind::OffsetIndex, FileKind::TimeIndex, FileKind::AbortedTransactions];
@@ -290,12 +295,13 @@ impl Segment {
             true => 1,
             false => 3 + usize::from(self.has_aborted_file),
         };
-        let open =
-            |kind: &FileKind| Ok((place.path(self.base, suffix_of(*kind)), place.file(self.base, *kind)?));
+        let open = |kind: &FileKind| {
+            Ok((location.path(self.base, suffix_of(*kind)), location.file(self.base, *kind)?))
+        };
         all[..count].iter().map(open).collect()
     }
 
-    /// The files that it has, and how much of each counts.
+    /// The segment's files and their valid sizes.
     pub fn stored_sizes(&self) -> Vec<(FileKind, u64)> {
         let mut sizes = vec![
             (FileKind::Log, self.size_bytes),
@@ -313,25 +319,25 @@ impl Segment {
         self.index.size_bytes().max(self.time_index.size_bytes())
     }
 
-    /// The maximal timestamp of the first batch, as far as the segment is loaded.
+    /// The maximum timestamp of the first batch, if the segment is loaded.
     pub fn first_timestamp(&self) -> Option<i64> {
         self.first_timestamp
     }
 
     // Rolling and appending.
 
-    /// Learns what [`Segment::should_roll`] and [`Segment::append`] need from the files of a segment that existed
-    /// when the log was opened.
-    pub fn load<E: Env>(&mut self, place: &Place<E>, pages: &Pages) -> Result<(), ReadError> {
-        self.largest(place, pages)?;
+    /// Reads what [`Segment::should_roll`] and [`Segment::append`] need from the files of a segment that existed when the
+    /// log was opened.
+    pub fn load<E: Env>(&mut self, location: &LogLocation<E>, pages: &Pages) -> Result<(), ReadError> {
+        self.largest(location, pages)?;
         if self.first_timestamp.is_none() && self.size_bytes > 0 {
-            let first = self.find_batch(place, pages, 0, |header| !AppendedBatch::of(header).is_gap)?;
+            let first = self.find_batch(location, pages, 0, |header| !AppendedBatch::of(header).is_gap)?;
             self.first_timestamp = Some(first.map_or(ONLY_GAPS, |(_, header)| header.indexed_timestamp().0));
         }
         Ok(())
     }
 
-    /// Whether a batch must go to a new segment. The segment is loaded.
+    /// Whether a batch needs a new segment. The segment must be loaded.
     pub fn should_roll(&self, batch: &AppendedBatch, config: &LogConfig, jitter_ms: i64) -> bool {
         let is_aged = self.first_timestamp.is_some_and(|first| {
             first >= 0
@@ -351,29 +357,29 @@ impl Segment {
             || self.time_index.count() >= entry_count_max(TimeEntry::SIZE_BYTES).saturating_sub(1)
     }
 
-    /// Appends batches in one write. After an error the segment is as before, or, when not even cutting off what was
-    /// written in part succeeded, the error is not [usable](StorageError::is_log_usable).
+    /// Appends batches in one write. After an error the segment is unchanged, unless truncating the partial write fails
+    /// too; the log is then no longer [usable](StorageError::is_log_usable).
     pub fn append<E: Env>(
         &mut self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         config: &LogConfig,
         batches: &[AppendedBatch],
         buffers: &mut [IoSlice<'_>],
     ) -> Result<(), StorageError> {
         if self.index.wants_write() || self.aborted.wants_write() {
-            self.write_indexes(place)?;
+            self.write_indexes(location)?;
         }
-        let file = self.log_file(place)?;
+        let file = self.log_file(location)?;
         let size_bytes: u64 = batches.iter().map(|batch| batch.size_bytes).sum();
         self.reserve(&*file, config, size_bytes);
         if let Err(source) = file.write_at(buffers, self.size_bytes) {
             self.reserved_bytes = self.size_bytes;
-            let error = StorageError::new("append to", &place.path(self.base, "log"), source);
+            let error = StorageError::new("append to", &location.path(self.base, "log"), source);
             return Err(if file.set_size(self.size_bytes).is_ok() { error } else { error.fatal() });
         }
-        self.checked.insert(self.size_bytes..self.size_bytes + size_bytes);
+        self.verified.insert(self.size_bytes..self.size_bytes + size_bytes);
         for batch in batches {
-            self.note_batch(batch, config);
+            self.add_batch(batch, config);
         }
         self.appended_bytes += size_bytes;
         if self.size_bytes - self.written_back_bytes >= WRITE_BACK_STEP_BYTES {
@@ -383,8 +389,8 @@ impl Segment {
         Ok(())
     }
 
-    /// Counts a batch at the segment's end, in the indexes too.
-    pub fn note_batch(&mut self, batch: &AppendedBatch, config: &LogConfig) {
+    /// Accounts for a batch at the end of the segment, and indexes it.
+    pub fn add_batch(&mut self, batch: &AppendedBatch, config: &LogConfig) {
         if self.first_timestamp.is_none_or(|first| first == ONLY_GAPS) {
             self.first_timestamp = Some(if batch.is_gap { ONLY_GAPS } else { batch.max_timestamp });
         }
@@ -405,14 +411,14 @@ impl Segment {
         self.size_bytes += batch.size_bytes;
     }
 
-    /// Adds an index entry for the batch that is noted next, so that reads reach it without passing the corrupt bytes before it.
+    /// Adds an index entry for the next batch, so that reads reach it without passing the corrupt bytes before it.
     pub fn index_next_batch(&mut self, base_offset: Offset) {
         self.index.push(OffsetEntry { last_offset: base_offset, position: self.size_bytes as u32 });
         self.bytes_since_index_entry = 0;
     }
 
-    /// Lists a transaction whose abort marker is in the segment.
-    pub fn note_aborted(&mut self, transaction: AbortedTransaction) {
+    /// Adds a transaction whose abort marker is in this segment to the transaction index.
+    pub fn add_aborted(&mut self, transaction: AbortedTransaction) {
         self.aborted.push(transaction);
     }
 
@@ -442,57 +448,56 @@ impl Segment {
         file.reserve(self.reserved_bytes);
     }
 
-    fn write_indexes<E: Env>(&mut self, place: &Place<E>) -> Result<(), StorageError> {
+    fn write_indexes<E: Env>(&mut self, location: &LogLocation<E>) -> Result<(), StorageError> {
         if self.index.has_pending() {
-            let file = place.file(self.base, FileKind::OffsetIndex)?;
-            self.index.write_pending(self.base, &*file, || place.path(self.base, "index"))?;
+            let file = location.file(self.base, FileKind::OffsetIndex)?;
+            self.index.write_pending(self.base, &*file, || location.path(self.base, "index"))?;
         }
         if self.time_index.has_pending() {
-            let file = place.file(self.base, FileKind::TimeIndex)?;
-            self.time_index.write_pending(self.base, &*file, || place.path(self.base, "timeindex"))?;
+            let file = location.file(self.base, FileKind::TimeIndex)?;
+            self.time_index.write_pending(self.base, &*file, || location.path(self.base, "timeindex"))?;
         }
-        self.write_aborted(place)
+        self.write_aborted(location)
     }
 
-    /// Writes what is not in the list of aborted transactions on disk yet.
-    pub fn write_aborted<E: Env>(&mut self, place: &Place<E>) -> Result<(), StorageError> {
+    /// Writes the buffered entries of the transaction index.
+    pub fn write_aborted<E: Env>(&mut self, location: &LogLocation<E>) -> Result<(), StorageError> {
         if !self.aborted.has_pending() {
             return Ok(());
         }
-        let path = || place.path(self.base, "txnindex");
+        let path = || location.path(self.base, "txnindex");
         let file = if self.aborted.count_stored() == 0 {
             // Most segments have none.
             self.has_aborted_file = true;
-            let file = place.create(self.base, FileKind::AbortedTransactions)?;
-            file.set_size(0).map_err(StorageError::of("cut", &path()))?;
+            let file = location.create(self.base, FileKind::AbortedTransactions)?;
+            file.set_size(0).map_err(StorageError::of("truncate", &path()))?;
             file
         } else {
-            place.file(self.base, FileKind::AbortedTransactions)?
+            location.file(self.base, FileKind::AbortedTransactions)?
         };
         self.aborted.write_pending(self.base, &*file, path)
     }
 
-    /// Completes the indexes and gives back reserved room, before the segment is rolled or its log closed.
-    pub fn seal<E: Env>(&mut self, place: &Place<E>) -> Result<(), StorageError> {
+    /// Completes the indexes and releases preallocated space, before the segment is rolled or its log is closed.
+    pub fn seal<E: Env>(&mut self, location: &LogLocation<E>) -> Result<(), StorageError> {
         if self.appended_bytes == 0 {
             return Ok(());
         }
         self.index_largest();
-        self.write_indexes(place)?;
+        self.write_indexes(location)?;
         if self.reserved_bytes > self.size_bytes {
-            let file = self.log_file(place)?;
+            let file = self.log_file(location)?;
             file.set_size(self.size_bytes)
-                .map_err(|source| StorageError::new("trim", &place.path(self.base, "log"), source))?;
+                .map_err(|source| StorageError::new("trim", &location.path(self.base, "log"), source))?;
             self.reserved_bytes = self.size_bytes;
         }
         Ok(())
     }
 
-    /// Replaces the indexes by those of `scanned`, an [`Segment::existing`] one without indexes whose batches were
-    /// noted one by one, and writes them.
+    /// Replaces the indexes by those that a scan has built in `scanned`, and writes them.
     pub fn install_indexes<E: Env>(
         &mut self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         mut scanned: Segment,
     ) -> Result<(), StorageError> {
         self.has_only_grown = false;
@@ -501,10 +506,13 @@ impl Segment {
             (FileKind::OffsetIndex, scanned.index.size_bytes()),
             (FileKind::TimeIndex, scanned.time_index.size_bytes()),
         ] {
-            let path = place.path(self.base, suffix_of(kind));
-            place.create(self.base, kind)?.set_size(size_bytes).map_err(StorageError::of("cut", &path))?;
+            let path = location.path(self.base, suffix_of(kind));
+            location
+                .create(self.base, kind)?
+                .set_size(size_bytes)
+                .map_err(StorageError::of("truncate", &path))?;
         }
-        scanned.write_indexes(place)?;
+        scanned.write_indexes(location)?;
         self.index = scanned.index;
         self.is_index_checked = AtomicBool::new(true);
         self.time_index = scanned.time_index;
@@ -516,49 +524,57 @@ impl Segment {
         Ok(())
     }
 
-    /// Replaces the list of aborted transactions.
+    /// Replaces the transaction index.
     pub fn install_aborted<E: Env>(
         &mut self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         transactions: Vec<AbortedTransaction>,
     ) -> Result<(), StorageError> {
         self.has_only_grown = false;
         if self.aborted.count_stored() > 0 {
-            let path = place.path(self.base, "txnindex");
-            let file = place.create(self.base, FileKind::AbortedTransactions)?;
-            file.set_size(0).map_err(StorageError::of("cut", &path))?;
+            let path = location.path(self.base, "txnindex");
+            let file = location.create(self.base, FileKind::AbortedTransactions)?;
+            file.set_size(0).map_err(StorageError::of("truncate", &path))?;
         }
         self.aborted = IndexFile::new(0);
         transactions.into_iter().for_each(|transaction| self.aborted.push(transaction));
-        self.write_aborted(place)
+        self.write_aborted(location)
     }
 
-    /// Cuts the file of batches (not the indexes) to `size_bytes`.
-    pub fn cut<E: Env>(&mut self, place: &Place<E>, size_bytes: u64) -> Result<(), StorageError> {
+    /// Truncates the log file, but not the indexes, to `size_bytes`.
+    pub fn truncate<E: Env>(
+        &mut self,
+        location: &LogLocation<E>,
+        size_bytes: u64,
+    ) -> Result<(), StorageError> {
         self.has_only_grown = false;
-        let path = place.path(self.base, "log");
-        self.log_file(place)?.set_size(size_bytes).map_err(StorageError::of("cut", &path))?;
+        let path = location.path(self.base, "log");
+        self.log_file(location)?.set_size(size_bytes).map_err(StorageError::of("truncate", &path))?;
         self.size_bytes = size_bytes;
         self.read_ends.clear();
-        self.checked.cut(size_bytes);
+        self.verified.truncate(size_bytes);
         self.reserved_bytes = size_bytes;
         self.written_back_bytes = self.written_back_bytes.min(size_bytes);
         Ok(())
     }
 
-    // Finding.
+    // Lookups.
 
     /// The largest timestamp and the last offset of the first batch that has it; timestamp -1 when there is none.
-    pub fn largest<E: Env>(&mut self, place: &Place<E>, pages: &Pages) -> Result<TimeEntry, ReadError> {
+    pub fn largest<E: Env>(
+        &mut self,
+        location: &LogLocation<E>,
+        pages: &Pages,
+    ) -> Result<TimeEntry, ReadError> {
         if let Some(largest) = self.largest {
             return Ok(largest);
         }
-        let last = self.in_index(place, pages, FileKind::TimeIndex, |segment, stored| {
+        let last = self.in_index(location, pages, FileKind::TimeIndex, |segment, stored| {
             segment.time_index.last(segment.base, stored)
         })?;
         if last.is_none() {
             // Earlier releases did not index batches whose maximum timestamp is unset.
-            match self.header_at(place, pages, 0) {
+            match self.header_at(location, pages, 0) {
                 Ok(Some(first)) if first.has_unset_max_timestamp() => {
                     return Err(ReadError::Missing(Missing::Indexes(self.base)));
                 }
@@ -572,51 +588,51 @@ impl Segment {
         Ok(largest)
     }
 
-    /// The batch that holds `offset`, or the first one behind it: its position and header.
+    /// The position and header of the batch that holds `offset`, or of the first one after it.
     pub fn batch_at_or_after<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         offset: Offset,
     ) -> Result<Option<(u64, BatchHeader)>, ReadError> {
         if let Some(end) = self.read_ends.iter().find(|end| end.offset == offset) {
             let header = match end.next {
-                None => self.header_at(place, pages, end.position)?,
+                None => self.header_at(location, pages, end.position)?,
                 header => header,
             };
             return Ok(header.map(|header| (end.position, header)));
         }
-        let start = self.search_start(place, pages, offset)?;
-        self.find_batch(place, pages, start, |header| header.last_offset() >= offset)
+        let start = self.search_start(location, pages, offset)?;
+        self.find_batch(location, pages, start, |header| header.last_offset() >= offset)
     }
 
     /// The first batch from `offset` on that has a record of `timestamp` or later.
     pub fn batch_at_or_after_timestamp<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         timestamp: i64,
         offset: Offset,
     ) -> Result<Option<(u64, BatchHeader)>, ReadError> {
-        // All up to and including the batch of this entry is older, or it is the batch itself.
-        let entry = self.in_index(place, pages, FileKind::TimeIndex, |segment, stored| {
+        // Every batch up to and including that of this entry is older than `timestamp`.
+        let entry = self.in_index(location, pages, FileKind::TimeIndex, |segment, stored| {
             segment.time_index.find(segment.base, stored, |entry| entry.timestamp < timestamp)
         })?;
         let from = entry.map_or(offset, |entry| entry.offset.max(offset));
-        let Some((start, _)) = self.batch_at_or_after(place, pages, from)? else {
+        let Some((start, _)) = self.batch_at_or_after(location, pages, from)? else {
             return Ok(None);
         };
-        self.find_batch(place, pages, start, |header| {
+        self.find_batch(location, pages, start, |header| {
             (header.max_timestamp.0 >= timestamp || header.has_unset_max_timestamp())
                 && header.last_offset() >= offset
         })
     }
 
-    /// Shows `wants_more` the aborted transactions of the segment's markers that end at or behind `offset`, until it has
-    /// enough. Whether it had.
+    /// Calls `wants_more` for each aborted transaction that ends at or after `offset`, until it returns false. Returns
+    /// whether it did.
     pub fn visit_aborted<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         offset: Offset,
         wants_more: impl FnMut(AbortedTransaction) -> bool,
@@ -626,9 +642,9 @@ impl Segment {
         }
         let mut file = None;
         if self.aborted.count_stored() > 0 {
-            file = Some(place.file(self.base, FileKind::AbortedTransactions)?);
+            file = Some(location.file(self.base, FileKind::AbortedTransactions)?);
         }
-        let path = || place.path(self.base, "txnindex");
+        let path = || location.path(self.base, "txnindex");
         let stored = file.as_deref().map(|file| Stored { file, path: &path, pages });
         self.aborted.visit_from(self.base, stored.as_ref(), |entry| entry.last_offset < offset, wants_more)
     }
@@ -636,7 +652,7 @@ impl Segment {
     /// The last boundary up to `end` and the position `limit`. The batch `first`, at its position, is before both.
     pub fn boundary_before<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         first: (u64, &BatchHeader),
         limit: u64,
@@ -645,28 +661,28 @@ impl Segment {
         if limit >= end.position {
             return Ok(end);
         }
-        let mut boundary = Boundary::behind(first.0, first.1);
+        let mut boundary = Boundary::after(first.0, first.1);
         let mut batch_bytes = first.1.size_bytes() as u64;
         // The next batches are probably as large as the last one.
         while limit - boundary.position < FEW_BATCHES * batch_bytes {
-            let Some(header) = self.header_at(place, pages, boundary.position)? else { return Ok(end) };
-            let next = Boundary::behind(boundary.position, &header);
+            let Some(header) = self.header_at(location, pages, boundary.position)? else { return Ok(end) };
+            let next = Boundary::after(boundary.position, &header);
             if next.position > limit {
                 return Ok(Boundary::before(boundary.position, header));
             }
             boundary = next;
             batch_bytes = header.size_bytes() as u64;
         }
-        let indexed = self.indexed_start(place, pages, |entry| u64::from(entry.position) <= limit)?;
+        let indexed = self.indexed_start(location, pages, |entry| u64::from(entry.position) <= limit)?;
         let from = indexed.max(boundary.position);
-        let behind = self.find_batch_at(place, pages, from, |position, header| {
+        let following = self.find_batch_at(location, pages, from, |position, header| {
             position + header.size_bytes() as u64 > limit
         })?;
-        Ok(behind.map_or(end, |(position, header)| Boundary::before(position, header)))
+        Ok(following.map_or(end, |(position, header)| Boundary::before(position, header)))
     }
 
     /// Remembers where a read ended.
-    pub fn note_read_end(&mut self, end: Boundary) {
+    pub fn cache_read_end(&mut self, end: Boundary) {
         self.read_ends.retain(|known| known.offset != end.offset);
         if self.read_ends.len() == READ_END_COUNT_MAX {
             self.read_ends.pop_front();
@@ -674,15 +690,15 @@ impl Segment {
         self.read_ends.push_back(end);
     }
 
-    /// The position of the last index entry for which `is_before` holds, or the segment's start; the batch there agrees
-    /// with the entry.
+    /// The position of the last index entry for which `is_before` holds, or 0. The entry is checked against the batch
+    /// there.
     fn indexed_start<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         is_before: impl Fn(&OffsetEntry) -> bool,
     ) -> Result<u64, ReadError> {
-        let entry = self.in_index(place, pages, FileKind::OffsetIndex, |segment, stored| {
+        let entry = self.in_index(location, pages, FileKind::OffsetIndex, |segment, stored| {
             if !segment.is_index_checked.load(Relaxed) {
                 // Entries come after some batches, so a position is never 0.
                 let last = segment.index.last(segment.base, stored)?;
@@ -695,7 +711,7 @@ impl Segment {
         })?;
         let Some(entry) = entry else { return Ok(0) };
         let position = u64::from(entry.position);
-        match self.header_at(place, pages, position) {
+        match self.header_at(location, pages, position) {
             Ok(Some(header)) if header.base_offset <= entry.last_offset => Ok(position),
             Ok(_) | Err(ReadError::Corrupt { .. }) => Err(ReadError::Missing(Missing::Indexes(self.base))),
             Err(error) => Err(error),
@@ -705,45 +721,46 @@ impl Segment {
     /// The header of the batch at `position`, a boundary; `None` at the segment's end.
     fn header_at<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         position: u64,
     ) -> Result<Option<BatchHeader>, ReadError> {
-        let found = self.find_batch_in::<E, BATCH_HEADER_SIZE_BYTES>(place, pages, position, |_, _| true)?;
+        let found =
+            self.find_batch_in::<E, BATCH_HEADER_SIZE_BYTES>(location, pages, position, |_, _| true)?;
         Ok(found.map(|(_, header)| header))
     }
 
-    /// The first batch at or behind `start` (a boundary) for which `is_it` holds.
+    /// The first batch at or after the boundary `start` that matches `predicate`.
     fn find_batch<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         start: u64,
-        is_it: impl Fn(&BatchHeader) -> bool,
+        predicate: impl Fn(&BatchHeader) -> bool,
     ) -> Result<Option<(u64, BatchHeader)>, ReadError> {
-        self.find_batch_at(place, pages, start, |_, header| is_it(header))
+        self.find_batch_at(location, pages, start, |_, header| predicate(header))
     }
 
     fn find_batch_at<E: Env>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         start: u64,
-        is_it: impl Fn(u64, &BatchHeader) -> bool,
+        predicate: impl Fn(u64, &BatchHeader) -> bool,
     ) -> Result<Option<(u64, BatchHeader)>, ReadError> {
-        self.find_batch_in::<E, SEARCH_WINDOW_BYTES>(place, pages, start, is_it)
+        self.find_batch_in::<E, SEARCH_WINDOW_BYTES>(location, pages, start, predicate)
     }
 
     /// Reads `WINDOW_BYTES` at once.
     fn find_batch_in<E: Env, const WINDOW_BYTES: usize>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         start: u64,
-        is_it: impl Fn(u64, &BatchHeader) -> bool,
+        predicate: impl Fn(u64, &BatchHeader) -> bool,
     ) -> Result<Option<(u64, BatchHeader)>, ReadError> {
-        let path = || place.path(self.base, "log");
-        let file = self.log_file(place)?;
+        let path = || location.path(self.base, "log");
+        let file = self.log_file(location)?;
         let mut window = [0; WINDOW_BYTES];
         let mut window_start = 0;
         let mut window_bytes = 0;
@@ -760,7 +777,7 @@ impl Segment {
                 window_start = position;
                 window_bytes = pages.read(&*file, path, position, &mut window[..wanted])? as u64;
                 if window_bytes < BATCH_HEADER_SIZE_BYTES as u64 {
-                    return Err(corrupt("the file is shorter than its log".to_owned()));
+                    return Err(corrupt("the file is shorter than its segment".to_owned()));
                 }
             }
             let from = (position - window_start) as usize;
@@ -772,7 +789,7 @@ impl Segment {
                     header.size_bytes()
                 )));
             }
-            if is_it(position, &header) {
+            if predicate(position, &header) {
                 return Ok(Some((position, header)));
             }
             position += header.size_bytes() as u64;
@@ -780,19 +797,19 @@ impl Segment {
         Ok(None)
     }
 
-    /// Runs `search` on an index; one that turns out to be shorter than it was is damaged.
+    /// Runs `search` on an index. An index that is missing or has shrunk must be rebuilt.
     fn in_index<E: Env, T>(
         &self,
-        place: &Place<E>,
+        location: &LogLocation<E>,
         pages: &Pages,
         kind: FileKind,
         search: impl FnOnce(&Segment, &Stored<'_, FileOf<E>>) -> Result<T, ReadError>,
     ) -> Result<T, ReadError> {
-        let file = place.file(self.base, kind).map_err(|error| match error.source.kind() {
+        let file = location.file(self.base, kind).map_err(|error| match error.source.kind() {
             io::ErrorKind::NotFound => ReadError::Missing(Missing::Indexes(self.base)),
             _ => error.into(),
         })?;
-        let path = || place.path(self.base, suffix_of(kind));
+        let path = || location.path(self.base, suffix_of(kind));
         let stored = Stored { file: &*file, path: &path, pages };
         search(self, &stored).map_err(|error| match error {
             ReadError::Corrupt { .. } => ReadError::Missing(Missing::Indexes(self.base)),

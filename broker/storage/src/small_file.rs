@@ -14,7 +14,7 @@ pub enum FileError {
     /// The disk failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// The file is there, but not in its format.
+    /// The file exists, but has an invalid format.
     #[error("{} is damaged: {reason}", path.display())]
     Damaged {
         /// The file.
@@ -48,7 +48,7 @@ pub(crate) async fn read_text<E: Env>(env: &E, path: &Path) -> Result<Option<Str
     }
 }
 
-/// Replaces the file: after a crash either the old or the new one is there.
+/// Replaces the file atomically.
 pub(crate) async fn write(
     env: &impl Env,
     path: &Path,

@@ -1,9 +1,9 @@
 //! Snapshots of the metadata log: `<end offset>-<epoch>.checkpoint` in the metadata partition's directory.
 //!
-//! A snapshot is a file of record batches whose offsets count from 0: first a control batch with a SnapshotHeader and,
-//! when the quorum's voters are dynamic, KRaftVersion and KRaftVoters; then batches of metadata records; last a
-//! control batch with a SnapshotFooter. It is written under another name (`.checkpoint.part`), synced, and renamed, so
-//! that a file of the final name is whole. What the records mean is not known here: they are values of bytes.
+//! A snapshot is a file of record batches whose offsets start at 0: a control batch with a SnapshotHeader and, if the
+//! voters are dynamic, KRaftVersion and KRaftVoters; then batches of metadata records; and last a control batch with a
+//! SnapshotFooter. It is written as `.checkpoint.part`, synced and renamed, so a file with the final name is complete.
+//! Record values are opaque bytes here.
 
 mod partial;
 mod reader;
@@ -28,12 +28,12 @@ const PARTIAL_SUFFIX: &str = ".checkpoint.part";
 /// What Kafka renames a snapshot to before it removes it.
 const DELETED_SUFFIX: &str = ".checkpoint.deleted";
 
-/// Which snapshot: it stands for all records below `end_offset`, the last of which is of `epoch`.
+/// Identifies a snapshot, which covers all records below `end_offset`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SnapshotId {
     /// The first offset that is not in it.
     pub end_offset: Offset,
-    /// The epoch of the record before.
+    /// The epoch of its last record.
     pub epoch: LeaderEpoch,
 }
 
@@ -41,7 +41,7 @@ impl SnapshotId {
     /// The snapshot that formatting writes: before all records.
     pub const BOOTSTRAP: SnapshotId = SnapshotId { end_offset: Offset(0), epoch: LeaderEpoch(0) };
 
-    /// The snapshot with this file name, if it is one's.
+    /// Parses the file name of a snapshot.
     pub fn from_file_name(name: &str) -> Option<SnapshotId> {
         let stem = name.strip_suffix(SUFFIX)?;
         let (end_offset, epoch) = stem.split_once('-')?;
@@ -55,7 +55,7 @@ impl SnapshotId {
         })
     }
 
-    /// Where it is, within the metadata partition's directory `dir`.
+    /// Its path in the metadata partition's directory `dir`.
     pub fn path(self, dir: &Path) -> PathBuf {
         dir.join(self.to_string())
     }
@@ -68,16 +68,16 @@ impl fmt::Display for SnapshotId {
     }
 }
 
-/// What a snapshot says before its records.
+/// The contents of a snapshot's leading control records.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SnapshotHead {
-    /// The append time of the last record that it stands for.
+    /// The append time of the last record that it covers.
     pub last_contained_log_timestamp: TimestampMs,
     /// The voters, when `kraft.version` is 1; `None` is `kraft.version` 0.
     pub voters: Option<VotersRecord>,
 }
 
-/// The whole snapshots in `dir`, oldest first. No directory has none.
+/// The complete snapshots in `dir`, oldest first. A missing directory has none.
 pub async fn list_snapshots<E: Env>(env: &E, dir: &Path) -> Result<Vec<SnapshotId>, StorageError> {
     let names = file_names(env, dir).await?;
     let mut ids: Vec<SnapshotId> = names.iter().filter_map(|name| SnapshotId::from_file_name(name)).collect();
@@ -85,8 +85,8 @@ pub async fn list_snapshots<E: Env>(env: &E, dir: &Path) -> Result<Vec<SnapshotI
     Ok(ids)
 }
 
-/// Removes the snapshots older than `oldest_kept`, and what interrupted writers and removals left, but for newer ones, which may
-/// be being written. Answers the snapshots removed.
+/// Removes the snapshots older than `oldest_kept`, and files left by interrupted writes and removals. Newer partial files
+/// are kept, since they may still be written. Returns the removed snapshots.
 pub async fn remove_snapshots_before<E: Env>(
     env: &E,
     dir: &Path,

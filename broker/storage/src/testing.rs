@@ -1,10 +1,10 @@
-//! What tests of files share: the real `Env` and a scratch directory.
+//! Test support: the real `Env` and a temporary directory.
 
 use std::path::PathBuf;
 
 use env::machine::{self, Machine};
 
-/// Runs `test` with a directory of its own, which goes afterwards.
+/// Runs `test` with its own temporary directory.
 pub(crate) fn with_machine<F>(test: impl FnOnce(Machine, PathBuf) -> F)
 where
     F: Future<Output = ()> + Send + 'static,

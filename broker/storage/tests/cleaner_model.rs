@@ -1,9 +1,9 @@
-//! The log cleaner against a model: a list of all batches that were ever written.
+//! Model-based test of the log cleaner. The model is a list of all batches that were ever written.
 //!
-//! Goal: whatever is done to a compacted log while it is cleaned, and however its process or machine ends, the newest value
-//! of each key is there, aborted records are never seen, producers go on, and offsets and order stay. Method: random
-//! writes, transactions, cleanings and ends on the simulated disk; cleanings run beside the rest. After each step all of
-//! the log is read, both ways.
+//! Goal: whatever happens to a compacted log while it is cleaned, including crashes and power losses, the newest value of
+//! each key is retained, aborted records are never visible, producers can continue, and offsets and order are unchanged.
+//! Method: random writes, transactions, cleanings and restarts on the simulated disk, with cleanings running
+//! concurrently. After each step the whole log is read with both isolation levels.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -30,7 +30,7 @@ const SEED_COUNT: u64 = 15;
 const STEP_COUNT: usize = 120;
 const SEED_COUNT_ENV: &str = "OTTLA_SEED_COUNT";
 const KEY_COUNT: u64 = 12;
-/// Producers from here on write in transactions.
+/// Producers with this id or a higher one are transactional.
 const FIRST_TRANSACTIONAL: i64 = 3;
 const PRODUCER_COUNT: i64 = 5;
 
@@ -63,15 +63,15 @@ struct Harness {
     epoch: i32,
     checkpoint: LogCheckpoint,
     cleaned_count: usize,
-    /// Up to where the log could be cleaned at any time; a restart may show less to consumers.
+    /// The highest offset that was ever cleanable; the last stable offset may be lower after a restart.
     cleanable_end: i64,
-    /// The largest high watermark there was.
+    /// The highest high watermark so far.
     committed_end: Offset,
 }
 
 #[test]
 #[allow(clippy::print_stdout, reason = "the seed of a failure is shown with it")]
-fn the_newest_value_of_each_key_is_always_there() {
+fn the_newest_value_of_each_key_is_always_retained() {
     let seeds: Range<u64> = match std::env::var("OTTLA_SEED") {
         Ok(seed) => {
             let seed = seed.parse().expect("OTTLA_SEED is a number");
@@ -88,7 +88,7 @@ fn the_newest_value_of_each_key_is_always_there() {
         let outer = world.clone();
         cleaned_count += outer.block_on(run(world, seed));
     }
-    assert!(cleaned_count as u64 >= seeds.end - seeds.start, "hardly anything was cleaned: {cleaned_count}");
+    assert!(cleaned_count as u64 >= seeds.end - seeds.start, "too few cleanings: {cleaned_count}");
 }
 
 async fn run(world: World, seed: u64) -> usize {
@@ -121,7 +121,7 @@ impl Harness {
             delete_retention_ms: rng.below(10_000) as i64,
             ..LogConfig::default()
         });
-        // Sometimes there is room for fewer keys than there are.
+        // Sometimes the offset map is too small for all keys.
         let key_bytes_max = if rng.one_in(2) { 24 * rng.below(12) } else { 1 << 20 };
         let checkpoint = LogCheckpoint {
             recovery_point: Offset(0),
@@ -187,7 +187,7 @@ impl Harness {
             .await
             .unwrap();
         self.env.settle().await;
-        // Idempotent producers have five batches on their way at most.
+        // Idempotent producers have at most five batches in flight.
         if let Some(committed) = self.batches.len().checked_sub(5) {
             self.log.lock().update_high_watermark(self.batches[committed].header.next_offset());
         }
@@ -245,7 +245,7 @@ impl Harness {
         }
     }
 
-    /// As followers do: nothing that is committed.
+    /// Like a follower, never truncates committed records.
     async fn truncate(&mut self) {
         let ends: Vec<_> = self.batches.iter().map(|batch| batch.header.next_offset()).collect();
         let ends: Vec<_> = ends.into_iter().filter(|end| *end >= self.committed_end).collect();
@@ -256,10 +256,10 @@ impl Harness {
         ottla_storage::truncate_to(&*self.log, end, || true).await.unwrap();
         ottla_storage::flush_all(&*self.log).await.unwrap();
         self.checkpoint = self.log.lock().checkpoint();
-        self.cut(end.0);
+        self.truncate_model(end.0);
     }
 
-    fn cut(&mut self, end: i64) {
+    fn truncate_model(&mut self, end: i64) {
         self.batches.retain(|batch| batch.header.next_offset().0 <= end);
         self.log_end = end;
         self.committed_end = self.committed_end.min(Offset(end));
@@ -285,7 +285,7 @@ impl Harness {
         }
     }
 
-    /// When nothing is left to clean, each key has one record at most before the active segment.
+    /// When nothing is left to clean, each key has at most one record before the active segment.
     async fn check_thoroughly_cleaned(&mut self) {
         self.raise_to_end();
         self.log.lock().roll().unwrap();
@@ -301,7 +301,7 @@ impl Harness {
         for (_, records) in self.read_all().await {
             for (offset, key) in records.iter().map(|(offset, record)| (*offset, record.key)) {
                 let is_clean = offset < clean_end.0 && offset < end.0;
-                assert!(!is_clean || seen.insert(key), "key {key} is there twice, again at {offset}");
+                assert!(!is_clean || seen.insert(key), "key {key} appears twice, again at {offset}");
             }
         }
     }
@@ -310,20 +310,20 @@ impl Harness {
         self.log.lock().update_high_watermark(Offset(self.log_end));
     }
 
-    // Ends of processes.
+    // Restarts.
 
     async fn restart_cleanly(&mut self) {
         self.finish_cleaning().await;
         let env = self.env.clone();
-        let stand_in = open_at("/data/other-0", &env, &self.config, self.checkpoint, false).await;
-        let closed = std::mem::replace(&mut self.log, stand_in);
+        let placeholder = open_at("/data/other-0", &env, &self.config, self.checkpoint, false).await;
+        let closed = std::mem::replace(&mut self.log, placeholder);
         self.checkpoint = Arc::into_inner(closed).unwrap().into_inner().close().await.unwrap();
         self.host.kill();
         self.env = self.host.boot();
         self.log = open(&self.env, &self.config, self.checkpoint, true).await;
     }
 
-    /// Wherever a cleaning has come to.
+    /// Crashes at any point of a cleaning.
     async fn crash(&mut self, loses_power: bool) {
         if self.rng.one_in(2) {
             self.begin_cleaning().await;
@@ -340,8 +340,8 @@ impl Harness {
         self.log = open(&self.env, &self.config, self.checkpoint, false).await;
         let end = self.log.lock().log_end_offset();
         if loses_power {
-            assert!(end >= flushed, "{end} is left of {flushed} that were flushed");
-            self.cut(end.0);
+            assert!(end >= flushed, "the log ends at {end}, but was flushed up to {flushed}");
+            self.truncate_model(end.0);
         }
         assert_eq!(end, Offset(self.log_end));
         let names = self.env.disk().list(Path::new("/data/orders-0")).await.unwrap_or_default();
@@ -352,7 +352,7 @@ impl Harness {
 
     // Checking.
 
-    /// What is physically there: each batch with its records.
+    /// Every stored batch with its records.
     async fn read_all(&self) -> Vec<(BatchHeader, Vec<(i64, Written)>)> {
         let (start, end) = {
             let log = self.log.lock();
@@ -402,8 +402,8 @@ impl Harness {
         (batches, aborted)
     }
 
-    /// The batches whose transaction was taken back, and those of which it is open how it ends.
-    fn undone(&self) -> (BTreeSet<i64>, BTreeSet<i64>) {
+    /// The base offsets of the batches of aborted transactions, and of open ones.
+    fn aborted_and_open_batches(&self) -> (BTreeSet<i64>, BTreeSet<i64>) {
         let mut aborted = BTreeSet::new();
         let mut open: BTreeMap<i64, Vec<i64>> = BTreeMap::new();
         for batch in &self.batches {
@@ -431,41 +431,41 @@ impl Harness {
             (log.log_start_offset(), log.log_end_offset(), log.last_stable_offset(), epochs)
         };
         assert_eq!(end, Offset(self.log_end));
-        let (aborted, open) = self.undone();
-        let mut there = BTreeMap::new();
+        let (aborted, open) = self.aborted_and_open_batches();
+        let mut present = BTreeMap::new();
         for (header, records) in self.read_all().await {
             assert_eq!(epochs.epoch_of(header.base_offset.max(start)), Some(header.leader_epoch));
-            there.extend(records);
+            present.extend(records);
         }
         let mut newest: BTreeMap<u8, (i64, &Written)> = BTreeMap::new();
         for batch in &self.batches {
             let base = batch.header.base_offset.0;
             for (offset, record) in batch.records.iter().filter(|(offset, _)| *offset >= start.0) {
-                let found = there.get(offset);
+                let found = present.get(offset);
                 if let Some(found) = found {
                     assert_eq!(found, &Written { at: 0, ..record.clone() }, "the record at {offset}");
                 }
                 let is_untouched = *offset >= self.cleanable_end;
-                assert!(found.is_some() || !is_untouched, "the record at {offset} was not to be cleaned yet");
+                assert!(found.is_some() || !is_untouched, "the record at {offset} was cleaned too early");
                 if !aborted.contains(&base) && !open.contains(&base) {
                     newest.insert(record.key, (*offset, record));
                 }
             }
         }
         let count = self.batches.iter().flat_map(|batch| &batch.records);
-        let count = count.filter(|(offset, _)| there.contains_key(offset)).count();
-        assert_eq!(count, there.len(), "records that were never written");
+        let count = count.filter(|(offset, _)| present.contains_key(offset)).count();
+        assert_eq!(count, present.len(), "records that were never written");
         let now = self.env.wall_clock().0;
         for (key, (offset, record)) in newest {
-            if there.contains_key(&offset) {
+            if present.contains_key(&offset) {
                 continue;
             }
             assert!(record.value.is_none(), "the newest value of key {key} at {offset} is gone");
             assert!(
                 now >= record.at + self.config.delete_retention_ms,
-                "the tombstone at {offset} went early"
+                "the tombstone at {offset} was removed too early"
             );
-            let revived = there.iter().find(|(older, other)| **older < offset && other.key == key);
+            let revived = present.iter().find(|(older, other)| **older < offset && other.key == key);
             let revived = revived.filter(|(older, _)| {
                 let batch =
                     self.batches.iter().find(|batch| batch.header.last_offset().0 >= **older).unwrap();
@@ -477,18 +477,18 @@ impl Harness {
         self.check_producers();
     }
 
-    /// Reads as a consumer does that wants only what is committed.
+    /// Reads like a `read_committed` consumer.
     async fn check_committed(&self, start: Offset, stable: Offset, aborted: &BTreeSet<i64>) {
         let from = start.plus((stable.0 - start.0) / 3 * i64::from(self.log_end % 2 == 0));
         let (batches, listed) = self.read(from, stable, true).await;
-        // Each fetch brings a list that says all about its records.
+        // Each fetch lists all aborted transactions that affect its records.
         let mut current: &[AbortedTransaction] = &[];
-        let mut taken_back: BTreeSet<ProducerId> = BTreeSet::new();
+        let mut aborted_producers: BTreeSet<ProducerId> = BTreeSet::new();
         let mut next = 0;
         for ((header, _), listed) in batches.iter().zip(&listed) {
             if listed != current {
                 current = listed;
-                taken_back.clear();
+                aborted_producers.clear();
                 next = 0;
             }
             let mut by_start = current.to_vec();
@@ -497,15 +497,16 @@ impl Harness {
                 by_start.get(next).filter(|t| t.first_offset <= header.last_offset())
             {
                 if transaction.last_offset >= header.base_offset {
-                    taken_back.insert(transaction.producer_id);
+                    aborted_producers.insert(transaction.producer_id);
                 }
                 next += 1;
             }
             if header.attributes.is_control() {
-                taken_back.remove(&header.producer_id);
+                aborted_producers.remove(&header.producer_id);
                 continue;
             }
-            let is_hidden = header.attributes.is_transactional() && taken_back.contains(&header.producer_id);
+            let is_hidden =
+                header.attributes.is_transactional() && aborted_producers.contains(&header.producer_id);
             assert_eq!(
                 is_hidden,
                 aborted.contains(&header.base_offset.0),

@@ -1,8 +1,7 @@
-//! A log against a trivial model: a list of batches in memory.
+//! Model-based test of a log. The model is a list of batches in memory.
 //!
-//! Goal: whatever is done to a log, and however its process or machine ends, it holds what the model holds. Method:
-//! random operations on the simulated disk, each followed by a comparison; after a kill nothing may be missing, after a
-//! loss of power only a tail that was not flushed.
+//! Goal: after any operations, crashes and power losses, the log holds what the model holds. Method: random operations on
+//! the simulated disk, each followed by a comparison. A kill may lose nothing, and a power loss only an unflushed tail.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -39,26 +38,26 @@ struct Harness {
     env: SimEnv,
     log: Arc<Mutex<Log<SimEnv>>>,
     config: Arc<LogConfig>,
-    /// All batches ever appended and not cut off, also those before the log's start.
+    /// All batches that were appended and not truncated, including those before the log start offset.
     batches: Vec<Stored>,
     log_start: i64,
     high_watermark: i64,
     log_end: i64,
-    /// What a loss of power leaves.
+    /// The offset up to which records survive a power loss.
     durable: i64,
-    /// What the checkpoint files say.
+    /// The contents of the checkpoint files.
     checkpoint: LogCheckpoint,
     epoch: i32,
     /// The next sequence number of each producer, and its last batch.
     producers: Vec<(i32, Option<Stored>)>,
     clock: i64,
-    /// Where a consumer goes on.
+    /// The position of a consumer.
     consumer: i64,
 }
 
 #[test]
 #[allow(clippy::print_stdout, reason = "the seed of a failure is shown with it")]
-fn a_log_is_a_list_of_batches_whatever_happens() {
+fn a_log_matches_its_model_under_random_operations_and_faults() {
     let seeds: Range<u64> = match std::env::var("OTTLA_SEED") {
         Ok(seed) => {
             let seed = seed.parse().expect("OTTLA_SEED is a number");
@@ -90,7 +89,7 @@ impl Harness {
         let mut rng = Rng::new(seed ^ 0x5eed);
         let host = world.host("node");
         let env = host.boot();
-        // The log directory itself is there for good before logs are.
+        // The log directory is durable before any log exists.
         env.disk().create_dir_all(Path::new("/data")).await.unwrap();
         env.disk().sync_dir(Path::new("/")).await.unwrap();
         let config = Arc::new(LogConfig {
@@ -212,7 +211,7 @@ impl Harness {
         let info = self.produce(&batch).await.unwrap();
         assert!(!info.is_duplicate);
         assert_eq!(info.first_offset, Offset(self.log_end));
-        self.note(batch);
+        self.add_to_model(batch);
     }
 
     async fn produce(
@@ -246,10 +245,10 @@ impl Harness {
                 .unwrap();
         assert_eq!(info.first_offset, batches[0].header.base_offset);
         assert_eq!(info.last_offset, Offset(base - 1));
-        batches.into_iter().for_each(|batch| self.note(batch));
+        batches.into_iter().for_each(|batch| self.add_to_model(batch));
     }
 
-    fn note(&mut self, batch: Stored) {
+    fn add_to_model(&mut self, batch: Stored) {
         self.log_end = batch.header.next_offset().0;
         if batch.header.has_producer_id() {
             let producer = &mut self.producers[batch.header.producer_id.0 as usize];
@@ -276,7 +275,7 @@ impl Harness {
         self.consumer = self.check_read(offset, upper_bound, bytes_max, at_least_one).await;
     }
 
-    /// Reads and compares with the model; answers where to go on.
+    /// Reads and compares with the model. Returns the next offset to read.
     async fn check_read(&self, offset: i64, upper_bound: i64, bytes_max: u64, at_least_one: bool) -> i64 {
         let request =
             ReadRequest { offset: Offset(offset), bytes_max, upper_bound: Offset(upper_bound), at_least_one };
@@ -389,8 +388,8 @@ impl Harness {
             let (size, _, end) = segments[index];
             self.high_watermark >= end && !(index + 1 == segments.len() && size == 0)
         };
-        let count = |goes: &mut dyn FnMut(usize) -> bool| {
-            (0..segments.len()).take_while(|index| removable(*index) && goes(*index)).count()
+        let count = |is_deleted: &mut dyn FnMut(usize) -> bool| {
+            (0..segments.len()).take_while(|index| removable(*index) && is_deleted(*index)).count()
         };
         let before_start =
             count(&mut |index| index + 1 < segments.len() && segments[index].2 <= self.log_start);
@@ -431,15 +430,15 @@ impl Harness {
     }
 
     async fn truncate(&mut self) {
-        // Behind a batch: a hole at the log's end leaves no trace on disk.
+        // Truncates only at the end of a batch: a gap at the end of the log leaves no trace on disk.
         let boundaries: Vec<i64> = self.live().map(|batch| batch.header.next_offset().0).collect();
         let Some(offset) = (!boundaries.is_empty()).then(|| *self.rng.choose(&boundaries)) else { return };
         if offset < self.log_start {
             return;
         }
         ottla_storage::truncate_to(&*self.log, Offset(offset), || true).await.unwrap();
-        self.cut(offset);
-        self.settle_truncation().await;
+        self.truncate_model(offset);
+        self.flush_and_checkpoint().await;
     }
 
     async fn truncate_fully(&mut self) {
@@ -448,28 +447,28 @@ impl Harness {
         self.batches.clear();
         (self.log_start, self.high_watermark, self.log_end, self.durable) = (offset, offset, offset, offset);
         self.producers = vec![(0, None); 3];
-        self.settle_truncation().await;
+        self.flush_and_checkpoint().await;
     }
 
     /// After a truncation its owner flushes and checkpoints.
-    async fn settle_truncation(&mut self) {
+    async fn flush_and_checkpoint(&mut self) {
         ottla_storage::flush_all(&*self.log).await.unwrap();
         self.checkpoint = self.log.lock().checkpoint();
         self.durable = self.log_end;
     }
 
-    /// Takes everything from `end` on out of the model.
-    fn cut(&mut self, end: i64) {
+    /// Removes everything from `end` on from the model.
+    fn truncate_model(&mut self, end: i64) {
         self.batches.retain(|batch| batch.header.next_offset().0 <= end);
         self.log_end = end;
         self.high_watermark = self.high_watermark.min(end);
         self.durable = self.durable.min(end);
-        self.forget_cut_producers();
+        self.rebuild_model_producers();
     }
 
-    /// What the log must know of producers is what its batches say. It may know more, from snapshots, so that sequences
-    /// always go on.
-    fn forget_cut_producers(&mut self) {
+    /// The log must know the producer state of its batches. It may know more from snapshots, so sequence numbers never
+    /// restart.
+    fn rebuild_model_producers(&mut self) {
         self.producers = vec![(0, None); 3];
         for batch in self.batches.iter().filter(|batch| batch.header.has_producer_id()) {
             let producer = &mut self.producers[batch.header.producer_id.0 as usize];
@@ -478,7 +477,7 @@ impl Harness {
         }
     }
 
-    // Ends of processes.
+    // Restarts.
 
     async fn restart_cleanly(&mut self) {
         let env = self.env.clone();
@@ -497,7 +496,7 @@ impl Harness {
     async fn kill(&mut self) {
         self.host.kill();
         self.reopen().await;
-        assert_eq!(self.log.lock().log_end_offset(), Offset(self.log_end), "a kill took records");
+        assert_eq!(self.log.lock().log_end_offset(), Offset(self.log_end), "a kill lost records");
         self.after_crash().await;
     }
 
@@ -505,16 +504,16 @@ impl Harness {
         self.host.lose_power();
         self.reopen().await;
         let end = self.log.lock().log_end_offset().0;
-        assert!(end >= self.durable, "{end} is left of {} that were flushed", self.durable);
+        assert!(end >= self.durable, "the log ends at {end}, but was flushed up to {}", self.durable);
         assert!(end <= self.log_end);
         let is_boundary = !self
             .batches
             .iter()
             .any(|batch| (batch.header.base_offset.0 + 1..batch.header.next_offset().0).contains(&end));
-        // A log that lost all behind its start begins anew there.
+        // A log that lost everything after its start offset restarts there.
         let is_restart = end == self.checkpoint.log_start_offset.0;
         assert!(is_boundary || is_restart, "{end} is within a batch");
-        self.cut(end);
+        self.truncate_model(end);
         self.after_crash().await;
     }
 
@@ -528,13 +527,13 @@ impl Harness {
             let log = self.log.lock();
             (log.log_start_offset().0, log.high_watermark().0)
         };
-        // Removed segments and moved starts may come back unless they were checkpointed.
+        // Deleted segments may reappear, and the log start offset move back, unless it was checkpointed.
         assert!(start <= self.log_start.max(self.checkpoint.log_start_offset.0));
         assert!(start >= self.checkpoint.log_start_offset.0);
         self.log_start = start;
         self.high_watermark = self.checkpoint.high_watermark.0.clamp(start, self.log_end);
         assert_eq!(high_watermark, self.high_watermark);
-        self.forget_cut_producers();
+        self.rebuild_model_producers();
         self.check_producers();
         self.check_all().await;
     }
@@ -557,8 +556,8 @@ impl Harness {
         self.host.fail_disk(DiskFault::Write, 1);
         let batch = self.build(self.log_end, None);
         match self.produce(&batch).await {
-            // The write that failed was one of an index or a snapshot before, or it was this one; or it is yet to come.
-            Ok(_) => self.note(batch),
+            // The injected failure may hit this append, an index or snapshot write before it, or a later write.
+            Ok(_) => self.add_to_model(batch),
             Err(error) => assert_eq!(error.code(), ErrorCode::KafkaStorageError),
         }
         self.host.fail_disk(DiskFault::Write, 0);
@@ -570,7 +569,7 @@ impl Harness {
         for _ in 0..10 {
             let batch = self.build(self.log_end, None);
             match self.produce(&batch).await {
-                Ok(_) => self.note(batch),
+                Ok(_) => self.add_to_model(batch),
                 Err(ottla_storage::AppendError::Storage(error)) => {
                     assert!(error.is_disk_full() && error.is_log_usable);
                     break;
@@ -619,7 +618,7 @@ async fn open(
     Arc::new(Mutex::new(log.open().await.unwrap()))
 }
 
-/// A log that stands in while another one is closed.
+/// A placeholder for use while the tested log is closed.
 async fn other_log(env: &SimEnv) -> Arc<Mutex<Log<SimEnv>>> {
     let log = OpenLog {
         env: env.clone(),

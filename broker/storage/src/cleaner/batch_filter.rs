@@ -1,11 +1,11 @@
-//! What stays of a batch, by Apache Kafka's rules.
+//! Decides which records of a batch are retained, by Apache Kafka's rules.
 //!
-//! - A record goes when its key has a newer one, or when it belongs to an aborted transaction.
-//! - A tombstone (a record without a value) stays until its batch's delete horizon, which the first cleaning that leaves it
-//!   sets `delete.retention.ms` ahead: whoever reads the log from its start within that time learns of the deletion. So
-//!   does the marker of a transaction of which nothing else is left.
-//! - Of the last batch of each producer the header stays in any case, for its sequence number, and of the last batch of a
-//!   segment, for where the log goes on.
+//! - A record is removed if its key has a newer record, or if it belongs to an aborted transaction.
+//! - A tombstone (a record without a value) is retained until its batch's delete horizon, which the first cleaning sets
+//!   `delete.retention.ms` ahead. A consumer that reads the whole log within that time sees the deletion. The same
+//!   applies to the marker of a transaction that has no records left.
+//! - The header of each producer's last batch is always retained, for its sequence number. So is the header of a
+//!   segment's last batch, for the next offset.
 //!
 //! Offsets never change.
 
@@ -19,108 +19,109 @@ use records::{
 };
 
 use super::offset_map::OffsetMap;
-use super::transactions::{Marker, PassedTransactions};
+use super::transactions::{CleanedTransactions, Marker};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::log::LastBatch;
 
-/// What stays of a batch.
+/// What is retained of a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Kept {
+pub(crate) enum Retained {
     Nothing,
-    /// The batch as it was.
+    /// The unchanged batch.
     All,
-    /// This batch instead of it.
-    Less(Bytes),
+    /// A rewritten batch.
+    Rewritten(Bytes),
 }
 
-/// See the module. Batches are passed in their order.
+/// Filters batches, which must be passed in offset order.
 pub(crate) struct BatchFilter<'a> {
     /// The newest records of keys, among those before `keys_end`.
     pub keys: &'a OffsetMap,
     pub keys_end: Offset,
-    pub transactions: PassedTransactions,
+    pub transactions: CleanedTransactions,
     pub last_batches: &'a BTreeMap<ProducerId, LastBatch>,
     pub now: TimestampMs,
     pub delete_retention_ms: i64,
 }
 
 impl BatchFilter<'_> {
-    /// What stays of the batch, which ends a segment if `is_last`; and the aborted transaction that stays with it.
+    /// Returns what is retained of the batch, and the aborted transaction to index with it. `is_last` is true for the
+    /// last batch of a segment.
     pub fn filter(
         &mut self,
         batch: &BatchHeader,
         body: &[u8],
         is_last: bool,
-    ) -> Result<(Kept, Option<AbortedTransaction>), BatchError> {
+    ) -> Result<(Retained, Option<AbortedTransaction>), BatchError> {
         let horizon = batch.delete_horizon();
         let is_past_horizon = horizon.is_some_and(|horizon| horizon <= self.now);
-        let mut listed = None;
-        let mut is_spent_marker = false;
+        let mut aborted_entry = None;
+        let mut is_discardable_marker = false;
         let drops_all = if batch.attributes.is_control() {
-            match self.transactions.pass_marker(batch, body) {
-                Marker::Needed(aborted) => listed = aborted,
-                Marker::Spent => is_spent_marker = true,
+            match self.transactions.on_control_batch(batch, body) {
+                Marker::Needed(aborted) => aborted_entry = aborted,
+                Marker::Discardable => is_discardable_marker = true,
             }
-            is_spent_marker && is_past_horizon
+            is_discardable_marker && is_past_horizon
         } else {
-            self.transactions.pass_records(batch)
+            self.transactions.on_data_batch(batch)
         };
         let keeps_header = is_last || self.is_last_of_producer(batch);
-        let kept = match drops_all {
+        let retained = match drops_all {
             true => None,
-            false => self.keep_records(batch, body, is_spent_marker, is_past_horizon)?,
+            false => self.retain_records(batch, body, is_discardable_marker, is_past_horizon)?,
         };
-        let kept = match kept {
-            Some(kept) => kept,
-            None if !keeps_header => Kept::Nothing,
-            None if batch.record_count == 0 => Kept::All,
-            None => Kept::Less(Bytes::copy_from_slice(&batch.without_records())),
+        let retained = match retained {
+            Some(retained) => retained,
+            None if !keeps_header => Retained::Nothing,
+            None if batch.record_count == 0 => Retained::All,
+            None => Retained::Rewritten(Bytes::copy_from_slice(&batch.without_records())),
         };
-        Ok((kept, listed))
+        Ok((retained, aborted_entry))
     }
 
-    /// The batch with the records that stay; `None` without any.
-    fn keep_records(
+    /// The batch with its retained records; `None` if there are none.
+    fn retain_records(
         &self,
         batch: &BatchHeader,
         body: &[u8],
-        is_spent_marker: bool,
+        is_discardable_marker: bool,
         is_past_horizon: bool,
-    ) -> Result<Option<Kept>, BatchError> {
+    ) -> Result<Option<Retained>, BatchError> {
         let records = decompressed(batch, body)?;
-        let mut kept = Vec::new();
+        let mut retained = Vec::new();
         let mut has_tombstones = false;
         for record in RecordViews::new(batch, &records).map(ascending(batch)) {
             let record = record?;
-            let stays = batch.attributes.is_control()
+            let is_retained = batch.attributes.is_control()
                 || record.offset >= self.keys_end
                 || record.key.is_some_and(|key| {
                     let is_newest = self.keys.get(key).is_none_or(|newest| record.offset >= newest);
                     mistakes::inject!(CleanerDropsTheNewestRecord if self.keys.get(key) == Some(record.offset) => let is_newest = false);
                     is_newest && (record.value.is_some() || !is_past_horizon)
                 });
-            if stays {
+            if is_retained {
                 has_tombstones |= record.value.is_none();
-                kept.push(record);
+                retained.push(record);
             }
         }
-        if kept.is_empty() {
+        if retained.is_empty() {
             return Ok(None);
         }
-        let wants_horizon = (has_tombstones || is_spent_marker) && batch.delete_horizon().is_none();
-        if kept.len() == batch.record_count as usize && !wants_horizon {
-            return Ok(Some(Kept::All));
+        let wants_horizon = (has_tombstones || is_discardable_marker) && batch.delete_horizon().is_none();
+        if retained.len() == batch.record_count as usize && !wants_horizon {
+            return Ok(Some(Retained::All));
         }
         let horizon = match wants_horizon {
             true => Some(TimestampMs(self.now.0.saturating_add(self.delete_retention_ms))),
             false => batch.delete_horizon(),
         };
         let mut builder = BatchBuilder::remainder_of(batch, horizon)?;
-        kept.iter().for_each(|record| builder.push_view(record));
-        Ok(Some(Kept::Less(builder.build())))
+        retained.iter().for_each(|record| builder.push_view(record));
+        Ok(Some(Retained::Rewritten(builder.build())))
     }
 
-    /// Whether the batch says how its producer goes on; a marker does where it is all that is known of one.
+    /// Whether the producer's state depends on this batch. It depends on a marker if the producer has no other batch.
     fn is_last_of_producer(&self, batch: &BatchHeader) -> bool {
         let last = self.last_batches.get(&batch.producer_id).filter(|_| batch.has_producer_id());
         last.is_some_and(|last| match last.last_offset {
@@ -130,8 +131,8 @@ impl BatchFilter<'_> {
     }
 }
 
-/// Refuses records whose offsets are not those of their batch in their order: producers may have sent them, as long as the
-/// log was not compacted.
+/// Rejects records whose offsets do not increase within their batch's range. Producers may have sent such records before
+/// the log became compacted.
 pub(super) fn ascending<'a>(
     batch: &BatchHeader,
 ) -> impl FnMut(Result<RecordView<'a>, BatchError>) -> Result<RecordView<'a>, BatchError> {
@@ -146,7 +147,7 @@ pub(super) fn ascending<'a>(
     }
 }
 
-/// The records of a batch, in their order and not compressed.
+/// The uncompressed records of a batch.
 pub(super) fn decompressed<'a>(batch: &BatchHeader, body: &'a [u8]) -> Result<Cow<'a, [u8]>, BatchError> {
     match batch.attributes.compression()? {
         Compression::None => Ok(Cow::Borrowed(body)),

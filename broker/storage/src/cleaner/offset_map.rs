@@ -1,20 +1,20 @@
 //! The newest offset of each key, in a bounded amount of memory.
 //!
-//! Keys are known by 128 bits of two keyed hashes: nobody who does not know their seeds can make two keys that are taken
-//! for the same. A key costs 24 bytes, as in Apache Kafka.
+//! Keys are identified by two keyed 64-bit hashes, so a client that does not know the seeds cannot construct a collision.
+//! A key takes 24 bytes, as in Apache Kafka.
 
 use std::hash::{DefaultHasher, Hasher};
 
 use model::Offset;
 
 const SLOT_BYTES: u64 = size_of::<Slot>() as u64;
-/// Of so many slots all but one may be taken; more would make searches long.
-const FULL_PART: usize = 5;
+/// One in this many slots stays free, which keeps probe sequences short.
+const FREE_SLOT_DIVISOR: usize = 5;
 
-/// Both hashes, and one more than the offset; that is 0 while the slot is free.
+/// Both hashes, and the offset plus one; 0 marks a free slot.
 type Slot = [u64; 3];
 
-/// See the module.
+/// An open-addressing hash table from keys to their newest offsets.
 pub(crate) struct OffsetMap {
     slots: Vec<Slot>,
     count: usize,
@@ -22,19 +22,21 @@ pub(crate) struct OffsetMap {
 }
 
 impl OffsetMap {
-    /// A map for `count` keys, or for as many as `bytes_max` has room for, which is at least one.
+    /// A map for `count` keys, or for as many as fit into `bytes_max`, but at least one.
     pub fn new(count: u64, bytes_max: u64, seeds: [u64; 2]) -> Self {
-        let wanted = count.saturating_add(count / (FULL_PART as u64 - 1)).saturating_add(FULL_PART as u64);
-        let slot_count = wanted.min(bytes_max / SLOT_BYTES).max(FULL_PART as u64) as usize;
-        // Memory that is never written is never taken from the system.
+        let wanted = count
+            .saturating_add(count / (FREE_SLOT_DIVISOR as u64 - 1))
+            .saturating_add(FREE_SLOT_DIVISOR as u64);
+        let slot_count = wanted.min(bytes_max / SLOT_BYTES).max(FREE_SLOT_DIVISOR as u64) as usize;
+        // Zeroed pages take no physical memory until they are written.
         Self { slots: vec![[0; 3]; slot_count], count: 0, seeds }
     }
 
-    /// Notes that the newest record of `key` is at `offset`. Whether there was room for it.
+    /// Records that the newest record of `key` is at `offset`. Returns false if the map is full.
     pub fn put(&mut self, key: &[u8], offset: Offset) -> bool {
         let (index, hashes) = self.find(key);
         let is_new = self.slots[index][2] == 0;
-        if is_new && self.count >= self.slots.len() - self.slots.len() / FULL_PART {
+        if is_new && self.count >= self.slots.len() - self.slots.len() / FREE_SLOT_DIVISOR {
             return false;
         }
         self.count += usize::from(is_new);
@@ -48,7 +50,7 @@ impl OffsetMap {
         self.slots[index][2].checked_sub(1).map(|offset| Offset(offset as i64))
     }
 
-    /// The slot of a key, or the free one where it would go.
+    /// The slot of a key, or the free slot for it.
     fn find(&self, key: &[u8]) -> (usize, [u64; 2]) {
         let hashes = self.seeds.map(|seed| {
             let mut hasher = DefaultHasher::new();
@@ -82,8 +84,8 @@ mod tests {
         let mut small = OffsetMap::new(1_000, 100 * SLOT_BYTES, [1, 2]);
         let taken = (0..1_000_i64).take_while(|key| small.put(&key.to_be_bytes(), Offset(*key))).count();
         assert_eq!(taken, 80);
-        assert!(small.put(&0_i64.to_be_bytes(), Offset(5_000)), "a key that is there needs no room");
+        assert!(small.put(&0_i64.to_be_bytes(), Offset(5_000)), "an existing key needs no new slot");
         assert_eq!(small.get(&0_i64.to_be_bytes()), Some(Offset(5_000)));
-        assert!(OffsetMap::new(1_000, 0, [1, 2]).put(b"key", Offset(0)), "there is always room for one");
+        assert!(OffsetMap::new(1_000, 0, [1, 2]).put(b"key", Offset(0)), "one key always fits");
     }
 }

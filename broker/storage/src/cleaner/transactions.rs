@@ -1,5 +1,4 @@
-//! The transactions that the cleaner comes by on its way through a log: which batches were taken back, and which markers
-//! nothing is left of.
+//! Tracks transactions while the cleaner reads a log, to find aborted batches and markers whose records are all gone.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -11,34 +10,34 @@ use crate::aborted_transaction::AbortedTransaction;
 /// What to do with a marker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Marker {
-    /// Records of the transaction are still there. An abort has to stay listed.
+    /// The transaction still has records. An aborted one must stay in the transaction index.
     Needed(Option<AbortedTransaction>),
-    /// It may go, once readers who are in the middle of the transaction had their time.
-    Spent,
+    /// The marker may be removed after its delete horizon, which gives consumers time to finish the transaction.
+    Discardable,
 }
 
-/// See the module. Batches are passed in their order.
+/// The transaction state at the cleaner's position. Batches must be passed in offset order.
 #[derive(Debug)]
-pub(crate) struct PassedTransactions {
-    /// By first offset: those that the cleaner has not come to.
+pub(crate) struct CleanedTransactions {
+    /// The aborted transactions that the cleaner has not reached, by first offset.
     aborted: VecDeque<AbortedTransaction>,
-    /// Those that it is within, and whether a batch of them was there.
+    /// The aborted transactions that are open at this position, and whether a batch of each was seen.
     open_aborted: BTreeMap<ProducerId, (AbortedTransaction, bool)>,
     open_committed: BTreeSet<ProducerId>,
 }
 
-impl PassedTransactions {
-    /// Begins with the batch at `start`.
+impl CleanedTransactions {
+    /// Starts at the batch at `start`.
     pub fn new(aborted: &[AbortedTransaction], start: Offset) -> Self {
-        // Nobody would come by the markers of those that have ended before.
+        // The markers of transactions that ended earlier will not be read.
         let ahead = aborted.iter().filter(|transaction| transaction.last_offset >= start);
         let mut aborted: Vec<_> = ahead.copied().collect();
         aborted.sort_by_key(|transaction| transaction.first_offset);
         Self { aborted: aborted.into(), open_aborted: BTreeMap::new(), open_committed: BTreeSet::new() }
     }
 
-    /// Passes a batch of records. Whether it was taken back.
-    pub fn pass_records(&mut self, batch: &BatchHeader) -> bool {
+    /// Processes a data batch. Returns whether it is aborted.
+    pub fn on_data_batch(&mut self, batch: &BatchHeader) -> bool {
         self.open_up_to(batch.last_offset());
         if !batch.attributes.is_transactional() {
             return false;
@@ -55,18 +54,18 @@ impl PassedTransactions {
         }
     }
 
-    /// Passes a control batch.
-    pub fn pass_marker(&mut self, batch: &BatchHeader, body: &[u8]) -> Marker {
+    /// Processes a control batch.
+    pub fn on_control_batch(&mut self, batch: &BatchHeader, body: &[u8]) -> Marker {
         self.open_up_to(batch.last_offset());
-        // Of an empty one, all is gone already.
-        let Some(Ok(record)) = RecordViews::new(batch, body).next() else { return Marker::Spent };
+        // An empty control batch has been cleaned already.
+        let Some(Ok(record)) = RecordViews::new(batch, body).next() else { return Marker::Discardable };
         match record.key.map(ControlRecordType::from_key) {
             Some(Ok(ControlRecordType::Abort)) => match self.open_aborted.remove(&batch.producer_id) {
                 Some((transaction, true)) => Marker::Needed(Some(transaction)),
-                _ => Marker::Spent,
+                _ => Marker::Discardable,
             },
             Some(Ok(ControlRecordType::Commit)) if !self.open_committed.remove(&batch.producer_id) => {
-                Marker::Spent
+                Marker::Discardable
             }
             _ => Marker::Needed(None),
         }

@@ -26,7 +26,7 @@ fn format_of(dirs: &[PathBuf]) -> Format {
     }
 }
 
-/// A file that Kafka 4.3.1 wrote for the same cluster, apart from what differs by chance.
+/// Decodes the hex dump of a file that Kafka 4.3.1 wrote for the same cluster.
 fn from_hex(text: &str) -> Vec<u8> {
     let digits: Vec<u8> = text.bytes().filter(u8::is_ascii_hexdigit).collect();
     digits.chunks(2).map(|two| u8::from_str_radix(std::str::from_utf8(two).unwrap(), 16).unwrap()).collect()
@@ -35,14 +35,14 @@ fn from_hex(text: &str) -> Vec<u8> {
 const KAFKA_BOOTSTRAP: &str = include_str!("kafka-bootstrap.hex");
 const KAFKA_SNAPSHOT: &str = include_str!("kafka-snapshot.hex");
 
-/// The file with zeros for each batch's CRC and timestamps and for what `chance` names.
-fn without_chance(mut file: Vec<u8>, chance: &[&[u8]]) -> Vec<u8> {
+/// Zeroes each batch's CRC and timestamps, and the byte strings in `random_parts`.
+fn without_random_parts(mut file: Vec<u8>, random_parts: &[&[u8]]) -> Vec<u8> {
     let starts: Vec<usize> = records::Batches::new(&file).map(|batch| batch.unwrap().position).collect();
     for start in starts {
         file[start + 17..start + 21].fill(0);
         file[start + 27..start + 43].fill(0);
     }
-    for part in chance {
+    for part in random_parts {
         let found = file.windows(part.len()).position(|window| window == *part);
         let start = found.expect("it is in the file");
         file[start..start + part.len()].fill(0);
@@ -58,7 +58,7 @@ fn the_files_are_kafkas_byte_for_byte() {
         for dir in &dirs {
             let ours = fs::read(dir.join("bootstrap.checkpoint")).unwrap();
             let kafkas = from_hex(KAFKA_BOOTSTRAP);
-            assert_eq!(without_chance(ours, &[]), without_chance(kafkas, &[]));
+            assert_eq!(without_random_parts(ours, &[]), without_random_parts(kafkas, &[]));
         }
 
         let meta = MetaProperties::read(&env, &dirs[0]).await.unwrap().unwrap();
@@ -71,8 +71,8 @@ fn the_files_are_kafkas_byte_for_byte() {
         let kafka_directory_id: Uuid = "p5PvzBpESzKAnuKUDHfveQ".parse().unwrap();
         let (our_time, kafka_time) = (time(&ours), time(&kafkas));
         assert_eq!(
-            without_chance(ours, &[&our_time, &meta.directory_id.unwrap().0]),
-            without_chance(kafkas, &[&kafka_time, &kafka_directory_id.0])
+            without_random_parts(ours, &[&our_time, &meta.directory_id.unwrap().0]),
+            without_random_parts(kafkas, &[&kafka_time, &kafka_directory_id.0])
         );
         let files = |dir: &Path| {
             let mut names: Vec<_> = fs::read_dir(dir)
@@ -88,7 +88,7 @@ fn the_files_are_kafkas_byte_for_byte() {
 }
 
 #[test]
-fn what_was_formatted_is_read_back() {
+fn formatted_files_are_read_back() {
     with_machine(|env, dir| async move {
         let dir = dir.join("deep/down");
         let mut format = format_of(std::slice::from_ref(&dir));
@@ -115,7 +115,7 @@ fn what_was_formatted_is_read_back() {
 }
 
 #[test]
-fn nothing_is_formatted_twice_or_for_somebody_else() {
+fn a_formatted_or_foreign_directory_is_not_overwritten() {
     with_machine(|env, dir| async move {
         let dirs = [dir.join("a"), dir.join("b")];
         format_of(&dirs[..1]).run(&env).await.unwrap();
@@ -123,7 +123,7 @@ fn nothing_is_formatted_twice_or_for_somebody_else() {
 
         let mut format = format_of(&dirs);
         assert!(matches!(format.run(&env).await, Err(FormatError::AlreadyFormatted(dir)) if dir == dirs[0]));
-        assert!(!dirs[1].exists(), "nothing was written before the refusal");
+        assert!(!dirs[1].exists(), "nothing is written before the error");
         format.ignore_formatted = true;
         assert_eq!(format.run(&env).await.unwrap(), dirs[1..]);
         assert_eq!(format.run(&env).await.unwrap(), [] as [PathBuf; 0]);
@@ -142,7 +142,7 @@ fn nothing_is_formatted_twice_or_for_somebody_else() {
 }
 
 #[test]
-fn an_interrupted_formatting_is_run_again() {
+fn interrupted_formatting_can_be_repeated() {
     with_machine(|env, dir| async move {
         let format = format_of(std::slice::from_ref(&dir));
         format.run(&env).await.unwrap();

@@ -1,4 +1,4 @@
-//! Appending: by the leader, who assigns offsets, and by a follower, who takes them as they are. And rolling.
+//! Appending as leader, which assigns offsets, and as follower, which keeps them; and rolling segments.
 
 use std::io::IoSlice;
 
@@ -7,7 +7,7 @@ use env::{Disk, Env, File, OpenMode};
 use model::{LeaderEpoch, Offset, TimestampMs};
 use records::{BATCH_HEADER_SIZE_BYTES, Batch, BatchError, BatchHeader};
 
-use super::{Condition, Log};
+use super::{Log, LogState};
 use crate::error::{AppendError, LogError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::pages::{Missing, Pages};
@@ -19,18 +19,17 @@ use crate::segment::{AppendedBatch, Segment};
 pub struct AppendInfo {
     /// The first offset of what was appended.
     pub first_offset: Offset,
-    /// The last one.
+    /// The last offset of what was appended.
     pub last_offset: Offset,
-    /// The time that the topic's settings gave to all records, or for a repeated batch its largest timestamp; else
-    /// -1.
+    /// The `LogAppendTime` that all records got, or the maximum timestamp of a duplicate batch; otherwise -1.
     pub log_append_time: TimestampMs,
     /// The first offset of the log.
     pub log_start_offset: Offset,
-    /// Whether the batch was here already, and nothing was written.
+    /// Whether the batch is a duplicate, so that nothing was written.
     pub is_duplicate: bool,
-    /// Whether `flush.messages` asks for a flush up to the log's end before this is answered.
+    /// Whether `flush.messages` requires a flush up to the log end offset before the response.
     pub is_flush_due: bool,
-    /// Whether a new segment was begun; flushing the old ones soon keeps recovery short.
+    /// Whether a new segment was rolled; flushing the old ones soon keeps recovery short.
     pub has_rolled: bool,
 }
 
@@ -68,15 +67,16 @@ impl<E: Env> Log<E> {
         let head = header.to_bytes();
         let mut buffers = [IoSlice::new(&head), IoSlice::new(&batch.bytes[BATCH_HEADER_SIZE_BYTES..])];
         self.write(&[AppendedBatch::of(&header)], &mut buffers)?;
-        self.note_appended(&header, &[]);
+        self.on_appended(&header, &[]);
         Ok(self.append_info(header.base_offset, batch.log_append_time, has_rolled))
     }
 
-    /// Appends batches whose offsets and epochs are set already: what a follower fetched, or what the leader of the
-    /// metadata quorum made. Each must start at the log's end or behind it. `records` holds whole batches; one that is
-    /// cut off at the end is left out. Should a write fail, the batches before it may have been appended.
+    /// Appends batches that already have offsets and epochs: those that a follower fetched, or that the leader of the
+    /// metadata quorum built. Each must start at or after the log end offset. An incomplete batch at the end of `records`
+    /// is ignored. If a write fails, the batches before it may have been appended.
     ///
-    /// `epochs` are those that begin before the first of their batches, since the log cleaner has removed others.
+    /// `epochs` lists the epochs that start before their first batch, because the log cleaner removed the earlier
+    /// batches.
     pub fn append_as_follower(
         &mut self,
         records: &Bytes,
@@ -84,13 +84,13 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<AppendInfo, AppendError> {
         self.check_writable()?;
-        let batches = self.check_followers_batches(records)?;
+        let batches = self.validate_follower_batches(records)?;
         let first_offset = batches.first().map_or(self.log_end_offset, |batch| batch.header.base_offset);
         let mut has_rolled = false;
         let mut rest = &batches[..];
         while let Some(first) = rest.first() {
             has_rolled |= self.roll_if_needed(&first.header, pages)?;
-            // As many as fit the segment go with one write.
+            // All batches that fit into the segment share one write.
             let mut group_bytes = first.bytes.len();
             let mut group_count = 1;
             for batch in &rest[1..] {
@@ -100,10 +100,10 @@ impl<E: Env> Log<E> {
                 group_bytes += batch.bytes.len();
                 group_count += 1;
             }
-            let (group, behind) = rest.split_at(group_count);
-            let noted: Vec<_> = group.iter().map(|batch| AppendedBatch::of(&batch.header)).collect();
+            let (group, remaining) = rest.split_at(group_count);
+            let appended: Vec<_> = group.iter().map(|batch| AppendedBatch::of(&batch.header)).collect();
             let bytes = &records[first.position..first.position + group_bytes];
-            self.write(&noted, &mut [IoSlice::new(bytes)])?;
+            self.write(&appended, &mut [IoSlice::new(bytes)])?;
             for batch in group {
                 for (epoch, start) in epochs.entries() {
                     let is_new = self.epochs.latest().is_none_or(|latest| *epoch > latest);
@@ -111,32 +111,32 @@ impl<E: Env> Log<E> {
                         self.unsynced.epochs |= self.epochs.assign(*epoch, *start);
                     }
                 }
-                self.note_appended(&batch.header, batch.body());
+                self.on_appended(&batch.header, batch.body());
             }
-            rest = behind;
+            rest = remaining;
         }
         Ok(self.append_info(first_offset, None, has_rolled))
     }
 
-    /// Begins a new segment at the log's end, unless the active one is empty. Whether it did.
+    /// Rolls a new segment at the log end offset, unless the active one is empty. Returns whether it rolled.
     pub fn roll(&mut self) -> Result<bool, LogError> {
-        self.check_changeable()?;
+        self.check_mutable()?;
         Ok(self.roll_at(self.log_end_offset)?)
     }
 
     pub(super) fn check_writable(&self) -> Result<(), AppendError> {
-        match &self.condition {
-            Condition::Good if !self.is_created || self.is_being_taken_over() => {
+        match &self.state {
+            LogState::Healthy if !self.is_created || self.is_being_taken_over() => {
                 Err(AppendError::Missing(Missing::Files))
             }
-            Condition::Good => Ok(()),
-            Condition::Truncating => Err(AppendError::Truncating),
-            Condition::Failed(error) => Err(error.clone().into()),
-            Condition::Retired => Err(AppendError::NotLeader),
+            LogState::Healthy => Ok(()),
+            LogState::Truncating => Err(AppendError::Truncating),
+            LogState::Failed(error) => Err(error.clone().into()),
+            LogState::Retired => Err(AppendError::NotLeader),
         }
     }
 
-    fn check_followers_batches<'a>(&self, records: &'a [u8]) -> Result<Vec<Batch<'a>>, AppendError> {
+    fn validate_follower_batches<'a>(&self, records: &'a [u8]) -> Result<Vec<Batch<'a>>, AppendError> {
         let mut batches = Vec::new();
         let mut end_offset = self.log_end_offset;
         let mut position = 0;
@@ -174,13 +174,13 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<bool, AppendError> {
         let segment = self.segments.last_mut().expect("a log has a segment");
-        segment.load(&self.place, pages)?;
+        segment.load(&self.location, pages)?;
         let is_early = segment.size_bytes > 0 && self.env.buggify(100);
         if !is_early && !segment.should_roll(&AppendedBatch::of(header), &self.config, self.jitter_ms) {
             return Ok(false);
         }
-        // A hole before the batch stays within a segment, so that a missing segment can be told from it, unless it is
-        // too large for that.
+        // A gap before the batch stays within a segment unless it is too large, so that it is not mistaken for a missing
+        // segment.
         let is_far = i32::try_from(header.last_offset().0 - self.log_end_offset.0).is_err();
         let base = if is_far { header.base_offset } else { self.log_end_offset };
         Ok(self.roll_at(base)?)
@@ -191,17 +191,16 @@ impl<E: Env> Log<E> {
         if active.base == base {
             return Ok(false);
         }
-        active.seal(&self.place)?;
+        active.seal(&self.location)?;
         self.write_snapshot(base)?;
-        let segment = Segment::create(&self.place, base).map_err(|error| self.note_failure(error))?;
+        let segment = Segment::create(&self.location, base).map_err(|error| self.handle_error(error))?;
         self.segments.push(segment);
         self.unsynced.dir = true;
         self.draw_jitter();
         Ok(true)
     }
 
-    /// Writes the producers' state as of the log's end under the name of `offset`. A torn file is recognised by its
-    /// checksum and left aside.
+    /// Writes the current producer state as the snapshot for `offset`. A torn file fails its checksum and is ignored.
     pub(super) fn write_snapshot(&mut self, offset: Offset) -> Result<(), StorageError> {
         let path = self.snapshot_path(offset);
         let contents = self.producers.to_snapshot();
@@ -210,7 +209,7 @@ impl<E: Env> Log<E> {
             file.write_at(&mut [IoSlice::new(&contents)], 0)?;
             file.set_size(contents.len() as u64)
         };
-        // Also a file that was written in part has to go with the offsets it is of.
+        // A partly written file must also be removed together with its offsets.
         self.snapshots.insert(offset);
         self.unsynced.dir = true;
         self.intact_snapshot = None;
@@ -227,14 +226,14 @@ impl<E: Env> Log<E> {
         let active = self.segments.last_mut().expect("a log has a segment");
         // A segment that was rolled beyond a gap must not stay empty; recovery removes it.
         let is_beyond_end = active.base > self.log_end_offset;
-        let written = active.append(&self.place, &self.config, batches, buffers);
-        written.map_err(|error| self.note_failure(if is_beyond_end { error.fatal() } else { error }))
+        let written = active.append(&self.location, &self.config, batches, buffers);
+        written.map_err(|error| self.handle_error(if is_beyond_end { error.fatal() } else { error }))
     }
 
-    pub(super) fn note_appended(&mut self, header: &BatchHeader, body: &[u8]) {
+    pub(super) fn on_appended(&mut self, header: &BatchHeader, body: &[u8]) {
         self.log_end_offset = header.next_offset();
         if let Some(aborted) = self.producers.apply(header, body) {
-            self.active().note_aborted(aborted);
+            self.active().add_aborted(aborted);
         }
         let is_new_epoch = self.epochs.assign(header.leader_epoch, header.base_offset);
         mistakes::inject!(FetchedEpochsAreNotFlushed => let is_new_epoch = false);

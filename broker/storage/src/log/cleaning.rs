@@ -1,4 +1,4 @@
-//! What a log has for the cleaner (see [`crate::cleaner`]), and how it takes cleaned segments in.
+//! The log's side of cleaning: selecting segments for [`crate::cleaner`], and swapping in cleaned ones.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,34 +7,34 @@ use env::{Env, FileOf};
 use model::{Offset, ProducerEpoch, ProducerId, TimestampMs};
 
 use super::Log;
-use super::replacement::CLEANED_ENDING;
+use super::replacement::CLEANED_SUFFIX;
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
 use crate::error::{ReadError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::pages::Pages;
-use crate::segment::{Place, Segment};
+use crate::segment::{LogLocation, Segment};
 
-/// How much the cleaner would find in a log.
+/// How much of a log is waiting to be cleaned.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Dirt {
-    /// The share that is dirty of all that may be cleaned, by bytes.
+pub struct Dirtiness {
+    /// The dirty share of the cleanable bytes.
     pub ratio: f64,
-    /// Whether the log's settings ask for a cleaning.
+    /// Whether the log's configuration requires a cleaning.
     pub is_due: bool,
 }
 
-/// One pass of the cleaner over a log, as it was when the pass began.
+/// The state of a log at the start of a cleaning pass.
 pub(crate) struct CleaningRound<E: Env> {
     pub env: E,
-    pub place: Place<E>,
+    pub location: LogLocation<E>,
     pub config: Arc<LogConfig>,
-    /// What is before it was cleaned already.
+    /// Everything before this offset is clean.
     pub first_dirty: Offset,
-    /// What is behind it is left alone: the active segment, what is not decided, and what is too young.
+    /// The first uncleanable offset: the active segment, unstable records and records that are too new are not cleaned.
     pub end: Offset,
-    /// Up to here the log has to be on disk first: a loss of power must take neither the newer record of a key when the
-    /// older one is gone, nor the marker of a transaction whose records have counted.
+    /// The log must be flushed up to here first. A power loss must lose neither the newer record of a key whose older one
+    /// was removed, nor the marker of a transaction whose records were treated as committed.
     pub committed_end: Offset,
     /// The segments before `end`.
     pub segments: Vec<SourceSegment>,
@@ -52,24 +52,24 @@ pub(crate) struct SourceSegment {
     /// Where the next segment starts.
     pub end: Offset,
     pub size_bytes: u64,
-    /// Of the larger index.
+    /// The size of the larger index.
     pub index_bytes: u64,
 }
 
-/// What must stay of a producer for its next batch to be recognised.
+/// The batch of a producer that must be retained to validate its next sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LastBatch {
-    /// The last offset of its last batch that is committed, since others may be cut off; none if there is no such one, as
-    /// when only a marker is known.
+    /// The last offset of its last committed batch, since later ones may be truncated. `None` if there is none, as when
+    /// only a marker is known.
     pub last_offset: Option<Offset>,
     pub epoch: ProducerEpoch,
 }
 
 impl<E: Env> Log<E> {
     /// How dirty the log is; `None` when it is not compacted, or too small.
-    pub fn dirt(&mut self, now: TimestampMs, pages: &Pages) -> Result<Option<Dirt>, ReadError> {
+    pub fn dirt(&mut self, now: TimestampMs, pages: &Pages) -> Result<Option<Dirtiness>, ReadError> {
         let is_compacted = self.config.cleanup_policy.compact && self.segments.len() > 1;
-        if !is_compacted || self.check_changeable().is_err() {
+        if !is_compacted || self.check_mutable().is_err() {
             return Ok(None);
         }
         let first_dirty = self.valid_first_dirty();
@@ -84,12 +84,12 @@ impl<E: Env> Log<E> {
         }
         let ratio = dirty_bytes as f64 / all_bytes as f64;
         let is_due = ratio > self.config.cleanable_ratio_min
-            || dirty_bytes > 0 && self.has_waited_too_long(first..end, now, pages)?;
-        Ok(Some(Dirt { ratio, is_due }))
+            || dirty_bytes > 0 && self.exceeds_compaction_lag(first..end, now, pages)?;
+        Ok(Some(Dirtiness { ratio, is_due }))
     }
 
-    /// Whether a record waits for longer than `max.compaction.lag.ms`.
-    fn has_waited_too_long(
+    /// Whether a dirty record is older than `max.compaction.lag.ms`.
+    fn exceeds_compaction_lag(
         &mut self,
         dirty: std::ops::Range<usize>,
         now: TimestampMs,
@@ -100,7 +100,7 @@ impl<E: Env> Log<E> {
             return Ok(false);
         }
         for segment in &mut self.segments[dirty] {
-            segment.load(&self.place, pages)?;
+            segment.load(&self.location, pages)?;
             let first = segment.first_timestamp().filter(|first| *first > 0);
             if first.is_some_and(|first| first < now.0.saturating_sub(limit_ms)) {
                 return Ok(true);
@@ -109,8 +109,8 @@ impl<E: Env> Log<E> {
         Ok(false)
     }
 
-    /// The index of the first segment that is not to be cleaned yet: it is active, has something that is not committed or
-    /// belongs to an open transaction, or is younger than `min.compaction.lag.ms`.
+    /// The index of the first segment that cannot be cleaned yet: it is active, has uncommitted records or an open
+    /// transaction, or is newer than `min.compaction.lag.ms`.
     fn first_uncleanable(
         &mut self,
         first_dirty: Offset,
@@ -121,7 +121,7 @@ impl<E: Env> Log<E> {
         let lag_ms = self.config.compaction_lag_min_ms;
         if lag_ms > 0 {
             for index in self.segment_of(first_dirty)..end {
-                let largest = self.segments[index].largest(&self.place, pages)?.timestamp;
+                let largest = self.segments[index].largest(&self.location, pages)?.timestamp;
                 if largest > now.0.saturating_sub(lag_ms) {
                     return Ok(index);
                 }
@@ -130,19 +130,19 @@ impl<E: Env> Log<E> {
         Ok(end)
     }
 
-    /// Up to where the cleaner has come. A log that starts behind that, or ends before, begins anew.
+    /// The first dirty offset, reset to the log start offset if it is outside the log.
     fn valid_first_dirty(&self) -> Offset {
         let is_valid = (self.log_start_offset..=self.log_end_offset).contains(&self.first_dirty_offset);
         if is_valid { self.first_dirty_offset } else { self.log_start_offset }
     }
 
-    /// Begins a pass of the cleaner; `None` when there is nothing for it, or the log moves.
+    /// Starts a cleaning pass; `None` if nothing is cleanable, or the log is moving to another directory.
     pub(crate) fn begin_cleaning(
         &mut self,
         now: TimestampMs,
         pages: &Pages,
     ) -> Result<Option<CleaningRound<E>>, ReadError> {
-        self.check_changeable()?;
+        self.check_mutable()?;
         let first_dirty = self.valid_first_dirty();
         let count = self.first_uncleanable(first_dirty, now, pages)?;
         let end = self.segments[count].base;
@@ -162,7 +162,7 @@ impl<E: Env> Log<E> {
         });
         Ok(Some(CleaningRound {
             env: self.env.clone(),
-            place: self.place.clone(),
+            location: self.location.clone(),
             config: Arc::clone(&self.config),
             first_dirty,
             end,
@@ -175,7 +175,7 @@ impl<E: Env> Log<E> {
         }))
     }
 
-    /// The batches of a segment that is being cleaned; `None` when the log has changed since the pass began.
+    /// The log file of a segment that is being cleaned; `None` if the log has changed since the pass began.
     pub(crate) fn source(
         &self,
         base: Offset,
@@ -184,24 +184,27 @@ impl<E: Env> Log<E> {
         let segment = self.segments.iter().find(|segment| segment.base == base);
         match segment {
             Some(segment) if self.generation == generation && !self.is_retired() => {
-                segment.log_file(&self.place).map(Some)
+                segment.log_file(&self.location).map(Some)
             }
             _ => Ok(None),
         }
     }
 
-    /// Creates the files for a cleaned segment, at a place of its own; `None` when the log is over.
-    pub(crate) fn create_cleaned(&self, base: Offset) -> Result<Option<(Place<E>, Segment)>, StorageError> {
+    /// Creates the `.cleaned` files of a segment under their own log id; `None` if the log is retired.
+    pub(crate) fn create_cleaned(
+        &self,
+        base: Offset,
+    ) -> Result<Option<(LogLocation<E>, Segment)>, StorageError> {
         if self.is_retired() {
             return Ok(None);
         }
-        let log = self.place.files.register_log();
-        let place = Place { log, ending: CLEANED_ENDING, ..self.place.clone() };
-        let segment = Segment::create(&place, base)?;
-        Ok(Some((place, segment)))
+        let log = self.location.files.register_log();
+        let location = LogLocation { log, temporary_suffix: CLEANED_SUFFIX, ..self.location.clone() };
+        let segment = Segment::create(&location, base)?;
+        Ok(Some((location, segment)))
     }
 
-    /// Whether the segments of a pass are still as they were.
+    /// Whether the source segments of a pass are unchanged.
     pub(crate) fn has_sources(&self, sources: &[SourceSegment], generation: u64) -> bool {
         self.generation == generation
             && !self.is_retired()
@@ -212,25 +215,25 @@ impl<E: Env> Log<E> {
             })
     }
 
-    /// Puts a cleaned segment in the place of those that it was made of. Its files stay open until
-    /// [`Log::settle_cleaned`], since their names are still to change.
+    /// Replaces `sources` by a cleaned segment. Its files stay open until [`Log::finish_swap`], because they are yet
+    /// to be renamed.
     pub(crate) fn replace_segments(&mut self, sources: &[SourceSegment], cleaned_log: u64, cleaned: Segment) {
         let first = self.segment_of(sources[0].base);
         for source in sources {
-            self.place.files.close_segment(self.place.log, source.base);
+            self.location.files.close_segment(self.location.log, source.base);
         }
-        self.place.files.move_pinned(cleaned.base, cleaned_log, self.place.log);
+        self.location.files.move_pinned(cleaned.base, cleaned_log, self.location.log);
         self.segments.splice(first..first + sources.len(), [cleaned]);
-        // Positions in the old files mean nothing in the new one.
+        // Positions in the old files are invalid in the new one.
         self.generation += 1;
         self.is_renaming = true;
         self.assert_invariants();
     }
 
-    /// The files that go when `sources` were replaced.
+    /// The files to delete after `sources` were replaced.
     pub(crate) fn replaced_files(&mut self, sources: &[SourceSegment]) -> Vec<std::path::PathBuf> {
         let mut files: Vec<_> = sources.iter().flat_map(|source| self.segment_files(source.base)).collect();
-        // Those of the producers as of where no segment starts any more, unless there is none that is newer.
+        // Also the producer snapshots at offsets where no segment starts any more, except for the newest snapshot.
         for source in &sources[1..] {
             if self.snapshots.last() != Some(&source.base) && self.snapshots.remove(&source.base) {
                 files.push(self.snapshot_path(source.base));
@@ -239,20 +242,20 @@ impl<E: Env> Log<E> {
         files
     }
 
-    /// Takes note that the names of a cleaned segment's files are as they are to be, or that the disk failed before.
-    pub(crate) fn settle_cleaned(
+    /// Completes a replacement after its files were renamed, or fails the log if renaming failed.
+    pub(crate) fn finish_swap(
         &mut self,
         base: Offset,
         renamed: Result<(), StorageError>,
     ) -> Result<(), StorageError> {
         self.is_renaming = false;
-        renamed.map_err(|error| self.note_failure(error.fatal()))?;
-        self.place.files.close_segment(self.place.log, base);
+        renamed.map_err(|error| self.handle_error(error.fatal()))?;
+        self.location.files.close_segment(self.location.log, base);
         Ok(())
     }
 
-    /// Says up to where the log is clean now, unless it was truncated since the pass began.
-    pub(crate) fn note_cleaned(&mut self, first_dirty: Offset, generation: u64) {
+    /// Sets the first dirty offset, unless the log was truncated since the pass began.
+    pub(crate) fn mark_cleaned(&mut self, first_dirty: Offset, generation: u64) {
         if self.generation == generation {
             self.first_dirty_offset = first_dirty;
         }

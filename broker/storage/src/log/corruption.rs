@@ -1,7 +1,8 @@
 //! Recovery and truncation of a segment that is corrupt in a part that must be kept.
 //!
-//! The corrupt bytes stay in the file and their offsets stay taken until the segment is [repaired](crate::mend_segment). The
-//! producer state lacks the corrupt batches until then, so a marker file makes the next process continue the repair.
+//! The corrupt bytes stay in the file and their offsets stay taken until the segment is
+//! [repaired](crate::repair_segment). The producer state lacks the corrupt batches until then, so a marker file makes the
+//! next process continue the repair.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -13,13 +14,13 @@ use records::BatchHeader;
 
 use super::retention::ignore_missing;
 use super::scan::{ScanRange, SegmentScan, rebuild_producers, scan_segment};
-use super::{Condition, Log};
+use super::{Log, LogState};
 use crate::access::LogAccess;
 use crate::config::LogConfig;
 use crate::error::StorageError;
 use crate::leader_epochs::LeaderEpochs;
 use crate::salvage::{Bounds, CorruptRange, Piece, Salvage};
-use crate::segment::{AppendedBatch, Place, Segment, file_path};
+use crate::segment::{AppendedBatch, LogLocation, Segment, file_path};
 
 /// The suffix of the empty file that marks a segment as corrupt.
 pub(super) const CORRUPT_SUFFIX: &str = "corrupt";
@@ -35,17 +36,17 @@ pub(super) struct CorruptScan {
     pub ends_unreadable: bool,
 }
 
-/// Scans a segment like [`scan_segment`], but verifies every batch and keeps the corrupt ranges that start before `kept_end`.
-/// The scan ends before the first batch that reaches `stop`.
+/// Scans a segment like [`scan_segment`], but verifies every batch and keeps the corrupt ranges that start before
+/// `kept_end`. The scan ends before the first batch that reaches `stop`.
 pub(super) async fn scan_past_corruption<E: Env>(
-    (place, config): (&Place<E>, &LogConfig),
+    (location, config): (&LogLocation<E>, &LogConfig),
     bounds: Bounds<'_>,
     (kept_end, stop): (Offset, Offset),
     mut on_batch: impl FnMut(&BatchHeader, &Bytes),
 ) -> Result<CorruptScan, StorageError> {
-    let path = place.path(bounds.base, "log");
+    let path = location.path(bounds.base, "log");
     let scan = SegmentScan { segment: Segment::empty(bounds.base), next_offset: bounds.base, torn: None };
-    let file = scan.segment.log_file(place)?;
+    let file = scan.segment.log_file(location)?;
     let mut found = CorruptScan { scan, corrupt: Vec::new(), ends_corrupt: false, ends_unreadable: false };
     let mut pieces = Salvage::new(&*file, bounds);
     while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &path))? {
@@ -59,7 +60,7 @@ pub(super) async fn scan_past_corruption<E: Env>(
                 }
                 scan.next_offset = header.next_offset();
                 let batch = AppendedBatch::of(&header);
-                scan.segment.note_batch(&batch, config);
+                scan.segment.add_batch(&batch, config);
             }
             Piece::Corrupt(corrupt) if corrupt.offsets.start >= kept_end => {
                 found.ends_unreadable = corrupt.is_unreadable;
@@ -87,36 +88,36 @@ pub(super) async fn scan_past_corruption<E: Env>(
 /// Scans a whole segment to rebuild its indexes. They also cover the batches after a corrupt one: retention must see their
 /// timestamps.
 pub(super) async fn scan_for_indexes<E: Env>(
-    place: &Place<E>,
+    location: &LogLocation<E>,
     config: &LogConfig,
     range: ScanRange,
 ) -> Result<SegmentScan, StorageError> {
-    let scan = scan_segment(place, config, range, |_, _| {}).await?;
+    let scan = scan_segment(location, config, range, |_, _| {}).await?;
     if scan.torn.is_none() {
         return Ok(scan);
     }
     let (ScanRange { base, size_bytes, .. }, end) = (range, Offset(i64::MAX));
     let epochs = &LeaderEpochs::default();
     let bounds = Bounds { base, size_bytes, end_offset: end, batch_end: None, epochs, epochs_end: base };
-    let found = scan_past_corruption((place, config), bounds, (end, end), |_, _| {}).await?;
+    let found = scan_past_corruption((location, config), bounds, (end, end), |_, _| {}).await?;
     Ok(SegmentScan { torn: scan.torn, ..found.scan })
 }
 
 impl<E: Env> Log<E> {
     /// The base offsets of the segments in which recovery or a truncation kept corrupt batches, until they are
-    /// [repaired](crate::mend_segment). The producer state is incomplete meanwhile, so duplicates cannot be detected.
+    /// [repaired](crate::repair_segment). The producer state is incomplete meanwhile, so duplicates cannot be detected.
     pub fn corrupt_segments(&self) -> &BTreeSet<Offset> {
         &self.corrupt_segments
     }
 
     pub(super) fn mark_corrupt(&mut self, base: Offset, ranges: &[CorruptRange]) {
         for CorruptRange { bytes, offsets, reason, .. } in ranges {
-            tracing::error!(file = %self.place.path(base, "log").display(), position = bytes.start,
+            tracing::error!(file = %self.location.path(base, "log").display(), position = bytes.start,
                 first_offset = offsets.start.0, last_offset = offsets.end.0 - 1, reason,
                 "found corrupt records in a segment; keeping them and the later records for a repair");
             self.corrupt_segments.insert(base);
             // Without the marker, the next process finds the corruption when it reads or scrubs the segment.
-            let _ = self.env.disk().open(&self.place.path(base, CORRUPT_SUFFIX), OpenMode::Create);
+            let _ = self.env.disk().open(&self.location.path(base, CORRUPT_SUFFIX), OpenMode::Create);
             self.unsynced.dir = true;
         }
     }
@@ -124,7 +125,7 @@ impl<E: Env> Log<E> {
     /// Returns the marker file, which the caller removes.
     pub(crate) fn unmark_corrupt(&mut self, base: Offset) -> PathBuf {
         self.corrupt_segments.remove(&base);
-        self.place.path(base, CORRUPT_SUFFIX)
+        self.location.path(base, CORRUPT_SUFFIX)
     }
 }
 
@@ -134,31 +135,31 @@ pub(crate) async fn rebuild_derived_state<E: Env>(
     log: &impl LogAccess<E>,
     at: Offset,
 ) -> Result<bool, StorageError> {
-    let gate = log.with(|log| log.file_gate());
-    let _turn = gate.turn.lock().await;
+    let locks = log.with(|log| log.file_locks());
+    let _guard = locks.io.lock().await;
     let begun = log.with(|log| {
         log.may_repair().then(|| {
-            log.condition = Condition::Truncating;
+            log.state = LogState::Truncating;
             let segments: Vec<_> = log.segments().collect();
-            let files = (log.env.clone(), log.place.clone(), log.config.clone());
+            let files = (log.env.clone(), log.location.clone(), log.config.clone());
             (files, segments, log.snapshots.clone(), log.segment_base_of(at))
         })
     });
-    let Some(((env, place, config), segments, snapshots, first)) = begun else { return Ok(false) };
+    let Some(((env, location, config), segments, snapshots, first)) = begun else { return Ok(false) };
     let rebuilt = async {
         let (mut producers, _) =
-            rebuild_producers(&env, &place, &config, &segments, snapshots.iter().copied(), first).await?;
+            rebuild_producers(&env, &location, &config, &segments, snapshots.iter().copied(), first).await?;
         let mut aborted = Vec::new();
         for (base, size_bytes) in segments.iter().copied().filter(|(base, _)| *base >= first) {
             let range = ScanRange { base, size_bytes, end_offset: Offset(i64::MAX), verify_from: None };
-            scan_segment(&place, &config, range, |header, body| {
+            scan_segment(&location, &config, range, |header, body| {
                 aborted.extend(producers.apply(header, body).filter(|_| base == first));
             })
             .await?;
         }
-        // These were taken of the incomplete state.
+        // These snapshots hold the incomplete state.
         for offset in snapshots.range(first.plus(1)..) {
-            let path = file_path(&place.dir, *offset, "snapshot");
+            let path = file_path(&location.dir, *offset, "snapshot");
             log.with(|log| {
                 log.snapshots.remove(offset);
                 log.intact_snapshot = None;
@@ -170,17 +171,17 @@ pub(crate) async fn rebuild_derived_state<E: Env>(
     };
     let rebuilt = rebuilt.await;
     log.with(|log| {
-        if !matches!(log.condition, Condition::Truncating) {
+        if !matches!(log.state, LogState::Truncating) {
             return Ok(false);
         }
-        log.condition = Condition::Good;
+        log.state = LogState::Healthy;
         let (producers, aborted) = rebuilt?;
         log.producers = producers;
-        log.producers.end_before(log.first_dirty_offset);
+        log.producers.end_transactions_before(log.first_dirty_offset);
         log.producers.commit(log.high_watermark);
         log.remove_expired_producers(env.wall_clock());
         let index = log.segment_of(first);
-        log.segments[index].install_aborted(&place, aborted)?;
+        log.segments[index].install_aborted(&location, aborted)?;
         log.unsynced_base = log.unsynced_base.min(first);
         // Retention may delete the segments from which the state could be rebuilt.
         log.write_snapshot(log.log_end_offset)?;

@@ -1,8 +1,8 @@
-//! Flushing: fsync without the log's lock, and closing.
+//! Flushing and closing a log.
 //!
-//! A flush is begun under the lock (which files, up to which offset), run without it, and finished under it. Recovery
-//! starts at the recovery point, so before that moves on, a flush makes durable: the batches, the indexes of segments
-//! that are no longer active, the names of all of them, and the leader epochs.
+//! A flush starts under the log's lock, which fixes its files and end offset, runs without the lock, and finishes under
+//! it. Before it advances the recovery point, it makes durable: the batches, the indexes of inactive segments, their
+//! directory entries, and the leader epochs.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -13,13 +13,13 @@ use bytes::Bytes;
 use env::{Disk, Env, File, OpenMode};
 use model::{Offset, TimestampMs};
 
-use super::{Condition, FileGate, Log, LogCheckpoint, Unsynced};
+use super::{FileLocks, Log, LogCheckpoint, LogState, Unsynced};
 use crate::error::{LogError, StorageError};
 use crate::flushed_offset;
 use crate::leader_epochs::LeaderEpochs;
 use crate::segment::NamedFile;
 
-/// A flush that was begun.
+/// A flush in progress.
 pub(crate) struct FlushJob<E: Env> {
     env: E,
     files: Vec<NamedFile<E>>,
@@ -31,34 +31,34 @@ pub(crate) struct FlushJob<E: Env> {
     flushed_offset_dir: Option<PathBuf>,
     active_base: Offset,
     generation: u64,
-    gate: Arc<FileGate>,
+    locks: Arc<FileLocks>,
 }
 
 impl<E: Env> Log<E> {
-    /// Whether `flush.ms` asks for a flush.
+    /// Whether `flush.ms` requires a flush.
     pub fn is_flush_due(&self, now: TimestampMs) -> bool {
         self.recovery_point < self.log_end_offset
             && now.0.saturating_sub(self.last_flush.0) >= self.config.flush_ms
     }
 
-    /// Whether everything before `end` is on disk for good. A log that takes no changes says no: whoever asks then hears
-    /// why from the flush.
+    /// Whether everything before `end` is durable. False for a failed or retired log, so that the caller's flush returns
+    /// the error.
     pub(crate) fn is_flushed(&self, end: Offset) -> bool {
-        self.check_changeable().is_ok() && self.recovery_point >= end
+        self.check_mutable().is_ok() && self.recovery_point >= end
     }
 
-    /// How many records a power loss could take.
+    /// How many records a power loss could lose.
     pub fn unflushed_count(&self) -> i64 {
         self.log_end_offset.0 - self.recovery_point.0
     }
 
-    /// Begins a flush of all that is there now; `None` when there is nothing to flush. One that fails, or is not
-    /// finished, is made good by the next one.
+    /// Starts a flush up to the log end offset; `None` if there is nothing to flush. If it fails or is not finished, the
+    /// next flush covers its work.
     pub(crate) fn begin_flush(&mut self) -> Result<Option<FlushJob<E>>, LogError> {
-        self.check_changeable()?;
+        self.check_mutable()?;
         let active_base = self.active().base;
         let is_flushed = self.recovery_point == self.log_end_offset && self.unsynced_base == active_base;
-        let unsynced = self.unsynced.and(self.syncing);
+        let unsynced = self.unsynced.union(self.syncing);
         if !self.is_created || is_flushed && !unsynced.dir && !unsynced.epochs {
             return Ok(None);
         }
@@ -66,9 +66,9 @@ impl<E: Env> Log<E> {
         let first = self.segments.partition_point(|segment| segment.base < self.unsynced_base);
         mistakes::inject!(FlushForgetsRolledSegments => let first = self.segments.len() - 1);
         for segment in &self.segments[first..] {
-            files.extend(segment.files_to_sync(&self.place, segment.base == active_base)?);
+            files.extend(segment.files_to_sync(&self.location, segment.base == active_base)?);
         }
-        let dir = &self.place.dir;
+        let dir = &self.location.dir;
         let parent = unsynced.parent.then(|| dir.parent().map(PathBuf::from)).flatten();
         let snapshots = self.snapshots.range(self.unsynced_base..).map(|offset| self.snapshot_path(*offset));
         let log_dir = unsynced.dir.then(|| dir.clone());
@@ -80,18 +80,18 @@ impl<E: Env> Log<E> {
             epochs: unsynced.epochs.then(|| (dir.join(LeaderEpochs::FILE_NAME), self.epochs.to_file())),
             dirs: log_dir.into_iter().chain(parent).collect(),
             end_offset: self.log_end_offset,
-            flushed_offset_dir: self.config.promises_flush().then(|| dir.clone()),
+            flushed_offset_dir: self.config.has_flush_policy().then(|| dir.clone()),
             active_base,
             generation: self.generation,
-            gate: self.file_gate(),
+            locks: self.file_locks(),
         };
         self.unsynced = Unsynced::default();
         self.syncing = unsynced;
         Ok(Some(job))
     }
 
-    /// Takes note of how a flush ended. After a failed fsync nobody knows what is on disk: the log refuses changes. What
-    /// failed before that, for want of room or file handles, may be tried again.
+    /// Applies the result of a flush. After a failed fsync the state on disk is unknown, so the log rejects changes. An
+    /// earlier failure, from a lack of disk space or file handles, may be retried.
     pub(crate) fn finish_flush(
         &mut self,
         job: &FlushJob<E>,
@@ -101,9 +101,9 @@ impl<E: Env> Log<E> {
         if self.is_retired() {
             return Err(LogError::NotLeader);
         }
-        result.map_err(|error| self.note_failure(error))?;
+        result.map_err(|error| self.handle_error(error))?;
         self.syncing = Unsynced::default();
-        // What was flushed may have been cut off since; the next flush covers what came instead.
+        // The flushed records may have been truncated meanwhile; the next flush covers their replacements.
         if self.generation == job.generation {
             self.recovery_point = self.recovery_point.max(job.end_offset);
             mistakes::inject!(FlushCoversWhatCameMeanwhile => self.recovery_point = self.recovery_point.max(self.log_end_offset));
@@ -114,20 +114,20 @@ impl<E: Env> Log<E> {
         Ok(())
     }
 
-    /// Completes all files and flushes them. What it answers goes to the checkpoint files before the directory is
-    /// marked as cleanly shut down. A log that was not written to since it was opened touches no file.
+    /// Seals and flushes all files. The caller writes the result to the checkpoint files before the clean shutdown
+    /// marker. A log that was not written to since it was opened touches no file.
     pub async fn close(mut self) -> Result<LogCheckpoint, LogError> {
-        self.check_changeable()?;
+        self.check_mutable()?;
         if !self.is_created {
             return Ok(self.checkpoint());
         }
-        if matches!(self.condition, Condition::Truncating) {
-            // What was to be cut off is in the files still. Recovery finds it; who took the log for clean would not.
-            let reason = std::io::Error::other("it was given up half-way");
-            return Err(StorageError::new("truncate", &self.place.dir, reason).into());
+        if matches!(self.state, LogState::Truncating) {
+            // The truncated batches are still in the files. Recovery finds them, but a clean start would not.
+            let reason = std::io::Error::other("the truncation was interrupted");
+            return Err(StorageError::new("truncate", &self.location.dir, reason).into());
         }
-        let place = self.place.clone();
-        self.active().seal(&place)?;
+        let location = self.location.clone();
+        self.active().seal(&location)?;
         // A log that never had records is the same with and without a snapshot.
         let end = self.log_end_offset;
         let needs_snapshot = self.size_bytes() > 0 || self.snapshots.contains(&end);
@@ -135,7 +135,7 @@ impl<E: Env> Log<E> {
             self.write_snapshot(self.log_end_offset)?;
         }
         if let Some(mut job) = self.begin_flush()? {
-            job.files.extend(self.active().files_to_sync(&place, false)?);
+            job.files.extend(self.active().files_to_sync(&location, false)?);
             job.run().await?;
             let now = self.env.wall_clock();
             self.finish_flush(&job, Ok(()), now)?;
@@ -145,11 +145,11 @@ impl<E: Env> Log<E> {
 }
 
 impl<E: Env> FlushJob<E> {
-    /// Waits until all of it is on disk, or the log is retired: there may be much to do.
+    /// Waits until everything is on disk. Stops early if the log is retired, since a flush may take long.
     pub async fn run(&self) -> Result<(), StorageError> {
         let disk = self.env.disk();
         for (path, file) in &self.files {
-            if self.gate.is_retired.load(Ordering::Relaxed) {
+            if self.locks.is_retired.load(Ordering::Relaxed) {
                 return Ok(());
             }
             file.sync().await.map_err(failed_fsync(path))?;
@@ -163,7 +163,7 @@ impl<E: Env> FlushJob<E> {
             }
         }
         if let Some((path, contents)) = &self.epochs {
-            // Whatever fails here, the next attempt writes it all again.
+            // After any failure here, the next flush rewrites the whole file.
             let written = disk.write_atomic(path, contents.clone()).await;
             written.map_err(StorageError::of("write", path))?;
         }
@@ -179,7 +179,7 @@ impl<E: Env> FlushJob<E> {
 
 fn failed_fsync(path: &Path) -> impl FnOnce(io::Error) -> StorageError {
     move |error| {
-        // To fsync a directory takes a handle; without one, nothing was tried.
+        // Syncing a directory needs a file handle; without one, no fsync was attempted.
         let was_tried = !env::is_out_of_handles(&error);
         let error = StorageError::new("fsync", path, error);
         if was_tried { error.fatal() } else { error }

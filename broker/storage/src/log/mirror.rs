@@ -1,7 +1,8 @@
 //! Appending for a mirror link, which keeps the offsets of its source.
 //!
 //! A gap before a batch is filled with an empty batch, so the batches of a mirror topic are contiguous as in any other
-//! topic, and missing records are still told from gaps. Only a gap that no batch can span lies between two segments.
+//! topic, and missing records can be distinguished from gaps. Only a gap that no batch can span lies between two
+//! segments.
 
 use std::io::IoSlice;
 use std::sync::Arc;
@@ -86,9 +87,9 @@ impl<E: Env> Log<E> {
             group.iter().map(|(header, _)| header.to_bytes()).collect();
         let parts = heads.iter().zip(group).flat_map(|(head, (_, body))| [&head[..], body]);
         let mut buffers: Vec<_> = parts.filter(|part| !part.is_empty()).map(IoSlice::new).collect();
-        let noted: Vec<_> = group.iter().map(|(header, _)| AppendedBatch::of(header)).collect();
-        self.write(&noted, &mut buffers)?;
-        group.iter().for_each(|(header, _)| self.note_appended(header, &[]));
+        let appended: Vec<_> = group.iter().map(|(header, _)| AppendedBatch::of(header)).collect();
+        self.write(&appended, &mut buffers)?;
+        group.iter().for_each(|(header, _)| self.on_appended(header, &[]));
         Ok(())
     }
 }

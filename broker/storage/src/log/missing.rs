@@ -1,8 +1,8 @@
 //! Flushed records whose bytes are gone, because a segment file was shortened, emptied or deleted.
 //!
-//! Where the end of a log or a whole segment is missing, a placeholder that is no batch takes its place. It keeps the offsets
-//! taken and is [repaired](crate::mend_segment) like any corrupt range. A sealed segment that merely ends too early is found
-//! when it is [verified](crate::damage).
+//! Where the end of a log or a whole segment is missing, a placeholder that is no batch takes its place. It keeps the
+//! offsets taken and is [repaired](crate::repair_segment) like any corrupt range. A sealed segment that merely ends too
+//! early is found when it is [verified](crate::damage).
 
 use std::io::IoSlice;
 use std::ops::Range;
@@ -22,7 +22,7 @@ const POSITION_BYTES: usize = 4;
 impl<E: Env> Log<E> {
     /// Whether a hole in the offsets up to `end` would mean lost records, and not compaction.
     pub(super) fn must_reach(&self, base: Offset, end: Offset) -> bool {
-        !self.config.cleanup_policy.compact && !self.is_hole_of_compaction(base, end)
+        !self.config.cleanup_policy.compact && !self.is_compaction_gap(base, end)
     }
 
     /// Whether the active segment's intact batches end before `end`. Only those after the last index entry are read.
@@ -30,12 +30,13 @@ impl<E: Env> Log<E> {
         let active = &self.segments[self.segments.len() - 1];
         let position = async {
             let at = active.index_bytes().checked_sub(POSITION_BYTES as u64)?;
-            let index = self.env.disk().open(&self.place.path(active.base, "index"), OpenMode::Read).ok()?;
+            let index =
+                self.env.disk().open(&self.location.path(active.base, "index"), OpenMode::Read).ok()?;
             Some(u32::from_be_bytes(*index.read_at(at, POSITION_BYTES).await.ok()?.first_chunk()?))
         };
         let position = position.await.map_or(0, u64::from);
         // Not through the file cache: most partitions are not used soon after a start.
-        let Ok(file) = self.env.disk().open(&self.place.path(active.base, "log"), OpenMode::Read) else {
+        let Ok(file) = self.env.disk().open(&self.location.path(active.base, "log"), OpenMode::Read) else {
             return false;
         };
         let mut batches = BatchScanner::new(&file, position, active.size_bytes, None);
@@ -66,8 +67,8 @@ impl<E: Env> Log<E> {
     pub(super) fn mark_missing(&mut self, index: usize, offsets: Range<Offset>) -> Result<(), StorageError> {
         let segment = &mut self.segments[index];
         let (base, start) = (segment.base, segment.size_bytes);
-        let written = segment.log_file(&self.place)?.write_at(&mut [IoSlice::new(PLACEHOLDER)], start);
-        written.map_err(StorageError::of("write", &self.place.path(base, "log")))?;
+        let written = segment.log_file(&self.location)?.write_at(&mut [IoSlice::new(PLACEHOLDER)], start);
+        written.map_err(StorageError::of("write", &self.location.path(base, "log")))?;
         segment.size_bytes += PLACEHOLDER.len() as u64;
         let reason = "they were flushed, but their file was shortened or deleted".to_owned();
         let bytes = start..segment.size_bytes;

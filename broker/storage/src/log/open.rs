@@ -1,9 +1,9 @@
-//! Opening a log: from what a directory lists after a clean shutdown, and by recovery after any other end.
+//! Opens a log: from its directory listing after a clean shutdown, and with [recovery](super::recovery) otherwise.
 //!
-//! After a clean shutdown only the last few batch headers are read: where they, the newest producer snapshot and the
-//! recovery point agree, there the log ends. Where they do not, or the snapshot is damaged, the last segments are read. After any other end
-//! the log is [recovered](super::recovery). In both cases an index that is missing or
-//! cannot be right by its size is rebuilt; one that is damaged within is found out when it is used.
+//! After a clean shutdown only the last few batch headers are read. If they, the newest producer snapshot and the
+//! recovery point agree, that is the log end offset. If they do not, or the snapshot is corrupt, the last segments are
+//! read. In both cases an index that is missing or has an invalid size is rebuilt; other index corruption is detected on
+//! use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -15,10 +15,10 @@ use model::{Offset, TimestampMs};
 use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
 
 use super::corruption::{CORRUPT_SUFFIX, scan_for_indexes};
-use super::replacement::{CLEANED_ENDING, finish_replacement};
+use super::replacement::{CLEANED_SUFFIX, finish_replacement};
 use super::retention::{DELETED_SUFFIX, ignore_missing};
 use super::scan::{ScanRange, rebuild_producers, scan_segment};
-use super::{Condition, FAILED_FSYNC_FILE_NAME, Log, SUPERSEDES_FILE_NAME, TRUNCATING_FILE_NAME, Unsynced};
+use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, SUPERSEDES_FILE_NAME, TRUNCATING_FILE_NAME, Unsynced};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
 use crate::error::{OpenError, StorageError};
@@ -27,11 +27,11 @@ use crate::flushed_offset;
 use crate::index_file::Entry;
 use crate::leader_epochs::LeaderEpochs;
 use crate::producer_state::ProducerState;
-use crate::segment::{Place, Segment, file_path};
+use crate::segment::{LogLocation, Segment, file_path};
 
 /// How to open a log.
 pub struct OpenLog<E: Env> {
-    /// The world.
+    /// The environment.
     pub env: E,
     /// The open files that all logs share.
     pub files: Arc<FileCache<E>>,
@@ -51,7 +51,7 @@ pub struct OpenLog<E: Env> {
     pub first_dirty_offset: Offset,
 }
 
-/// The files of a log, by what their names say.
+/// The files of a log, classified by name.
 #[derive(Default)]
 pub(super) struct Listing {
     /// Base offsets of segments, with the sizes of their batches, offset index, time index and aborted transactions.
@@ -59,7 +59,7 @@ pub(super) struct Listing {
     snapshots: BTreeSet<Offset>,
     epochs_bytes: Option<u64>,
     leftovers: Vec<PathBuf>,
-    /// See [`Log::distrust_memory`].
+    /// See [`Log::write_failed_fsync_marker`].
     pub has_failed_fsync: bool,
     /// See [`TRUNCATING_FILE_NAME`].
     pub was_truncating: bool,
@@ -72,7 +72,8 @@ pub(super) struct Listing {
 const EMPTY_EPOCHS_BYTES: u64 = 4;
 
 impl<E: Env> OpenLog<E> {
-    /// Opens the log, recovering it when needed. One that is not there begins empty, and has no files before its first record.
+    /// Opens the log, and recovers it if needed. A log that does not exist starts empty, and has no files until its first
+    /// record.
     pub async fn open(self) -> Result<Log<E>, OpenError> {
         let disk = self.env.disk().clone();
         let mut entries = match disk.list(&self.dir).await {
@@ -88,11 +89,16 @@ impl<E: Env> OpenLog<E> {
         for path in &listing.leftovers {
             ignore_missing(disk.remove_file(path).await).map_err(StorageError::of("remove", path))?;
         }
-        let place = Place { log: self.files.register_log(), files: self.files, dir: self.dir, ending: "" };
+        let location = LogLocation {
+            log: self.files.register_log(),
+            files: self.files,
+            dir: self.dir,
+            temporary_suffix: "",
+        };
         let mut log = Log {
             last_flush: self.env.wall_clock(),
             env: self.env,
-            place,
+            location,
             config: self.config,
             segments: listing.segments(),
             log_start_offset: self.log_start_offset,
@@ -110,9 +116,9 @@ impl<E: Env> OpenLog<E> {
             jitter_ms: 0,
             unsynced: Unsynced::default(),
             syncing: Unsynced::default(),
-            file_gate: Arc::default(),
+            file_locks: Arc::default(),
             generation: 0,
-            condition: Condition::Good,
+            state: LogState::Healthy,
             is_renaming: false,
             corrupt_segments: std::mem::take(&mut listing.corrupt_segments),
             future: None,
@@ -120,7 +126,7 @@ impl<E: Env> OpenLog<E> {
         log.draw_jitter();
         if log.segments.is_empty() {
             if self.is_clean && self.log_start_offset < self.recovery_point {
-                tracing::error!(dir = %log.place.dir.display(), flushed_offset = %self.recovery_point,
+                tracing::error!(dir = %log.location.dir.display(), flushed_offset = %self.recovery_point,
                     "all segments of a log are gone; it starts empty, so let another replica lead until it has caught up");
             }
             if listing.has_flushed_offset {
@@ -134,7 +140,8 @@ impl<E: Env> OpenLog<E> {
         if !listing.was_truncating {
             log.mark_emptied_segments()?;
         }
-        // All before the recovery point is there, so an empty segment behind which it lies is not where the log ends.
+        // Everything before the recovery point was flushed, so the log cannot end at an empty segment that starts before
+        // it.
         let is_clean =
             self.is_clean && !(log.active().size_bytes == 0 && log.active().base < self.recovery_point);
         log.repair_indexes(&listing, if is_clean { None } else { Some(self.recovery_point) }).await?;
@@ -148,8 +155,8 @@ impl<E: Env> OpenLog<E> {
         if listing.has_failed_fsync {
             log.remove_marker(FAILED_FSYNC_FILE_NAME).await?;
         }
-        log.settle_offsets().await?;
-        if !is_clean && log.config.promises_flush() {
+        log.clamp_offsets().await?;
+        if !is_clean && log.config.has_flush_policy() {
             log.flush_recovered().await?;
         }
         Ok(log)
@@ -190,11 +197,11 @@ impl Listing {
                     listing.corrupt_segments.insert(offset);
                     continue;
                 }
-                _ if suffix.ends_with(DELETED_SUFFIX) || suffix.ends_with(CLEANED_ENDING) => {
+                _ if suffix.ends_with(DELETED_SUFFIX) || suffix.ends_with(CLEANED_SUFFIX) => {
                     listing.leftovers.push(path());
                     continue;
                 }
-                // Of tools.
+                // Files of other tools.
                 _ => continue,
             };
             listing.segments.entry(offset).or_default()[kind] = Some(entry.size_bytes);
@@ -202,7 +209,8 @@ impl Listing {
         listing
     }
 
-    /// Sorts out indexes without batches, and snapshots that are neither the newest nor at the start of a segment.
+    /// Marks for removal the indexes without a log file, and the snapshots that are neither the newest nor at the start
+    /// of a segment.
     fn drop_orphans(&mut self, dir: &std::path::Path) {
         let leftovers = &mut self.leftovers;
         self.segments.retain(|base, sizes| {
@@ -228,7 +236,7 @@ impl Listing {
         segments.map(|(base, sizes)| Segment::existing(*base, sizes.map(Option::unwrap_or_default))).collect()
     }
 
-    /// Whether the indexes of a segment cannot be right: missing, or cut within an entry.
+    /// Whether an index of a segment is missing, or ends within an entry.
     fn has_bad_indexes(&self, base: Offset) -> bool {
         let Some([Some(_), index_bytes, time_index_bytes, _]) = self.segments.get(&base) else {
             return true;
@@ -237,15 +245,15 @@ impl Listing {
             || !time_index_bytes.is_some_and(|bytes| bytes.is_multiple_of(12))
     }
 
-    /// Whether the list of aborted transactions of a segment is cut within an entry.
-    fn has_bad_aborted(&self, base: Offset) -> bool {
+    /// Whether the transaction index of a segment ends within an entry.
+    fn has_bad_transaction_index(&self, base: Offset) -> bool {
         let bytes = self.segments.get(&base).and_then(|sizes| sizes[3]).unwrap_or(0);
         !bytes.is_multiple_of(AbortedTransaction::SIZE_BYTES as u64)
     }
 
-    /// Whether a segment has batches, and no times of them: every complete time index has one, unless the batches have
-    /// none.
-    fn has_no_times(&self, base: Offset) -> bool {
+    /// Whether a segment has batches but an empty time index. A complete time index has an entry, unless the batches have
+    /// no timestamps.
+    fn has_empty_time_index(&self, base: Offset) -> bool {
         matches!(self.segments.get(&base), Some([Some(1..), _, Some(0), _]))
     }
 }
@@ -256,7 +264,7 @@ pub(crate) fn parse_offset(stem: &str) -> Option<Offset> {
 }
 
 impl<E: Env> Log<E> {
-    /// Makes a log without segments an empty one.
+    /// Initializes a log without segments as empty.
     async fn begin_empty(&mut self) -> Result<(), OpenError> {
         let start = self.log_start_offset;
         self.segments = vec![Segment::empty(start)];
@@ -264,24 +272,24 @@ impl<E: Env> Log<E> {
         self.log_end_offset = start;
         self.recovery_point = start;
         self.is_created = false;
-        // Snapshots of a log that is gone say nothing about this one.
-        Ok(self.drop_snapshots_behind(Offset(-1)).await?)
+        // Snapshots left by an earlier log do not apply to this one.
+        Ok(self.remove_snapshots_after(Offset(-1)).await?)
     }
 
-    /// Reads the leader epochs; those that their file does not have are gathered from the batches. It has none when it
-    /// is missing or damaged, and not the oldest ones when the log's start moved back to where it was checkpointed.
+    /// Reads the leader epochs, and rebuilds from the batches those that the file lacks: all if it is missing or corrupt,
+    /// and the oldest if the log start offset moved back to its checkpoint.
     async fn load_epochs(&mut self, listing: &Listing) -> Result<(), OpenError> {
         if listing.epochs_bytes == Some(EMPTY_EPOCHS_BYTES) {
             return Ok(());
         }
-        let path = self.place.dir.join(LeaderEpochs::FILE_NAME);
+        let path = self.location.dir.join(LeaderEpochs::FILE_NAME);
         let mut known = None;
         if listing.epochs_bytes.is_some() {
             let contents = self.env.disk().read(&path).await.map_err(StorageError::of("read", &path))?;
             known = LeaderEpochs::from_file(&contents);
         }
         let known = known.unwrap_or_else(|| {
-            tracing::warn!(path = %path.display(), "gathering leader epochs from the log, for want of their file");
+            tracing::warn!(path = %path.display(), "the leader epoch checkpoint is missing or corrupt; gathering leader epochs from the log");
             LeaderEpochs::default()
         });
         let first_known = known.entries().first().map_or(Offset(i64::MAX), |(_, start)| *start);
@@ -289,25 +297,25 @@ impl<E: Env> Log<E> {
             self.epochs = known;
             return Ok(());
         }
-        let mut gathered = LeaderEpochs::default();
+        let mut rebuilt = LeaderEpochs::default();
         for segment in self.segments.iter().take_while(|segment| segment.base < first_known) {
             let range = ScanRange { end_offset: first_known, ..range_of(segment, None) };
-            scan_segment(&self.place, &self.config, range, |header, _| {
-                gathered.assign(header.leader_epoch, header.base_offset);
+            scan_segment(&self.location, &self.config, range, |header, _| {
+                rebuilt.assign(header.leader_epoch, header.base_offset);
             })
             .await?;
         }
         for (epoch, start) in known.entries() {
-            gathered.assign(*epoch, *start);
+            rebuilt.assign(*epoch, *start);
         }
-        self.epochs = gathered;
+        self.epochs = rebuilt;
         self.unsynced.epochs = true;
         Ok(())
     }
 
-    /// The segment that recovery begins with: the one that holds the last record before the recovery point. If that is
-    /// its last record, the segment may have been rolled after the last flush, which then has not seen its indexes. An
-    /// empty segment does not say whether it is the end of the one before it.
+    /// The segment at which recovery starts: the one with the last record before the recovery point. Even if that is its
+    /// last record, it may have been rolled after the last flush, which then did not cover its indexes. Empty segments
+    /// are skipped, because they do not show whether the previous segment is complete.
     pub(super) fn first_unclean(&self, recovery_point: Offset) -> usize {
         let mut first = self.segment_of(recovery_point.plus(-1));
         while first > 0 && self.segments[first].size_bytes == 0 {
@@ -316,41 +324,43 @@ impl<E: Env> Log<E> {
         first
     }
 
-    /// Rebuilds indexes that cannot be right, except where recovery does so anyway.
+    /// Rebuilds invalid indexes, except in the segments that recovery scans anyway.
     async fn repair_indexes(&mut self, listing: &Listing, recovery: Option<Offset>) -> Result<(), OpenError> {
         let end = recovery.map_or(self.segments.len(), |offset| self.first_unclean(offset));
         for segment in &mut self.segments[..end] {
-            let lacks_times = listing.has_no_times(segment.base)
-                && first_header(&self.place, segment).await?.is_none_or(|header| header.max_timestamp.0 >= 0);
+            let lacks_times = listing.has_empty_time_index(segment.base)
+                && first_header(&self.location, segment)
+                    .await?
+                    .is_none_or(|header| header.max_timestamp.0 >= 0);
             if !lacks_times && !listing.has_bad_indexes(segment.base) {
                 continue;
             }
-            let scan = scan_for_indexes(&self.place, &self.config, range_of(segment, None)).await?;
+            let scan = scan_for_indexes(&self.location, &self.config, range_of(segment, None)).await?;
             if let Some(reason) = scan.torn {
-                // Reads of that place will say so; recovery does not reach back here.
-                let path = self.place.path(segment.base, "log");
-                tracing::error!(path = %path.display(), reason, "a segment is damaged before the recovery point");
+                // Recovery does not reach back here; a read of these batches reports the corruption.
+                let path = self.location.path(segment.base, "log");
+                tracing::error!(path = %path.display(), reason, "found corrupt records before the recovery point while rebuilding indexes; reads of them fail until the segment is repaired");
             }
-            segment.install_indexes(&self.place, scan.segment)?;
+            segment.install_indexes(&self.location, scan.segment)?;
         }
         for index in 0..end {
             let segment = &self.segments[index];
-            if !listing.has_bad_aborted(segment.base) {
+            if !listing.has_bad_transaction_index(segment.base) {
                 continue;
             }
             let (mut producers, _) = self.producers_at(segment.base).await?;
             let mut aborted = Vec::new();
-            scan_segment(&self.place, &self.config, range_of(segment, None), |header, body| {
+            scan_segment(&self.location, &self.config, range_of(segment, None), |header, body| {
                 aborted.extend(producers.apply(header, body));
             })
             .await?;
-            self.segments[index].install_aborted(&self.place, aborted)?;
+            self.segments[index].install_aborted(&self.location, aborted)?;
         }
         Ok(())
     }
 
-    /// The log's end and its producers, from the newest snapshot where it can be. Returns false, with nothing changed, if the
-    /// active segment does not end as a clean shutdown leaves it.
+    /// Loads the log end offset and the producer state, from the newest snapshot if possible. Returns false, with nothing
+    /// changed, if the active segment does not end as a clean shutdown leaves it.
     async fn load_clean(&mut self) -> Result<bool, OpenError> {
         let active = &self.segments[self.segments.len() - 1];
         let newest = self.snapshots.last().copied();
@@ -363,7 +373,7 @@ impl<E: Env> Log<E> {
                 }
                 offset
             }
-            _ => match scan_segment(&self.place, &self.config, range_of(active, None), |_, _| {}).await {
+            _ => match scan_segment(&self.location, &self.config, range_of(active, None), |_, _| {}).await {
                 Ok(scan) if scan.torn.is_none() && scan.next_offset == self.recovery_point => {
                     scan.next_offset
                 }
@@ -373,8 +383,8 @@ impl<E: Env> Log<E> {
         };
         self.unsynced_base = active.base;
         self.recovery_point = self.log_end_offset;
-        self.drop_snapshots_behind(self.log_end_offset).await?;
-        // Producers are known beyond the removal of their batches.
+        self.remove_snapshots_after(self.log_end_offset).await?;
+        // Producer state outlives the deletion of its batches.
         let is_untouched = newest.is_none() && self.segments.iter().all(|segment| segment.size_bytes == 0);
         if !is_untouched {
             let snapshot;
@@ -384,7 +394,7 @@ impl<E: Env> Log<E> {
         Ok(true)
     }
 
-    /// Nobody reads what was recovered from memory alone, as a power loss would take it.
+    /// Flushes the recovered records before they are read, since a power loss could still lose them.
     async fn flush_recovered(&mut self) -> Result<(), OpenError> {
         let Some(job) = self.begin_flush()? else { return Ok(()) };
         let result = job.run().await;
@@ -392,11 +402,11 @@ impl<E: Env> Log<E> {
         Ok(self.finish_flush(&job, result, now)?)
     }
 
-    /// Brings the checkpointed offsets in line with what is there.
-    async fn settle_offsets(&mut self) -> Result<(), OpenError> {
+    /// Clamps the checkpointed offsets to the records that exist.
+    async fn clamp_offsets(&mut self) -> Result<(), OpenError> {
         if self.log_start_offset > self.log_end_offset {
-            tracing::warn!(dir = %self.place.dir.display(), log_start_offset = %self.log_start_offset,
-                log_end_offset = %self.log_end_offset, "nothing is left of a log behind its start");
+            tracing::warn!(dir = %self.location.dir.display(), log_start_offset = %self.log_start_offset,
+                log_end_offset = %self.log_end_offset, "the log ends before its start offset; restarting it empty at the start offset");
             let truncation = self.begin_truncate_fully(self.log_start_offset)?;
             let result = truncation.run().await;
             self.finish_truncation(result)?;
@@ -404,13 +414,13 @@ impl<E: Env> Log<E> {
         self.log_start_offset = self.log_start_offset.max(self.segments[0].base);
         self.high_watermark = self.high_watermark.clamp(self.log_start_offset, self.log_end_offset);
         self.first_dirty_offset = self.first_dirty_offset.min(self.log_end_offset);
-        self.producers.end_before(self.first_dirty_offset);
+        self.producers.end_transactions_before(self.first_dirty_offset);
         self.producers.commit(self.high_watermark);
         self.assert_invariants();
         Ok(())
     }
 
-    /// The producers as of `offset`, and the snapshot that they are from.
+    /// The producer state at `offset`, and the snapshot from which it was built.
     pub(super) async fn producers_at(
         &self,
         offset: Offset,
@@ -419,18 +429,18 @@ impl<E: Env> Log<E> {
             self.segments.iter().map(|segment| (segment.base, segment.size_bytes)).collect();
         let snapshots = self.snapshots.iter().copied();
         let (mut producers, snapshot) =
-            rebuild_producers(&self.env, &self.place, &self.config, &segments, snapshots, offset).await?;
+            rebuild_producers(&self.env, &self.location, &self.config, &segments, snapshots, offset).await?;
         let now: TimestampMs = self.env.wall_clock();
         producers.remove_expired(now, self.config.producer_id_expiration_ms);
         Ok((producers, snapshot))
     }
 
     pub(super) async fn remove_marker(&self, name: &str) -> Result<(), StorageError> {
-        let path = self.place.dir.join(name);
+        let path = self.location.dir.join(name);
         ignore_missing(self.env.disk().remove_file(&path).await).map_err(StorageError::of("remove", &path))
     }
 
-    pub(super) async fn drop_snapshots_behind(&mut self, offset: Offset) -> Result<(), StorageError> {
+    pub(super) async fn remove_snapshots_after(&mut self, offset: Offset) -> Result<(), StorageError> {
         for stray in self.snapshots.split_off(&offset.plus(1)) {
             let path = self.snapshot_path(stray);
             let removed = self.env.disk().remove_file(&path).await;
@@ -440,13 +450,13 @@ impl<E: Env> Log<E> {
     }
 }
 
-/// The header of a segment's first batch; `None` when that is damaged.
+/// The header of a segment's first batch; `None` if it is corrupt.
 async fn first_header<E: Env>(
-    place: &Place<E>,
+    location: &LogLocation<E>,
     segment: &Segment,
 ) -> Result<Option<BatchHeader>, StorageError> {
-    let head = segment.log_file(place)?.read_at(0, BATCH_HEADER_SIZE_BYTES).await;
-    let head = head.map_err(StorageError::of("read", &place.path(segment.base, "log")))?;
+    let head = segment.log_file(location)?.read_at(0, BATCH_HEADER_SIZE_BYTES).await;
+    let head = head.map_err(StorageError::of("read", &location.path(segment.base, "log")))?;
     Ok(BatchHeader::parse(&head).ok())
 }
 

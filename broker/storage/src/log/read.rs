@@ -1,4 +1,4 @@
-//! Reading: by offset, as ranges of files, and by time.
+//! Reading by offset, as file ranges, and by timestamp.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -8,9 +8,9 @@ use env::{Env, FileOf, Part};
 use model::{Offset, TimestampMs};
 use records::BatchHeader;
 
-use super::{Condition, Log};
+use super::{Log, LogState};
 use crate::aborted_transaction::AbortedTransaction;
-use crate::damage::Unchecked;
+use crate::damage::Unverified;
 use crate::error::ReadError;
 use crate::pages::Pages;
 use crate::segment::Boundary;
@@ -28,16 +28,16 @@ pub struct ReadRequest {
     pub at_least_one: bool,
 }
 
-/// Whole batches, one after the other.
+/// Consecutive whole batches.
 #[derive(Debug)]
 pub struct ReadSlice<F> {
-    /// Where they are; empty when there are none.
+    /// Their file ranges; empty if there are no batches.
     pub parts: Vec<Part<F>>,
     /// The length of all parts.
     pub size_bytes: u64,
     /// The base offset of the first batch.
     pub first_offset: Option<Offset>,
-    /// All that was read is before it.
+    /// Every batch that was read ends at or before this offset.
     pub end_offset: Offset,
     /// Whether they come from a segment before the active one: a fetch need not wait for more of them.
     pub is_from_older_segment: bool,
@@ -49,11 +49,11 @@ pub struct ReadSlice<F> {
     pub last_stable_offset: Offset,
     /// See [`Log::log_end_offset`].
     pub log_end_offset: Offset,
-    /// The same batches, unless they are known to be intact.
-    pub(crate) unchecked: Option<Unchecked<F>>,
+    /// The batches that must be verified before the slice is used, if any.
+    pub(crate) unverified: Option<Unverified<F>>,
 }
 
-/// A batch that was looked for by time, still on disk.
+/// A batch that was found by timestamp, and is still on disk.
 pub(crate) struct FoundBatch<F> {
     pub file: Arc<F>,
     pub path: PathBuf,
@@ -61,13 +61,13 @@ pub(crate) struct FoundBatch<F> {
     pub segment: Offset,
     pub position: u64,
     pub header: BatchHeader,
-    /// Records before it are not there any more.
+    /// Records before this offset are deleted.
     pub log_start_offset: Offset,
 }
 
 impl<E: Env> Log<E> {
-    /// The batches from the one that holds `request.offset` on, of one segment. Whoever passes them on checks first what is
-    /// [unchecked](ReadSlice).
+    /// Reads batches from one segment, starting with the one that holds `request.offset`. The caller must verify the
+    /// slice's unverified batches before it uses them.
     pub fn read(&mut self, request: &ReadRequest, pages: &Pages) -> Result<ReadSlice<FileOf<E>>, ReadError> {
         if self.is_retired() {
             return Err(ReadError::NotLeader);
@@ -90,67 +90,68 @@ impl<E: Env> Log<E> {
             high_watermark: self.high_watermark,
             last_stable_offset: self.last_stable_offset(),
             log_end_offset: self.log_end_offset,
-            unchecked: None,
+            unverified: None,
         };
         let upper_bound = request.upper_bound.min(self.log_end_offset);
         if offset >= upper_bound {
             return Ok(slice);
         }
-        // A segment whose last batches were compacted away has none at or behind the offset: then the next one has.
+        // If a segment's last batches were compacted away, the first batch at or after the offset is in a later segment.
         for index in self.segment_of(offset)..self.segments.len() {
             let segment = &self.segments[index];
-            let found = segment.batch_at_or_after(&self.place, pages, offset)?;
-            // What follows from a damaged header is not true: that no batch has the offset, or that one is not to be seen yet.
-            let doubtful_end = match found {
+            let found = segment.batch_at_or_after(&self.location, pages, offset)?;
+            // A corrupt header could wrongly suggest that no batch has the offset, or that the batch is beyond the upper
+            // bound.
+            let suspect_end = match found {
                 Some((_, header)) if header.base_offset <= offset && header.last_offset() < upper_bound => {
                     None
                 }
                 Some((start, header)) => {
-                    Some(Boundary::behind(start, &header).position.min(segment.size_bytes))
+                    Some(Boundary::after(start, &header).position.min(segment.size_bytes))
                 }
                 None => Some(segment.size_bytes),
             };
-            if let Some(end) = doubtful_end
-                && let Some(unchecked) = self.unchecked_to(index, pages, offset, end)?
+            if let Some(end) = suspect_end
+                && let Some(unverified) = self.unverified_to(index, pages, offset, end)?
             {
-                slice.unchecked = Some(Unchecked { is_on_the_way: true, ..unchecked });
+                slice.unverified = Some(Unverified { precedes_read: true, ..unverified });
                 return Ok(slice);
             }
             let Some((start, header)) = found else { continue };
             if header.last_offset() >= upper_bound {
                 return Ok(slice);
             }
-            let first_end = Boundary::behind(start, &header);
+            let first_end = Boundary::after(start, &header);
             let bytes_max = if self.env.buggify(20) { 1 } else { request.bytes_max };
             let limit = start.saturating_add(bytes_max);
-            // Whole batches: Kafka may cut the last one, which its client then drops and fetches again.
+            // Only whole batches. Kafka may send a partial last batch, which its client drops and fetches again.
             let end = if first_end.position < limit {
                 let upper = self.upper_boundary(index, upper_bound, pages)?;
-                segment.boundary_before(&self.place, pages, (start, &header), limit, upper)?
+                segment.boundary_before(&self.location, pages, (start, &header), limit, upper)?
             } else if first_end.position == limit || request.at_least_one {
                 first_end
             } else {
                 return Ok(slice);
             };
             let size_bytes = end.position - start;
-            let is_checked = segment.checked.contains(&(start..end.position));
-            mistakes::inject!(OldBatchesAreReadUnchecked => let is_checked = true);
-            if !is_checked {
-                slice.unchecked = self.unchecked_to(index, pages, offset, end.position)?;
+            let is_verified = segment.verified.contains(&(start..end.position));
+            mistakes::inject!(OldBatchesAreReadUnchecked => let is_verified = true);
+            if !is_verified {
+                slice.unverified = self.unverified_to(index, pages, offset, end.position)?;
             }
-            let file = segment.log_file(&self.place)?;
+            let file = segment.log_file(&self.location)?;
             slice.size_bytes = size_bytes;
             slice.parts.push(Part::File { file, position: start, size_bytes });
             slice.first_offset = Some(header.base_offset);
             slice.end_offset = end.offset;
             slice.is_from_older_segment = index + 1 < self.segments.len();
-            self.segments[index].note_read_end(end);
+            self.segments[index].cache_read_end(end);
             return Ok(slice);
         }
         Ok(slice)
     }
 
-    /// The same, with the aborted transactions that what was read may have records of.
+    /// Like [`Log::read`], with the aborted transactions that may have records in the slice.
     pub fn read_committed(
         &mut self,
         request: &ReadRequest,
@@ -172,7 +173,7 @@ impl<E: Env> Log<E> {
             return Ok(aborted);
         }
         for segment in &self.segments[self.segment_of(range.start)..] {
-            let has_all = segment.visit_aborted(&self.place, pages, range.start, |transaction| {
+            let has_all = segment.visit_aborted(&self.location, pages, range.start, |transaction| {
                 if transaction.first_offset < range.end {
                     aborted.push(transaction);
                 }
@@ -195,15 +196,15 @@ impl<E: Env> Log<E> {
         let segment = &self.segments[index];
         let end_offset = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base);
         let end = Boundary { offset: end_offset, position: segment.size_bytes, next: None };
-        // While a truncation is under way the file still holds what is cut off.
-        if upper_bound >= end_offset && !matches!(self.condition, Condition::Truncating) {
+        // During a truncation the file still holds the truncated batches.
+        if upper_bound >= end_offset && !matches!(self.state, LogState::Truncating) {
             return Ok(end);
         }
-        let upper = segment.batch_at_or_after(&self.place, pages, upper_bound)?;
+        let upper = segment.batch_at_or_after(&self.location, pages, upper_bound)?;
         Ok(upper.map_or(end, |(position, header)| Boundary::before(position, header)))
     }
 
-    /// The first batch at or behind `from` that may have a record of `timestamp` or later.
+    /// The first batch at or after `from` that may have a record of `timestamp` or later.
     pub(crate) fn find_timestamp(
         &mut self,
         timestamp: TimestampMs,
@@ -216,10 +217,10 @@ impl<E: Env> Log<E> {
         let from = from.max(self.log_start_offset);
         for index in self.segment_of(from)..self.segments.len() {
             let segment = &mut self.segments[index];
-            if segment.largest(&self.place, pages)?.timestamp < timestamp.0 {
+            if segment.largest(&self.location, pages)?.timestamp < timestamp.0 {
                 continue;
             }
-            let batch = segment.batch_at_or_after_timestamp(&self.place, pages, timestamp.0, from)?;
+            let batch = segment.batch_at_or_after_timestamp(&self.location, pages, timestamp.0, from)?;
             if let Some((position, header)) = batch {
                 return self.found(index, position, header).map(Some);
             }
@@ -237,13 +238,13 @@ impl<E: Env> Log<E> {
         }
         let mut best = None;
         for index in 0..self.segments.len() {
-            let largest = self.segments[index].largest(&self.place, pages)?;
+            let largest = self.segments[index].largest(&self.location, pages)?;
             if largest.timestamp >= 0 && best.is_none_or(|(_, timestamp, _)| largest.timestamp > timestamp) {
                 best = Some((index, largest.timestamp, largest.offset));
             }
         }
         let Some((index, _, offset)) = best else { return Ok(None) };
-        match self.segments[index].batch_at_or_after(&self.place, pages, offset)? {
+        match self.segments[index].batch_at_or_after(&self.location, pages, offset)? {
             Some((position, header)) => self.found(index, position, header).map(Some),
             None => Ok(None),
         }
@@ -257,8 +258,8 @@ impl<E: Env> Log<E> {
     ) -> Result<FoundBatch<FileOf<E>>, ReadError> {
         let segment = &self.segments[index];
         Ok(FoundBatch {
-            file: segment.log_file(&self.place)?,
-            path: self.place.path(segment.base, "log"),
+            file: segment.log_file(&self.location)?,
+            path: self.location.path(segment.base, "log"),
             segment: segment.base,
             position,
             header,

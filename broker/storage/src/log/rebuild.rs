@@ -1,4 +1,4 @@
-//! Rebuilding the indexes of a segment that turned out to be damaged while they were used.
+//! Rebuilds the indexes of a segment when a lookup finds them corrupt.
 
 use std::sync::Arc;
 
@@ -10,42 +10,42 @@ use super::corruption::scan_for_indexes;
 use super::scan::{ScanRange, SegmentScan};
 use crate::config::LogConfig;
 use crate::error::StorageError;
-use crate::segment::Place;
+use crate::segment::LogLocation;
 
-/// A rebuild that was begun.
+/// A rebuild in progress.
 pub(crate) struct IndexRebuild<E: Env> {
-    place: Place<E>,
+    location: LogLocation<E>,
     config: Arc<LogConfig>,
     range: ScanRange,
     generation: u64,
 }
 
 impl<E: Env> Log<E> {
-    /// Begins to rebuild the indexes of the segment at `base`; `None` when it, or the log, is gone.
+    /// Starts rebuilding the indexes of the segment at `base`; `None` if the segment is gone or the log is retired.
     pub(crate) fn begin_index_rebuild(&self, base: Offset) -> Option<IndexRebuild<E>> {
         if self.is_retired() {
             return None;
         }
         let segment = self.segments.iter().find(|segment| segment.base == base)?;
-        tracing::warn!(path = %self.place.path(base, "index").display(), "rebuilding damaged indexes");
+        tracing::warn!(path = %self.location.path(base, "index").display(), "an index is missing or corrupt; rebuilding the indexes of its segment");
         let range = ScanRange {
             base,
             size_bytes: segment.size_bytes,
             end_offset: Offset(i64::MAX),
             verify_from: None,
         };
-        let (place, config) = (self.place.clone(), Arc::clone(&self.config));
-        Some(IndexRebuild { place, config, range, generation: self.generation })
+        let (location, config) = (self.location.clone(), Arc::clone(&self.config));
+        Some(IndexRebuild { location, config, range, generation: self.generation })
     }
 
-    /// Puts the new indexes in place, unless the segment was cut, or grew, or the log was moved or retired in the meantime:
-    /// then it is for the next attempt.
+    /// Installs the new indexes. If the segment was truncated or grew, or the log was moved or retired meanwhile, they
+    /// are discarded and the next attempt starts over.
     pub(crate) fn finish_index_rebuild(
         &mut self,
         rebuild: &IndexRebuild<E>,
         scan: Result<SegmentScan, StorageError>,
     ) -> Result<(), StorageError> {
-        if self.place.log != rebuild.place.log || self.is_being_taken_over() {
+        if self.location.log != rebuild.location.log || self.is_being_taken_over() {
             return Ok(());
         }
         let scan = scan?;
@@ -58,7 +58,7 @@ impl<E: Env> Log<E> {
                     && self.generation == rebuild.generation
                     && !is_retired =>
             {
-                segment.install_indexes(&self.place, scan.segment)
+                segment.install_indexes(&self.location, scan.segment)
             }
             _ => Ok(()),
         }
@@ -68,6 +68,6 @@ impl<E: Env> Log<E> {
 impl<E: Env> IndexRebuild<E> {
     /// Reads the segment.
     pub async fn run(&self) -> Result<SegmentScan, StorageError> {
-        scan_for_indexes(&self.place, &self.config, self.range).await
+        scan_for_indexes(&self.location, &self.config, self.range).await
     }
 }

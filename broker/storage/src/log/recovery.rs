@@ -24,8 +24,8 @@ use crate::producer_state::ProducerState;
 use crate::salvage::Bounds;
 use crate::segment::Segment;
 
-/// How much is written again at once.
-const WRITE_AGAIN_BYTES: u64 = 1 << 20;
+/// How much is rewritten at once.
+const REWRITE_BYTES: u64 = 1 << 20;
 
 /// The state that recovery derives from the batches.
 #[derive(Clone)]
@@ -99,13 +99,13 @@ impl<E: Env> Log<E> {
         let first = self.first_unclean(self.recovery_point);
         let start = self.segments[first].base;
         let recorded = match listing.has_flushed_offset {
-            true => flushed_offset::read(&self.env, &self.place.dir).await.unwrap_or_default(),
+            true => flushed_offset::read(&self.env, &self.location.dir).await.unwrap_or_default(),
             false => Offset(0),
         };
         let flushed_end = if listing.was_truncating { Offset(0) } else { self.recovery_point.max(recorded) };
-        self.drop_snapshots_behind(start).await?;
+        self.remove_snapshots_after(start).await?;
         let written = self.epochs.clone();
-        // Those before the recovery point are there for good, while the batches that began them may be compacted away.
+        // Epochs before the recovery point are durable, and their first batches may have been compacted away.
         self.epochs.truncate_to(start.max(self.recovery_point).max(flushed_end));
         self.unsynced = Unsynced { dir: true, parent: true, epochs: true };
         self.unsynced_base = start;
@@ -126,8 +126,8 @@ impl<E: Env> Log<E> {
         let (mut is_torn, mut must_roll) = (false, false);
         for index in first..self.segments.len() {
             let (base, next_offset) = (self.segments[index].base, replay.next_offset);
-            if base < next_offset || base > next_offset && !self.is_hole_of_compaction(next_offset, base) {
-                let dir = self.place.dir.display();
+            if base < next_offset || base > next_offset && !self.is_compaction_gap(next_offset, base) {
+                let dir = self.location.dir.display();
                 if base < next_offset || base > flushed_end {
                     tracing::warn!(%dir, %next_offset, %base, "deleting unflushed segments that do not continue the log");
                     break;
@@ -139,10 +139,10 @@ impl<E: Env> Log<E> {
                 self.replay_segment(index, &mut replay).await?;
             let scanned_bytes = scan.segment.size_bytes;
             let unflushed = corrupt.last().map_or(replay.flushed_bytes, |last| last.bytes.end)..scanned_bytes;
-            let must_rewrite = self.config.promises_flush() || listing.has_failed_fsync;
+            let must_rewrite = self.config.has_flush_policy() || listing.has_failed_fsync;
             mistakes::inject!(RecoveryTrustsThePageCache => let must_rewrite = false);
             if must_rewrite {
-                self.write_again(&self.segments[index], unflushed.clone()).await?;
+                self.rewrite_range(&self.segments[index], unflushed.clone()).await?;
             }
             // The first batch after a gap did not reach the disk, so the log ends before the gap.
             let reached = flushed_end.max(self.log_start_offset).max(self.first_dirty_offset);
@@ -154,17 +154,17 @@ impl<E: Env> Log<E> {
             self.mark_corrupt(base, &corrupt);
             let segment = &mut self.segments[index];
             if let Some(reason) = scan.torn.as_ref().filter(|_| scanned_bytes < segment.size_bytes) {
-                tracing::warn!(path = %self.place.path(base, "log").display(), reason,
+                tracing::warn!(path = %self.location.path(base, "log").display(), reason,
                     truncated_bytes = segment.size_bytes - scanned_bytes, next_offset = %scan.next_offset,
                     "truncating the log at an incomplete write after its last known flush");
             }
-            // Also gives back room that was reserved and not used.
-            segment.cut(&self.place, scanned_bytes)?;
+            // Also releases unused preallocated space.
+            segment.truncate(&self.location, scanned_bytes)?;
             if !unflushed.is_empty() && !replay.has_epoch_conflict {
-                segment.checked.insert(unflushed);
+                segment.verified.insert(unflushed);
             }
-            segment.install_indexes(&self.place, scan.segment)?;
-            segment.install_aborted(&self.place, std::mem::take(&mut replay.aborted))?;
+            segment.install_indexes(&self.location, scan.segment)?;
+            segment.install_aborted(&self.location, std::mem::take(&mut replay.aborted))?;
             if scan.torn.is_some() {
                 is_torn = true;
                 break;
@@ -178,7 +178,7 @@ impl<E: Env> Log<E> {
             (end, must_roll) = (certain_end, true);
         }
         if end < flushed_end {
-            tracing::warn!(dir = %self.place.dir.display(), log_end_offset = %end, flushed_offset = %flushed_end,
+            tracing::warn!(dir = %self.location.dir.display(), log_end_offset = %end, flushed_offset = %flushed_end,
                 "the log ends before its last flush: it was truncated just before the shutdown, or files were removed");
         }
         if end < recorded {
@@ -186,12 +186,12 @@ impl<E: Env> Log<E> {
         }
         if is_torn || listing.has_failed_fsync || kept < self.segments.len() || end < recorded {
             self.remove_segments_from(kept.max(1)).await?;
-            self.sync_cut().await?;
+            self.sync_truncation().await?;
         }
         self.log_end_offset = end;
         self.epochs = replay.epochs;
         self.epochs.truncate_to(end);
-        // Not more than was checkpointed, even if the log starts later: that segment's name may not be there for good.
+        // Not beyond the checkpoint, even if the log starts later: that segment's directory entry may not be durable.
         self.recovery_point = self.recovery_point.min(end);
         let producers = replay.producers;
         mistakes::inject!(RecoveryForgetsProducers => let producers = self.producers.clone());
@@ -202,7 +202,8 @@ impl<E: Env> Log<E> {
         Ok(())
     }
 
-    /// Applies the batches of one segment. Only if that meets anything unexpected in the flushed part is all of it verified.
+    /// Applies the batches of one segment. The whole segment is verified only if its flushed part has anything
+    /// unexpected.
     async fn replay_segment(
         &self,
         index: usize,
@@ -214,7 +215,8 @@ impl<E: Env> Log<E> {
         let range = range_of(segment, Some(self.recovery_point));
         mistakes::inject!(RecoveryChecksNoChecksums => let range = range_of(segment, None));
         let scan =
-            scan_segment(&self.place, &self.config, range, |header, body| replay.apply(header, body)).await;
+            scan_segment(&self.location, &self.config, range, |header, body| replay.apply(header, body))
+                .await;
         // An empty segment may be left from a roll that failed, after which this one grew.
         let next =
             self.segments.get(index + 1).filter(|next| next.base <= flushed_end && next.size_bytes > 0);
@@ -241,7 +243,7 @@ impl<E: Env> Log<E> {
         let (base, size_bytes, epochs) = (segment.base, segment.size_bytes, replay.written);
         let bounds = Bounds { base, size_bytes, end_offset, batch_end, epochs, epochs_end: flushed_end };
         let limits = (flushed_end, Offset(i64::MAX));
-        let found = scan_past_corruption((&self.place, &self.config), bounds, limits, |header, body| {
+        let found = scan_past_corruption((&self.location, &self.config), bounds, limits, |header, body| {
             replay.apply(header, body);
         });
         let found = found.await?;
@@ -250,29 +252,29 @@ impl<E: Env> Log<E> {
             const EIO: i32 = 5;
             return Err(StorageError::new(
                 "read",
-                &self.place.path(base, "log"),
+                &self.location.path(base, "log"),
                 io::Error::from_raw_os_error(EIO),
             ));
         }
         Ok(found)
     }
 
-    /// Whether nothing is lost between two segments. Apache Kafka's cleaner leaves holes there, in what its checkpoint
-    /// says is clean; ours never does. A follower begins a segment behind a hole only where that is too large for one
-    /// segment, and so for records that were not flushed.
-    pub(super) fn is_hole_of_compaction(&self, from: Offset, to: Offset) -> bool {
+    /// Whether a gap between two segments is legitimate, and not lost records. Apache Kafka's cleaner leaves such gaps
+    /// below its checkpoint; ours never does. A follower starts a segment after a gap only if the gap is too large for
+    /// one segment, which is also too large for lost unflushed records.
+    pub(super) fn is_compaction_gap(&self, from: Offset, to: Offset) -> bool {
         mistakes::inject!(RecoveryAcceptsHoles => return true);
         to <= self.first_dirty_offset || to.0 - from.0 > i64::from(i32::MAX / 2)
     }
 
-    /// Writes part of a segment again as it is. Once an fsync has failed, the system shows bytes that are not on disk as
-    /// if they were, to the next process too, and leaves them out of every later fsync.
-    async fn write_again(&self, segment: &Segment, range: Range<u64>) -> Result<(), StorageError> {
-        let path = self.place.path(segment.base, "log");
-        let file = segment.log_file(&self.place)?;
+    /// Rewrites part of a segment unchanged. After a failed fsync, the kernel treats unwritten pages as clean: they can
+    /// be read, even by the next process, but no later fsync writes them.
+    async fn rewrite_range(&self, segment: &Segment, range: Range<u64>) -> Result<(), StorageError> {
+        let path = self.location.path(segment.base, "log");
+        let file = segment.log_file(&self.location)?;
         let mut position = range.start;
         while position < range.end {
-            let size_bytes = (range.end - position).min(WRITE_AGAIN_BYTES) as usize;
+            let size_bytes = (range.end - position).min(REWRITE_BYTES) as usize;
             let bytes = file.read_at(position, size_bytes).await.map_err(StorageError::of("read", &path))?;
             file.write_at(&mut [IoSlice::new(&bytes)], position).map_err(StorageError::of("write", &path))?;
             self.env.settle().await;
@@ -281,11 +283,11 @@ impl<E: Env> Log<E> {
         Ok(())
     }
 
-    /// Makes sure that what recovery, or the last process, truncated does not come back.
-    async fn sync_cut(&mut self) -> Result<(), StorageError> {
+    /// Makes a truncation by recovery or by the previous process durable.
+    async fn sync_truncation(&mut self) -> Result<(), StorageError> {
         let (path, file) = self.last_file()?;
         file.sync().await.map_err(StorageError::of("fsync", &path))?;
-        let dir = &self.place.dir;
+        let dir = &self.location.dir;
         self.env.disk().sync_dir(dir).await.map_err(StorageError::of("fsync", dir))
     }
 

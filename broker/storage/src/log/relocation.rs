@@ -1,16 +1,16 @@
-//! Moving a log to another directory of its node while it is in use (KIP-113).
+//! Moves a log to another log directory of its node while it is in use (KIP-113).
 //!
-//! Its files are copied as they are, into a directory whose name ends in `-future`, in rounds: each takes what has come since
-//! the last. Cleaning and mending rest meanwhile. Once little is left, appends wait for these steps, between any two of
-//! which the process or the power may go:
+//! Its files are copied unchanged into a `-future` directory, in rounds that each copy what was appended since the last.
+//! Cleaning and repair are paused meanwhile. Once little is left, appends wait for these steps, which are safe against a
+//! crash or power loss at any point:
 //!
-//! 1. The rest is copied, and all of the copy is made durable.
-//! 2. The copy gets the partition's name. From now on it counts: of two directories with that name, a start keeps the one
-//!    with the file [`SUPERSEDES_FILE_NAME`].
-//! 3. The old directory is retired, and that file goes.
+//! 1. The rest is copied, and the whole copy is made durable.
+//! 2. The copy is renamed to the partition's name, which commits the move: of two directories with that name, a start
+//!    keeps the one with the file [`SUPERSEDES_FILE_NAME`].
+//! 3. The old directory is retired, and that file is removed.
 //!
-//! Nothing is written in the old directory, whose volume may be full.
-//! What is in memory stays as it is: the files are the same.
+//! Nothing is written to the old directory, whose volume may be full. The in-memory state stays valid, because the files
+//! are identical.
 
 use std::collections::BTreeMap;
 use std::io::{ErrorKind, IoSlice};
@@ -27,38 +27,38 @@ use crate::error::{LogError, StorageError};
 use crate::file_cache::FileKind;
 use crate::leader_epochs::LeaderEpochs;
 use crate::log_dir::{LogDir, PartitionDir, PartitionDirState};
-use crate::segment::{NamedFile, Place, file_path, suffix_of};
+use crate::segment::{LogLocation, NamedFile, file_path, suffix_of};
 use crate::{partition_metadata, small_file};
 
-/// Says that this directory takes the place of another one of the partition's name, if there is one.
+/// Marks a directory that replaces any other directory of the same partition.
 pub(crate) const SUPERSEDES_FILE_NAME: &str = "supersedes";
 
 /// How much is copied at once.
-const PIECE_BYTES: u64 = 256 << 10;
-/// How much appends may have to wait for after the first round; twice as much after each further one.
+const CHUNK_BYTES: u64 = 256 << 10;
+/// The most that appends wait for after the first round. The limit doubles with each further round.
 const LAST_ROUND_BYTES_MAX: u64 = 1 << 20;
 
 /// The copy of a log that is being moved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FutureLog {
-    /// The log directory that it is in. Its checkpoints have to name the log too.
+    /// The destination log directory, whose checkpoints must also list the log.
     pub log_dir: PathBuf,
     /// The bytes of its batches.
     pub size_bytes: u64,
-    /// It has all that is before this offset.
+    /// Everything before this offset is copied.
     pub end_offset: Offset,
-    /// Whether nothing may change the log's files, since the last of them is being copied.
+    /// Whether the final round is running, during which the log's files must not change.
     pub(super) is_taking_over: bool,
 }
 
-/// A move that was begun: see the module. It ends by [`Relocation::finish`], or by [`Relocation::give_up`].
+/// A move in progress. It ends with [`Relocation::finish`] or [`Relocation::abort`].
 pub struct Relocation<E: Env> {
     env: E,
     at: TopicPartition,
     future: PartitionDir,
     /// Where the copy is.
     dir: PathBuf,
-    /// How much there is of each segment's files.
+    /// The number of bytes copied of each segment's files.
     copied: BTreeMap<Offset, BTreeMap<FileKind, u64>>,
 }
 
@@ -66,61 +66,66 @@ pub struct Relocation<E: Env> {
 struct Original {
     offsets: Range<Offset>,
     /// Whether its files have only grown since the last round.
-    is_known: bool,
+    has_only_grown: bool,
     files: Vec<(FileKind, u64)>,
 }
 
 impl<E: Env> Relocation<E> {
-    /// Makes a log one that moves to another directory; nothing is there yet. It [has its files](crate::create), and no other
-    /// move.
+    /// Starts moving a log to another directory, without copying anything yet. The log must [have its
+    /// files](crate::create), and must not be moving already.
     pub async fn begin(log: &impl LogAccess<E>, at: &TopicPartition, to: &LogDir<E>) -> Self {
-        let (env, gate) = log.with(|log| {
-            assert!(log.future.is_none(), "a log moves twice at once");
+        let (env, locks) = log.with(|log| {
+            assert!(log.future.is_none(), "the log is already being moved");
             let (log_dir, end_offset) = (to.path().to_owned(), log.log_start_offset);
             let future = FutureLog { log_dir, size_bytes: 0, end_offset, is_taking_over: false };
             log.future = Some(Box::new(future));
-            (log.env.clone(), log.file_gate())
+            (log.env.clone(), log.file_locks())
         });
-        // No other begins to write segments anew.
-        drop(gate.rewriting.lock().await);
+        // Waits for a running cleaning or repair; no new one starts.
+        drop(locks.rewriting.lock().await);
         let unique = Uuid::from_random(|| env.random_u64());
         let future = PartitionDir::retired(at, PartitionDirState::Future, unique);
         let dir = to.path().join(&future.name);
         Self { env, at: at.clone(), future, dir, copied: BTreeMap::new() }
     }
 
-    /// Copies until little is left. After each piece `goes_on` is told its size and how many rounds were before: it may wait, and
-    /// may say that the copy is not wanted any more. Whether it is.
+    /// Copies until little is left. After each chunk, `should_continue` is called with its size and the number of completed
+    /// rounds. It may wait, to throttle the copy, or return false to stop it. Returns false if the copy was stopped.
     ///
     /// # Errors
-    /// Of either directory, and [`LogError::NotLeader`] for a log that is over.
+    /// A storage error in either directory, or [`LogError::NotLeader`] for a retired log.
     pub async fn catch_up<F: Future<Output = bool> + Send>(
         &mut self,
         log: &impl LogAccess<E>,
-        goes_on: impl Fn(u64, u32) -> F + Send + Sync,
+        should_continue: impl Fn(u64, u32) -> F + Send + Sync,
     ) -> Result<bool, LogError> {
         self.env.disk().create_dir_all(&self.dir).await.map_err(StorageError::of("create", &self.dir))?;
-        let usage = self.env.disk().usage(&self.dir).await.map_err(StorageError::of("look at", &self.dir))?;
+        let usage = self
+            .env
+            .disk()
+            .usage(&self.dir)
+            .await
+            .map_err(StorageError::of("get the disk usage of", &self.dir))?;
         if usage.usable_bytes < log.with(|log| log.size_bytes()) {
-            // To try would leave no room for the logs that are there.
+            // Trying would fill the volume for the logs that are already on it.
             return Err(StorageError::new("copy a log to", &self.dir, ErrorKind::StorageFull.into()).into());
         }
         self.write_small(SUPERSEDES_FILE_NAME.as_ref(), &[]).await?;
         self.copy_small(log, partition_metadata::FILE_NAME.as_ref()).await?;
         let mut round_count = 0;
         loop {
-            if !self.round(log, |size_bytes| goes_on(size_bytes, round_count)).await? {
+            if !self.round(log, |size_bytes| should_continue(size_bytes, round_count)).await? {
                 return Ok(false);
             }
-            if log.with(|log| self.left_bytes(log)) >> round_count <= LAST_ROUND_BYTES_MAX {
+            if log.with(|log| self.remaining_bytes(log)) >> round_count <= LAST_ROUND_BYTES_MAX {
                 return Ok(true);
             }
             round_count += 1;
         }
     }
 
-    /// How much of batches the next round would copy.
-    fn left_bytes(&self, log: &Log<E>) -> u64 {
+    /// The number of log bytes that the next round would copy.
+    fn remaining_bytes(&self, log: &Log<E>) -> u64 {
         let left = log.segments.iter().map(|segment| {
             let copied = self.copied.get(&segment.base).filter(|_| segment.has_only_grown);
             segment.size_bytes - copied.and_then(|files| files.get(&FileKind::Log)).unwrap_or(&0)
@@ -128,26 +133,26 @@ impl<E: Env> Relocation<E> {
         left.sum()
     }
 
-    /// Makes the copy that has [caught up](Relocation::catch_up) the log, unless `may` says in the last moment that it shall
-    /// not. Answers what is left of the log in the directory `from`, to be removed. Has to be waited for to its end.
+    /// Switches the log to the copy that has [caught up](Relocation::catch_up), unless `is_allowed` returns false at the
+    /// last moment. Returns the retired directory in `from`, which the caller removes. The future must not be dropped.
     ///
     /// # Errors
-    /// As those of [`Relocation::catch_up`]. The log is where it was, unless it has [failed](Log::failure).
+    /// As for [`Relocation::catch_up`]. The log stays in its directory, unless it has [failed](Log::failure).
     pub async fn finish(
         &mut self,
         log: &impl LogAccess<E>,
         (from, to): (&LogDir<E>, &LogDir<E>),
-        may: impl FnOnce() -> bool + Send,
+        is_allowed: impl FnOnce() -> bool + Send,
     ) -> Result<Option<PartitionDir>, LogError> {
-        let gate = log.with(|log| log.file_gate());
-        let _turn = gate.turn.lock().await;
-        log.with(|log| log.check_changeable())?;
-        if !may() {
+        let locks = log.with(|log| log.file_locks());
+        let _guard = locks.io.lock().await;
+        log.with(|log| log.check_mutable())?;
+        if !is_allowed() {
             return Ok(None);
         }
         let old = from.partition_path(&self.at);
         let taken_over = async {
-            // That of its own move there must not come back with the power.
+            // The marker of an earlier move into that directory must not reappear after a power loss.
             self.remove(&old.join(SUPERSEDES_FILE_NAME)).await?;
             self.sync_dir(&old).await.map_err(StorageError::fatal)?;
             log.with(|log| log.future.iter_mut().for_each(|future| future.is_taking_over = true));
@@ -159,14 +164,14 @@ impl<E: Env> Relocation<E> {
             Err(error) => Err(log.with(|log| {
                 log.future.iter_mut().for_each(|future| future.is_taking_over = false);
                 match error {
-                    LogError::Storage(error) => log.note_failure(error).into(),
+                    LogError::Storage(error) => log.handle_error(error).into(),
                     error => error,
                 }
             })),
         }
     }
 
-    /// Leaves the log where it is. Answers the copy, to be removed.
+    /// Cancels the move. Returns the copy's directory, which the caller removes.
     pub fn give_up(self, log: &impl LogAccess<E>) -> PartitionDir {
         log.with(|log| log.future = None);
         self.future
@@ -183,14 +188,14 @@ impl<E: Env> Relocation<E> {
         Ok(self.sync_dir(&self.dir).await?)
     }
 
-    /// Steps 2 and 3. Who does not know which directory a start would take may not append to either.
+    /// Steps 2 and 3. Errors are fatal while it is unknown which directory a start would use.
     async fn take_over(
         &self,
         log: &impl LogAccess<E>,
         (from, to): (&LogDir<E>, &LogDir<E>),
     ) -> Result<PartitionDir, StorageError> {
         let dir = to.partition_path(&self.at);
-        let mark = dir.join(SUPERSEDES_FILE_NAME);
+        let marker = dir.join(SUPERSEDES_FILE_NAME);
         if let Err(error) = self.env.disk().rename(&self.dir, &dir).await {
             let error = StorageError::new("rename", &self.dir, error);
             return Err(if error.is_transient() { error } else { error.fatal() });
@@ -198,29 +203,31 @@ impl<E: Env> Relocation<E> {
         self.sync_dir(to.path()).await.map_err(StorageError::fatal)?;
         log.with(|log| {
             log.close_files();
-            // Another number: who still reads the old files does not open them for the log.
-            log.place = Place { log: log.place.files.register_log(), dir, ..log.place.clone() };
+            // A new log id, so that readers of the old files do not cache them for this log.
+            log.location =
+                LogLocation { log: log.location.files.register_log(), dir, ..log.location.clone() };
             log.future = None;
         });
         let retired = from.retire(&self.at, PartitionDirState::Deleted).await;
         let retired = retired.map_err(|error| error.source.fatal())?;
-        // If it stays, the next start or move takes it.
-        let _ = self.remove(&mark).await;
+        // If the marker stays, the next start or move removes it.
+        let _ = self.remove(&marker).await;
         Ok(retired)
     }
 
-    /// Makes the copy what the segments are now, for good but for the names. False when it was not to go on.
+    /// Brings the copy up to date, and makes it durable except for its directory entries. Returns false if it was
+    /// stopped.
     async fn round<F: Future<Output = bool> + Send>(
         &mut self,
         log: &impl LogAccess<E>,
-        goes_on: impl Fn(u64) -> F + Send + Sync,
+        should_continue: impl Fn(u64) -> F + Send + Sync,
     ) -> Result<bool, LogError> {
         let originals = log.with(Log::originals)?;
-        let is_known = |base: &Offset| {
+        let has_only_grown = |base: &Offset| {
             let found = originals.binary_search_by_key(base, |original| original.offsets.start);
-            found.is_ok_and(|index| originals[index].is_known)
+            found.is_ok_and(|index| originals[index].has_only_grown)
         };
-        let outdated: Vec<_> = self.copied.extract_if(.., |base, _| !is_known(base)).collect();
+        let outdated: Vec<_> = self.copied.extract_if(.., |base, _| !has_only_grown(base)).collect();
         for (base, _) in outdated {
             for path in SUFFIXES.map(|suffix| file_path(&self.dir, base, suffix)) {
                 self.remove(&path).await?;
@@ -237,7 +244,9 @@ impl<E: Env> Relocation<E> {
             for (kind, size_bytes) in files {
                 let before = self.copied.entry(base).or_default().insert(kind, size_bytes);
                 let range = before.unwrap_or(0)..size_bytes;
-                if before != Some(size_bytes) && !self.copy(log, (base, kind), range, &goes_on).await? {
+                if before != Some(size_bytes)
+                    && !self.copy(log, (base, kind), range, &should_continue).await?
+                {
                     return Ok(false);
                 }
             }
@@ -246,29 +255,29 @@ impl<E: Env> Relocation<E> {
         Ok(true)
     }
 
-    /// Copies part of a segment's file. Of one that is cut meanwhile, or goes, the next round hears.
+    /// Copies part of a segment's file. If the segment is truncated or deleted meanwhile, the next round handles it.
     async fn copy<F: Future<Output = bool> + Send>(
         &self,
         log: &impl LogAccess<E>,
         (base, kind): (Offset, FileKind),
         range: Range<u64>,
-        goes_on: &(impl Fn(u64) -> F + Send + Sync),
+        should_continue: &(impl Fn(u64) -> F + Send + Sync),
     ) -> Result<bool, LogError> {
         let path = file_path(&self.dir, base, suffix_of(kind));
         let copy =
             self.env.disk().open(&path, OpenMode::Create).map_err(StorageError::of("create", &path))?;
-        for position in range.clone().step_by(PIECE_BYTES as usize) {
+        for position in range.clone().step_by(CHUNK_BYTES as usize) {
             let Some((original, file)) = log.with(|log| log.original_file(base, kind))? else { break };
-            let size_bytes = PIECE_BYTES.min(range.end - position);
-            let piece = file.read_at(position, size_bytes as usize).await;
-            let piece = piece.map_err(StorageError::of("read", &original))?;
-            copy.write_at(&mut [IoSlice::new(&piece)], position).map_err(StorageError::of("write", &path))?;
+            let size_bytes = CHUNK_BYTES.min(range.end - position);
+            let chunk = file.read_at(position, size_bytes as usize).await;
+            let chunk = chunk.map_err(StorageError::of("read", &original))?;
+            copy.write_at(&mut [IoSlice::new(&chunk)], position).map_err(StorageError::of("write", &path))?;
             copy.start_write_back(position, size_bytes);
             self.env.settle().await;
             if kind == FileKind::Log {
                 log.with(|log| log.future.iter_mut().for_each(|future| future.size_bytes += size_bytes));
             }
-            if !goes_on(size_bytes).await {
+            if !should_continue(size_bytes).await {
                 return Ok(false);
             }
         }
@@ -276,7 +285,7 @@ impl<E: Env> Relocation<E> {
         Ok(true)
     }
 
-    /// Copies a file that is written as a whole, if it is there.
+    /// Copies a small file, if it exists.
     async fn copy_small(&self, log: &impl LogAccess<E>, name: &Path) -> Result<(), StorageError> {
         match small_file::read(&self.env, &log.with(|log| log.dir().join(name))).await? {
             Some(contents) => self.write_small(name, &contents).await,
@@ -307,28 +316,28 @@ impl<E: Env> Log<E> {
         self.future.as_deref()
     }
 
-    /// Whether who would change a file has to wait for the turn at them.
+    /// Whether changes to the files must wait for the final round of a move.
     pub(super) fn is_being_taken_over(&self) -> bool {
         self.future().is_some_and(|future| future.is_taking_over)
     }
 
     fn originals(&mut self) -> Result<Vec<Original>, LogError> {
-        self.check_changeable()?;
+        self.check_mutable()?;
         let originals = (0..self.segments.len()).map(|index| {
             let (end, segment) = (self.end_of(index), &mut self.segments[index]);
-            let is_known = std::mem::replace(&mut segment.has_only_grown, true);
-            Original { offsets: segment.base..end, is_known, files: segment.stored_sizes() }
+            let has_only_grown = std::mem::replace(&mut segment.has_only_grown, true);
+            Original { offsets: segment.base..end, has_only_grown, files: segment.stored_sizes() }
         });
         Ok(originals.collect())
     }
 
-    /// A file of a segment, and its path; `None` when it is not what it was at the start of the round.
+    /// A file of a segment, and its path; `None` if it was changed other than by appends since the round started.
     fn original_file(&self, base: Offset, kind: FileKind) -> Result<Option<NamedFile<E>>, LogError> {
-        self.check_changeable()?;
+        self.check_mutable()?;
         let segment = &self.segments[self.segment_of(base)];
         if segment.base != base || !segment.has_only_grown {
             return Ok(None);
         }
-        Ok(Some((self.place.path(base, suffix_of(kind)), self.place.file(base, kind)?)))
+        Ok(Some((self.location.path(base, suffix_of(kind)), self.location.file(base, kind)?)))
     }
 }

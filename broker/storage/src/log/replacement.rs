@@ -1,14 +1,14 @@
-//! Putting a cleaned segment in the place of those that it was made of, as Apache Kafka does: in steps between any two of
-//! which the process or the power may go.
+//! Replaces segments by a cleaned one as Apache Kafka does, in steps that are safe against a crash or power loss at any
+//! point.
 //!
-//! 1. The new files are written under names that end in `.cleaned`, and made durable.
-//! 2. They are renamed to end in `.swap`. Once all of them are, the new segment counts.
-//! 3. The old files are renamed to end in `.deleted`, and removed later.
-//! 4. `.swap` is taken off the new ones.
+//! 1. The new files are written with the suffix `.cleaned`, and made durable.
+//! 2. They are renamed to `.swap`. The replacement is committed once all of them are.
+//! 3. The old files are renamed to `.deleted`, and removed later.
+//! 4. The suffix `.swap` is removed from the new files.
 //!
-//! Names are durable before the next step begins. A log that is opened drops what it finds of an unfinished step 2 (a
-//! `.cleaned` file of the same segment or an earlier one is there), and else goes on with step 3. While files have names on
-//! the way, they are read through handles that stay open.
+//! The directory is synced before each next step. Opening a log rolls back an unfinished step 2 (a `.cleaned` file of the
+//! same or an earlier segment exists), and otherwise continues with step 3. While the files have temporary names, they
+//! are read through handles that stay open.
 
 use std::path::{Path, PathBuf};
 
@@ -20,20 +20,20 @@ use super::retention::{Removal, ignore_missing};
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::error::StorageError;
 
-/// What the names of files end in that the cleaner is writing.
-pub(crate) const CLEANED_ENDING: &str = ".cleaned";
-const SWAP_ENDING: &str = ".swap";
-/// The files of a segment that are made anew, in the order in which they are renamed.
+/// The suffix of the files that the cleaner is writing.
+pub(crate) const CLEANED_SUFFIX: &str = ".cleaned";
+const SWAP_SUFFIX: &str = ".swap";
+/// The files of a rewritten segment, in the order in which they are renamed.
 const SUFFIXES: [&str; 4] = ["log", "index", "timeindex", "txnindex"];
 
-/// Step 2. An error has left nothing behind, unless it is not [usable](StorageError::is_log_usable).
+/// Step 2. After an error nothing is committed, unless the log is no longer [usable](StorageError::is_log_usable).
 pub(crate) async fn commit_cleaned<E: Env>(env: &E, dir: &Path, base: Offset) -> Result<(), StorageError> {
     let disk = env.disk();
     let committed = async {
-        rename_endings(disk, dir, base, CLEANED_ENDING, SWAP_ENDING).await?;
-        // What an earlier cleaning may have failed to remove would make a start drop what we commit.
+        change_suffixes(disk, dir, base, CLEANED_SUFFIX, SWAP_SUFFIX).await?;
+        // A `.cleaned` file left by an earlier cleaning would make the next start roll back this commit.
         for entry in disk.list(dir).await.map_err(StorageError::of("list", dir))? {
-            if entry.name.ends_with(CLEANED_ENDING) {
+            if entry.name.ends_with(CLEANED_SUFFIX) {
                 let path = dir.join(entry.name);
                 disk.remove_file(&path).await.map_err(StorageError::of("remove", &path))?;
             }
@@ -41,15 +41,15 @@ pub(crate) async fn commit_cleaned<E: Env>(env: &E, dir: &Path, base: Offset) ->
         sync_dir(disk, dir).await
     };
     let Err(error) = committed.await else { return Ok(()) };
-    // A start must not take it for good once the log has gone on.
+    // The next start must not treat these files as committed after the log has continued without them.
     let removed = async {
-        remove_ending(disk, dir, base, SWAP_ENDING).await?;
+        remove_with_suffix(disk, dir, base, SWAP_SUFFIX).await?;
         sync_dir(disk, dir).await
     };
     Err(if removed.await.is_ok() { error } else { error.fatal() })
 }
 
-/// Steps 3 and 4; the segment at `base` is one of those that `old` are files of.
+/// Steps 3 and 4. `old` lists the files of the replaced segments, including the one at `base`.
 pub(crate) async fn finish_committed<E: Env>(
     env: &E,
     dir: &Path,
@@ -58,20 +58,20 @@ pub(crate) async fn finish_committed<E: Env>(
 ) -> Result<(), StorageError> {
     let disk = env.disk();
     let old = Removal::new(old, 0);
-    old.hide(disk).await?;
+    old.mark_deleted(disk).await?;
     sync_dir(disk, dir).await?;
-    rename_endings(disk, dir, base, SWAP_ENDING, "").await?;
+    change_suffixes(disk, dir, base, SWAP_SUFFIX, "").await?;
     sync_dir(disk, dir).await?;
-    // Who reads them has them open.
+    // Current readers hold open handles.
     old.purge(disk).await
 }
 
 /// Removes what was written of a cleaned segment.
 pub(crate) async fn drop_cleaned<E: Env>(env: &E, dir: &Path, base: Offset) -> Result<(), StorageError> {
-    remove_ending(env.disk(), dir, base, CLEANED_ENDING).await
+    remove_with_suffix(env.disk(), dir, base, CLEANED_SUFFIX).await
 }
 
-async fn rename_endings(
+async fn change_suffixes(
     disk: &impl Disk,
     dir: &Path,
     base: Offset,
@@ -79,47 +79,52 @@ async fn rename_endings(
     to: &str,
 ) -> Result<(), StorageError> {
     for suffix in SUFFIXES {
-        let path = with_ending(dir, base, suffix, from);
-        let renamed = disk.rename(&path, &with_ending(dir, base, suffix, to)).await;
-        // Few segments have a list of aborted transactions.
+        let path = path_with_suffix(dir, base, suffix, from);
+        let renamed = disk.rename(&path, &path_with_suffix(dir, base, suffix, to)).await;
+        // Few segments have a transaction index.
         let renamed = if suffix == "txnindex" { ignore_missing(renamed) } else { renamed };
         renamed.map_err(StorageError::of("rename", &path))?;
     }
     Ok(())
 }
 
-async fn remove_ending(disk: &impl Disk, dir: &Path, base: Offset, ending: &str) -> Result<(), StorageError> {
-    for path in SUFFIXES.map(|suffix| with_ending(dir, base, suffix, ending)) {
+async fn remove_with_suffix(
+    disk: &impl Disk,
+    dir: &Path,
+    base: Offset,
+    temporary_suffix: &str,
+) -> Result<(), StorageError> {
+    for path in SUFFIXES.map(|suffix| path_with_suffix(dir, base, suffix, temporary_suffix)) {
         ignore_missing(disk.remove_file(&path).await).map_err(StorageError::of("remove", &path))?;
     }
     Ok(())
 }
 
-fn with_ending(dir: &Path, base: Offset, suffix: &str, ending: &str) -> PathBuf {
-    dir.join(format!("{:020}.{suffix}{ending}", base.0))
+fn path_with_suffix(dir: &Path, base: Offset, suffix: &str, temporary_suffix: &str) -> PathBuf {
+    dir.join(format!("{:020}.{suffix}{temporary_suffix}", base.0))
 }
 
 async fn sync_dir(disk: &impl Disk, dir: &Path) -> Result<(), StorageError> {
     disk.sync_dir(dir).await.map_err(StorageError::of("fsync", dir))
 }
 
-/// Finishes or drops what a crash has left half-way, be it ours or Apache Kafka's. Whether there was anything: then the
-/// directory has to be listed again. `.cleaned` files are left to the caller.
+/// Completes or rolls back a replacement that a crash of Ottla or Apache Kafka interrupted. Returns whether there was
+/// one; the directory must then be listed again. The caller removes `.cleaned` files.
 pub(super) async fn finish_replacement<E: Env>(
     env: &E,
     dir: &Path,
     entries: &[DirEntry],
 ) -> Result<bool, StorageError> {
     let disk = env.disk();
-    let ending_in = |ending: &'static str| {
+    let with_suffix = |temporary_suffix: &'static str| {
         entries.iter().filter_map(move |entry| {
-            let name = entry.name.strip_suffix(ending)?;
+            let name = entry.name.strip_suffix(temporary_suffix)?;
             let (stem, suffix) = name.split_once('.')?;
             Some((parse_offset(stem)?, suffix, entry))
         })
     };
-    let first_cleaned = ending_in(CLEANED_ENDING).map(|(offset, ..)| offset).min();
-    let (dropped, swaps): (Vec<_>, Vec<_>) = ending_in(SWAP_ENDING)
+    let first_cleaned = with_suffix(CLEANED_SUFFIX).map(|(offset, ..)| offset).min();
+    let (dropped, swaps): (Vec<_>, Vec<_>) = with_suffix(SWAP_SUFFIX)
         .partition(|(offset, ..)| first_cleaned.is_some_and(|first_cleaned| *offset >= first_cleaned));
     if dropped.is_empty() && swaps.is_empty() {
         return Ok(false);
@@ -128,7 +133,7 @@ pub(super) async fn finish_replacement<E: Env>(
         let path = dir.join(&entry.name);
         disk.remove_file(&path).await.map_err(StorageError::of("remove", &path))?;
     }
-    // Several, where Kafka has split a segment.
+    // There are several if Kafka has split a segment.
     let mut replaced: Option<(Offset, Offset)> = None;
     for (base, _, entry) in swaps.iter().filter(|(_, suffix, _)| *suffix == "log") {
         let end = end_of(env, &dir.join(&entry.name), *base, entry.size_bytes).await?;
@@ -136,7 +141,7 @@ pub(super) async fn finish_replacement<E: Env>(
         replaced = Some((first.min(*base), last.max(end)));
     }
     if let Some((first, end)) = replaced {
-        tracing::info!(dir = %dir.display(), %first, %end, "finish what a log cleaner has begun");
+        tracing::info!(dir = %dir.display(), %first, %end, "completing an interrupted swap of cleaned segments");
         for entry in entries {
             let Some((stem, suffix)) = entry.name.split_once('.') else { continue };
             let is_replaced = parse_offset(stem).is_some_and(|offset| offset >= first && offset < end);
@@ -148,8 +153,8 @@ pub(super) async fn finish_replacement<E: Env>(
     }
     sync_dir(disk, dir).await?;
     for (base, suffix, _) in &swaps {
-        let path = with_ending(dir, *base, suffix, SWAP_ENDING);
-        disk.rename(&path, &with_ending(dir, *base, suffix, ""))
+        let path = path_with_suffix(dir, *base, suffix, SWAP_SUFFIX);
+        disk.rename(&path, &path_with_suffix(dir, *base, suffix, ""))
             .await
             .map_err(StorageError::of("rename", &path))?;
     }
@@ -157,12 +162,12 @@ pub(super) async fn finish_replacement<E: Env>(
     Ok(true)
 }
 
-/// The offset behind the last batch of a segment, at least the one behind `base`.
+/// The offset after the last batch of a segment, at least `base + 1`.
 async fn end_of<E: Env>(env: &E, path: &Path, base: Offset, size_bytes: u64) -> Result<Offset, StorageError> {
     let file = env.disk().open(path, OpenMode::Read).map_err(StorageError::of("open", path))?;
     let mut scanner = BatchScanner::new(&file, 0, size_bytes, None);
     let mut end = base.plus(1);
-    // It was on disk for good before it had this name.
+    // The file was durable before it was renamed to `.swap`.
     while let Scanned::Batch { header, .. } = scanner.next().await.map_err(StorageError::of("read", path))? {
         end = end.max(header.next_offset());
     }

@@ -1,5 +1,4 @@
-//! Removing what is old: by time, by size, and what lies before the log's start. Only whole segments below the high
-//! watermark go.
+//! Retention by time, by size and by the log start offset. Only whole segments below the high watermark are deleted.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -16,10 +15,10 @@ use crate::pages::{Missing, Pages};
 
 /// The files of a segment, by suffix; the last two need not exist.
 pub(super) const SUFFIXES: [&str; 5] = ["log", "index", "timeindex", "txnindex", "snapshot"];
-/// Put behind the names of files that are about to go.
+/// The suffix of files that are about to be removed.
 pub(super) const DELETED_SUFFIX: &str = ".deleted";
 
-/// Files that are no longer part of a log. First [`Removal::hide`] them, then, `delay_ms` later, [`Removal::purge`].
+/// Files that are no longer part of a log. Call [`Removal::mark_deleted`] first, and [`Removal::purge`] `delay_ms` later.
 #[derive(Debug, Default)]
 #[must_use]
 pub struct Removal {
@@ -38,8 +37,8 @@ impl Removal {
         self.files.is_empty()
     }
 
-    /// Renames the files, in their order, so that the log will not find them when it is opened again.
-    pub async fn hide(&self, disk: &impl Disk) -> Result<(), StorageError> {
+    /// Renames the files to `.deleted`, in order, so that the log ignores them when it is reopened.
+    pub async fn mark_deleted(&self, disk: &impl Disk) -> Result<(), StorageError> {
         for path in &self.files {
             ignore_missing(disk.rename(path, &deleted(path)).await)
                 .map_err(StorageError::of("rename", path))?;
@@ -47,7 +46,7 @@ impl Removal {
         Ok(())
     }
 
-    /// Removes the hidden files.
+    /// Removes the renamed files.
     pub async fn purge(self, disk: &impl Disk) -> Result<(), StorageError> {
         for path in self.files.iter().map(|path| deleted(path)) {
             ignore_missing(disk.remove_file(&path).await).map_err(StorageError::of("remove", &path))?;
@@ -62,7 +61,7 @@ fn deleted(path: &Path) -> PathBuf {
     name.into()
 }
 
-/// A file that is not there needs no removal.
+/// Treats a missing file as success.
 pub(super) fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
     match result {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -75,11 +74,11 @@ pub(super) fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
 pub(crate) async fn scan_for_unset_timestamps<E: Env>(log: &impl LogAccess<E>, base: Offset) {
     let source = log.with(|log| {
         let segment = log.segments.iter().find(|segment| segment.base == base)?;
-        Some((log.place.clone(), Arc::clone(&log.config), segment.size_bytes, log.generation))
+        Some((log.location.clone(), Arc::clone(&log.config), segment.size_bytes, log.generation))
     });
-    let Some((place, config, size_bytes, generation)) = source else { return };
+    let Some((location, config, size_bytes, generation)) = source else { return };
     let range = ScanRange { base, size_bytes, end_offset: Offset(i64::MAX), verify_from: None };
-    let scan = scan_segment(&place, &config, range, |_, _| {}).await;
+    let scan = scan_segment(&location, &config, range, |_, _| {}).await;
     let has_none =
         scan.is_ok_and(|scan| scan.torn.is_none() && scan.segment.has_unset_timestamps == Some(false));
     log.with(|log| {
@@ -91,13 +90,13 @@ pub(crate) async fn scan_for_unset_timestamps<E: Env>(log: &impl LogAccess<E>, b
 }
 
 impl<E: Env> Log<E> {
-    /// Takes out the segments that `retention.ms`, `retention.bytes` or the log's start leave nothing of use in, and
-    /// moves the log's start. The active segment is rolled first when it goes too.
+    /// Removes the segments that breach `retention.ms` or `retention.bytes` or lie before the log start offset, and
+    /// advances the log start offset. If that includes the active segment, a new one is rolled first.
     ///
     /// A segment's age is that of its largest timestamp. If its records have none, or a batch's maximum timestamp is unset,
     /// it does not expire before its file's modification time does.
     pub fn delete_old_segments(&mut self, now: TimestampMs, pages: &Pages) -> Result<Removal, ReadError> {
-        self.check_changeable()?;
+        self.check_mutable()?;
         let mut count = self.count_before_log_start();
         if self.config.cleanup_policy.delete {
             count = count.max(self.count_beyond_size()).max(self.count_expired(now, pages)?);
@@ -105,10 +104,10 @@ impl<E: Env> Log<E> {
         self.remove_oldest(count).map_err(ReadError::from)
     }
 
-    /// Moves the log's start up to `offset`, which is at most the high watermark; `None` stands for that. The segments
-    /// before it go with the next [`Log::delete_old_segments`]. The log's new start.
+    /// Advances the log start offset to `offset`, which is at most the high watermark; `None` means the high watermark.
+    /// The next [`Log::delete_old_segments`] deletes the segments before it. Returns the new log start offset.
     pub fn delete_records(&mut self, offset: Option<Offset>) -> Result<Offset, ReadError> {
-        self.check_changeable()?;
+        self.check_mutable()?;
         let offset = offset.unwrap_or(self.high_watermark);
         if offset > self.high_watermark || offset.0 < 0 {
             return Err(ReadError::OffsetOutOfRange {
@@ -129,12 +128,12 @@ impl<E: Env> Log<E> {
         }
     }
 
-    /// The offset behind a segment.
+    /// The end offset of a segment.
     pub(super) fn end_of(&self, index: usize) -> Offset {
         self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base)
     }
 
-    /// Whether the segment's records may all go: they are below the high watermark, and there are any.
+    /// Whether the segment is below the high watermark, and is not an empty active segment.
     fn is_removable(&self, index: usize) -> bool {
         let is_last = index + 1 == self.segments.len();
         self.high_watermark >= self.end_of(index) && !(is_last && self.segments[index].size_bytes == 0)
@@ -152,9 +151,9 @@ impl<E: Env> Log<E> {
         (0..self.segments.len())
             .take_while(|index| {
                 let size_bytes = self.segments[*index].size_bytes;
-                let goes = self.is_removable(*index) && excess > 0 && size_bytes <= excess;
+                let is_deleted = self.is_removable(*index) && excess > 0 && size_bytes <= excess;
                 excess = excess.saturating_sub(size_bytes);
-                goes
+                is_deleted
             })
             .count()
     }
@@ -167,14 +166,14 @@ impl<E: Env> Log<E> {
             }
             let segment = &mut self.segments[index];
             let is_retained = |timestamp: i64| now.0.saturating_sub(timestamp) <= retention_ms;
-            let largest = segment.largest(&self.place, pages)?.timestamp;
+            let largest = segment.largest(&self.location, pages)?.timestamp;
             if largest >= 0 && is_retained(largest) {
                 return Ok(index);
             }
             let is_indexed =
                 if largest < 0 { Some(false) } else { segment.has_unset_timestamps.map(|has| !has) };
             // A segment usually expires by both times, and is then deleted without a scan.
-            if is_indexed != Some(true) && is_retained(segment.modified(&self.place)?.0) {
+            if is_indexed != Some(true) && is_retained(segment.modified(&self.location)?.0) {
                 return match is_indexed {
                     None => Err(ReadError::Missing(Missing::UnsetTimestamps(segment.base))),
                     Some(_) => Ok(index),
@@ -192,7 +191,7 @@ impl<E: Env> Log<E> {
         let mut files: Vec<PathBuf> = removed.iter().flat_map(|base| self.forget_segment(*base)).collect();
         if let Some(last) = removed.last() {
             self.move_log_start(self.segments[0].base);
-            // The snapshots of what stays are enough.
+            // Only the snapshots of the remaining segments are needed.
             let kept = self.snapshots.split_off(&last.plus(1));
             let old = std::mem::replace(&mut self.snapshots, kept);
             files.extend(
@@ -202,14 +201,14 @@ impl<E: Env> Log<E> {
         Ok(Removal::new(files, self.config.file_delete_delay_ms))
     }
 
-    /// Names the files of a segment, but for its snapshot.
+    /// The paths of a segment's files, except for its snapshot.
     pub(super) fn segment_files(&self, base: Offset) -> impl Iterator<Item = PathBuf> {
-        SUFFIXES[..4].iter().map(move |suffix| self.place.path(base, suffix))
+        SUFFIXES[..4].iter().map(move |suffix| self.location.path(base, suffix))
     }
 
-    /// Closes a segment's files and names them.
+    /// Closes a segment's files and returns their paths.
     pub(super) fn forget_segment(&self, base: Offset) -> Vec<PathBuf> {
-        self.place.files.close_segment(self.place.log, base);
-        SUFFIXES.iter().map(|suffix| self.place.path(base, suffix)).collect()
+        self.location.files.close_segment(self.location.log, base);
+        SUFFIXES.iter().map(|suffix| self.location.path(base, suffix)).collect()
     }
 }

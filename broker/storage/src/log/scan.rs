@@ -1,4 +1,4 @@
-//! Going through the batches of segments, for recovery and for what is derived from batches.
+//! Scans the batches of segments, for recovery and to rebuild derived state.
 
 use bytes::Bytes;
 use env::{Disk, Env};
@@ -9,15 +9,15 @@ use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::config::LogConfig;
 use crate::error::StorageError;
 use crate::producer_state::ProducerState;
-use crate::segment::{AppendedBatch, Place, Segment, file_path};
+use crate::segment::{AppendedBatch, LogLocation, Segment, file_path};
 
 /// What a scan of a segment found.
 pub(crate) struct SegmentScan {
-    /// The segment up to where the scan went, with indexes.
+    /// The scanned part of the segment, with indexes.
     pub segment: Segment,
-    /// The offset behind the last batch.
+    /// The offset after the last batch.
     pub next_offset: Offset,
-    /// Why what follows is no batch of this segment, if anything follows.
+    /// Why the remaining bytes are not a batch of this segment, if any remain.
     pub torn: Option<String>,
 }
 
@@ -26,26 +26,26 @@ pub(crate) struct SegmentScan {
 pub(crate) struct ScanRange {
     pub base: Offset,
     pub size_bytes: u64,
-    /// The scan ends before the first batch that has a record at or behind this offset.
+    /// The scan ends before the first batch that has a record at or after this offset.
     pub end_offset: Offset,
-    /// Checksums are checked of batches that have a record at or behind this offset.
+    /// The CRC is verified for batches that have a record at or after this offset.
     pub verify_from: Option<Offset>,
 }
 
 /// Scans a segment from its start; `on_batch` sees each batch (with its body if it was read).
 ///
-/// A header whose checksum is not checked may be damaged, and a log that ends where such a header says may end within a batch of
-/// its leader. So unless its count of records agrees with its offsets, the checksum is checked after all: where the next batch
-/// overlaps, where something else than a batch follows, and where the segment ends before `verify_from`.
+/// An unverified header may be corrupt, and a log that ends where such a header says may end within one of its leader's
+/// batches. So unless the header's record count matches its offsets, its CRC is verified anyway in three cases: the next
+/// batch overlaps it, invalid bytes follow it, or the segment ends before `verify_from`.
 pub(crate) async fn scan_segment<E: Env>(
-    place: &Place<E>,
+    location: &LogLocation<E>,
     config: &LogConfig,
     range: ScanRange,
     mut on_batch: impl FnMut(&BatchHeader, &Bytes),
 ) -> Result<SegmentScan, StorageError> {
-    let path = place.path(range.base, "log");
+    let path = location.path(range.base, "log");
     let mut segment = Segment::empty(range.base);
-    let file = segment.log_file(place)?;
+    let file = segment.log_file(location)?;
     let mut next_offset = range.base;
     let mut scanner = BatchScanner::new(&*file, 0, range.size_bytes, range.verify_from);
     let mut next = scanner.next().await.map_err(StorageError::of("read", &path))?;
@@ -61,11 +61,12 @@ pub(crate) async fn scan_segment<E: Env>(
         }
         next = scanner.next().await.map_err(StorageError::of("read", &path))?;
         let offset_count = i64::from(header.last_offset_delta) + 1;
-        let is_in_doubt = match &next {
-            Scanned::Batch { header: behind, .. } if behind.base_offset < header.next_offset() => {
-                // Checksums do not cover offsets. This one has moved if it would fit into the hole before it.
-                if behind.base_offset >= next_offset.plus(offset_count) {
-                    break Some(out_of_order(behind, header.next_offset()));
+        let is_suspect = match &next {
+            Scanned::Batch { header: following, .. } if following.base_offset < header.next_offset() => {
+                // The CRC does not cover the base offset. This batch's is corrupt if the batch fits into the gap before
+                // it.
+                if following.base_offset >= next_offset.plus(offset_count) {
+                    break Some(out_of_order(following, header.next_offset()));
                 }
                 true
             }
@@ -73,7 +74,7 @@ pub(crate) async fn scan_segment<E: Env>(
             Scanned::Torn { .. } => range.verify_from.is_none_or(|from| header.next_offset() < from),
             Scanned::End => range.verify_from.is_some_and(|from| header.next_offset() < from),
         };
-        if is_in_doubt && i64::from(header.record_count) != offset_count {
+        if is_suspect && i64::from(header.record_count) != offset_count {
             let mut again = BatchScanner::new(&*file, segment.size_bytes, range.size_bytes, Some(range.base));
             if let Scanned::Torn { reason } = again.next().await.map_err(StorageError::of("read", &path))? {
                 break Some(reason);
@@ -85,7 +86,7 @@ pub(crate) async fn scan_segment<E: Env>(
         on_batch(&header, &body);
         next_offset = header.next_offset();
         let batch = AppendedBatch::of(&header);
-        segment.note_batch(&batch, config);
+        segment.add_batch(&batch, config);
     };
     Ok(SegmentScan { segment, next_offset, torn })
 }
@@ -94,11 +95,11 @@ fn out_of_order(header: &BatchHeader, next_offset: Offset) -> String {
     format!("offset {} follows offset {}", header.base_offset, next_offset.plus(-1))
 }
 
-/// The producers as of `end_offset`: from the newest intact snapshot at or before it, which is named too, and the
-/// batches from there on. `segments` are base offsets and sizes, ascending; `snapshots` ascend too.
+/// Rebuilds the producer state at `end_offset` from the newest intact snapshot at or before it and the later batches.
+/// Also returns that snapshot's offset. `segments` (base offsets and sizes) and `snapshots` are sorted.
 pub(crate) async fn rebuild_producers<E: Env>(
     env: &E,
-    place: &Place<E>,
+    location: &LogLocation<E>,
     config: &LogConfig,
     segments: &[(Offset, u64)],
     snapshots: impl DoubleEndedIterator<Item = Offset>,
@@ -107,14 +108,16 @@ pub(crate) async fn rebuild_producers<E: Env>(
     let mut producers = ProducerState::default();
     let mut snapshot = None;
     for offset in snapshots.rev().skip_while(|offset| *offset > end_offset) {
-        let path = file_path(&place.dir, offset, "snapshot");
+        let path = file_path(&location.dir, offset, "snapshot");
         let contents = env.disk().read(&path).await.map_err(StorageError::of("read", &path))?;
         match ProducerState::from_snapshot(&contents) {
             Ok(state) => {
                 (producers, snapshot) = (state, Some(offset));
                 break;
             }
-            Err(error) => tracing::warn!(path = %path.display(), %error, "left a damaged snapshot aside"),
+            Err(error) => {
+                tracing::warn!(path = %path.display(), %error, "ignoring a corrupt producer snapshot; rebuilding the producer state from an older snapshot or the log")
+            }
         }
     }
     let from = snapshot.unwrap_or(Offset(0));
@@ -124,7 +127,7 @@ pub(crate) async fn rebuild_producers<E: Env>(
             continue;
         }
         let range = ScanRange { base, size_bytes, end_offset, verify_from: None };
-        scan_segment(place, config, range, |header, body| {
+        scan_segment(location, config, range, |header, body| {
             if header.base_offset >= from {
                 producers.apply(header, body);
             }

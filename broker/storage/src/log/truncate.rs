@@ -1,8 +1,8 @@
-//! Cutting the log's end off, as a follower does when its leader's log went another way.
+//! Truncates the end of a log, as a follower does when its log has diverged from the leader's.
 //!
-//! The order makes a crash at any point harmless: whole segments are hidden first, newest first, so that what recovery
-//! finds is always a prefix of the old log; only then the last segment that stays is cut. Appends are refused until that is on
-//! disk: a power loss could leave old and new batches mixed, in an order that looks right.
+//! The order makes a crash at any point harmless: whole segments are renamed to `.deleted` first, newest first, so that
+//! recovery always finds a prefix of the old log. Only then is the last remaining segment truncated. Appends are rejected
+//! until that is durable, because a power loss could leave old and new batches mixed in an order that looks valid.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use model::Offset;
 use super::corruption::{CorruptScan, scan_past_corruption};
 use super::retention::ignore_missing;
 use super::scan::{ScanRange, rebuild_producers, scan_segment};
-use super::{Condition, FAILED_FSYNC_FILE_NAME, Log, Removal, TRUNCATING_FILE_NAME};
+use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, Removal, TRUNCATING_FILE_NAME};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
 use crate::error::{LogError, StorageError};
@@ -22,33 +22,33 @@ use crate::index_file::entries;
 use crate::leader_epochs::LeaderEpochs;
 use crate::producer_state::ProducerState;
 use crate::salvage::Bounds;
-use crate::segment::{NamedFile, Place, Segment};
+use crate::segment::{LogLocation, NamedFile, Segment};
 use crate::small_file;
 
-/// A truncation that was begun.
+/// A truncation in progress.
 pub(crate) struct Truncation<E: Env> {
     env: E,
-    place: Place<E>,
+    location: LogLocation<E>,
     config: Arc<LogConfig>,
     end_offset: Offset,
-    /// What stays, by base offset and size; empty when the log starts anew.
+    /// The base offsets and sizes of the remaining segments; empty for a full truncation.
     segments: Vec<(Offset, u64)>,
     snapshots: Vec<Offset>,
     removed: Vec<PathBuf>,
 }
 
-/// What the rest of the log turned out to be.
+/// The rebuilt state of the remaining log.
 pub(crate) struct Truncated {
     last: Option<(CorruptScan, Vec<AbortedTransaction>)>,
     producers: ProducerState,
 }
 
 impl<E: Env> Log<E> {
-    /// Begins to cut off everything from `offset` on; `None` when there is nothing.
+    /// Starts truncating to `offset`; `None` if there are no records to remove.
     pub(crate) fn begin_truncate_to(&mut self, offset: Offset) -> Result<Option<Truncation<E>>, LogError> {
         if offset >= self.log_end_offset {
             mistakes::inject!(EpochWithoutRecordsIsKept => return Ok(None));
-            // A leader that wrote nothing leaves its epoch behind.
+            // Removes the epoch of a leader that wrote nothing.
             self.unsynced.epochs |= self.epochs.truncate_to(self.log_end_offset);
             return Ok(None);
         }
@@ -64,7 +64,7 @@ impl<E: Env> Log<E> {
         Ok(Some(truncation))
     }
 
-    /// Begins to cut off everything and to start anew at `offset`.
+    /// Starts deleting all records, to restart the log at `offset`.
     pub(crate) fn begin_truncate_fully(&mut self, offset: Offset) -> Result<Truncation<E>, LogError> {
         let truncation = self.begin_truncation(offset, 0)?;
         self.segments.push(Segment::empty(offset));
@@ -79,11 +79,11 @@ impl<E: Env> Log<E> {
     }
 
     fn begin_truncation(&mut self, offset: Offset, kept: usize) -> Result<Truncation<E>, LogError> {
-        self.check_changeable()?;
+        self.check_mutable()?;
         if let Some(last) = kept.checked_sub(1) {
-            self.segments[last].write_aborted(&self.place)?;
+            self.segments[last].write_aborted(&self.location)?;
         }
-        self.condition = Condition::Truncating;
+        self.state = LogState::Truncating;
         self.generation += 1;
         let removed = self.segments.split_off(kept);
         let removed = removed.iter().rev().flat_map(|segment| self.forget_segment(segment.base));
@@ -95,7 +95,7 @@ impl<E: Env> Log<E> {
         self.unsynced_base = self.unsynced_base.min(self.segments.last().map_or(offset, |last| last.base));
         Ok(Truncation {
             env: self.env.clone(),
-            place: self.place.clone(),
+            location: self.location.clone(),
             config: Arc::clone(&self.config),
             end_offset: offset,
             segments: self.segments.iter().map(|segment| (segment.base, segment.size_bytes)).collect(),
@@ -104,10 +104,10 @@ impl<E: Env> Log<E> {
         })
     }
 
-    /// The file in which a cut ends, and its path.
+    /// The log file of the last segment, and its path.
     pub(super) fn last_file(&self) -> Result<NamedFile<E>, StorageError> {
         let last = &self.segments[self.segments.len() - 1];
-        Ok((self.place.path(last.base, "log"), last.log_file(&self.place)?))
+        Ok((self.location.path(last.base, "log"), last.log_file(&self.location)?))
     }
 
     fn end_at(&mut self, offset: Offset) {
@@ -122,24 +122,25 @@ impl<E: Env> Log<E> {
         &mut self,
         result: Result<Truncated, StorageError>,
     ) -> Result<(), StorageError> {
-        self.cut(result)?;
+        self.truncate_last_segment(result)?;
         self.end_truncation(Ok(()))
     }
 
-    /// Cuts the last segment that stays, or fails the log. Answers its file, to be synced before [`Log::end_truncation`].
-    pub(crate) fn cut(
+    /// Truncates the last remaining segment, or fails the log. Returns its file, which the caller syncs before
+    /// [`Log::end_truncation`].
+    pub(crate) fn truncate_last_segment(
         &mut self,
         result: Result<Truncated, StorageError>,
     ) -> Result<NamedFile<E>, StorageError> {
         let mut must_roll = false;
         let finished = result.and_then(|truncated| {
-            let place = self.place.clone();
+            let location = self.location.clone();
             match truncated.last {
                 Some((CorruptScan { scan, corrupt, ends_corrupt, .. }, aborted)) => {
                     must_roll = ends_corrupt;
                     self.mark_corrupt(scan.segment.base, &corrupt);
-                    // A batch goes as a whole, so the log may end earlier than was asked.
-                    // What is missing before a snapshot of the producers was there, and is compacted away.
+                    // Batches are removed whole, so the log may end earlier than requested. Offsets that are missing
+                    // before a producer snapshot were compacted away.
                     let snapshot = self.snapshots.last().copied().unwrap_or_default();
                     let end = scan.next_offset.max(self.high_watermark).max(snapshot);
                     if end < self.log_end_offset {
@@ -147,14 +148,14 @@ impl<E: Env> Log<E> {
                         self.unsynced.epochs |= self.epochs.truncate_to(end);
                         self.env.expose(self);
                     }
-                    self.distrust_memory();
+                    self.write_failed_fsync_marker();
                     let active = self.active();
-                    active.cut(&place, scan.segment.size_bytes)?;
-                    corrupt.iter().for_each(|corrupt| active.checked.remove(&corrupt.bytes));
-                    active.install_indexes(&place, scan.segment)?;
-                    active.install_aborted(&place, aborted)?;
+                    active.truncate(&location, scan.segment.size_bytes)?;
+                    corrupt.iter().for_each(|corrupt| active.verified.remove(&corrupt.bytes));
+                    active.install_indexes(&location, scan.segment)?;
+                    active.install_aborted(&location, aborted)?;
                 }
-                None => *self.active() = Segment::create(&place, self.log_end_offset)?,
+                None => *self.active() = Segment::create(&location, self.log_end_offset)?,
             }
             let producers = truncated.producers;
             mistakes::inject!(TruncationKeepsProducers => let producers = self.producers.clone());
@@ -166,51 +167,51 @@ impl<E: Env> Log<E> {
             }
             Ok(file)
         });
-        let file = finished.map_err(|error| self.note_failure(error.fatal()))?;
+        let file = finished.map_err(|error| self.handle_error(error.fatal()))?;
         self.unsynced.dir = true;
         let mut batches = self.producers.entries().flat_map(|(_, producer)| &producer.batches);
         assert!(
             batches.all(|batch| batch.last_offset < self.log_end_offset),
-            "a cut off batch is remembered"
+            "the producer state has a truncated batch"
         );
         self.assert_invariants();
         Ok(file)
     }
 
-    /// Takes appends again, if the cut is on disk.
+    /// Accepts appends again, if the truncation is durable.
     pub(crate) fn end_truncation(&mut self, synced: Result<(), StorageError>) -> Result<(), StorageError> {
-        synced.map_err(|error| self.note_failure(error.fatal()))?;
-        if matches!(self.condition, Condition::Truncating) {
-            self.condition = Condition::Good;
+        synced.map_err(|error| self.handle_error(error.fatal()))?;
+        if matches!(self.state, LogState::Truncating) {
+            self.state = LogState::Healthy;
         }
         Ok(())
     }
 }
 
 impl<E: Env> Truncation<E> {
-    /// Hides what goes, for good, and finds out what the rest is. The hidden files may be purged at once.
+    /// Durably deletes the truncated segments, and rebuilds the state of the remaining log.
     pub async fn run(&self) -> Result<Truncated, StorageError> {
         let disk = self.env.disk();
-        let flushed = self.place.dir.join(flushed_offset::FILE_NAME);
+        let flushed = self.location.dir.join(flushed_offset::FILE_NAME);
         ignore_missing(disk.remove_file(&flushed).await).map_err(StorageError::of("remove", &flushed))?;
         if !self.segments.is_empty() {
             // Without it, a power loss in the middle looks like corruption, which a repair or the next truncation removes.
-            let _ = disk.open(&self.place.dir.join(TRUNCATING_FILE_NAME), OpenMode::Create);
+            let _ = disk.open(&self.location.dir.join(TRUNCATING_FILE_NAME), OpenMode::Create);
         }
         let removal = Removal::new(self.removed.clone(), 0);
-        removal.hide(disk).await?;
-        disk.sync_dir(&self.place.dir).await.map_err(StorageError::of("fsync", &self.place.dir))?;
+        removal.mark_deleted(disk).await?;
+        disk.sync_dir(&self.location.dir).await.map_err(StorageError::of("fsync", &self.location.dir))?;
         removal.purge(disk).await?;
         let Some((base, size_bytes)) = self.segments.last().copied() else {
             return Ok(Truncated { last: None, producers: ProducerState::default() });
         };
         let range = ScanRange { base, size_bytes, end_offset: self.end_offset, verify_from: None };
-        let (env, place, config, end) = (&self.env, &self.place, &*self.config, self.end_offset);
+        let (env, location, config, end) = (&self.env, &self.location, &*self.config, self.end_offset);
         let producers_at = |offset| {
             let snapshots = self.snapshots.iter().copied();
-            rebuild_producers(env, place, config, &self.segments, snapshots, offset)
+            rebuild_producers(env, location, config, &self.segments, snapshots, offset)
         };
-        let (last, producers) = match scan_segment(place, config, range, |_, _| {}).await {
+        let (last, producers) = match scan_segment(location, config, range, |_, _| {}).await {
             Ok(scan) if scan.torn.is_none() => {
                 let last =
                     CorruptScan { scan, corrupt: Vec::new(), ends_corrupt: false, ends_unreadable: false };
@@ -222,24 +223,24 @@ impl<E: Env> Truncation<E> {
                 let (end_offset, epochs) = (Offset(i64::MAX), &LeaderEpochs::default());
                 let bounds =
                     Bounds { base, size_bytes, end_offset, batch_end: None, epochs, epochs_end: base };
-                let last = scan_past_corruption((place, config), bounds, (end, end), |header, body| {
+                let last = scan_past_corruption((location, config), bounds, (end, end), |header, body| {
                     producers.apply(header, body);
                 });
                 (last.await?, producers)
             }
         };
-        let aborted = small_file::read(&self.env, &self.place.path(base, "txnindex")).await?;
+        let aborted = small_file::read(&self.env, &self.location.path(base, "txnindex")).await?;
         let mut aborted = entries(base, &aborted.unwrap_or_default());
         aborted.retain(|transaction: &AbortedTransaction| transaction.last_offset < self.end_offset);
         Ok(Truncated { last: Some((last, aborted)), producers })
     }
 
-    /// Waits until the cut is on disk. Not a whole flush, which needs room.
+    /// Waits until the truncation is durable. This is not a full flush, which needs free disk space.
     pub async fn sync(&self, (path, file): NamedFile<E>) -> Result<(), StorageError> {
         file.sync().await.map_err(StorageError::of("fsync", &path))?;
-        // If it stays, the next process does some work in vain.
-        let _ = self.env.disk().remove_file(&self.place.dir.join(FAILED_FSYNC_FILE_NAME)).await;
-        let _ = self.env.disk().remove_file(&self.place.dir.join(TRUNCATING_FILE_NAME)).await;
+        // A marker that stays only causes the next process some unnecessary work.
+        let _ = self.env.disk().remove_file(&self.location.dir.join(FAILED_FSYNC_FILE_NAME)).await;
+        let _ = self.env.disk().remove_file(&self.location.dir.join(TRUNCATING_FILE_NAME)).await;
         Ok(())
     }
 }

@@ -1,20 +1,20 @@
-//! The names of partition directories: `topic-0`, and what they become when they leave use.
+//! The names of partition directories: `topic-0`, and their suffixed forms when they are not in use.
 
 use model::{PartitionIndex, TopicPartition, Uuid, validate_topic_name};
 
 /// The longest name that file systems take, in bytes.
 const NAME_BYTES_MAX: usize = 255;
 
-/// What a partition directory is there for.
+/// The state of a partition directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PartitionDirState {
     /// The log in use.
     Current,
     /// `-delete`: to be removed.
     Deleted,
-    /// `-future`: a replica on its way here from another directory of the node.
+    /// `-future`: a replica that is being moved here from another log directory of the node.
     Future,
-    /// `-stray`: was here, but the cluster no longer assigns it to this node.
+    /// `-stray`: the cluster no longer assigns the partition to this node.
     Stray,
 }
 
@@ -36,9 +36,9 @@ impl PartitionDirState {
 pub struct PartitionDir {
     /// The name within the log directory.
     pub name: String,
-    /// The partition. Of retired ones the topic may be cut off at its end.
+    /// The partition. In a retired directory, the topic name may be truncated.
     pub partition: TopicPartition,
-    /// What it is there for.
+    /// The state that its suffix indicates.
     pub state: PartitionDirState,
 }
 
@@ -65,8 +65,8 @@ impl PartitionDir {
         Some(PartitionDir { name: name.to_owned(), partition, state })
     }
 
-    /// The directory that a partition's becomes when it leaves use: the topic cut off where the name would be too long,
-    /// and `unique` to keep several apart. `state` is not `Current`.
+    /// The name of a partition's directory when it is not in use. The topic name is truncated if necessary, and `unique`
+    /// distinguishes several of them. `state` must not be `Current`.
     pub fn retired(at: &TopicPartition, state: PartitionDirState, unique: Uuid) -> PartitionDir {
         assert_ne!(state, PartitionDirState::Current, "a retired partition is not current");
         let unique = u128::from_be_bytes(unique.0);

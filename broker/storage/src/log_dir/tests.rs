@@ -15,7 +15,7 @@ async fn open<E: Env>(env: &E, dir: &Path) -> LogDir<E> {
 }
 
 #[test]
-fn only_its_own_node_gets_a_directory_and_only_once() {
+fn only_the_owning_node_can_open_and_lock_a_directory() {
     with_machine(|env, dir| async move {
         let refused = |node, cluster| {
             let (env, dir) = (env.clone(), dir.clone());
@@ -32,7 +32,7 @@ fn only_its_own_node_gets_a_directory_and_only_once() {
         assert!(matches!(refused(NodeId(1), None).await, LogDirError::Locked(_)));
         let directory_id = log_dir.directory_id();
         drop(log_dir);
-        assert_eq!(open(&env, &dir).await.directory_id(), directory_id, "an id once given is kept");
+        assert_eq!(open(&env, &dir).await.directory_id(), directory_id, "an assigned id is kept");
         fs::write(dir.join("meta.properties"), "version=1").unwrap();
         assert!(matches!(refused(NodeId(1), None).await, LogDirError::File(FileError::Damaged { .. })));
     });
@@ -73,7 +73,7 @@ fn a_partition_is_retired_and_removed() {
 }
 
 #[test]
-fn checkpoints_are_replaced_and_damage_is_named() {
+fn checkpoints_are_replaced_and_corruption_is_reported() {
     with_machine(|env, dir| async move {
         formatted(&env, &dir, None).await;
         let log_dir = open(&env, &dir).await;

@@ -59,7 +59,7 @@ fn timestamps_have_bounds_on_both_sides() {
 }
 
 #[test]
-fn compacted_topics_want_keys() {
+fn compacted_topics_require_keys() {
     let config =
         LogConfig { cleanup_policy: CleanupPolicy { delete: false, compact: true }, ..LogConfig::default() };
     assert_eq!(code(&batch(&[1], Some(b"key"), Compression::Lz4), &config), ErrorCode::None);
@@ -80,19 +80,19 @@ fn large_records_are_checked_in_steps() {
             builder.push(NOW, Some(b"key"), Some(&vec![0; value_bytes]), &[]);
             let records = builder.build();
             let config = LogConfig { max_message_bytes: 10 << 20, ..config.clone() };
-            let at_once = ProducedBatch::validate(&records, 9, &config, NOW);
-            let is_large = matches!(at_once, Err(AppendError::LargeRecords));
-            assert_eq!(is_large, value_bytes > records::PAUSE_BYTES, "{codec:?} {at_once:?}");
+            let inline = ProducedBatch::validate(&records, 9, &config, NOW);
+            let is_large = matches!(inline, Err(AppendError::LargeRecords));
+            assert_eq!(is_large, value_bytes > records::PAUSE_BYTES, "{codec:?} {inline:?}");
 
             let mut check = Box::pin(ProducedBatch::check(&records, 9, &config, NOW, 8 << 20));
             let mut step_count = 0;
-            let checked = loop {
+            let verified = loop {
                 step_count += 1;
-                if let Some(checked) = check.as_mut().now_or_never() {
-                    break checked;
+                if let Some(verified) = check.as_mut().now_or_never() {
+                    break verified;
                 }
             };
-            let code = checked.map_or_else(|error| error.code(), |_| ErrorCode::None);
+            let code = verified.map_or_else(|error| error.code(), |_| ErrorCode::None);
             assert_eq!(code, expected, "{codec:?} of {value_bytes} bytes");
             if codec != Compression::Snappy {
                 assert!(step_count >= value_bytes / (2 * records::PAUSE_BYTES), "{step_count} steps");
@@ -102,7 +102,7 @@ fn large_records_are_checked_in_steps() {
 }
 
 #[test]
-fn another_codec_keeps_records_and_producer() {
+fn recompression_keeps_records_and_producer() {
     let mut builder = BatchBuilder::new().producer(model::ProducerId(5), model::ProducerEpoch(2), 11);
     builder.push(TimestampMs(900_000), Some(b"k"), None, &[]);
     builder.push(TimestampMs(800_000), None, Some(b"v"), &[]);
@@ -133,7 +133,7 @@ fn log_append_time_replaces_timestamps_without_bounds() {
 }
 
 #[test]
-fn transactional_batches_are_refused_by_name() {
+fn transactional_batches_are_rejected_with_invalid_txn_state() {
     let mut builder =
         BatchBuilder::new().producer(model::ProducerId(5), model::ProducerEpoch(2), 0).transactional(true);
     builder.push(NOW, None, None, &[]);

@@ -1,12 +1,12 @@
-//! Producer snapshot files, version 1: what is known of each producer as of the offset that names the file.
+//! Producer snapshot files, version 1: the state of each producer at the offset in the file name.
 //!
 //! Layout, big-endian: version int16 = 1, CRC-32C of what follows it, count int32, then 46 bytes a producer: id int64,
 //! epoch int16, last sequence int32, last offset int64, offset delta int32, timestamp int64, coordinator epoch int32,
 //! first offset of the open transaction int64 (-1 for none).
 //!
-//! Apache Kafka keeps the last batch of a producer alone, and so refuses a retry of an earlier one after a restart; its client
-//! then writes it again. Here the batches before the last one are entries of their own, oldest first. Apache Kafka, which
-//! takes the last entry of a producer for its state, reads such a file as its own.
+//! Apache Kafka stores only a producer's last batch, so after a restart it rejects a retry of an earlier one, which its
+//! client then writes again. Here the earlier batches have their own entries, oldest first. Apache Kafka can read such a
+//! file, because it uses the last entry of each producer.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -25,10 +25,10 @@ const ENTRY_BYTES: usize = 46;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotError {
     /// Longer or shorter than its count of entries says.
-    #[error("producer snapshot has {0} bytes, which its entries do not fill")]
+    #[error("producer snapshot has {0} bytes, which does not match its entry count")]
     Size(usize),
     /// Not version 1.
-    #[error("producer snapshot has version {0}")]
+    #[error("producer snapshot has unsupported version {0}")]
     Version(i16),
     /// The checksum does not match.
     #[error("producer snapshot has a wrong checksum")]
@@ -93,7 +93,7 @@ impl ProducerState {
             let transaction = entry.get_i64();
             let earlier = producers.remove(&id).filter(|earlier| earlier.epoch == epoch);
             let mut batches = VecDeque::new();
-            // A producer known by a marker alone has no batch.
+            // A producer that has only written a marker has no batch.
             if last_offset.0 >= 0 {
                 batches = earlier.map(|earlier| earlier.batches).unwrap_or_default();
                 if batches.len() == BATCH_COUNT_MAX {

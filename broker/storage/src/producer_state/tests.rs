@@ -16,7 +16,7 @@ fn batch(base: i64, producer: i64, epoch: i16, sequence: i32, count: i32) -> Bat
     BatchHeader::parse(&builder.build()).unwrap()
 }
 
-/// Takes batches in as the leader does; answers the code, or none.
+/// Appends a batch as the leader does. Returns the first offset of a duplicate, or the error code.
 fn append(state: &mut ProducerState, batch: BatchHeader) -> Result<Option<i64>, ErrorCode> {
     match state.check(&batch) {
         Ok(Some(range)) => Ok(Some(range.first_offset().0)),
@@ -29,7 +29,7 @@ fn append(state: &mut ProducerState, batch: BatchHeader) -> Result<Option<i64>, 
 }
 
 #[test]
-fn the_last_five_batches_are_recognised_again_and_older_ones_are_out_of_order() {
+fn the_last_five_batches_are_duplicates_and_older_ones_are_out_of_order() {
     let mut state = ProducerState::default();
     for index in 0..7 {
         assert_eq!(append(&mut state, batch(100 + 2 * index, 1, 0, 2 * index as i32, 2)), Ok(None));
@@ -93,10 +93,10 @@ fn a_marker_ends_the_transaction_of_its_producer() {
     state.apply(&BatchHeader::parse(&open.build()).unwrap(), &[]);
     assert_eq!(state.first_unstable_offset(), Some(Offset(5)));
     let mut cleaned = state.clone();
-    cleaned.end_before(Offset(5));
+    cleaned.end_transactions_before(Offset(5));
     assert_eq!(cleaned.first_unstable_offset(), Some(Offset(5)));
-    cleaned.end_before(Offset(6));
-    assert_eq!(cleaned.first_unstable_offset(), None, "the cleaner was behind it, and has taken its marker");
+    cleaned.end_transactions_before(Offset(6));
+    assert_eq!(cleaned.first_unstable_offset(), None, "the cleaner has passed it and removed its marker");
     let mut marker = BatchBuilder::control()
         .base_offset(Offset(6))
         .leader_epoch(LeaderEpoch(0))
@@ -139,7 +139,7 @@ fn a_snapshot_is_byte_for_byte_kafkas() {
 
 /// The client does not know which of its batches were written when a broker stops, and sends all of them again.
 #[test]
-fn a_snapshot_knows_each_batch_that_a_retry_may_repeat() {
+fn a_snapshot_has_every_batch_that_may_be_retried() {
     let mut state = ProducerState::default();
     for sequence in 0..7 {
         append(&mut state, batch(i64::from(sequence), 1, 0, sequence, 1)).unwrap();
@@ -151,7 +151,7 @@ fn a_snapshot_knows_each_batch_that_a_retry_may_repeat() {
 }
 
 #[test]
-fn a_damaged_snapshot_is_told_from_an_intact_one() {
+fn a_corrupt_snapshot_is_detected() {
     let mut state = ProducerState::default();
     for producer in 0..3 {
         append(&mut state, batch(producer, producer, 0, 0, 1)).unwrap();
@@ -172,7 +172,7 @@ fn a_damaged_snapshot_is_told_from_an_intact_one() {
 }
 
 #[test]
-fn too_many_producers_push_out_the_idlest() {
+fn the_longest_idle_producers_are_evicted_at_the_limit() {
     let mut state = ProducerState::default();
     for producer in 0..PRODUCER_COUNT_MAX as i64 + 1 {
         let header = batch(producer, producer, 0, 0, 1);

@@ -1,4 +1,4 @@
-//! A snapshot's file while it is being written, under another name.
+//! A snapshot file that is being written under a temporary name.
 
 use std::io::IoSlice;
 use std::path::{Path, PathBuf};
@@ -8,8 +8,8 @@ use env::{Disk, Env, File, FileOf, OpenMode};
 use super::SnapshotId;
 use crate::error::StorageError;
 
-/// The bytes of a snapshot as they come, from a writer or from another node. Dropped before
-/// [`PartialSnapshot::finish`], it leaves a partial file that counts for nothing.
+/// Receives the bytes of a snapshot from a writer or from another node. If it is dropped before
+/// [`PartialSnapshot::finish`], it leaves a partial file that is ignored.
 pub struct PartialSnapshot<E: Env> {
     env: E,
     file: FileOf<E>,
@@ -34,7 +34,7 @@ impl<E: Env> PartialSnapshot<E> {
         Ok(Self { env: env.clone(), file, path, partial_path, size_bytes: 0 })
     }
 
-    /// How much of it there is.
+    /// The number of bytes written.
     pub fn size_bytes(&self) -> u64 {
         self.size_bytes
     }
@@ -48,7 +48,7 @@ impl<E: Env> PartialSnapshot<E> {
         Ok(())
     }
 
-    /// Gives the file its name; once this returns the snapshot is there, also after a power loss.
+    /// Durably renames the file to its final name.
     pub async fn finish(self) -> Result<(), StorageError> {
         self.file.sync().await.map_err(StorageError::of("sync", &self.partial_path))?;
         let disk = self.env.disk();

@@ -1,4 +1,4 @@
-//! Reads a snapshot, batch by batch, and checks all of it on the way.
+//! Reads and validates a snapshot, batch by batch.
 
 use std::path::{Path, PathBuf};
 
@@ -15,7 +15,7 @@ use crate::small_file::FileError;
 /// The largest batch that is read, compressed or not: four times what Kafka writes at most.
 const BATCH_BYTES_MAX: usize = 32 << 20;
 
-/// A snapshot being read. Only when [`SnapshotReader::next`] has answered `None` is it known to be whole.
+/// A snapshot being read. It is known to be complete only once [`SnapshotReader::next`] has returned `None`.
 pub struct SnapshotReader<E: Env> {
     file: FileOf<E>,
     path: PathBuf,
@@ -49,32 +49,32 @@ impl<E: Env> SnapshotReader<E> {
         if first_type != Some(ControlRecordType::SnapshotHeader) {
             return Err(reader.damaged("it does not start with a snapshot header"));
         }
-        reader.take_control(&records, true)?;
+        reader.apply_control_records(&records, true)?;
         Ok(reader)
     }
 
-    /// What the snapshot says before its records.
+    /// The contents of the leading control records.
     pub fn head(&self) -> &SnapshotHead {
         &self.head
     }
 
-    /// The values of the next batch of metadata records, frames included; `None` behind the footer.
+    /// The values of the next batch of metadata records, frames included; `None` after the footer.
     pub async fn next(&mut self) -> Result<Option<Vec<Bytes>>, FileError> {
         while let Some((header, records)) = self.read_batch().await? {
             if self.has_footer {
-                return Err(self.damaged("there are records behind the footer"));
+                return Err(self.damaged("there are records after the footer"));
             }
             if !header.attributes.is_control() {
                 let values = records.into_iter().map(|record| record.value);
                 let values = values.collect::<Option<_>>();
                 return values.map(Some).ok_or_else(|| self.damaged("a record has no value"));
             }
-            self.take_control(&records, false)?;
+            self.apply_control_records(&records, false)?;
         }
         if self.has_footer { Ok(None) } else { Err(self.damaged("it has no footer")) }
     }
 
-    fn take_control(&mut self, records: &[Record], is_first: bool) -> Result<(), FileError> {
+    fn apply_control_records(&mut self, records: &[Record], is_first: bool) -> Result<(), FileError> {
         for (index, record) in records.iter().enumerate() {
             let value = record.value.clone().unwrap_or_default();
             match self.control_type(record)? {
@@ -117,7 +117,7 @@ impl<E: Env> SnapshotReader<E> {
         let start = self.read(BATCH_HEADER_SIZE_BYTES).await?;
         let header = BatchHeader::parse(&start).map_err(|error| self.damaged(error))?;
         if header.size_bytes() > BATCH_BYTES_MAX {
-            return Err(self.damaged(format!("a batch has {} bytes", header.size_bytes())));
+            return Err(self.damaged(format!("a batch of {} bytes is too large", header.size_bytes())));
         }
         let batch = self.read(header.size_bytes()).await?;
         verify_crc(&batch).map_err(|error| self.damaged(error))?;

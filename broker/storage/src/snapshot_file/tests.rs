@@ -49,7 +49,7 @@ fn file_names_are_kafkas() {
 }
 
 #[test]
-fn what_is_written_is_read_back() {
+fn a_snapshot_round_trips() {
     with_machine(|env, dir| async move {
         // Some batches of small records, and one record that is larger than a batch should be.
         let mut values: Vec<Vec<u8>> = (0..3000u32).map(|n| vec![n as u8; 1000]).collect();
@@ -72,19 +72,22 @@ fn any_damage_is_found() {
             let mut bad = good.clone();
             bad[position] ^= 0x10;
             fs::write(&path, &bad).unwrap();
-            // Base offset's neighbour, the leader epoch, is covered by no checksum and not used.
+            // The leader epoch is not covered by the CRC, and is not used.
             let is_epoch = records::Batches::new(&good).any(|batch| {
                 let start = batch.unwrap().position + 12;
                 (start..start + 4).contains(&position)
             });
             assert_eq!(read(&env, &path).await.is_err(), !is_epoch, "at {position}");
         }
-        for cut in 0..good.len() {
-            fs::write(&path, &good[..cut]).unwrap();
-            assert!(matches!(read(&env, &path).await, Err(FileError::Damaged { .. })), "cut at {cut}");
+        for length in 0..good.len() {
+            fs::write(&path, &good[..length]).unwrap();
+            assert!(
+                matches!(read(&env, &path).await, Err(FileError::Damaged { .. })),
+                "truncated at {length}"
+            );
         }
         fs::write(&path, good.repeat(2)).unwrap();
-        assert!(read(&env, &path).await.is_err(), "bytes behind the footer");
+        assert!(read(&env, &path).await.is_err(), "bytes after the footer");
         let batches: Vec<_> = records::Batches::new(&good).map(|batch| batch.unwrap().bytes).collect();
         fs::write(&path, [batches[0], batches[2]].concat()).unwrap();
         assert!(read(&env, &path).await.is_err(), "a batch is missing");
@@ -94,7 +97,7 @@ fn any_damage_is_found() {
 }
 
 #[test]
-fn an_unfinished_snapshot_counts_for_nothing_and_old_ones_go() {
+fn partial_snapshots_are_ignored_and_old_ones_are_removed() {
     with_machine(|env, dir| async move {
         let id = |offset| SnapshotId { end_offset: Offset(offset), epoch: LeaderEpoch(1) };
         assert_eq!(list_snapshots(&env, &dir.join("missing")).await.unwrap(), []);

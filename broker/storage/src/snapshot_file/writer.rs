@@ -14,8 +14,8 @@ use crate::error::StorageError;
 /// A batch is closed once it has this many bytes.
 const BATCH_BYTES: usize = 1 << 20;
 
-/// A snapshot being written. Dropped before [`SnapshotWriter::finish`], it leaves a partial file that counts for
-/// nothing.
+/// A snapshot being written. If it is dropped before [`SnapshotWriter::finish`], it leaves a partial file that is
+/// ignored.
 pub struct SnapshotWriter<E: Env> {
     file: PartialSnapshot<E>,
     id: SnapshotId,
@@ -73,7 +73,7 @@ impl<E: Env> SnapshotWriter<E> {
         Ok(())
     }
 
-    /// Closes the snapshot; once this returns it is there, also after a power loss. Answers its size in bytes.
+    /// Completes the snapshot and makes it durable. Returns its size in bytes.
     pub async fn finish(mut self) -> Result<u64, StorageError> {
         if !self.data.is_empty() {
             self.write_data().await?;

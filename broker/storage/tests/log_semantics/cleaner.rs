@@ -1,8 +1,8 @@
-//! Logs that are cleaned, case by case.
+//! Individual cases of log cleaning.
 
 use std::collections::BTreeSet;
 
-use ottla_storage::{CleanerConfig, CleanupPolicy, Dirt};
+use ottla_storage::{CleanerConfig, CleanupPolicy, Dirtiness};
 use records::{Batches, DECOMPRESSED_BYTES_MAX, RecordIter};
 
 use super::*;
@@ -24,7 +24,7 @@ impl TestLog {
         ottla_storage::clean(&self.env, &self.log, &CleanerConfig::default()).await
     }
 
-    async fn dirt(&self, now: i64) -> Option<Dirt> {
+    async fn dirt(&self, now: i64) -> Option<Dirtiness> {
         ottla_storage::dirt(&self.log, TimestampMs(now)).await.unwrap()
     }
 
@@ -82,7 +82,7 @@ fn a_batch_whose_records_are_out_of_order_is_left_as_it_is() {
 
 /// `log.cleaner.io.max.bytes.per.second` counts what is read, twice, and what is written.
 #[test]
-fn the_cleaner_takes_its_time() {
+fn the_cleaner_is_throttled() {
     simulate(|env| async move {
         let log = open(&env, &compacted(), START, false).await;
         for round in 0..100 {
@@ -100,7 +100,7 @@ fn the_cleaner_takes_its_time() {
 }
 
 #[test]
-fn a_tombstone_goes_after_what_it_deletes_and_after_its_time() {
+fn a_tombstone_is_removed_after_its_key_and_its_delete_horizon() {
     simulate(|env| async move {
         let config = LogConfig { delete_retention_ms: 60_000, ..compacted() };
         let log = open(&env, &config, START, false).await;
@@ -123,20 +123,20 @@ fn a_tombstone_goes_after_what_it_deletes_and_after_its_time() {
 }
 
 #[test]
-fn a_log_is_due_by_its_share_of_dirt_or_when_a_record_waits_too_long() {
+fn cleaning_is_due_by_dirty_ratio_or_max_compaction_lag() {
     simulate(|env| async move {
         let config = LogConfig { compaction_lag_max_ms: 10_000, compaction_lag_min_ms: 100, ..compacted() };
         let log = open(&env, &config, START, false).await;
         log.put("a", Some("1"), 1_000).await;
-        assert_eq!(log.dirt(5_000).await, None, "there is an active segment only");
+        assert_eq!(log.dirt(5_000).await, None, "there is only an active segment");
         log.log.lock().roll().unwrap();
-        assert_eq!(log.dirt(1_050).await, None, "it is too young");
-        assert_eq!(log.dirt(1_100).await, Some(Dirt { ratio: 1.0, is_due: true }));
+        assert_eq!(log.dirt(1_050).await, None, "within min.compaction.lag.ms");
+        assert_eq!(log.dirt(1_100).await, Some(Dirtiness { ratio: 1.0, is_due: true }));
         assert!(log.clean().await.unwrap());
         log.put("a", Some("2"), 1_000).await;
         log.log.lock().roll().unwrap();
-        assert_eq!(log.dirt(5_000).await, Some(Dirt { ratio: 0.5, is_due: false }));
-        assert_eq!(log.dirt(11_001).await, Some(Dirt { ratio: 0.5, is_due: true }));
+        assert_eq!(log.dirt(5_000).await, Some(Dirtiness { ratio: 0.5, is_due: false }));
+        assert_eq!(log.dirt(11_001).await, Some(Dirtiness { ratio: 0.5, is_due: true }));
         let config = LogConfig { cleanup_policy: CleanupPolicy { delete: true, compact: false }, ..config };
         log.log.lock().set_config(Arc::new(config));
         assert_eq!(log.dirt(11_001).await, None);
@@ -144,7 +144,7 @@ fn a_log_is_due_by_its_share_of_dirt_or_when_a_record_waits_too_long() {
 }
 
 #[test]
-fn a_damaged_log_is_not_cleaned_and_loses_nothing() {
+fn a_corrupt_log_is_not_cleaned_and_loses_nothing() {
     simulate(|env| async move {
         let log = open(&env, &compacted(), START, false).await;
         for _ in 0..3 {
@@ -161,9 +161,9 @@ fn a_damaged_log_is_not_cleaned_and_loses_nothing() {
     });
 }
 
-/// What Apache Kafka leaves when it ends in the middle of putting a cleaned segment in place.
+/// The files that Apache Kafka leaves when it crashes while swapping in a cleaned segment.
 #[test]
-fn what_a_cleaner_has_left_half_way_is_finished_or_dropped() {
+fn an_interrupted_swap_is_completed_or_rolled_back() {
     simulate(|env| async move {
         let log = open(&env, &compacted(), START, false).await;
         for _ in 0..3 {

@@ -1,4 +1,4 @@
-//! Records that the disk does not give back as they were written.
+//! Detection and repair of corrupt records.
 
 use ottla_storage::Unrecoverable::Keep;
 use ottla_storage::{LeaderEpochs, MendError};
@@ -8,17 +8,17 @@ use super::*;
 
 const LOG: &str = "00000000000000000000.log";
 
-/// Three batches of three records by an earlier process, and one of this one; the first byte of the second batch's records is
-/// another one, or all of its header behind the offset.
-async fn damaged(env: &SimEnv, damages_header: bool) -> TestLog {
+/// Three batches of three records from an earlier process, and one from this process. The second batch is corrupt: either
+/// the first byte of its records, or its length and last offset delta.
+async fn corrupt_log(env: &SimEnv, corrupts_header: bool) -> TestLog {
     let log = open(env, &config(), START, false).await;
     for _ in 0..3 {
         log.append(&[1, 2, 3]).await;
     }
     let checkpoint = log.close().await;
     let batch_bytes = contents(env, LOG).await.len() as u64 / 3;
-    match damages_header {
-        // A length that leads to the third batch's end, and the last offset of that.
+    match corrupts_header {
+        // The length and last offset now reach to the end of the third batch.
         true => {
             let length = 2 * batch_bytes as u32 - 12;
             overwrite(env, LOG, batch_bytes + 8, &length.to_be_bytes());
@@ -38,24 +38,23 @@ async fn read(log: &TestLog, offset: i64) -> Result<Option<Offset>, ReadError> {
 }
 
 #[test]
-fn nobody_gets_a_damaged_batch() {
-    for damages_header in [false, true] {
+fn a_corrupt_batch_is_never_returned() {
+    for corrupts_header in [false, true] {
         simulate(|env| async move {
-            let log = damaged(&env, damages_header).await;
+            let log = corrupt_log(&env, corrupts_header).await;
             assert_eq!(read(&log, 0).await.unwrap(), Some(Offset(0)));
-            assert!(matches!(read(&log, 3).await, Err(ReadError::Corrupt { .. })), "{damages_header}");
-            assert!(matches!(read(&log, 4).await, Err(ReadError::Corrupt { .. })), "{damages_header}");
-            assert_eq!(read(&log, 9).await.unwrap(), Some(Offset(9)), "what this process has written");
+            assert!(matches!(read(&log, 3).await, Err(ReadError::Corrupt { .. })), "{corrupts_header}");
+            assert!(matches!(read(&log, 4).await, Err(ReadError::Corrupt { .. })), "{corrupts_header}");
+            assert_eq!(read(&log, 9).await.unwrap(), Some(Offset(9)), "the batch that this process wrote");
         });
     }
 }
 
-/// Recovery begins with the segment of the last flush. It took the first damaged batch there for the end of the log, and removed
-/// what was on disk behind it.
+/// Recovery starts at the segment of the last flush. It must not treat a corrupt batch there as the end of the log.
 #[test]
-fn recovery_keeps_what_was_flushed_behind_a_damaged_batch() {
+fn recovery_keeps_flushed_records_after_a_corrupt_batch() {
     simulate(|env| async move {
-        let log = damaged(&env, false).await;
+        let log = corrupt_log(&env, false).await;
         let checkpoint = log.close().await;
         let log = open(&env, &config(), checkpoint, false).await;
         assert_eq!(log.log.lock().log_end_offset(), Offset(12));
@@ -64,7 +63,7 @@ fn recovery_keeps_what_was_flushed_behind_a_damaged_batch() {
 }
 
 /// The same batches, as another replica has them.
-async fn others(env: &SimEnv) -> Bytes {
+async fn replica_contents(env: &SimEnv) -> Bytes {
     let log = open(env, &config(), START, false).await;
     for _ in 0..3 {
         log.append(&[1, 2, 3]).await;
@@ -75,19 +74,19 @@ async fn others(env: &SimEnv) -> Bytes {
 }
 
 #[test]
-fn what_is_damaged_is_taken_from_another_replica() {
-    for damages_header in [false, true] {
+fn corrupt_batches_are_copied_from_another_replica() {
+    for corrupts_header in [false, true] {
         simulate(|env| async move {
-            let whole = others(&env).await;
+            let whole = replica_contents(&env).await;
             env.disk().remove_dir_all(Path::new(DIR)).await.unwrap();
-            let log = damaged(&env, damages_header).await;
+            let log = corrupt_log(&env, corrupts_header).await;
             assert_eq!(log.log.lock().unchecked_segment(), Some(Offset(0)));
-            // The first batch counts as soon as the next one agrees.
+            // The first batch is verified once the next one is consistent with it.
             let found = ottla_storage::check_segment(&log.log, Offset(0), u64::MAX).await;
             assert!(matches!(found, Err(ReadError::Corrupt { .. })), "{found:?}");
 
-            let nobody = |_| async { Err("there is nobody".to_owned()) };
-            let failed = ottla_storage::mend_segment(&log.log, Offset(4), Keep, nobody).await;
+            let no_replica = |_| async { Err("there is no other replica".to_owned()) };
+            let failed = ottla_storage::mend_segment(&log.log, Offset(4), Keep, no_replica).await;
             assert!(matches!(failed, Err(MendError::NoCopy { .. })), "{failed:?}");
             assert!(matches!(read(&log, 4).await, Err(ReadError::Corrupt { .. })));
 
@@ -105,25 +104,25 @@ fn what_is_damaged_is_taken_from_another_replica() {
             assert_eq!(contents(&env, LOG).await, whole);
             assert!(
                 !ottla_storage::mend_segment(&log.log, Offset(4), Keep, copy).await.unwrap(),
-                "all is well"
+                "nothing is left to repair"
             );
             assert_eq!(log.append(&[7]).await.first_offset, Offset(12));
         });
     }
 }
 
-/// What was behind the damage is compacted away on the other replica. Recovery took the hole for the end of the log, and left
-/// out all segments behind it.
+/// The records after the corrupt batch are compacted away on the other replica. Recovery must not treat the resulting gap
+/// as the end of the log.
 #[test]
-fn recovery_keeps_what_is_behind_a_mended_segment() {
+fn recovery_keeps_the_segments_after_a_repaired_one() {
     simulate(|env| async move {
-        let log = damaged(&env, false).await;
-        let from_elsewhere = |_| async {
+        let log = corrupt_log(&env, false).await;
+        let from_replica = |_| async {
             let mut batch = BatchBuilder::new().base_offset(Offset(12));
             batch.push(TimestampMs(1), Some(b"key"), None, &[]);
             Ok(batch.build())
         };
-        assert!(ottla_storage::mend_segment(&log.log, Offset(4), Keep, from_elsewhere).await.unwrap());
+        assert!(ottla_storage::mend_segment(&log.log, Offset(4), Keep, from_replica).await.unwrap());
         log.append(&[7]).await;
         log.close().await;
         let log = open(&env, &config(), START, false).await;
@@ -131,25 +130,25 @@ fn recovery_keeps_what_is_behind_a_mended_segment() {
     });
 }
 
-/// The same, and another epoch begins in the hole. A batch that stood for all of it had the epoch of its first offset: a follower
-/// that had copied it was told to cut off what is committed.
+/// As above, with another epoch starting in the gap. One batch for the whole gap would have the epoch of its first
+/// offset, and a follower that copied it would have to truncate committed records.
 #[test]
-fn what_ends_a_mended_segment_is_of_one_epoch() {
+fn the_last_batch_of_a_repaired_segment_is_within_one_epoch() {
     simulate(|env| async move {
-        let log = damaged(&env, false).await;
+        let log = corrupt_log(&env, false).await;
         let mut batch = BatchBuilder::new().base_offset(Offset(12)).leader_epoch(LeaderEpoch(9));
         batch.push(TimestampMs(1), Some(b"key"), None, &[]);
         ottla_storage::append_as_follower(&log.log, &batch.build(), &LeaderEpochs::default(), || true)
             .await
             .unwrap();
-        let from_elsewhere = |_| async {
+        let from_replica = |_| async {
             let mut batch = BatchBuilder::new().base_offset(Offset(13));
             batch.push(TimestampMs(1), Some(b"key"), None, &[]);
             Ok(batch.build())
         };
-        assert!(ottla_storage::mend_segment(&log.log, Offset(4), Keep, from_elsewhere).await.unwrap());
-        let (mended, epochs) = (contents(&env, LOG).await, log.log.lock().leader_epochs().clone());
-        let last = Batches::new(&mended).last().unwrap().unwrap().header;
+        assert!(ottla_storage::mend_segment(&log.log, Offset(4), Keep, from_replica).await.unwrap());
+        let (repaired, epochs) = (contents(&env, LOG).await, log.log.lock().leader_epochs().clone());
+        let last = Batches::new(&repaired).last().unwrap().unwrap().header;
         assert_eq!(last.next_offset(), Offset(13));
         for offset in [last.base_offset, last.last_offset()] {
             assert_eq!(epochs.epoch_of(offset), Some(last.leader_epoch), "at {offset}");
@@ -157,9 +156,9 @@ fn what_ends_a_mended_segment_is_of_one_epoch() {
     });
 }
 
-/// Checksums do not cover the offset of a batch.
+/// The CRC does not cover the base offset.
 #[test]
-fn a_batch_with_another_offset_is_damaged() {
+fn a_changed_base_offset_is_corruption() {
     for offset in [2i64, 5, 100] {
         simulate(|env| async move {
             let log = open(&env, &config(), START, false).await;
@@ -182,7 +181,7 @@ const OFFSET_LOW_BYTE: u64 = 7;
 const LAST_OFFSET_DELTA_LOW_BYTE: u64 = 26;
 const FIRST_RECORD_BYTE: u64 = 61;
 
-/// Six flushed batches of three records, of which one has another byte at `position`.
+/// Six flushed batches of three records, one of which has a changed byte at `position`.
 async fn flushed_with(env: &SimEnv, (batch, position, byte): (u64, u64, u8), is_clean: bool) -> TestLog {
     let log = open(env, &config(), START, false).await;
     for _ in 0..6 {
@@ -194,13 +193,13 @@ async fn flushed_with(env: &SimEnv, (batch, position, byte): (u64, u64, u8), is_
     open(env, &config(), checkpoint, is_clean).await
 }
 
-/// Seed 60026248. Recovery believed the header, and ended the log within one of the leader's batches: the replica could neither follow
-/// nor be mended.
+/// If recovery trusted the header, the log would end within one of the leader's batches, and the replica could neither
+/// follow nor be repaired.
 #[test]
-fn recovery_does_not_end_a_log_where_a_damaged_header_says() {
+fn recovery_does_not_take_the_log_end_from_a_corrupt_header() {
     for damage in [
         (1, LAST_OFFSET_DELTA_LOW_BYTE, 6),
-        // Just to the recovery point.
+        // Reaches exactly to the recovery point.
         (1, LAST_OFFSET_DELTA_LOW_BYTE, 14),
         (5, LAST_OFFSET_DELTA_LOW_BYTE, 0),
         (1, OFFSET_LOW_BYTE, 7),
@@ -218,9 +217,9 @@ fn recovery_does_not_end_a_log_where_a_damaged_header_says() {
     }
 }
 
-/// Also where the checkpoint is from before a cut, and so behind the log's end. Another replica has its records.
+/// Also if the checkpoint predates a truncation, and so is beyond the log end offset. Another replica has the records.
 #[test]
-fn recovery_keeps_a_last_flushed_batch_with_damaged_records() {
+fn recovery_keeps_a_last_flushed_batch_with_corrupt_records() {
     simulate(|env| async move {
         let log = flushed_with(&env, (5, FIRST_RECORD_BYTE, 0xff), false).await;
         assert_eq!(log.log.lock().log_end_offset(), Offset(18));
@@ -230,9 +229,9 @@ fn recovery_keeps_a_last_flushed_batch_with_damaged_records() {
     });
 }
 
-/// Compaction has left the hole, and a power loss has taken the sector with the next batch's offset.
+/// Compaction left the gap, and a power loss zeroed the sector with the next batch's base offset.
 #[test]
-fn recovery_keeps_a_batch_behind_a_hole_when_the_next_one_has_moved() {
+fn recovery_keeps_a_batch_after_a_gap_when_the_next_base_offset_is_corrupt() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         for offset in [10, 11] {

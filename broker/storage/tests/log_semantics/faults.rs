@@ -1,16 +1,16 @@
-//! What a log holds after something has failed half-way.
+//! The state of a log after an operation has failed partway.
 
 use super::*;
 
-/// When not all files of a new segment can be created, what is appended next goes to the old one; no later open takes the
-/// new one, which is empty, for the end of the log.
+/// If a new segment's files cannot all be created, appends continue in the old segment. Reopening must not treat the new,
+/// empty one as the end of the log.
 #[test]
 fn a_segment_that_could_not_be_created_is_not_the_end_of_the_log() {
     for (suffix, recovery_point) in ["index", "timeindex", "log"].into_iter().zip([0, 3, 2]) {
         simulate(|env| async move {
             let log = open(&env, &config(), START, false).await;
             log.append(&[1, 2]).await;
-            // A name that is taken by a directory stands for a process without file handles.
+            // A directory with the file's name simulates a process that is out of file handles.
             let taken = Path::new(DIR).join(format!("00000000000000000002.{suffix}"));
             env.disk().create_dir_all(&taken).await.unwrap();
             log.log.lock().roll().unwrap_err();
@@ -27,9 +27,9 @@ fn a_segment_that_could_not_be_created_is_not_the_end_of_the_log() {
     }
 }
 
-/// The same where an earlier version left the empty segment behind.
+/// As above, with an empty segment that an earlier release left behind.
 #[test]
-fn an_empty_segment_within_another_one_is_left_out() {
+fn an_empty_segment_within_another_one_is_dropped() {
     for (is_clean, recovery_point) in [(true, 4), (false, 4), (false, 3), (false, 0)] {
         simulate(|env| async move {
             let log = open(&env, &config(), START, false).await;
@@ -45,9 +45,9 @@ fn an_empty_segment_within_another_one_is_left_out() {
     }
 }
 
-/// Where the newest producer snapshot is lost, an older one of the same segment is not taken for the log's end.
+/// If the newest producer snapshot is lost, an older one in the same segment does not determine the log end offset.
 #[test]
-fn an_older_snapshot_does_not_say_where_the_log_ends() {
+fn an_older_snapshot_does_not_determine_the_log_end() {
     simulate(|env| async move {
         let mut checkpoint = START;
         for timestamp in [10, 20] {
@@ -62,15 +62,15 @@ fn an_older_snapshot_does_not_say_where_the_log_ends() {
         let log = open(&env, &config(), checkpoint, true).await;
         assert_eq!(log.log.lock().log_end_offset(), Offset(2));
         log.close().await;
-        assert_eq!(contents(&env, newest).await, intact, "it is made again");
+        assert_eq!(contents(&env, newest).await, intact, "the snapshot is rebuilt");
         let log = open(&env, &config(), checkpoint, true).await;
         assert_eq!(log.append(&[30]).await.first_offset, Offset(2));
     });
 }
 
-/// A damaged producer snapshot is made again, also where it was cut to the length of one without producers.
+/// Also if it was truncated to the length of an empty snapshot.
 #[test]
-fn a_damaged_snapshot_is_made_again() {
+fn a_corrupt_snapshot_is_rebuilt() {
     simulate(|env| async move {
         let now = env.wall_clock();
         let mut builder = BatchBuilder::new().producer(ProducerId(8), ProducerEpoch(0), 0);
@@ -97,9 +97,9 @@ fn a_damaged_snapshot_is_made_again() {
     });
 }
 
-/// Whoever waits for a flush may go away. What it had to make durable is made so by the next one.
+/// The future of a flush may be dropped. The next flush covers its work.
 #[test]
-fn a_flush_that_nobody_finished_is_made_good_by_the_next() {
+fn a_cancelled_flush_is_covered_by_the_next() {
     for seed in 0..20 {
         let world = World::new(seed);
         let host = world.host("node");
@@ -125,7 +125,7 @@ fn a_flush_that_nobody_finished_is_made_good_by_the_next() {
     }
 }
 
-/// A flush that there is no room for leaves the log as it is, and is tried again.
+/// A flush that fails for lack of space leaves the log usable.
 #[test]
 fn a_flush_on_a_full_disk_can_be_tried_again() {
     let world = World::new(1);
@@ -145,9 +145,10 @@ fn a_flush_on_a_full_disk_can_be_tried_again() {
     });
 }
 
-/// A follower starts anew where its leader does when that has deleted all that the follower lacks, and says so to it.
+/// A follower restarts at its leader's log start offset if the leader has deleted all that it lacks, and reports that
+/// offset.
 #[test]
-fn a_log_that_started_anew_is_there_after_a_power_loss() {
+fn a_full_truncation_survives_a_power_loss() {
     for seed in 0..20 {
         let world = World::new(seed);
         let host = world.host("node");
@@ -169,20 +170,20 @@ fn a_log_that_started_anew_is_there_after_a_power_loss() {
     }
 }
 
-/// A log with the offsets 0 to 1 and 2 to 3, which a loss of power leaves as it is.
+/// A log with two durable batches, at offsets 0 to 1 and 2 to 3.
 async fn two_batches_on_disk(env: &SimEnv) -> TestLog {
     let log = open(env, &config(), START, false).await;
     log.append(&[1, 2]).await;
     log.append(&[3, 4]).await;
     ottla_storage::flush_all(&log.log).await.unwrap();
-    // The name of the log's own parent.
+    // Makes the entry of the log's parent directory durable.
     env.disk().sync_dir(Path::new("/")).await.unwrap();
     log
 }
 
-/// Or it would be there again at offsets that are committed by then, with other records.
+/// Otherwise they would reappear at offsets that are committed by then with other records.
 #[test]
-fn what_was_cut_off_does_not_come_back_after_a_power_loss() {
+fn truncated_records_do_not_reappear_after_a_power_loss() {
     for seed in 0..20 {
         let world = World::new(seed);
         let host = world.host("node");
@@ -198,7 +199,7 @@ fn what_was_cut_off_does_not_come_back_after_a_power_loss() {
 }
 
 #[test]
-fn a_cut_that_cannot_be_synced_fails_the_log() {
+fn a_truncation_that_cannot_be_synced_fails_the_log() {
     let world = World::new(1);
     let host = world.host("node");
     world.block_on(async {
@@ -212,9 +213,9 @@ fn a_cut_that_cannot_be_synced_fails_the_log() {
     });
 }
 
-/// A follower may be made the leader in the middle of a cut.
+/// A follower may become the leader during a truncation.
 #[test]
-fn nothing_is_appended_before_a_cut_is_on_disk() {
+fn nothing_is_appended_before_a_truncation_is_durable() {
     let world = World::new(1);
     let host = world.host("node");
     world.block_on(async {
@@ -224,8 +225,8 @@ fn nothing_is_appended_before_a_cut_is_on_disk() {
         let mut builder = BatchBuilder::new();
         builder.push(TimestampMs(5), None, None, &[]);
         let batch = ProducedBatch::validate(&builder.build(), 9, &log.config, TimestampMs(5)).unwrap();
-        let mut cut = std::pin::pin!(ottla_storage::truncate_to(&log.log, Offset(2), || true));
-        while (&mut cut).now_or_never().is_none() {
+        let mut truncation = std::pin::pin!(ottla_storage::truncate_to(&log.log, Offset(2), || true));
+        while (&mut truncation).now_or_never().is_none() {
             let appended = log.log.lock().append_as_leader(&batch, LeaderEpoch(5), &Pages::default());
             assert!(matches!(appended, Err(AppendError::Truncating)), "{appended:?}");
             world.sleep(Duration::from_micros(10)).await;
@@ -234,20 +235,20 @@ fn nothing_is_appended_before_a_cut_is_on_disk() {
     });
 }
 
-/// The next process finds nothing wrong with the file, whose old end is on disk still.
+/// The next process sees a valid file, whose old end is still on disk.
 #[test]
-fn a_cut_whose_process_was_killed_is_made_durable_by_the_next() {
+fn a_truncation_interrupted_by_a_kill_is_made_durable_by_recovery() {
     for seed in 0..20 {
         let world = World::new(seed);
         let host = world.host("node");
         world.block_on(async {
             let log = two_batches_on_disk(&host.boot()).await;
             let size_bytes = log.log.lock().size_bytes();
-            let mut cut = Box::pin(ottla_storage::truncate_to(&log.log, Offset(2), || true));
-            while (&mut cut).now_or_never().is_none() && log.log.lock().size_bytes() == size_bytes {
+            let mut truncation = Box::pin(ottla_storage::truncate_to(&log.log, Offset(2), || true));
+            while (&mut truncation).now_or_never().is_none() && log.log.lock().size_bytes() == size_bytes {
                 world.sleep(Duration::from_micros(10)).await;
             }
-            drop(cut);
+            drop(truncation);
             drop(log);
             host.kill();
             drop(open(&host.boot(), &config(), START, false).await);

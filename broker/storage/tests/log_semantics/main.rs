@@ -1,4 +1,4 @@
-//! What is easy to get wrong about a log, case by case, on the simulated disk.
+//! Individual edge cases of a log, on the simulated disk.
 
 mod cleaner;
 mod damage;
@@ -40,7 +40,7 @@ struct TestLog {
     log: Mutex<Log<SimEnv>>,
 }
 
-/// Runs `test` in a world of its own.
+/// Runs `test` in its own simulated world.
 fn simulate<F: Future<Output = ()>>(test: impl FnOnce(SimEnv) -> F) {
     let world = World::new(1);
     let env = world.host("node").boot();
@@ -147,22 +147,23 @@ fn a_log_never_written_has_kafkas_files_and_opens_none_of_them() {
     });
 }
 
-/// To make thousands of partitions, and to start with them, would otherwise take as long as to make as many files.
+/// Otherwise creating or opening thousands of partitions would have to create files for each.
 #[test]
-fn a_log_has_files_and_says_whose_it_is_before_its_first_record() {
+fn files_and_topic_id_are_written_just_before_the_first_record() {
     simulate(|env| async move {
         let topic = Uuid([3; 16]);
-        let said = || async { ottla_storage::read_partition_metadata(&env, Path::new(DIR)).await.unwrap() };
+        let stored_topic_id =
+            || async { ottla_storage::read_partition_metadata(&env, Path::new(DIR)).await.unwrap() };
         let log = open(&env, &config(), START, false).await;
         log.log.lock().set_topic(topic);
-        assert_eq!(said().await, None);
+        assert_eq!(stored_topic_id().await, None);
         let mut builder = BatchBuilder::new();
         builder.push(TimestampMs(1), None, Some(b"first"), &[]);
         let batch = ProducedBatch::validate(&builder.build(), 9, &log.config, TimestampMs(1)).unwrap();
         let append = || log.log.lock().append_as_leader(&batch, LeaderEpoch(0), &Pages::default());
         assert!(matches!(append(), Err(AppendError::Missing(Missing::Files))));
         log.append(&[1]).await;
-        assert_eq!(said().await, Some(topic));
+        assert_eq!(stored_topic_id().await, Some(topic));
         assert!(append().is_ok());
     });
 }
@@ -181,15 +182,15 @@ fn a_log_without_records_leaves_nothing_behind() {
     });
 }
 
-/// A follower whose leader has deleted all records so far begins behind them: that, too, is of one topic alone.
+/// A follower whose leader has deleted all records starts after them. That start offset also belongs to one topic id.
 #[test]
-fn whose_a_log_is_it_says_before_it_begins_behind_others() {
+fn the_topic_id_is_written_before_a_full_truncation() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         log.log.lock().set_topic(Uuid([3; 16]));
         ottla_storage::truncate_fully_and_start_at(&log.log, Offset(9), || true).await.unwrap();
-        let said = ottla_storage::read_partition_metadata(&env, Path::new(DIR)).await;
-        assert_eq!(said.unwrap(), Some(Uuid([3; 16])));
+        let stored_topic_id = ottla_storage::read_partition_metadata(&env, Path::new(DIR)).await;
+        assert_eq!(stored_topic_id.unwrap(), Some(Uuid([3; 16])));
     });
 }
 
@@ -213,7 +214,7 @@ fn after_a_clean_shutdown_no_segment_stays_open() {
 }
 
 #[test]
-fn the_first_batch_is_whole_or_absent_and_later_ones_are_never_cut() {
+fn reads_return_only_whole_batches() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         for _ in 0..5 {
@@ -233,10 +234,10 @@ fn the_first_batch_is_whole_or_absent_and_later_ones_are_never_cut() {
     });
 }
 
-/// A leader that wrote nothing has an epoch where its log ends. Followers of another one ask with their last epoch, and
-/// would be told forever to cut off what is not there.
+/// A leader that wrote nothing has an epoch at its log end offset. As a follower it would fetch with that epoch, and be
+/// told forever to truncate records that do not exist.
 #[test]
-fn an_epoch_without_records_goes_with_a_truncation_at_the_end() {
+fn truncating_to_the_log_end_removes_an_epoch_without_records() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         log.append(&[1]).await;
@@ -248,9 +249,9 @@ fn an_epoch_without_records_goes_with_a_truncation_at_the_end() {
     });
 }
 
-/// A consumer goes on where its last read ended. After a truncation other batches are there.
+/// A consumer continues where its last read ended. After a truncation, other batches are at that position.
 #[test]
-fn ends_of_reads_are_forgotten_when_the_log_is_cut() {
+fn cached_read_positions_are_cleared_by_a_truncation() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         for _ in 0..4 {
@@ -268,7 +269,7 @@ fn ends_of_reads_are_forgotten_when_the_log_is_cut() {
 }
 
 #[test]
-fn damaged_indexes_are_found_out_when_used_and_rebuilt() {
+fn corrupt_indexes_are_detected_on_use_and_rebuilt() {
     simulate(|env| async move {
         let config = LogConfig { index_interval_bytes: 0, ..config() };
         for damage in [0u8, 0xff, 0x11] {
@@ -308,7 +309,7 @@ fn missing_and_oversized_indexes_are_rebuilt_on_open() {
         env.disk().remove_file(&Path::new(DIR).join(names[0])).await.unwrap();
         open(&env, &config, checkpoint, true).await.close().await;
         assert_eq!([contents(&env, names[0]).await, contents(&env, names[1]).await], intact);
-        // As a broker leaves them that maps them and is killed.
+        // As left by a killed broker that preallocates and memory-maps them.
         for name in names {
             overwrite(&env, name, 9_996, &[0; 4]);
         }
@@ -343,7 +344,7 @@ fn recovery_rebuilds_indexes_that_were_completed_after_the_last_flush() {
 }
 
 #[test]
-fn recovery_cuts_a_torn_tail_and_what_follows_it() {
+fn recovery_truncates_a_torn_tail_and_later_segments() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         log.append(&[1, 2]).await;
@@ -363,7 +364,7 @@ fn recovery_cuts_a_torn_tail_and_what_follows_it() {
 }
 
 #[test]
-fn only_segments_below_the_high_watermark_go_and_the_active_one_is_rolled() {
+fn retention_deletes_only_below_the_high_watermark_and_rolls_the_active_segment() {
     simulate(|env| async move {
         let config = LogConfig { retention_ms: Some(100), ..config() };
         let log = open(&env, &config, START, false).await;
@@ -375,9 +376,9 @@ fn only_segments_below_the_high_watermark_go_and_the_active_one_is_rolled() {
         let removal = log.retain(1_101).await;
         assert!(!removal.is_empty());
         assert_eq!((log.bases(), log.log.lock().log_start_offset()), (vec![2], Offset(2)));
-        let hidden: Vec<_> =
+        let deleted: Vec<_> =
             names(&env).await.into_iter().filter(|name| name.ends_with(".deleted")).collect();
-        assert_eq!(hidden.len(), 7, "three files each, and the second one's snapshot: {hidden:?}");
+        assert_eq!(deleted.len(), 7, "three files each, and the second one's snapshot: {deleted:?}");
         removal.purge(env.disk()).await.unwrap();
         assert!(!names(&env).await.iter().any(|name| name.ends_with(".deleted")));
         assert!(log.retain(i64::MAX).await.is_empty(), "an empty segment stays");
@@ -385,7 +386,7 @@ fn only_segments_below_the_high_watermark_go_and_the_active_one_is_rolled() {
 }
 
 #[test]
-fn a_producer_is_known_beyond_the_removal_of_its_batches() {
+fn producer_state_outlives_the_deletion_of_its_batches() {
     simulate(|env| async move {
         let config = LogConfig { retention_ms: Some(0), ..config() };
         let log = open(&env, &config, START, false).await;
@@ -409,7 +410,7 @@ fn a_producer_is_known_beyond_the_removal_of_its_batches() {
 }
 
 #[test]
-fn a_timestamp_in_the_future_keeps_its_segment_and_all_behind_it() {
+fn a_future_timestamp_retains_its_segment_and_all_later_ones() {
     simulate(|env| async move {
         let config = LogConfig { retention_ms: Some(100), ..config() };
         let log = open(&env, &config, START, false).await;
@@ -462,7 +463,7 @@ fn a_flush_is_due_by_messages_and_by_time() {
 }
 
 #[test]
-fn callers_at_the_same_time_share_a_flush() {
+fn concurrent_callers_share_a_flush() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         let mut flushes = Vec::new();
@@ -470,7 +471,7 @@ fn callers_at_the_same_time_share_a_flush() {
             let end = log.append(&[index]).await.last_offset.plus(1);
             flushes.push(ottla_storage::flush(&log.log, end));
         }
-        // The first begins when all are appended, so that it serves all.
+        // The first flush starts after all appends, so it covers all of them.
         for (index, flush) in flushes.into_iter().enumerate() {
             flush.await.unwrap();
             assert_eq!(log.log.lock().unflushed_count(), 0, "after flush {index}");
@@ -479,7 +480,7 @@ fn callers_at_the_same_time_share_a_flush() {
 }
 
 #[test]
-fn what_waits_may_run_on_any_thread() {
+fn all_futures_are_send() {
     fn is_send<T: Send>(value: T) -> T {
         value
     }
@@ -508,10 +509,10 @@ fn what_waits_may_run_on_any_thread() {
     });
 }
 
-/// A failed fsync ends the process, and the next one on the same machine sees bytes in memory that no fsync would ever
-/// write. What is acknowledged behind them must not go with them when power is lost.
+/// A failed fsync stops the process, and the next one on the same machine sees cached bytes that no fsync would ever
+/// write. A power loss must not lose them, and with them the records acknowledged later.
 #[test]
-fn what_follows_a_failed_fsync_is_durable_once_it_is_flushed() {
+fn records_after_a_failed_fsync_are_durable_once_flushed() {
     for (seed, flush_messages) in (0..40).zip([1, i64::MAX].into_iter().cycle()) {
         let world = World::new(seed);
         let host = world.host("node");
@@ -545,10 +546,9 @@ fn what_follows_a_failed_fsync_is_durable_once_it_is_flushed() {
     }
 }
 
-/// Whoever stops in the middle of a truncation has a log that is not clean: records that follow would be behind those that
-/// were to go.
+/// A log that is closed during a truncation is not clean: new records would follow those that were to be removed.
 #[test]
-fn a_truncation_that_was_given_up_is_not_closed_as_clean() {
+fn a_log_with_a_cancelled_truncation_does_not_close_cleanly() {
     let world = World::new(1);
     let host = world.host("node");
     let env = host.boot();
@@ -565,10 +565,10 @@ fn a_truncation_that_was_given_up_is_not_closed_as_clean() {
     });
 }
 
-/// A kill leaves records in memory that were never flushed. Where flushes are asked for, nobody reads them before they
-/// are: the log is open only once its end is its recovery point.
+/// A kill leaves unflushed records in the page cache. If the log is configured to flush, they must not be read before
+/// they are flushed, so opening completes only when the recovery point reaches the log end offset.
 #[test]
-fn what_is_recovered_is_flushed_where_flushes_are_asked_for() {
+fn recovered_records_are_flushed_if_the_log_is_configured_to_flush() {
     for (flush_messages, recovery_point) in [(1, Offset(2)), (i64::MAX, Offset(0))] {
         let world = World::new(1);
         let host = world.host("node");
@@ -616,7 +616,7 @@ fn the_retry_of_a_batch_waits_for_the_same_flush() {
     });
 }
 
-/// Records without timestamps do not stay for ever, and their segments are as good as others when they are opened.
+/// Records without timestamps still expire, and their indexes are valid when the log is opened.
 #[test]
 fn a_segment_without_timestamps_is_as_old_as_its_file() {
     simulate(|env| async move {
@@ -631,7 +631,7 @@ fn a_segment_without_timestamps_is_as_old_as_its_file() {
         let opened = env.wall_clock();
         let log = open(&env, &config, checkpoint, true).await;
         let index = env.disk().open(&Path::new(DIR).join("00000000000000000000.timeindex"), OpenMode::Read);
-        assert!(index.unwrap().modified().unwrap() < opened, "its indexes are not built again");
+        assert!(index.unwrap().modified().unwrap() < opened, "its indexes are not rebuilt");
         assert!(log.retain(written.0 + 1_000).await.is_empty());
         assert!(!log.retain(written.0 + 1_100).await.is_empty());
         assert_eq!(log.bases(), [1]);
@@ -640,9 +640,9 @@ fn a_segment_without_timestamps_is_as_old_as_its_file() {
     });
 }
 
-/// A leader whose log starts within a batch of a follower's may name such an end.
+/// A leader whose log starts within one of the follower's batches may report such an end offset.
 #[test]
-fn a_log_cut_within_a_batch_ends_before_that_batch() {
+fn a_log_truncated_within_a_batch_ends_before_that_batch() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         log.append(&[1, 2, 3]).await;
@@ -655,7 +655,7 @@ fn a_log_cut_within_a_batch_ends_before_that_batch() {
     });
 }
 
-/// As a leader it would let a replica keep records of the old epoch that nobody else has.
+/// Otherwise, as leader, it would let a replica keep records of the old epoch that no other replica has.
 #[test]
 fn recovery_keeps_an_epoch_that_begins_in_a_hole() {
     simulate(|env| async move {

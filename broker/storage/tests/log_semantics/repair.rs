@@ -44,7 +44,7 @@ async fn from_replica(log: &TestLog, whole: &Bytes) -> Result<bool, MendError> {
     ottla_storage::mend_segment(&log.log, Offset(0), Unrecoverable::Keep, copy).await
 }
 
-async fn alone(log: &TestLog, unrecoverable: Unrecoverable) -> Result<bool, MendError> {
+async fn without_replica(log: &TestLog, unrecoverable: Unrecoverable) -> Result<bool, MendError> {
     let copy = |_| std::future::ready(Err("there is no other replica".to_owned()));
     ottla_storage::mend_segment(&log.log, Offset(0), unrecoverable, copy).await
 }
@@ -108,7 +108,7 @@ async fn flip_and_repair(host: Host, env: SimEnv, restart: Restart, (batch, byte
     assert_eq!(log.log.lock().leader_epochs().entries(), [(LeaderEpoch(4), Offset(0))], "{case}");
     let read = read_all(&log, 0).await;
     assert!(matches!(read, Err(ReadError::Corrupt { .. })), "{case}: {read:?}");
-    let repaired = alone(&log, Unrecoverable::Keep).await;
+    let repaired = without_replica(&log, Unrecoverable::Keep).await;
     if byte >= UNPROTECTED_BYTES {
         let lost = Offset(batch as i64 * 3)..Offset(batch as i64 * 3 + 3);
         assert!(
@@ -137,7 +137,7 @@ fn a_torn_tail_is_truncated_and_corruption_before_it_is_not() {
             env.disk().open(&path("log"), OpenMode::Write).unwrap().set_size(size_bytes - 5).unwrap();
             let log = open(&env, &config(), checkpoint, false).await;
             assert_eq!(log.log.lock().log_end_offset(), END.plus(1));
-            assert!(alone(&log, Unrecoverable::Keep).await.unwrap());
+            assert!(without_replica(&log, Unrecoverable::Keep).await.unwrap());
             assert_eq!(base_offsets(&env).await, [0, 3, 6, 9, 12, 15, 18]);
         });
     }
@@ -161,7 +161,7 @@ fn accepting_the_loss_sets_only_the_corrupt_batch_aside() {
 
         let log = open(&env, &config(), log.close().await, true).await;
         assert_eq!(*log.log.lock().corrupt_segments(), [Offset(0)].into(), "a restart does not forget it");
-        assert!(alone(&log, Unrecoverable::SetAside).await.unwrap());
+        assert!(without_replica(&log, Unrecoverable::SetAside).await.unwrap());
         assert_eq!(base_offsets(&env).await, [0, 6, 9, 12, 15]);
         let saved = contents(&env, "00000000000000000003.damaged").await;
         assert_eq!(saved, corrupt[start as usize..end as usize]);
@@ -186,7 +186,7 @@ fn a_repair_restores_the_producer_of_a_corrupt_batch() {
         let checkpoint = log.close().await;
         host.flip_bits(&path("log"), LENGTH_LOW_BYTE, 1);
         let log = open(&env, &config(), checkpoint, false).await;
-        assert!(alone(&log, Unrecoverable::Keep).await.unwrap());
+        assert!(without_replica(&log, Unrecoverable::Keep).await.unwrap());
         let log = open(&env, &config(), log.close().await, true).await;
         assert!(produce(&log, 1).await.is_duplicate && produce(&log, 2).await.is_duplicate);
     });
@@ -263,7 +263,7 @@ fn arbitrary_garbage_is_never_kept_as_a_batch() {
             }
             let log = open(&env, &config(), checkpoint, false).await;
             assert_eq!(log.log.lock().log_end_offset(), END, "seed {seed}");
-            assert!(alone(&log, Unrecoverable::SetAside).await.unwrap(), "seed {seed}");
+            assert!(without_replica(&log, Unrecoverable::SetAside).await.unwrap(), "seed {seed}");
             let repaired = host.file_contents(&path("log")).unwrap();
             for batch in
                 Batches::new(&repaired).map(Result::unwrap).filter(|batch| batch.header.record_count > 0)
@@ -367,7 +367,7 @@ fn a_shortened_or_emptied_segment_loses_no_offset_and_is_repaired() {
                 assert_eq!(log.log.lock().log_end_offset(), end, "{case}");
                 let read = read_all(&log, 9).await;
                 assert!(matches!(read, Err(ReadError::Corrupt { .. })), "{case}: {read:?}");
-                let kept_alone = alone(&log, Unrecoverable::Keep).await;
+                let kept_alone = without_replica(&log, Unrecoverable::Keep).await;
                 let lost = Offset(kept as i64 * 3)..END;
                 assert!(
                     matches!(&kept_alone, Err(MendError::NoCopy { offsets, .. }) if *offsets == lost),
@@ -377,7 +377,7 @@ fn a_shortened_or_emptied_segment_loses_no_offset_and_is_repaired() {
                     assert!(from_replica(&log, &whole).await.unwrap(), "{case}");
                     assert!(host.file_contents(&path("log")).unwrap() == whole, "{case}");
                 } else {
-                    assert!(alone(&log, Unrecoverable::SetAside).await.unwrap(), "{case}");
+                    assert!(without_replica(&log, Unrecoverable::SetAside).await.unwrap(), "{case}");
                     read_all(&log, 0).await.unwrap();
                 }
                 assert!(log.log.lock().corrupt_segments().is_empty(), "{case}");
@@ -397,7 +397,7 @@ fn a_changed_leader_epoch_checkpoint_is_rebuilt_and_no_record_is_set_aside() {
                 env.disk().open(&Path::new(DIR).join("leader-epoch-checkpoint"), OpenMode::Write).unwrap();
             file.write_at(&mut [std::io::IoSlice::new(wrong.as_bytes())], 0).unwrap();
             let log = open(&env, &config(), checkpoint, true).await;
-            assert!(!alone(&log, Unrecoverable::SetAside).await.unwrap(), "{wrong:?}");
+            assert!(!without_replica(&log, Unrecoverable::SetAside).await.unwrap(), "{wrong:?}");
             assert_eq!(log.log.lock().leader_epochs().entries(), [(LeaderEpoch(4), Offset(0))], "{wrong:?}");
             assert_eq!(read_all(&log, 0).await.unwrap(), whole.len() as u64);
             assert!(host.file_contents(&path("log")).unwrap() == whole);

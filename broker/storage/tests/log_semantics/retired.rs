@@ -2,8 +2,8 @@
 
 use super::*;
 
-/// Deleting a topic renames its directory, and the next topic of that name gets a directory of the old one's name.
-/// Whatever is still to come of the old log then must not touch the new one's files, nor look like a failed disk.
+/// Deleting a topic renames its directory, and a new topic of that name reuses the path. Late operations on the old log
+/// must neither touch the new log's files nor look like a disk failure.
 #[test]
 fn a_retired_log_touches_nothing_any_more() {
     simulate(|env| async move {
@@ -54,10 +54,10 @@ fn a_retired_log_touches_nothing_any_more() {
     });
 }
 
-/// An operation that is under way when its log is retired ends well or as one on a log that is not led here, whenever
-/// that happens, and leaves the successor's files alone.
+/// An operation that is running when its log is retired either succeeds or fails with `NotLeader`, whatever the timing,
+/// and does not touch the successor's files.
 #[test]
-fn what_is_under_way_when_a_log_is_retired_leaves_its_successor_alone() {
+fn operations_running_during_retirement_do_not_touch_the_successor() {
     for (delay_us, seed) in (0..60).map(|step| (step * 100, step)) {
         let world = World::new(seed);
         let host = world.host("node");
@@ -74,7 +74,7 @@ fn what_is_under_way_when_a_log_is_retired_leaves_its_successor_alone() {
             env.disk().sync_dir(Path::new("/")).await.unwrap();
             log.close().await
         });
-        // Nothing is in memory after a boot, and the index of one segment is damaged.
+        // The page cache is empty after a boot, and the index of one segment is corrupt.
         host.lose_power();
         let env = host.boot();
         overwrite(&env, "00000000000000000010.index", 0, &[0xff; 40]);

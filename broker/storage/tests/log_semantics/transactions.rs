@@ -1,4 +1,4 @@
-//! Logs with transactions in them: the last stable offset, and the lists of aborted ones.
+//! Logs with transactions: the last stable offset and the transaction index.
 
 use model::CoordinatorEpoch;
 use ottla_storage::AbortedTransaction;
@@ -60,7 +60,7 @@ fn aborted(producer: i64, first: i64, last: i64, last_stable: i64) -> AbortedTra
 }
 
 #[test]
-fn what_is_stable_ends_where_the_first_undecided_transaction_starts() {
+fn the_last_stable_offset_is_the_start_of_the_first_undecided_transaction() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         log.append(&[1]).await;
@@ -75,9 +75,9 @@ fn what_is_stable_ends_where_the_first_undecided_transaction_starts() {
     });
 }
 
-/// The bytes are Apache Kafka's: its DumpLogSegments reads them as the entries that are written here.
+/// The format is Apache Kafka's: its DumpLogSegments reads these entries.
 #[test]
-fn aborted_transactions_are_listed_beside_the_segment_of_their_marker() {
+fn aborted_transactions_are_indexed_in_the_segment_of_their_marker() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
         log.append_in_transaction(7, 0).await;
@@ -95,7 +95,7 @@ fn aborted_transactions_are_listed_beside_the_segment_of_their_marker() {
         let field = |number: i64| number.to_be_bytes();
         assert_eq!(written, [&[0, 0][..], &field(7), &field(0), &field(2), &field(1)].concat());
 
-        // Whether it was closed or not, whether the files are there or not.
+        // The result is the same after a clean shutdown, and after a crash that left corrupt index files.
         let log = open(&env, &config(), checkpoint, true).await;
         assert_eq!(log.aborted(0).await, [first, second]);
         drop(log);
