@@ -1,6 +1,6 @@
-//! Types of configuration values, and values of them.
+//! The types of configuration values, and parsed values.
 
-/// The type of a key's values; the numbers are DescribeConfigs'.
+/// The type of a config key, numbered as in DescribeConfigs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum ConfigType {
@@ -16,7 +16,7 @@ pub enum ConfigType {
     Long = 5,
     /// A floating-point number.
     Double = 6,
-    /// Texts separated by commas.
+    /// Comma-separated strings.
     List = 7,
     /// The name of a Java class in Kafka.
     Class = 8,
@@ -25,7 +25,7 @@ pub enum ConfigType {
 }
 
 impl ConfigType {
-    /// The type with this number; `None` for 0, which stands for an unknown type, and for one that is newer.
+    /// The type with this number; `None` for 0 (unknown) and for types of a newer Kafka.
     pub fn from_id(id: i8) -> Option<Self> {
         use ConfigType::*;
         [Boolean, String, Int, Short, Long, Double, List, Class, Password]
@@ -51,7 +51,7 @@ impl ConfigType {
     /// Reads a value as Kafka does.
     ///
     /// # Errors
-    /// What the text is not, as in "not 'true' or 'false'".
+    /// The reason why the text is invalid, such as "not 'true' or 'false'".
     pub fn parse(self, text: &str) -> Result<ConfigValue, String> {
         let text = text.trim();
         let number = |_| format!("not a number of type {}", self.name());
@@ -92,7 +92,7 @@ pub enum ConfigValue {
 }
 
 impl ConfigValue {
-    /// As Kafka prints it.
+    /// Formats the value as Kafka does.
     pub fn to_text(&self) -> String {
         match self {
             ConfigValue::Boolean(value) => value.to_string(),
@@ -107,7 +107,7 @@ impl ConfigValue {
         }
     }
 
-    /// A number of any type; the largest whole ones rounded.
+    /// The value of any numeric type; very large integers are rounded.
     pub fn as_f64(&self) -> Option<f64> {
         match self {
             ConfigValue::Int(number) => Some(f64::from(*number)),
@@ -118,7 +118,7 @@ impl ConfigValue {
         }
     }
 
-    /// A whole number of any type.
+    /// The value of any integer type.
     pub fn as_i64(&self) -> Option<i64> {
         match self {
             ConfigValue::Int(number) => Some(i64::from(*number)),

@@ -1,7 +1,7 @@
-//! Kafka's error codes: answers on the wire, not errors of ours.
+//! The error codes of Kafka's protocol.
 //!
-//! Numbers and names are the protocol's; whether a client may retry, and whether it should refresh its metadata first,
-//! is what Kafka's own clients do.
+//! Numbers and names are the protocol's. Whether an error is retriable, and whether it calls for a metadata refresh,
+//! follows Kafka's Java client.
 
 macro_rules! error_codes {
     ($($code:literal $name:ident $text:literal $retriable:literal $refresh:literal;)*) => {

@@ -1,4 +1,4 @@
-//! Identifiers, epochs and offsets as types of their own, so that none is taken for another.
+//! Newtypes for identifiers, epochs and offsets, so that they cannot be confused.
 
 use std::fmt;
 
@@ -61,7 +61,7 @@ impl NodeId {
 }
 
 impl Offset {
-    /// "Not known".
+    /// An unknown offset.
     pub const UNKNOWN: Offset = Offset(-1);
 
     /// This offset moved by `delta` records.
@@ -72,7 +72,7 @@ impl Offset {
 }
 
 impl LeaderEpoch {
-    /// "Not known": the client or the file does not say.
+    /// An unknown epoch.
     pub const NONE: LeaderEpoch = LeaderEpoch(-1);
 }
 

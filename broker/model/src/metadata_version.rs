@@ -15,8 +15,8 @@ pub fn metadata_versions() -> impl DoubleEndedIterator<Item = (i16, &'static str
 /// The level for a name such as `4.0-IV1`, or the highest level of a release such as `4.0` or `4.0.2`.
 pub fn metadata_version_of_release(release: &str) -> Option<i16> {
     let release = release.match_indices('.').nth(1).map_or(release, |(patch, _)| &release[..patch]);
-    let is_meant = |name: &str| name == release || name.split('-').next() == Some(release);
-    metadata_versions().rfind(|(_, name)| is_meant(name)).map(|(level, _)| level)
+    let is_match = |name: &str| name == release || name.split('-').next() == Some(release);
+    metadata_versions().rfind(|(_, name)| is_match(name)).map(|(level, _)| level)
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use crate::PartitionIndex;
 /// The longest topic name, in bytes: Kafka leaves room for `-<partition>.<uuid>-delete` in a file name.
 pub const TOPIC_NAME_BYTES_MAX: usize = 249;
 
-/// Why Kafka refuses a topic name.
+/// Why a topic name is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidTopicName {
     /// The name is empty.
@@ -35,7 +35,7 @@ pub fn validate_topic_name(name: &str) -> Result<(), InvalidTopicName> {
     }
 }
 
-/// Whether two names differ only in `.` against `_`, which Kafka refuses because metric names would collide.
+/// Whether two names differ only in `.` versus `_`, which Kafka rejects because their metric names would collide.
 pub fn topic_names_collide(a: &str, b: &str) -> bool {
     let normal = |c: u8| if c == b'.' { b'_' } else { c };
     a.len() == b.len() && a.bytes().map(normal).eq(b.bytes().map(normal))

@@ -1,5 +1,5 @@
-//! What `server.properties` says about a node's ID, roles, directories and listeners. The broker and `ottla storage`
-//! both read them here, so that a node starts on what was formatted for it.
+//! A node's ID, roles, directories and listeners in `server.properties`. The broker and `ottla storage` share this code,
+//! so that a node starts on the directories that were formatted for it.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -37,7 +37,7 @@ pub fn node_id(properties: &Properties) -> Result<NodeId, ConfigError> {
     let (key, id) = match (given("node.id")?, given("broker.id")?) {
         (None, None) => return Err(error("node.id", "node.id is missing".to_owned())),
         (Some(node), Some(broker)) if node != broker => {
-            return Err(error("broker.id", format!("broker.id={broker} is another id than node.id={node}")));
+            return Err(error("broker.id", format!("broker.id={broker} differs from node.id={node}")));
         }
         (Some(id), _) => ("node.id", id),
         (None, Some(id)) => ("broker.id", id),
@@ -48,7 +48,7 @@ pub fn node_id(properties: &Properties) -> Result<NodeId, ConfigError> {
 /// The roles of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Roles {
-    /// A broker that is no controller.
+    /// A broker only.
     Broker,
     /// A dedicated controller.
     Controller,
@@ -96,7 +96,8 @@ impl Directories {
         Self::new(properties, key, dirs.collect())
     }
 
-    /// These log directories, which `source` names, and the `metadata.log.dir` of `properties`.
+    /// Uses the log directories `all`, which come from the key or flag `source`, and the `metadata.log.dir` of
+    /// `properties`.
     ///
     /// # Errors
     /// As [`Directories::read`].
@@ -108,7 +109,7 @@ impl Directories {
         if let Some((outer, inner)) = sorted.iter().zip(sorted.iter().skip(1)).find(|(a, b)| b.starts_with(a))
         {
             let (outer, inner) = (outer.display(), inner.display());
-            return error(format!("{source} names {outer} and {inner}; none may be in another"));
+            return error(format!("{source} names {outer} and {inner}; log directories must not be nested"));
         }
         if all.is_empty() {
             return error(format!("{source} names no directory"));

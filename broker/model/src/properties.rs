@@ -77,12 +77,12 @@ pub enum PropertiesError {
     },
 }
 
-/// What is wrong with the meaning of a configuration.
+/// A configuration that is syntactically valid but cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct ConfigError {
-    /// Where, if it is at one place.
+    /// The location of the error, if it has a single one.
     pub place: Option<Place>,
-    /// What.
+    /// The error message.
     pub message: String,
 }
 

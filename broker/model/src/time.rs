@@ -19,7 +19,7 @@ impl fmt::Display for TimestampMs {
     }
 }
 
-/// A point on a monotonic clock whose origin is arbitrary; only differences and order mean something.
+/// A point on a monotonic clock with an arbitrary origin; only differences and order are meaningful.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Instant {
     nanos: u64,

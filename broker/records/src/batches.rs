@@ -1,21 +1,21 @@
-//! The batches of a blob of records, one after the other, as views into it.
+//! Iterates over the batches in a buffer, without copying them.
 
 use crate::header::{ATTRIBUTES_POSITION, crc32c};
 use crate::{BATCH_HEADER_SIZE_BYTES, BatchError, BatchHeader};
 
-/// One whole batch within a blob.
+/// One whole batch within a buffer.
 #[derive(Clone, Copy, Debug)]
 pub struct Batch<'a> {
     /// Its header, parsed.
     pub header: BatchHeader,
     /// All its bytes, header included.
     pub bytes: &'a [u8],
-    /// Where it starts in the blob.
+    /// Its position in the buffer.
     pub position: usize,
 }
 
 impl<'a> Batch<'a> {
-    /// The batch at the start of `bytes`, of which more may follow.
+    /// Parses the batch at the start of `bytes`, which may continue after it.
     ///
     /// Errors: those of [`BatchHeader::parse`], and `Truncated` when the batch is longer than `bytes`.
     pub fn parse(bytes: &'a [u8]) -> Result<Batch<'a>, BatchError> {
@@ -40,19 +40,20 @@ impl<'a> Batch<'a> {
     }
 }
 
-/// Iterates over the batches of a blob. Ends quietly where the blob ends within a batch, as fetched data may; any other
-/// damage is an error, after which it ends. [`Batches::position`] then says how far the good batches reach.
+/// Iterates over the batches in a buffer. An incomplete last batch, as in a fetch response, ends the iteration without an
+/// error. Any other invalid batch yields an error and ends it. [`Batches::position`] then gives the end of the valid
+/// batches.
 #[derive(Clone, Debug)]
 pub struct Batches<'a> {
-    blob: &'a [u8],
+    buffer: &'a [u8],
     position: usize,
-    damaged: bool,
+    has_failed: bool,
 }
 
 impl<'a> Batches<'a> {
-    /// Over `blob`.
-    pub fn new(blob: &'a [u8]) -> Self {
-        Self { blob, position: 0, damaged: false }
+    /// Starts at the first batch of `buffer`.
+    pub fn new(buffer: &'a [u8]) -> Self {
+        Self { buffer, position: 0, has_failed: false }
     }
 
     /// The end of the last whole batch returned so far.
@@ -65,10 +66,10 @@ impl<'a> Iterator for Batches<'a> {
     type Item = Result<Batch<'a>, BatchError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.damaged {
+        if self.has_failed {
             return None;
         }
-        match Batch::parse(&self.blob[self.position..]) {
+        match Batch::parse(&self.buffer[self.position..]) {
             Ok(mut batch) => {
                 batch.position = self.position;
                 self.position += batch.bytes.len();
@@ -76,7 +77,7 @@ impl<'a> Iterator for Batches<'a> {
             }
             Err(BatchError::Truncated { .. }) => None,
             Err(error) => {
-                self.damaged = true;
+                self.has_failed = true;
                 Some(Err(error))
             }
         }

@@ -1,4 +1,4 @@
-//! Makes one batch out of records.
+//! Builds a batch from records.
 
 use bytes::Bytes;
 use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
@@ -9,10 +9,10 @@ use crate::{
     Header, LOG_OVERHEAD_SIZE_BYTES, RecordView, TimestampType, varint,
 };
 
-/// Collects records and builds their batch. New ones say: base offset 0, no leader epoch, no producer, no compression,
-/// create time.
+/// Collects records and builds their batch. The defaults are: base offset 0, no leader epoch, no producer, no
+/// compression, `CreateTime`.
 ///
-/// Callers bound what they put in by [`BatchBuilder::size_bytes`]: a batch beyond 2 GiB is a panic.
+/// Callers limit the size with [`BatchBuilder::size_bytes`]: a batch beyond 2 GiB panics.
 #[derive(Clone, Debug)]
 pub struct BatchBuilder {
     base_offset: Offset,
@@ -29,7 +29,7 @@ pub struct BatchBuilder {
     delete_horizon: Option<TimestampMs>,
     max_timestamp: TimestampMs,
     last_offset_delta: i32,
-    /// Where the batch ends, if that is not with its last record.
+    /// The batch's last offset delta, if it differs from that of its last record.
     end_offset_delta: Option<i32>,
     record_count: i32,
     records: Vec<u8>,
@@ -70,9 +70,9 @@ impl BatchBuilder {
         Self { control: true, ..Self::new() }
     }
 
-    /// A builder for what the log cleaner leaves of a batch, to be filled by [`BatchBuilder::push_view`]. Where the batch
-    /// starts and ends, its producer and its epochs stay. `delete_horizon` is the time from which its tombstones, or its
-    /// marker, may go. Error: `UnknownCodec`.
+    /// A builder for the records that the log cleaner retains of a batch, to be filled by [`BatchBuilder::push_view`].
+    /// The batch's offset range, producer and epochs are preserved. `delete_horizon` is the time from which its
+    /// tombstones or its marker may be removed. Error: `UnknownCodec`.
     pub fn remainder_of(
         header: &BatchHeader,
         delete_horizon: Option<TimestampMs>,
@@ -133,14 +133,14 @@ impl BatchBuilder {
         self
     }
 
-    /// Says whether the batch belongs to a transaction.
+    /// Sets whether the batch belongs to a transaction.
     #[must_use]
     pub fn transactional(mut self, transactional: bool) -> Self {
         self.transactional = transactional;
         self
     }
 
-    /// Appends a record behind the last one.
+    /// Appends a record at the next offset.
     pub fn push(
         &mut self,
         timestamp: TimestampMs,
@@ -157,7 +157,7 @@ impl BatchBuilder {
         self.push(timestamp, Some(&kind.to_key()), Some(value), &[]);
     }
 
-    /// Appends a record at `offset_delta` from the base offset, beyond all before it: compaction leaves gaps.
+    /// Appends a record at `offset_delta`, which must exceed all earlier ones. Gaps occur after compaction.
     pub fn push_at(
         &mut self,
         offset_delta: i32,
@@ -231,7 +231,7 @@ impl BatchBuilder {
         self.record_count == 0
     }
 
-    /// The size of the batch were it not compressed.
+    /// The uncompressed size of the batch.
     pub fn size_bytes(&self) -> usize {
         BATCH_HEADER_SIZE_BYTES + self.records.len()
     }

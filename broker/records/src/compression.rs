@@ -1,4 +1,4 @@
-//! The codecs of batches. Decompression always goes through an output limit.
+//! The compression codecs of batches. Decompression always has an output limit.
 //!
 //! Formats are those of Kafka's Java client, which every other client reads: gzip members, snappy in xerial framing,
 //! LZ4 frames with independent 64-KiB blocks and no checksum, zstd frames. Bare snappy blocks, as some clients send,
@@ -19,7 +19,7 @@ const LZ4_BLOCK_BYTES: lz4_flex::frame::BlockSize = lz4_flex::frame::BlockSize::
 /// How the records of a batch are compressed: `compression.type`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Compression {
-    /// Not at all.
+    /// No compression.
     #[default]
     None,
     /// RFC 1952.
@@ -64,7 +64,7 @@ impl Compression {
         }
     }
 
-    /// The codec of this name (`uncompressed`, as topic configurations say, is `none`).
+    /// The codec with this name. `uncompressed`, the name in topic configs, is the same as `none`.
     pub fn from_name(name: &str) -> Option<Self> {
         match name {
             "uncompressed" => Some(Compression::None),
@@ -105,10 +105,10 @@ impl Compression {
         }
     }
 
-    /// `data` decompressed, as long as that is at most `limit_bytes`. Less than four times of it is held at any time:
-    /// the output while it grows, and what the codec looks back on.
+    /// Decompresses `data` to at most `limit_bytes`. Peak memory, for the growing output and the codec's window, is less
+    /// than four times the limit.
     ///
-    /// Errors: `Decompress` for damaged data, `TooLarge` beyond the limit.
+    /// Errors: `Decompress` for corrupt data, `TooLarge` beyond the limit.
     pub fn decompress(self, data: &[u8], limit_bytes: usize) -> Result<Vec<u8>, BatchError> {
         let mut limited = LimitedOutput { codec: self, limit_bytes, output: Vec::new() };
         match self {
@@ -118,15 +118,14 @@ impl Compression {
             Compression::Lz4 => limited.read_all(lz4_flex::frame::FrameDecoder::new(data))?,
             Compression::Zstd => {
                 let decoder = zstd::stream::read::Decoder::with_buffer(data);
-                limited.read_all(decoder.map_err(|error| limited.damaged(error))?)?;
+                limited.read_all(decoder.map_err(|error| limited.corrupt(error))?)?;
             }
         }
         Ok(limited.output)
     }
 
-    /// `data` decompressed while it is read. What is held is what the codec looks back on: for zstd at most
-    /// `window_bytes_max`, for snappy a block, at most `limit_bytes`. Beyond these limits reading fails, for a block with
-    /// the kind `FileTooLarge`.
+    /// A streaming decoder for `data`. It holds only the codec's window: at most `window_bytes_max` for zstd, and one
+    /// block of at most `limit_bytes` for snappy. Reading fails beyond these limits, for a block with `FileTooLarge`.
     pub(crate) fn reader(
         self,
         data: &[u8],
@@ -139,9 +138,9 @@ impl Compression {
             Compression::Snappy => Box::new(xerial::Reader::new(data, limit_bytes)),
             Compression::Lz4 => Box::new(lz4_flex::frame::FrameDecoder::new(data)),
             Compression::Zstd => {
-                let damaged =
+                let corrupt =
                     |error: io::Error| BatchError::Decompress { codec: self, reason: error.to_string() };
-                Box::new(zstd_stream::Reader::new(data, window_bytes_max).map_err(damaged)?)
+                Box::new(zstd_stream::Reader::new(data, window_bytes_max).map_err(corrupt)?)
             }
         })
     }
@@ -165,9 +164,9 @@ struct LimitedOutput {
 
 impl LimitedOutput {
     fn read_all(&mut self, decoder: impl Read) -> Result<(), BatchError> {
-        // One byte more than allowed tells "exactly the limit" from "beyond".
+        // One extra byte distinguishes output that exceeds the limit from output that just reaches it.
         let mut decoder = decoder.take(self.limit_bytes as u64 + 1);
-        decoder.read_to_end(&mut self.output).map_err(|error| self.damaged(error))?;
+        decoder.read_to_end(&mut self.output).map_err(|error| self.corrupt(error))?;
         if self.output.len() > self.limit_bytes { Err(self.too_large()) } else { Ok(()) }
     }
 
@@ -175,7 +174,7 @@ impl LimitedOutput {
         BatchError::TooLarge { codec: self.codec, limit_bytes: self.limit_bytes }
     }
 
-    fn damaged(&self, reason: impl ToString) -> BatchError {
+    fn corrupt(&self, reason: impl ToString) -> BatchError {
         BatchError::Decompress { codec: self.codec, reason: reason.to_string() }
     }
 }

@@ -1,5 +1,5 @@
-//! Control records: the key says what the record is; the values are messages, except the one of transaction markers
-//! which brokers read while they load a log.
+//! Control records. The key holds the record's type. The values are protocol messages, except for the transaction marker,
+//! which is defined here because brokers read it while they load a log.
 
 use bytes::Buf;
 use model::CoordinatorEpoch;
@@ -9,12 +9,12 @@ use crate::BatchError;
 /// The length of a control record's key: version and type.
 pub const CONTROL_KEY_SIZE_BYTES: usize = 4;
 
-/// What a control record is.
+/// The type of a control record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ControlRecordType {
-    /// Ends a transaction that is to be forgotten.
+    /// Aborts a transaction.
     Abort,
-    /// Ends a transaction that counts.
+    /// Commits a transaction.
     Commit,
     /// First record of a quorum leader.
     LeaderChange,
@@ -26,7 +26,7 @@ pub enum ControlRecordType {
     KRaftVersion,
     /// The voters of the quorum.
     KRaftVoters,
-    /// One of a later Kafka, which readers skip.
+    /// A type of a newer Kafka, which readers skip.
     Unknown(i16),
 }
 
@@ -59,7 +59,7 @@ impl ControlRecordType {
         }
     }
 
-    /// The key that says so, in version 0.
+    /// The record key for this type, in version 0.
     pub fn to_key(self) -> [u8; CONTROL_KEY_SIZE_BYTES] {
         let id = self.id().to_be_bytes();
         [0, 0, id[0], id[1]]

@@ -1,36 +1,36 @@
-//! What can be wrong with the bytes of a batch.
+//! The errors of parsing a batch.
 
 use model::ErrorCode;
 
 use crate::Compression;
 
-/// The bytes are not a batch of magic 2 that can be read.
+/// The bytes are not a valid batch of magic 2.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BatchError {
-    /// Fewer bytes than the header or the header's length field asks for. Within a fetched or stored blob that may be
-    /// nothing worse than a cut tail.
-    #[error("{available_bytes} bytes where a record batch needs {needed_bytes}")]
+    /// Fewer bytes than a header, or than its length field requires. In fetched or stored data this may just be an
+    /// incomplete last batch.
+    #[error("truncated record batch: expected {needed_bytes} bytes, found {available_bytes}")]
     Truncated {
-        /// What the batch needs.
+        /// The required size.
         needed_bytes: usize,
-        /// What is there.
+        /// The available size.
         available_bytes: usize,
     },
     /// The length field is smaller than a batch header can be.
     #[error("record batch length {0} is smaller than a batch header")]
     Length(i32),
-    /// A message set of before Kafka 0.11.
+    /// A message set from before Kafka 0.11.
     #[error("message format {0} is older than record batches (magic 2) and is not supported")]
     OldMagic(i8),
-    /// No format of Kafka's.
+    /// Not a Kafka message format.
     #[error("unknown magic {0}")]
     Magic(i8),
-    /// CRC-32C over the attributes and all behind them does not match.
-    #[error("record batch has CRC {stored:08x} but its bytes give {computed:08x}")]
+    /// The CRC-32C, which covers everything from the attributes on, does not match.
+    #[error("record batch is corrupt: stored CRC {stored:08x}, computed CRC {computed:08x}")]
     Crc {
-        /// In the header.
+        /// The CRC in the header.
         stored: u32,
-        /// Of the bytes.
+        /// The CRC of the bytes.
         computed: u32,
     },
     /// The codec bits hold a number that no codec has.
@@ -41,7 +41,7 @@ pub enum BatchError {
     Decompress {
         /// The batch's codec.
         codec: Compression,
-        /// What the decoder says.
+        /// The error from the decoder.
         reason: String,
     },
     /// The records are larger than the caller allows once decompressed.
@@ -60,7 +60,7 @@ pub enum BatchError {
         /// What is wrong with it.
         problem: &'static str,
     },
-    /// The header's count of records is negative or bytes are left behind the last record.
+    /// The header's record count is negative, or bytes remain after the last record.
     #[error("record count {count} does not match the records of the batch")]
     Count {
         /// In the header.
@@ -72,7 +72,7 @@ pub enum BatchError {
 }
 
 impl BatchError {
-    /// What Kafka answers to a producer that sent this.
+    /// The error code that Kafka returns to a producer.
     pub fn error_code(&self) -> ErrorCode {
         match self {
             BatchError::Truncated { .. }

@@ -10,7 +10,7 @@ use crate::{Batch, BatchError, Compression};
 
 /// The base offset and length fields, which the length does not count.
 pub const LOG_OVERHEAD_SIZE_BYTES: usize = 12;
-/// The whole header, up to and with the count of records.
+/// The whole header, including the record count.
 pub const BATCH_HEADER_SIZE_BYTES: usize = 61;
 
 const LEADER_EPOCH_POSITION: usize = 12;
@@ -27,13 +27,13 @@ const TRANSACTIONAL_FLAG: i16 = 0x10;
 const CONTROL_FLAG: i16 = 0x20;
 const DELETE_HORIZON_FLAG: i16 = 0x40;
 
-/// Whose clock a record's timestamp is from: `message.timestamp.type`.
+/// The source of a record's timestamp: `message.timestamp.type`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum TimestampType {
-    /// The producer's.
+    /// Set by the producer.
     #[default]
     CreateTime,
-    /// The broker's at append; the batch's largest timestamp then counts for all its records.
+    /// Set by the broker on append; the batch's maximum timestamp then applies to all its records.
     LogAppendTime,
 }
 
@@ -58,7 +58,7 @@ impl BatchAttributes {
         )
     }
 
-    /// The same, saying whether the base timestamp is a delete horizon.
+    /// Sets or clears the flag that marks the base timestamp as a delete horizon.
     pub(crate) fn with_delete_horizon(self, has_it: bool) -> Self {
         Self(if has_it { self.0 | DELETE_HORIZON_FLAG } else { self.0 & !DELETE_HORIZON_FLAG })
     }
@@ -69,7 +69,7 @@ impl BatchAttributes {
         Compression::from_id(id).ok_or(BatchError::UnknownCodec(id))
     }
 
-    /// Whose clock the timestamps are from.
+    /// The source of the timestamps.
     pub fn timestamp_type(self) -> TimestampType {
         if self.0 & LOG_APPEND_TIME_FLAG != 0 {
             TimestampType::LogAppendTime
@@ -94,12 +94,12 @@ impl BatchAttributes {
     }
 }
 
-/// A batch's header, read. `parse` trusts nothing but magic and length; the rest is as the bytes say.
+/// A parsed batch header. `parse` validates only the magic byte and the length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchHeader {
-    /// The offset of the first record that the batch ever had.
+    /// The offset of the batch's original first record, even after compaction.
     pub base_offset: Offset,
-    /// Bytes behind the length field; at least 49.
+    /// The number of bytes after the length field; at least 49.
     pub batch_length: i32,
     /// The epoch of the leader that appended it; -1 from producers.
     pub leader_epoch: LeaderEpoch,
@@ -124,12 +124,12 @@ pub struct BatchHeader {
 }
 
 impl BatchHeader {
-    /// The offset of a record that says this delta.
+    /// The offset of a record with this offset delta.
     pub(crate) fn offset_at(&self, delta: i32) -> Offset {
         Offset(self.base_offset.0.wrapping_add(i64::from(delta)))
     }
 
-    /// The timestamp of a record that says this delta.
+    /// The timestamp of a record with this timestamp delta.
     pub(crate) fn timestamp_at(&self, delta: i64) -> TimestampMs {
         match self.attributes.timestamp_type() {
             TimestampType::LogAppendTime => self.max_timestamp,
@@ -137,13 +137,13 @@ impl BatchHeader {
         }
     }
 
-    /// Reads the header at the start of `bytes`; what follows the header need not be there.
+    /// Parses the header at the start of `bytes`, which need not include the records.
     ///
-    /// Errors: `Truncated`, `Length`, `OldMagic`, `Magic`. The CRC is not looked at.
+    /// Errors: `Truncated`, `Length`, `OldMagic`, `Magic`. The CRC is not verified.
     pub fn parse(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
         let available_bytes = bytes.len();
         let truncated = |needed_bytes: usize| Err(BatchError::Truncated { needed_bytes, available_bytes });
-        // Old formats are told apart first: their smallest message is shorter than our header.
+        // Old formats are detected first, because their smallest message is shorter than a batch header.
         if available_bytes <= MAGIC_POSITION {
             return truncated(BATCH_HEADER_SIZE_BYTES);
         }
@@ -199,8 +199,8 @@ impl BatchHeader {
         bytes
     }
 
-    /// The batch without its records. The log cleaner keeps such a one for what only its header says: where the log goes
-    /// on, and the last sequence number of a producer.
+    /// The batch without its records. The log cleaner keeps such a batch to preserve the log's next offset, or a
+    /// producer's last sequence number.
     pub fn without_records(&self) -> [u8; BATCH_HEADER_SIZE_BYTES] {
         let empty = BatchHeader {
             batch_length: (BATCH_HEADER_SIZE_BYTES - LOG_OVERHEAD_SIZE_BYTES) as i32,
@@ -238,17 +238,17 @@ impl BatchHeader {
         LOG_OVERHEAD_SIZE_BYTES + self.batch_length as usize
     }
 
-    /// The offset of the last record that the batch ever had.
+    /// The offset of the batch's original last record, even after compaction.
     pub fn last_offset(&self) -> Offset {
         Offset(self.base_offset.0.wrapping_add(i64::from(self.last_offset_delta)))
     }
 
-    /// The offset behind the batch.
+    /// The offset after the batch.
     pub fn next_offset(&self) -> Offset {
         Offset(self.last_offset().0.wrapping_add(1))
     }
 
-    /// The sequence number of the last record, which wraps behind 2^31-1 to 0; -1 without a producer.
+    /// The sequence number of the last record, which wraps from 2^31-1 to 0; -1 without a producer.
     pub fn last_sequence(&self) -> i32 {
         if self.base_sequence < 0 {
             self.base_sequence
@@ -262,7 +262,7 @@ impl BatchHeader {
         self.producer_id.0 > ProducerId::NONE.0
     }
 
-    /// The time from which the batch's tombstones may go, once the cleaner has set it.
+    /// The time from which the batch's tombstones may be removed, once the cleaner has set it.
     pub fn delete_horizon(&self) -> Option<TimestampMs> {
         self.attributes.has_delete_horizon().then_some(self.base_timestamp)
     }
@@ -282,7 +282,7 @@ impl BatchHeader {
     }
 }
 
-/// `sequence` moved on by `delta >= 0`, wrapping behind 2^31-1 to 0.
+/// Adds `delta >= 0` to `sequence`, wrapping from 2^31-1 to 0.
 pub fn increment_sequence(sequence: i32, delta: i32) -> i32 {
     ((i64::from(sequence) + i64::from(delta)) & i64::from(i32::MAX)) as i32
 }

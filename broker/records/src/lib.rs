@@ -1,10 +1,10 @@
 //! Record batches of magic 2, exactly as Kafka lays them out: header view, iterators, builder, compression, checksums.
 //!
-//! A batch is 12 bytes of log overhead (base offset, length) followed by `length` bytes; 61 bytes of header in all, then
-//! the records, compressed as one block when the batch has a codec. Everything here borrows or shares the bytes it is
-//! given: no record is copied unless its batch is compressed. Older formats (magic 0 and 1) are named errors.
+//! A batch is 12 bytes of log overhead (base offset, length) followed by `length` bytes. The header takes 61 bytes in
+//! all; the records follow, compressed as one block if the batch has a codec. Everything here borrows or shares its
+//! input: no record is copied unless its batch is compressed. Older formats (magic 0 and 1) have their own error.
 //!
-//! Invariant: this crate knows bytes and rules about one batch; it knows no topic, log, disk, clock or message schema.
+//! Invariant: this crate handles single batches; it knows no topic, log, disk, clock or message schema.
 
 mod batches;
 mod builder;
@@ -31,7 +31,7 @@ pub use produced::{
     check_produced, check_produced_records,
 };
 pub use record::{DECOMPRESSED_BYTES_MAX, Header, Headers, Record, RecordIter, RecordView, RecordViews};
-pub use walk::{PAUSE_BYTES, PassedRecord, RecordWalk, pause};
+pub use walk::{PAUSE_BYTES, RecordMetadata, RecordWalk, pause};
 
 #[cfg(test)]
 mod tests;

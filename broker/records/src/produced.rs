@@ -1,4 +1,4 @@
-//! The rules for batches that clients produce: what the header must say, and what the records must.
+//! Validates the header and the records of batches that clients produce.
 //!
 //! [`check_produced`] validates the header and the CRC. [`check_produced_records`] and [`check_compressed_records`]
 //! iterate over the records, as Kafka's `LogValidator` does, and report what has to be corrected.
@@ -7,11 +7,11 @@ use model::{ErrorCode, Offset, TimestampMs};
 
 use crate::record::RECORD_SIZE_BYTES_MIN;
 use crate::{
-    Batch, BatchError, Compression, DECOMPRESSED_BYTES_MAX, PassedRecord, RecordView, RecordViews,
+    Batch, BatchError, Compression, DECOMPRESSED_BYTES_MAX, RecordMetadata, RecordView, RecordViews,
     RecordWalk, TimestampType,
 };
 
-/// Why a produced batch is refused.
+/// Why a produced batch is rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidProduce {
     /// It is not a readable batch.
@@ -20,12 +20,12 @@ pub enum InvalidProduce {
     /// Not a single whole batch.
     #[error("a produce request must hold at least one record batch per partition")]
     NoBatch,
-    /// A second batch behind the first.
+    /// More than one batch.
     #[error("a produce request must hold exactly one record batch per partition")]
     SeveralBatches,
     /// Zstd before Produce version 7.
-    #[error("zstd needs Produce version 7 or later")]
-    ZstdTooEarly,
+    #[error("zstd compression requires Produce version 7 or later")]
+    ZstdUnsupported,
     /// The base offset is not 0.
     #[error("the base offset of a produced batch must be 0, but it is {0}")]
     BaseOffset(Offset),
@@ -37,7 +37,7 @@ pub enum InvalidProduce {
         /// The header's delta.
         last_offset_delta: i32,
     },
-    /// Control records are the brokers' own.
+    /// Only brokers write control records.
     #[error("clients are not allowed to write control records")]
     Control,
     /// A producer id, but no sequence number.
@@ -61,26 +61,26 @@ pub enum InvalidProduce {
         /// The newest accepted.
         newest: TimestampMs,
     },
-    /// Single records are wrong; the answer lists them.
+    /// Individual records are invalid; the response lists them.
     #[error("{} records of the batch are invalid: {}", .0.len(), .0[0].problem)]
     Records(Vec<InvalidRecord>),
 }
 
-/// A record that a topic's rules refuse.
+/// A record that breaks a rule of its topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InvalidRecord {
     /// Its index in the batch.
     pub batch_index: i32,
-    /// For the producer to read.
+    /// The error message for the producer.
     pub problem: &'static str,
 }
 
 impl InvalidProduce {
-    /// Kafka's answer.
+    /// The Kafka error code.
     pub fn error_code(&self) -> ErrorCode {
         match self {
             InvalidProduce::Batch(error) => error.error_code(),
-            InvalidProduce::ZstdTooEarly => ErrorCode::UnsupportedCompressionType,
+            InvalidProduce::ZstdUnsupported => ErrorCode::UnsupportedCompressionType,
             InvalidProduce::LogAppendTime | InvalidProduce::Timestamp { .. } => ErrorCode::InvalidTimestamp,
             InvalidProduce::NoBatch
             | InvalidProduce::SeveralBatches
@@ -93,10 +93,10 @@ impl InvalidProduce {
     }
 }
 
-/// Checks what a client produced to one partition: one batch of magic 2 whose header keeps the rules and whose CRC
-/// matches. A cut-off second batch is ignored, as Kafka does; append only [`Batch::bytes`]. Sizes are the log's matter.
+/// Validates what a client produced to one partition: exactly one batch of magic 2, with a valid header and CRC. An
+/// incomplete second batch is ignored, as in Kafka, so append only [`Batch::bytes`]. The log checks size limits.
 ///
-/// The codec may be used from the answer without another check.
+/// The codec of the returned batch is valid.
 pub fn check_produced(records: &[u8], produce_version: i16) -> Result<Batch<'_>, InvalidProduce> {
     let batch = match Batch::parse(records) {
         Err(BatchError::Truncated { .. }) => return Err(InvalidProduce::NoBatch),
@@ -109,7 +109,7 @@ pub fn check_produced(records: &[u8], produce_version: i16) -> Result<Batch<'_>,
     }
     let header = &batch.header;
     if header.attributes.compression()? == Compression::Zstd && produce_version < 7 {
-        return Err(InvalidProduce::ZstdTooEarly);
+        return Err(InvalidProduce::ZstdUnsupported);
     }
     if header.base_offset != Offset(0) {
         return Err(InvalidProduce::BaseOffset(header.base_offset));
@@ -181,14 +181,14 @@ impl TimestampBounds {
 pub struct RecordRules {
     /// Compacted topics refuse records without a key.
     pub key_required: bool,
-    /// Where timestamps must lie, if they matter.
+    /// The bounds for timestamps, if any apply.
     pub timestamps: Option<TimestampBounds>,
 }
 
-/// How many records at fault an answer lists; a batch with more is refused with these.
+/// The maximum number of invalid records in a response; validation stops there.
 const INVALID_RECORD_COUNT_MAX: usize = 1000;
 
-/// What the records of a valid batch say about its header.
+/// The header values that follow from the records of a valid batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordSummary {
     /// The largest timestamp of the records, which belongs in the header.
@@ -208,12 +208,12 @@ pub fn check_produced_records(
     let mut check = RecordCheck::new(batch, rules);
     for record in RecordViews::new(&batch.header, body) {
         let RecordView { offset, timestamp, key, .. } = record?;
-        check.record(PassedRecord { offset, timestamp, has_key: key.is_some() })?;
+        check.record(RecordMetadata { offset, timestamp, has_key: key.is_some() })?;
     }
     check.end()
 }
 
-/// The same for a compressed batch, of whose records little is held at a time; the limits are those of
+/// Like [`check_produced_records`] for a compressed batch, whose records are streamed. The limits are those of
 /// [`RecordWalk::new`].
 pub async fn check_compressed_records(
     batch: &Batch<'_>,
@@ -230,7 +230,7 @@ pub async fn check_compressed_records(
     check.end()
 }
 
-/// What was found so far.
+/// The state of a validation.
 struct RecordCheck<'a> {
     rules: &'a RecordRules,
     base_offset: Offset,
@@ -246,7 +246,7 @@ impl<'a> RecordCheck<'a> {
         Self { rules, base_offset, batch_index: 0, summary, invalid: Vec::new() }
     }
 
-    fn record(&mut self, record: PassedRecord) -> Result<(), InvalidProduce> {
+    fn record(&mut self, record: RecordMetadata) -> Result<(), InvalidProduce> {
         let batch_index = self.batch_index;
         self.summary.has_consecutive_offsets &=
             record.offset == self.base_offset.plus(i64::from(batch_index));

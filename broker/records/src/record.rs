@@ -5,7 +5,7 @@ use model::{Offset, TimestampMs};
 
 use crate::{Batch, BatchError, BatchHeader, Compression, increment_sequence, varint};
 
-/// What one batch may decompress to unless the caller knows better: 128 MiB. Kafka has no such bound.
+/// The default limit on the decompressed size of a batch: 128 MiB. Kafka has no such limit.
 pub const DECOMPRESSED_BYTES_MAX: usize = 128 * 1024 * 1024;
 
 /// The smallest record: one byte each for length, attributes, timestamp, offset, key, value and count of headers.
@@ -17,9 +17,9 @@ pub(crate) const RECORD_SIZE_BYTES_MIN: usize = 7;
 pub struct RecordView<'a> {
     /// Its position in the partition.
     pub offset: Offset,
-    /// The producer's time, or the time of append when the batch says so.
+    /// The producer's timestamp, or the append time if the batch uses `LogAppendTime`.
     pub timestamp: TimestampMs,
-    /// Its sequence number of an idempotent producer, or -1.
+    /// Its sequence number, or -1 if the producer is not idempotent.
     pub sequence: i32,
     /// The key; `None` is Kafka's null.
     pub key: Option<&'a [u8]>,
@@ -32,10 +32,10 @@ pub struct RecordView<'a> {
 impl<'a> RecordView<'a> {
     /// The headers in their order, duplicates included.
     pub fn headers(&self) -> Headers<'a> {
-        Headers { left_count: self.header_count, bytes: self.headers }
+        Headers { remaining_count: self.header_count, bytes: self.headers }
     }
 
-    /// How many headers there are, and all of them as they are in the batch.
+    /// The number of headers, and their encoded bytes.
     pub(crate) fn encoded_headers(&self) -> (u32, &'a [u8]) {
         (self.header_count, self.headers)
     }
@@ -44,7 +44,7 @@ impl<'a> RecordView<'a> {
 /// Iterates over a record's headers: key and value.
 #[derive(Clone, Debug)]
 pub struct Headers<'a> {
-    left_count: u32,
+    remaining_count: u32,
     bytes: &'a [u8],
 }
 
@@ -52,7 +52,7 @@ impl<'a> Iterator for Headers<'a> {
     type Item = (&'a [u8], Option<&'a [u8]>);
 
     fn next(&mut self) -> Option<Self::Item> {
-        self.left_count = self.left_count.checked_sub(1)?;
+        self.remaining_count = self.remaining_count.checked_sub(1)?;
         take_header(&mut self.bytes).ok()
     }
 }
@@ -68,25 +68,25 @@ pub struct RecordViews<'a> {
 }
 
 impl<'a> RecordViews<'a> {
-    /// Over `body`, the records of the batch of `header`, decompressed.
+    /// Starts at the first record of `body`, the decompressed records of the batch with `header`.
     pub fn new(header: &BatchHeader, body: &'a [u8]) -> Self {
         Self { header: *header, rest: body, index: 0, ended: false }
     }
 
     fn take_record(&mut self) -> Result<RecordView<'a>, &'static str> {
-        const CUT_OFF: &str = "cut off";
-        let length = varint::take_i32(&mut self.rest).ok_or(CUT_OFF)?;
+        const TRUNCATED: &str = "truncated";
+        let length = varint::take_i32(&mut self.rest).ok_or(TRUNCATED)?;
         let length = usize::try_from(length).map_err(|_| "negative length")?;
-        let (mut record, behind) =
-            self.rest.split_at_checked(length).ok_or("longer than what is left of the batch")?;
-        self.rest = behind;
-        let (_attributes, fields) = record.split_first().ok_or(CUT_OFF)?;
+        let (mut record, remaining) =
+            self.rest.split_at_checked(length).ok_or("longer than the rest of the batch")?;
+        self.rest = remaining;
+        let (_attributes, fields) = record.split_first().ok_or(TRUNCATED)?;
         record = fields;
-        let timestamp_delta = varint::take_i64(&mut record).ok_or(CUT_OFF)?;
-        let offset_delta = varint::take_i32(&mut record).ok_or(CUT_OFF)?;
+        let timestamp_delta = varint::take_i64(&mut record).ok_or(TRUNCATED)?;
+        let offset_delta = varint::take_i32(&mut record).ok_or(TRUNCATED)?;
         let key = take_nullable(&mut record)?;
         let value = take_nullable(&mut record)?;
-        let header_count = varint::take_i32(&mut record).ok_or(CUT_OFF)?;
+        let header_count = varint::take_i32(&mut record).ok_or(TRUNCATED)?;
         let header_count = u32::try_from(header_count).map_err(|_| "negative count of headers")?;
         if header_count as usize > record.len() {
             return Err("more headers than bytes");
@@ -96,7 +96,7 @@ impl<'a> RecordViews<'a> {
             take_header(&mut record)?;
         }
         if !record.is_empty() {
-            return Err("bytes are left behind its headers");
+            return Err("trailing bytes after its headers");
         }
         let header = &self.header;
         Ok(RecordView {
@@ -136,11 +136,11 @@ impl<'a> Iterator for RecordViews<'a> {
 }
 
 fn take_nullable<'a>(bytes: &mut &'a [u8]) -> Result<Option<&'a [u8]>, &'static str> {
-    let length = varint::take_i32(bytes).ok_or("cut off")?;
+    let length = varint::take_i32(bytes).ok_or("truncated")?;
     // As Kafka reads it: every negative length is null.
     let Ok(length) = usize::try_from(length) else { return Ok(None) };
-    let (field, behind) = bytes.split_at_checked(length).ok_or("a field is longer than its record")?;
-    *bytes = behind;
+    let (field, remaining) = bytes.split_at_checked(length).ok_or("a field is longer than its record")?;
+    *bytes = remaining;
     Ok(Some(field))
 }
 
@@ -165,9 +165,9 @@ pub struct Header {
 pub struct Record {
     /// Its position in the partition.
     pub offset: Offset,
-    /// The producer's time, or the time of append when the batch says so.
+    /// The producer's timestamp, or the append time if the batch uses `LogAppendTime`.
     pub timestamp: TimestampMs,
-    /// Its sequence number of an idempotent producer, or -1.
+    /// Its sequence number, or -1 if the producer is not idempotent.
     pub sequence: i32,
     /// The key; `None` is null.
     pub key: Option<Bytes>,
@@ -188,7 +188,7 @@ pub struct RecordIter {
 }
 
 impl RecordIter {
-    /// Over the batch at the start of `batch`. The CRC is not checked here.
+    /// Reads the batch at the start of `batch`. The CRC is not verified.
     ///
     /// Errors: those of [`Batch::parse`], `UnknownCodec`, and those of [`Compression::decompress`] with
     /// `decompressed_bytes_max` as the limit.

@@ -1,4 +1,4 @@
-//! Whole batches: against bytes that Kafka 4.3.1 wrote, round trips, damage, and the rules of produce.
+//! Tests of whole batches: bytes that Kafka 4.3.1 wrote, round trips, corruption, and produce validation.
 
 use bytes::Bytes;
 use model::{CoordinatorEpoch, ErrorCode, LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
@@ -63,10 +63,10 @@ fn kafkas_batches_are_read_and_rebuilt_byte_for_byte() {
     assert_eq!(builder.build(), data);
 }
 
-/// A record as a test makes it up: timestamp, key, value, headers.
-type Made = (i64, Option<Vec<u8>>, Option<Vec<u8>>, Vec<(Vec<u8>, Option<Vec<u8>>)>);
+/// A generated record: timestamp, key, value, headers.
+type TestRecord = (i64, Option<Vec<u8>>, Option<Vec<u8>>, Vec<(Vec<u8>, Option<Vec<u8>>)>);
 
-fn made_record() -> impl Strategy<Value = Made> {
+fn test_record() -> impl Strategy<Value = TestRecord> {
     let field = || option::of(vec(any::<u8>(), 0..200));
     (any::<i64>(), field(), field(), vec((vec(any::<u8>(), 0..5), field()), 0..4))
 }
@@ -75,8 +75,8 @@ fn codec() -> impl Strategy<Value = Compression> {
     proptest::sample::select(Compression::ALL.to_vec())
 }
 
-fn push_all(builder: &mut BatchBuilder, made: &[Made]) {
-    for (timestamp, key, value, headers) in made {
+fn push_all(builder: &mut BatchBuilder, generated: &[TestRecord]) {
+    for (timestamp, key, value, headers) in generated {
         let headers: Vec<Header> = headers
             .iter()
             .map(|(key, value)| Header {
@@ -91,7 +91,7 @@ fn push_all(builder: &mut BatchBuilder, made: &[Made]) {
 proptest! {
     #[test]
     fn batches_round_trip(
-        made in vec(made_record(), 1..20), codec in codec(), base_offset in 0..i64::MAX / 2, epoch in 0i32..,
+        generated in vec(test_record(), 1..20), codec in codec(), base_offset in 0..i64::MAX / 2, epoch in 0i32..,
         producer in any::<(u32, i16)>(), base_sequence in 0i32.., transactional: bool,
     ) {
         let mut builder = BatchBuilder::new()
@@ -100,7 +100,7 @@ proptest! {
             .compression(codec, None)
             .producer(ProducerId(i64::from(producer.0)), ProducerEpoch(producer.1), base_sequence)
             .transactional(transactional);
-        push_all(&mut builder, &made);
+        push_all(&mut builder, &generated);
         let uncompressed_size = builder.size_bytes();
         let batch = builder.build();
         verify_crc(&batch).unwrap();
@@ -113,12 +113,12 @@ proptest! {
         prop_assert_eq!(header.attributes.compression(), Ok(codec));
         prop_assert_eq!(header.attributes.is_transactional(), transactional);
         prop_assert_eq!(header.producer_id, ProducerId(i64::from(producer.0)));
-        prop_assert_eq!(header.record_count as usize, made.len());
-        prop_assert_eq!(header.last_offset(), Offset(base_offset + made.len() as i64 - 1));
+        prop_assert_eq!(header.record_count as usize, generated.len());
+        prop_assert_eq!(header.last_offset(), Offset(base_offset + generated.len() as i64 - 1));
         let records = records_of(&batch).unwrap();
         prop_assert_eq!(header.max_timestamp, records.iter().map(|r| r.timestamp).max().unwrap().max(TimestampMs::NONE));
         prop_assert_eq!(header.last_sequence(), records.last().unwrap().sequence);
-        let read: Vec<Made> = records
+        let read: Vec<TestRecord> = records
             .iter()
             .map(|record| (
                 record.timestamp.0,
@@ -127,16 +127,16 @@ proptest! {
                 record.headers.iter().map(|header| (header.key.to_vec(), header.value.as_ref().map(|v| v.to_vec()))).collect(),
             ))
             .collect();
-        prop_assert_eq!(read, made);
+        prop_assert_eq!(read, generated);
         prop_assert!(records.iter().enumerate().all(|(index, record)| record.offset == Offset(base_offset + index as i64)));
     }
 
     #[test]
-    fn damage_never_panics_and_the_crc_finds_it(
-        made in vec(made_record(), 1..5), codec in codec(), position: prop::sample::Index, bit in 0u32..8, cut: prop::sample::Index,
+    fn corruption_never_panics_and_fails_the_crc(
+        generated in vec(test_record(), 1..5), codec in codec(), position: prop::sample::Index, bit in 0u32..8, length: prop::sample::Index,
     ) {
         let mut builder = BatchBuilder::new().compression(codec, None);
-        push_all(&mut builder, &made);
+        push_all(&mut builder, &generated);
         let mut batch = builder.build().to_vec();
         let position = position.index(batch.len());
         batch[position] ^= 1 << bit;
@@ -147,7 +147,7 @@ proptest! {
         let _ = check_produced(&batch, 12);
         let damaged = Bytes::from(batch);
         let _ = records_of(&damaged);
-        let _ = records_of(&damaged.slice(..cut.index(damaged.len())));
+        let _ = records_of(&damaged.slice(..length.index(damaged.len())));
     }
 
     #[test]
@@ -256,11 +256,11 @@ fn gaps_of_compaction_are_kept() {
 }
 
 #[test]
-fn a_cut_tail_ends_the_batches_and_damage_is_an_error() {
+fn an_incomplete_tail_ends_the_batches_and_corruption_is_an_error() {
     let mut blob = [batch_of(1), batch_of(2)].concat();
     let first = batch_of(1).len();
-    for cut in first..blob.len() {
-        let mut batches = Batches::new(&blob[..cut]);
+    for length in first..blob.len() {
+        let mut batches = Batches::new(&blob[..length]);
         assert_eq!(batches.by_ref().map(|batch| batch.unwrap().bytes.len()).collect::<Vec<_>>(), [first]);
         assert_eq!(batches.position(), first);
     }
@@ -296,12 +296,12 @@ fn a_bomb_in_a_batch_is_refused() {
 }
 
 #[test]
-fn produced_batches_keep_the_rules() {
+fn produced_batch_headers_are_validated() {
     let check = |bytes: &[u8]| check_produced(bytes, 12).map(|batch| batch.bytes.len());
     let code = |bytes: &[u8]| check(bytes).unwrap_err().error_code();
     let good = batch_of(3);
     assert_eq!(check(&good), Ok(good.len()));
-    // A cut-off second batch is not appended.
+    // An incomplete second batch is not appended.
     assert_eq!(check(&[&good[..], &good[..30]].concat()), Ok(good.len()));
 
     assert_eq!(check(&[]), Err(InvalidProduce::NoBatch));
@@ -355,7 +355,7 @@ fn produced_batches_keep_the_rules() {
 }
 
 #[test]
-fn produced_records_keep_the_rules() {
+fn produced_records_are_validated() {
     let mut builder = BatchBuilder::new();
     builder.push(TimestampMs(1000), Some(b"k"), None, &[]);
     builder.push(TimestampMs(3000), None, None, &[]);
@@ -409,9 +409,9 @@ fn a_producer_set_later_is_as_if_built_with_it() {
     assert_eq!(later, records(built.producer(ProducerId(7), ProducerEpoch(2), 9)));
 }
 
-/// What the log cleaner leaves says the same of the batch as before, but for the records that are gone.
+/// A cleaned batch has the same header values as before, apart from the removed records.
 #[test]
-fn the_remainder_of_a_batch_keeps_its_place_its_producer_and_its_times() {
+fn a_cleaned_batch_keeps_its_offsets_producer_and_timestamps() {
     let headers = [Header { key: Bytes::from_static(b"h"), value: None }];
     for (codec, is_log_append_time) in [(Compression::None, false), (Compression::Zstd, true)] {
         let mut builder = BatchBuilder::new()

@@ -1,12 +1,12 @@
 //! Zigzag variable-length integers of records.
 
-/// Takes a varint of 32 bits off the front; `None` when it is cut off or longer than five bytes.
+/// Reads a 32-bit varint from the front; `None` if it is truncated or longer than five bytes.
 pub(crate) fn take_i32(bytes: &mut &[u8]) -> Option<i32> {
     let raw = take_raw(bytes, 5)? as u32;
     Some((raw >> 1) as i32 ^ -((raw & 1) as i32))
 }
 
-/// Takes a varint of 64 bits off the front; `None` when it is cut off or longer than ten bytes.
+/// Reads a 64-bit varint from the front; `None` if it is truncated or longer than ten bytes.
 pub(crate) fn take_i64(bytes: &mut &[u8]) -> Option<i64> {
     let raw = take_raw(bytes, 10)?;
     Some((raw >> 1) as i64 ^ -((raw & 1) as i64))

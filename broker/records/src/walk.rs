@@ -1,8 +1,8 @@
-//! The records of a compressed batch one after the other, without ever holding them: what a batch decompresses to may be
-//! a hundred times its size and more.
+//! Streams the records of a compressed batch without holding them, because a batch may decompress to more than a hundred
+//! times its size.
 //!
-//! A walk sees where a record is, when it was made and whether it has a key; keys and values are passed over. It finds
-//! the same damage as [`crate::RecordViews`]. It pauses after every [`PAUSE_BYTES`], so that others run in between.
+//! A walk reports each record's offset, its timestamp and whether it has a key; keys and values are skipped. It detects
+//! the same errors as [`crate::RecordViews`], and yields to other tasks after every [`PAUSE_BYTES`].
 
 use std::io::{ErrorKind, Read};
 use std::task::Poll;
@@ -11,7 +11,7 @@ use model::{Offset, TimestampMs};
 
 use crate::{Batch, BatchError, Compression, varint};
 
-/// After how much decompressed data a walk lets others run. Most batches end before, without any pause.
+/// How much a walk decompresses before it yields to other tasks. Most batches are smaller.
 pub const PAUSE_BYTES: usize = 1 << 20;
 
 /// How much decompressed data is held at a time, beside what the codec needs.
@@ -20,18 +20,18 @@ const BUFFER_BYTES: usize = 16 << 10;
 /// A length or a count.
 const VARINT_BYTES_MAX: usize = 5;
 
-/// What a walk sees of a record.
+/// The fields of a record that a walk reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PassedRecord {
+pub struct RecordMetadata {
     /// Its position in the partition.
     pub offset: Offset,
-    /// The producer's time, or the time of append when the batch says so.
+    /// The producer's timestamp, or the append time if the batch uses `LogAppendTime`.
     pub timestamp: TimestampMs,
     /// Whether its key is not null.
     pub has_key: bool,
 }
 
-/// See the module.
+/// A streaming reader of the records of one batch.
 pub struct RecordWalk<'a> {
     batch: Batch<'a>,
     codec: Compression,
@@ -40,11 +40,11 @@ pub struct RecordWalk<'a> {
 }
 
 impl<'a> RecordWalk<'a> {
-    /// Over a batch whose records decompress to at most `decompressed_bytes_max`. Beside a small buffer a walk holds
-    /// what its codec looks back on: for zstd up to `window_bytes_max` (at least 1 KiB), 4 MiB for LZ4, one block for
-    /// snappy, which is all when the producer did not cut it.
+    /// Reads a batch whose records decompress to at most `decompressed_bytes_max`. Besides a small buffer, a walk holds
+    /// its codec's window: up to `window_bytes_max` (at least 1 KiB) for zstd, 4 MiB for LZ4, and one block for snappy,
+    /// which is the whole batch if the producer did not split it.
     ///
-    /// Errors: `UnknownCodec`, and `Decompress` when the data is damaged at its start.
+    /// Errors: `UnknownCodec`, and `Decompress` if the start of the data is corrupt.
     pub fn new(
         batch: Batch<'a>,
         decompressed_bytes_max: usize,
@@ -64,22 +64,22 @@ impl<'a> RecordWalk<'a> {
         Ok(Self { batch, codec, input, index: 0 })
     }
 
-    /// The next record; `None` behind the last one.
+    /// The next record; `None` after the last one.
     ///
-    /// Errors, after which the walk is over: `Decompress`, `TooLarge`, `Record` and `Count`.
-    pub async fn next(&mut self) -> Result<Option<PassedRecord>, BatchError> {
+    /// Errors, which end the walk: `Decompress`, `TooLarge`, `Record` and `Count`.
+    pub async fn next(&mut self) -> Result<Option<RecordMetadata>, BatchError> {
         let count = self.batch.header.record_count;
         if i64::from(self.index) >= i64::from(count) {
             self.input.fill_to(1).await.map_err(|error| self.failed(error))?;
             let matches = count >= 0 && self.input.bytes().is_empty();
             return if matches { Ok(None) } else { Err(BatchError::Count { count }) };
         }
-        let passed = self.pass_record().await.map_err(|error| self.failed(error))?;
+        let passed = self.read_record().await.map_err(|error| self.failed(error))?;
         self.index += 1;
         Ok(Some(passed))
     }
 
-    async fn pass_record(&mut self) -> Result<PassedRecord, Problem> {
+    async fn read_record(&mut self) -> Result<RecordMetadata, Problem> {
         /// Five varints and a byte.
         const FIXED_BYTES_MAX: usize = 31;
         let input = &mut self.input;
@@ -89,8 +89,8 @@ impl<'a> RecordWalk<'a> {
         input.take(&mut left, |bytes| bytes.split_off_first().copied())?;
         let timestamp_delta = input.take(&mut left, varint::take_i64)?;
         let offset_delta = input.take(&mut left, varint::take_i32)?;
-        let has_key = input.pass_nullable(&mut left).await?;
-        input.pass_nullable(&mut left).await?;
+        let has_key = input.skip_nullable(&mut left).await?;
+        input.skip_nullable(&mut left).await?;
         input.fill_to(VARINT_BYTES_MAX).await?;
         let header_count = input.take(&mut left, varint::take_i32)?;
         let header_count =
@@ -99,16 +99,16 @@ impl<'a> RecordWalk<'a> {
             return Err(Problem::Record("more headers than bytes"));
         }
         for _ in 0..header_count {
-            if !input.pass_nullable(&mut left).await? {
+            if !input.skip_nullable(&mut left).await? {
                 return Err(Problem::Record("a header without a key"));
             }
-            input.pass_nullable(&mut left).await?;
+            input.skip_nullable(&mut left).await?;
         }
         if left > 0 {
-            return Err(Problem::Record("bytes are left behind its headers"));
+            return Err(Problem::Record("trailing bytes after its headers"));
         }
         let header = &self.batch.header;
-        Ok(PassedRecord {
+        Ok(RecordMetadata {
             offset: header.offset_at(offset_delta),
             timestamp: header.timestamp_at(timestamp_delta),
             has_key,
@@ -118,7 +118,7 @@ impl<'a> RecordWalk<'a> {
     fn failed(&self, problem: Problem) -> BatchError {
         match problem {
             Problem::Record(problem) => BatchError::Record { index: self.index, problem },
-            Problem::Damaged(reason) => BatchError::Decompress { codec: self.codec, reason },
+            Problem::Corrupt(reason) => BatchError::Decompress { codec: self.codec, reason },
             Problem::TooLarge(limit_bytes) => BatchError::TooLarge { codec: self.codec, limit_bytes },
         }
     }
@@ -126,11 +126,11 @@ impl<'a> RecordWalk<'a> {
 
 enum Problem {
     Record(&'static str),
-    Damaged(String),
+    Corrupt(String),
     TooLarge(usize),
 }
 
-/// A decoder's output, a little of it at a time.
+/// A small buffer over a decoder's output.
 struct Input<'a> {
     reader: Box<dyn Read + Send + 'a>,
     buffer: Vec<u8>,
@@ -161,7 +161,7 @@ impl Input<'_> {
         self.buffer.resize(BUFFER_BYTES, 0);
         let count = self.reader.read(&mut self.buffer[held..]).map_err(|error| match error.kind() {
             ErrorKind::FileTooLarge => Problem::TooLarge(self.bytes_max),
-            _ => Problem::Damaged(error.to_string()),
+            _ => Problem::Corrupt(error.to_string()),
         })?;
         self.buffer.truncate(held + count);
         self.ended = count == 0;
@@ -177,7 +177,7 @@ impl Input<'_> {
         Ok(())
     }
 
-    /// Takes something off the front of a record that has `left` bytes; [`Input::fill_to`] came before.
+    /// Reads a field from a record that has `left` bytes remaining. Call [`Input::fill_to`] first.
     fn take<T>(
         &mut self,
         left: &mut u64,
@@ -186,15 +186,15 @@ impl Input<'_> {
         let available = self.bytes().len();
         let within = &self.bytes()[..available.min(usize::try_from(*left).unwrap_or(available))];
         let mut rest = within;
-        let value = take(&mut rest).ok_or(Problem::Record("cut off"))?;
+        let value = take(&mut rest).ok_or(Problem::Record("truncated"))?;
         let taken = within.len() - rest.len();
         self.position += taken;
         *left -= taken as u64;
         Ok(value)
     }
 
-    /// Passes a field and says whether it is there; null is not.
-    async fn pass_nullable(&mut self, left: &mut u64) -> Result<bool, Problem> {
+    /// Skips a nullable field. Returns false if it is null.
+    async fn skip_nullable(&mut self, left: &mut u64) -> Result<bool, Problem> {
         self.fill_to(VARINT_BYTES_MAX).await?;
         // As Kafka reads it: every negative length is null.
         let Ok(length) = usize::try_from(self.take(left, varint::take_i32)?) else { return Ok(false) };
@@ -202,23 +202,23 @@ impl Input<'_> {
             return Err(Problem::Record("a field is longer than its record"));
         }
         *left -= length as u64;
-        let mut unpassed = length;
+        let mut unskipped = length;
         loop {
-            let passed = unpassed.min(self.bytes().len());
+            let passed = unskipped.min(self.bytes().len());
             self.position += passed;
-            unpassed -= passed;
-            if unpassed == 0 {
+            unskipped -= passed;
+            if unskipped == 0 {
                 return Ok(true);
             }
             if self.ended {
-                return Err(Problem::Record("cut off"));
+                return Err(Problem::Record("truncated"));
             }
             self.fill().await?;
         }
     }
 }
 
-/// Lets other tasks run first.
+/// Yields to other tasks.
 pub async fn pause() {
     let mut is_paused = false;
     std::future::poll_fn(|context| {

@@ -1,8 +1,11 @@
 //! Our side of the comparison with Apache Kafka's message classes (`e2e/oracle/codec`).
 //!
-//! `messages OUT` lists every message with its first and last version, and prints fields that cannot be compared; `make OUT SEED EACH` writes random instances;
-//! `check IN OUT` reads instances that Kafka made and judges each: our decoder accepts it, shows the same JSON, and our
-//! encoder writes the same bytes. An instance is a line of name, version, bytes in hexadecimal and JSON, by tabs.
+//! - `messages OUT` lists every message with its first and last version, and prints the fields that cannot be compared.
+//! - `make OUT SEED EACH` writes random instances.
+//! - `check IN OUT` checks each instance that Kafka made: our decoder accepts it and shows the same JSON, and our encoder
+//!   writes the same bytes.
+//!
+//! An instance is a line with tab-separated name, version, hexadecimal bytes and JSON.
 
 #![allow(clippy::print_stdout)] // a program for `e2e`, which reads it
 
@@ -82,7 +85,7 @@ fn check(input: &str, out: &str) -> Result<()> {
     let input = BufReader::new(std::fs::File::open(input).context(input.to_owned())?);
     let mut out = create(out)?;
     for line in input.lines() {
-        match judge(&line?) {
+        match check_instance(&line?) {
             Ok(()) => writeln!(out, "ok")?,
             Err(error) => writeln!(out, "differs\t{error:#}")?,
         }
@@ -90,7 +93,7 @@ fn check(input: &str, out: &str) -> Result<()> {
     Ok(out.flush()?)
 }
 
-fn judge(line: &str) -> Result<()> {
+fn check_instance(line: &str) -> Result<()> {
     let parts: Vec<&str> = line.split('\t').collect();
     let [name, version, bytes, json] = parts[..] else { bail!("not four parts: {line}") };
     let version: i16 = version.parse()?;
@@ -121,7 +124,7 @@ fn renamed(message: &str, mut json: Value) -> Value {
     json
 }
 
-/// Equality, but for the last digits of floating-point numbers, whose bits the encoding compares.
+/// Equality, except for the last digits of floating-point numbers; comparing the encodings covers those.
 fn is_same(a: &Value, b: &Value) -> bool {
     match (a, b) {
         (Value::Array(a), Value::Array(b)) => {

@@ -1,4 +1,4 @@
-//! The number of an API, and the form of its headers.
+//! API keys, with their versions and header versions.
 
 macro_rules! api_keys {
     ($($key:literal $name:ident $first:literal..=$last:literal $flexible:expr;)*) => {
@@ -38,8 +38,7 @@ macro_rules! api_keys {
                 match self { $(ApiKey::$name => stringify!($name),)* }
             }
 
-            /// The versions that we can decode and encode; what is advertised is less, see
-            /// [`crate::frame::advertised`].
+            /// The versions that can be decoded and encoded. Fewer may be advertised; see [`crate::frame::advertised`].
             pub const fn versions(self) -> std::ops::RangeInclusive<i16> {
                 match self { $(ApiKey::$name => $first..=$last,)* }
             }
@@ -57,8 +56,8 @@ macro_rules! api_keys {
                 }
             }
 
-            /// The version of the header of the answer: 1 with tagged fields, or 0. ApiVersions always has 0, so that a
-            /// client that asked in a version unknown to the broker can read the answer.
+            /// The version of the response header: 1 with tagged fields, or 0. ApiVersions always uses 0, so that a
+            /// client can read the response to a version that the broker does not know.
             pub const fn response_header_version(self, api_version: i16) -> i16 {
                 match self {
                     ApiKey::ApiVersions => 0,

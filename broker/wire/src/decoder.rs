@@ -1,9 +1,9 @@
-//! Reading the protocol's types from bytes, within bounds.
+//! Decodes the protocol's types with bounded memory.
 //!
-//! A length is believed only as far as the bytes behind it go: an array's elements take at least a byte each, and what
-//! they and strings reserve in memory comes out of a budget ([`Limits`]) before it is reserved. Arrays are reserved
-//! exactly, once; bytes and records are slices of the input and cost nothing. Nesting is as deep as the message's own
-//! schema, which the generator proves not to be recursive.
+//! A length is checked against the remaining input: each array element takes at least one byte. The memory for arrays and
+//! strings is charged to a budget ([`Limits`]) before it is allocated. Arrays are allocated once, at their exact size;
+//! bytes and records are slices of the input and cost nothing. Nesting is limited by the message's schema, which the
+//! generator checks for recursion.
 
 use bytes::Bytes;
 use model::Uuid;
@@ -13,32 +13,31 @@ use crate::{DecodeError, Records};
 /// The most elements that an array may have.
 pub const ELEMENTS_MAX: usize = 1_000_000;
 
-/// The most tagged fields that one struct may have, known ones and others.
+/// The most tagged fields that one struct may have, known or not.
 pub const TAGGED_FIELDS_MAX: u32 = 10_000;
 
 /// How much memory decoding may reserve: `factor` times the bytes given, plus `slack_bytes`.
 ///
-/// Counted are the elements of arrays at their size in Rust and the bytes of strings, whether or not the value is
-/// dropped again. Sharing the input itself may cost one allocation of a few words more ([`Bytes`] makes it at the first
-/// slice).
+/// Array elements count at their size in Rust and strings at their length, even if the value is dropped again. Sharing
+/// the input may cost one more allocation of a few words, which [`Bytes`] makes at the first slice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
     /// Per byte of input.
     pub factor: usize,
-    /// On top, so that small requests made of many tiny elements are never refused.
+    /// A fixed allowance, so that small requests with many tiny elements are never rejected.
     pub slack_bytes: usize,
 }
 
 impl Limits {
-    /// For requests, whose sender is not trusted. Four times is more than any request that clients send takes; 256 KiB
-    /// on top admit what takes more, such as 10,000 topics with names of three letters in one Metadata request.
+    /// For requests, whose sender is not trusted. Ordinary requests need less than four times their size; the extra 256
+    /// KiB cover the exceptions, such as a Metadata request for 10,000 topics with three-letter names.
     pub const REQUEST: Limits = Limits { factor: 4, slack_bytes: 256 << 10 };
 
-    /// For responses, whose sender we chose: large enough that no valid response is refused (the largest ratio of any
-    /// message, in a response whose elements are all empty, is computed by a test and lies below).
+    /// For responses, which come from a chosen peer: large enough for every valid response. A test computes the largest
+    /// ratio of any message, that of a response with only empty elements.
     pub const RESPONSE: Limits = Limits { factor: 40, slack_bytes: 4 << 10 };
 
-    /// For records of internal topics: they were accepted once, so no valid one may be refused (same test).
+    /// For records of internal topics. They were accepted once, so no valid one may be rejected (same test).
     pub const RECORD: Limits = Limits { factor: 40, slack_bytes: 4 << 10 };
 
     /// The bound for an input of this size.
@@ -47,18 +46,18 @@ impl Limits {
     }
 }
 
-/// A position in some bytes, and what may still be reserved.
+/// A position in the input, and the remaining memory budget.
 #[derive(Debug)]
 pub struct Decoder {
     bytes: Bytes,
     at: usize,
-    /// Where the bytes end, or within a tagged field, where that ends.
+    /// The end of the input, or of the current tagged field.
     end: usize,
     budget_bytes: usize,
 }
 
 impl Decoder {
-    /// Starts at the first byte, with a budget by the number of bytes.
+    /// Starts at the first byte, with a budget based on the size of the input.
     pub fn new(bytes: Bytes, limits: Limits) -> Self {
         let end = bytes.len();
         Self { bytes, at: 0, end, budget_bytes: limits.budget_bytes(end) }
@@ -180,7 +179,7 @@ impl Decoder {
         }
     }
 
-    /// Bytes that are not null: a slice of the input, which lives as long as the slice does. Copy what is kept.
+    /// Bytes that are not null. The result is a slice that keeps the whole input alive, so copy it to store it.
     pub fn bytes(&mut self, flexible: bool) -> Result<Bytes, DecodeError> {
         match self.nullable_bytes(flexible)? {
             Some(bytes) => Ok(bytes),
@@ -241,7 +240,7 @@ impl Decoder {
         Ok(Some(elements))
     }
 
-    /// A struct behind a byte that is negative for null.
+    /// A struct preceded by a byte that is negative for null.
     pub fn nullable_struct<T>(
         &mut self,
         fields: impl FnOnce(&mut Self) -> Result<T, DecodeError>,
@@ -252,7 +251,7 @@ impl Decoder {
         fields(self).map(Some)
     }
 
-    /// A struct that is the value of a tagged field: behind a varint that is 0 for null.
+    /// A struct that is the value of a tagged field, preceded by a varint that is 0 for null.
     pub fn nullable_tagged_struct<T>(
         &mut self,
         fields: impl FnOnce(&mut Self) -> Result<T, DecodeError>,
@@ -290,7 +289,7 @@ impl Decoder {
         Ok(())
     }
 
-    /// The tagged fields of a struct that knows none.
+    /// Skips the tagged fields of a struct that defines none.
     pub fn skip_tagged_fields(&mut self) -> Result<(), DecodeError> {
         self.tagged_fields(|_, _| Ok(false))
     }
@@ -335,7 +334,7 @@ impl Decoder {
     }
 }
 
-/// Takes what is about to be reserved from the budget; a function, so that the input may stay borrowed.
+/// Charges an allocation to the budget. It is a free function so that the input can stay borrowed.
 fn charge(budget_bytes: &mut usize, at: usize, wanted: usize) -> Result<(), DecodeError> {
     match budget_bytes.checked_sub(wanted) {
         Some(left) => {
@@ -348,7 +347,7 @@ fn charge(budget_bytes: &mut usize, at: usize, wanted: usize) -> Result<(), Deco
     }
 }
 
-/// The pieces of a string in which damage is replaced.
+/// The pieces of a string, with invalid UTF-8 replaced.
 fn repaired(bytes: &[u8]) -> impl Iterator<Item = &str> {
     bytes.utf8_chunks().flat_map(|chunk| {
         let replacement = if chunk.invalid().is_empty() { "" } else { "\u{fffd}" };
@@ -365,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_utf8_is_replaced() {
+    fn invalid_utf8_is_replaced() {
         let text = decoder(b"\0\x05a\xff\xc3\xa9\xe2").string(false);
         assert_eq!(text.as_deref(), Ok("a\u{fffd}é\u{fffd}"));
     }
@@ -380,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn lengths_are_believed_no_further_than_the_bytes_go() {
+    fn lengths_are_checked_against_the_input_and_the_budget() {
         let announced = decoder(b"\x7f\xff\xff\xff....").array(false, Decoder::i8);
         assert_eq!(announced, Err(DecodeError::TooManyElements { at: 4, count: i32::MAX as u32 }));
         let announced = decoder(b"\0\0\0\x05....").array(false, Decoder::i8);
@@ -394,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn tagged_fields_have_the_size_that_they_announce() {
+    fn tagged_fields_must_have_their_declared_size() {
         let read = |bytes| {
             let mut value = 0;
             let mut decoder = decoder(bytes);

@@ -1,4 +1,4 @@
-//! Writing the protocol's types: small values into one buffer, records as slices beside it.
+//! Encodes the protocol's types: small values into one buffer, and records as separate slices.
 
 use bytes::{Bytes, BytesMut};
 use model::Uuid;
@@ -13,7 +13,7 @@ const COPY_BYTES_MAX: usize = 256;
 pub enum Chunk {
     /// Bytes in memory.
     Bytes(Bytes),
-    /// A hole of this size, to be filled from where `id` says.
+    /// A placeholder of this size, which the caller fills from the source that `id` identifies.
     External {
         /// As in [`Records::External`].
         id: u32,
@@ -32,17 +32,17 @@ impl Chunk {
     }
 }
 
-/// What has been written so far.
+/// A message being encoded.
 #[derive(Debug, Default)]
 pub struct Encoder {
     buffer: BytesMut,
-    /// What stands between parts of the buffer: the position, and the chunk that comes before that byte.
+    /// The chunks to insert into the buffer, each with the position of the byte that it precedes.
     inserted: Vec<(usize, Chunk)>,
     inserted_bytes: usize,
 }
 
 impl Encoder {
-    /// Nothing written.
+    /// An empty encoder.
     pub fn new() -> Self {
         Self { buffer: BytesMut::with_capacity(256), ..Self::default() }
     }
@@ -52,15 +52,15 @@ impl Encoder {
         self.buffer.len() + self.inserted_bytes
     }
 
-    /// The message in pieces: none is empty, and records are the slices that they were given as.
+    /// The message as non-empty chunks. Records remain the slices that were passed in.
     pub fn into_chunks(self) -> Vec<Chunk> {
         let mut rest = self.buffer.freeze();
         let mut chunks = Vec::with_capacity(2 * self.inserted.len() + 1);
-        let mut cut = 0;
+        let mut split_at = 0;
         for (position, chunk) in self.inserted {
-            if position > cut {
-                chunks.push(Chunk::Bytes(rest.split_to(position - cut)));
-                cut = position;
+            if position > split_at {
+                chunks.push(Chunk::Bytes(rest.split_to(position - split_at)));
+                split_at = position;
             }
             chunks.push(chunk);
         }
@@ -155,7 +155,7 @@ impl Encoder {
         Ok(())
     }
 
-    /// Null where a string could stand.
+    /// A null string.
     pub fn null_string(&mut self, flexible: bool) {
         if flexible { self.unsigned_varint(0) } else { self.i16(-1) }
     }
@@ -167,7 +167,7 @@ impl Encoder {
         Ok(())
     }
 
-    /// Null where bytes or records could stand.
+    /// Null bytes or records.
     pub fn null_bytes(&mut self, flexible: bool) {
         self.null_array(flexible);
     }
@@ -201,12 +201,12 @@ impl Encoder {
         Ok(())
     }
 
-    /// Null where an array could stand.
+    /// A null array.
     pub fn null_array(&mut self, flexible: bool) {
         if flexible { self.unsigned_varint(0) } else { self.i32(-1) }
     }
 
-    /// Null where a struct could stand.
+    /// A null struct.
     pub fn null_struct(&mut self) {
         self.i8(-1);
     }
@@ -225,7 +225,7 @@ impl Encoder {
         self.unsigned_varint(tag);
         let start = self.buffer.len();
         value(self)?;
-        // The size stands before the value, but is known and as long as it is only now.
+        // The size precedes the value, but it and its own length are only known now.
         let size = self.buffer.len() - start;
         let size = u32::try_from(size).map_err(|_| EncodeError::TooLong { length: size })?;
         let value_end = self.buffer.len();

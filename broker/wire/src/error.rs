@@ -1,22 +1,22 @@
-//! Why bytes are no message, and why a message has no bytes.
+//! Decoding and encoding errors.
 
-/// The bytes are not the message that they should be. Closes the connection they came from, or marks the record damaged.
+/// The bytes are not a valid message. The caller closes the connection, or treats the record as corrupt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// The bytes end before the field does, or before the elements that a length announces could fit.
-    #[error("truncated at byte {at}: {wanted} more bytes are announced, {left} are left")]
+    /// The input ends within a field, or is too short for the declared number of elements.
+    #[error("truncated at byte {at}: expected {wanted} more bytes, found {left}")]
     Truncated {
         /// The position within the bytes given to the decoder.
         at: u32,
-        /// What the field takes at least.
+        /// The minimum size of the field.
         wanted: u32,
-        /// What is there.
+        /// The number of remaining bytes.
         left: u32,
     },
     /// A length below -1, or -1 where null is not allowed.
     #[error("length {length} is not allowed at byte {at}")]
     InvalidLength {
-        /// The position behind the length.
+        /// The position after the length.
         at: u32,
         /// The length as read.
         length: i32,
@@ -27,34 +27,36 @@ pub enum DecodeError {
         /// The position within the varint.
         at: u32,
     },
-    /// An array announces more elements than [`crate::ELEMENTS_MAX`].
-    #[error("an array at byte {at} announces {count} elements")]
+    /// An array declares more elements than [`crate::ELEMENTS_MAX`].
+    #[error("an array at byte {at} has too many elements ({count})")]
     TooManyElements {
-        /// The position behind the count.
+        /// The position after the count.
         at: u32,
         /// The count as read.
         count: u32,
     },
-    /// A section of tagged fields announces more than [`crate::TAGGED_FIELDS_MAX`].
-    #[error("{count} tagged fields are announced at byte {at}")]
+    /// A struct declares more tagged fields than [`crate::TAGGED_FIELDS_MAX`].
+    #[error("too many tagged fields ({count}) at byte {at}")]
     TooManyTaggedFields {
-        /// The position behind the count.
+        /// The position after the count.
         at: u32,
         /// The count as read.
         count: u32,
     },
-    /// A tagged field's value does not have the size announced for it.
-    #[error("tagged field {tag} at byte {at} has another size than announced")]
+    /// A tagged field's value does not have its declared size.
+    #[error("tagged field {tag} at byte {at} does not have its declared size")]
     TaggedFieldSize {
-        /// The position behind the value.
+        /// The position after the value.
         at: u32,
         /// The field's tag.
         tag: u32,
     },
     /// The value would reserve more memory than its bytes justify, see [`crate::Limits`].
-    #[error("decoding at byte {at} would reserve {wanted} bytes of memory, {left} are left of the budget")]
+    #[error(
+        "decoding at byte {at} needs {wanted} bytes of memory, but only {left} remain of the limit for a message of this size"
+    )]
     OverBudget {
-        /// The position behind the length.
+        /// The position after the length.
         at: u32,
         /// What the field would reserve.
         wanted: u64,
@@ -66,18 +68,18 @@ pub enum DecodeError {
     UnknownVersion {
         /// The message.
         message: &'static str,
-        /// The version asked for.
+        /// The requested version.
         version: i16,
     },
     /// No API, record type or key type has this number.
     #[error("unknown {what} {number}")]
     UnknownType {
-        /// What the number counts.
+        /// The kind of number, such as "API key".
         what: &'static str,
         /// The number.
         number: i64,
     },
-    /// The message ends before its bytes do.
+    /// The input continues after the message.
     #[error("{left} bytes follow the message at byte {at}")]
     TrailingBytes {
         /// Where the message ends.
@@ -87,24 +89,24 @@ pub enum DecodeError {
     },
 }
 
-/// The message cannot be written in this version. Always a mistake of the code that made the value, except that a string
-/// may come from outside and be too long.
+/// The message cannot be encoded in this version. This is a bug in the code that built it, except that a string from
+/// outside may be too long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EncodeError {
-    /// The field holds something that matters, and the version lacks it.
+    /// The field has a non-default value that cannot be ignored, and the version lacks the field.
     #[error("{field} is set, but version {version} has no such field")]
     FieldAbsent {
         /// Struct and field.
         field: &'static str,
-        /// The version asked for.
+        /// The requested version.
         version: i16,
     },
-    /// The field is null, and the version has no null for it.
+    /// The field is null, and is not nullable in this version.
     #[error("{field} must not be null in version {version}")]
     Null {
         /// Struct and field.
         field: &'static str,
-        /// The version asked for.
+        /// The requested version.
         version: i16,
     },
     /// The message has no such version.
@@ -112,16 +114,16 @@ pub enum EncodeError {
     UnknownVersion {
         /// The message.
         message: &'static str,
-        /// The version asked for.
+        /// The requested version.
         version: i16,
     },
     /// A string is longer than 32,767 bytes, or bytes or an array longer than 2^31 - 2.
     #[error("a value of length {length} is too long for the protocol")]
     TooLong {
-        /// Its bytes, or elements.
+        /// Its length in bytes or elements.
         length: usize,
     },
-    /// Records that lie elsewhere stand where contiguous bytes are needed.
-    #[error("records outside memory in a message that must be contiguous")]
+    /// The message has external records, but contiguous bytes were requested.
+    #[error("cannot encode a message into one buffer: its records are not in memory")]
     ExternalRecords,
 }

@@ -1,4 +1,4 @@
-//! Records by family: the number that says which record follows, and the record.
+//! The record families of the metadata log and the internal topics: a type number, followed by the record.
 //!
 //! A record of the metadata log is a frame version (1), a record type, a version (each an unsigned varint), and the
 //! body. A record of an internal topic has a key of an int16 type and the body, and a value of an int16 version and the
@@ -146,7 +146,7 @@ macro_rules! keyed_records {
             /// Decodes a record's key, type included.
             ///
             /// # Errors
-            /// `UnknownType` for a type that we do not know (Kafka skips such records), others for damaged bytes.
+            /// `UnknownType` for an unknown type (Kafka skips such records), other errors for corrupt bytes.
             pub fn decode(key: bytes::Bytes) -> Result<Self, crate::DecodeError> {
                 let mut decoder = crate::Decoder::new(key, crate::Limits::RECORD);
                 let key = match decoder.i16()? {
@@ -171,7 +171,7 @@ macro_rules! keyed_records {
                 match self { $(Self::$variant(key) => crate::families::encode_key($number, key),)* }
             }
 
-            /// The number of the type, which also says what the value is.
+            /// The type number, which also determines the type of the value.
             pub fn key_type(&self) -> i16 {
                 match self { $(Self::$variant(_) => $number,)* }
             }
@@ -211,7 +211,7 @@ macro_rules! keyed_records {
                 match self { $(Self::$variant(value) => crate::encode_versioned(value, version),)* }
             }
 
-            /// The type of the keys that such values stand under.
+            /// The type number of the corresponding key.
             pub fn key_type(&self) -> i16 {
                 match self { $(Self::$variant(_) => $number,)* }
             }

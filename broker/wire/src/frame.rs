@@ -1,8 +1,8 @@
-//! Requests and responses as they travel: a size, a header, a body.
+//! The framing of requests and responses: a size, a header and a body.
 //!
-//! ApiVersions is special in three ways (KIP-511), all of them handled here: a request in any version has a readable
-//! header, the header of its answer is always version 0, and a broker answers a version that it does not advertise
-//! with version 0 and `UNSUPPORTED_VERSION`, which the client recognises.
+//! ApiVersions is special in three ways (KIP-511), all handled here: its request header is readable in any version, its
+//! response header is always version 0, and a broker responds to a version that it does not advertise with version 0 and
+//! `UNSUPPORTED_VERSION`, which the client recognises.
 
 mod advertised;
 
@@ -22,11 +22,11 @@ pub const SIZE_PREFIX_BYTES: usize = 4;
 /// The version in which [`unsupported_api_versions`] is encoded, whatever the version of the request.
 pub const API_VERSIONS_FALLBACK_VERSION: i16 = 0;
 
-/// A frame announces a size that is negative or above the limit. Nothing can be read from the connection after it.
+/// A frame's size is negative or above the limit. The connection cannot be read any further.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a frame of {size_bytes} bytes is announced, at most {size_bytes_max} are allowed")]
+#[error("invalid frame size of {size_bytes} bytes; the maximum is {size_bytes_max}")]
 pub struct InvalidFrameSize {
-    /// As announced.
+    /// The size in the prefix.
     pub size_bytes: i32,
     /// The limit.
     pub size_bytes_max: usize,
@@ -44,14 +44,14 @@ pub fn frame_size(prefix: [u8; SIZE_PREFIX_BYTES], size_bytes_max: usize) -> Res
     }
 }
 
-/// What a request says about itself.
+/// The decoded header of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestHead {
     /// The API.
     pub api_key: ApiKey,
-    /// One that has a definition, except for ApiVersions, where it may be any.
+    /// A version that has a schema, except for ApiVersions, where it may be any version.
     pub api_version: i16,
-    /// Returned with the answer.
+    /// Echoed in the response.
     pub correlation_id: i32,
     /// `client.id`.
     pub client_id: Option<String>,
@@ -65,11 +65,11 @@ impl RequestHead {
     }
 }
 
-/// Reads the header of a request, without the size before it; the decoder stands at the body, which is read by
-/// `R::decode(&mut decoder, head.api_version)`. Bytes behind the body mean nothing, as in Kafka.
+/// Decodes the header of a request frame without its size prefix. The returned decoder is at the body, which
+/// `R::decode(&mut decoder, head.api_version)` reads. Bytes after the body are ignored, as in Kafka.
 ///
 /// # Errors
-/// When the API or its version has no definition (Kafka then closes the connection), or the bytes are no header.
+/// When the API or its version has no schema (Kafka then closes the connection), or the header is invalid.
 pub fn decode_request(frame: Bytes) -> Result<(RequestHead, Decoder), DecodeError> {
     let mut decoder = Decoder::new(frame, Limits::REQUEST);
     let key = decoder.i16()?;
@@ -110,8 +110,8 @@ pub fn encode_request<R: Request>(
     })
 }
 
-/// The answer to a request in this version, with header and size, in pieces that are sent in order. Records are the
-/// slices or holes that they are in the response.
+/// Encodes a response with header and size, as chunks that are sent in order. Records remain slices or external
+/// placeholders.
 ///
 /// # Errors
 /// When the version is unknown or cannot express the response.
@@ -127,7 +127,7 @@ pub fn encode_response<R: Request>(
     })
 }
 
-/// The correlation id of a response, without the size before it: it tells which request is answered, so in which version.
+/// The correlation id of a response frame without its size prefix. It identifies the request, and so the version.
 ///
 /// # Errors
 /// When the frame is shorter than four bytes.
@@ -135,7 +135,7 @@ pub fn correlation_id(frame: &Bytes) -> Result<i32, DecodeError> {
     Decoder::new(frame.clone(), Limits::RESPONSE).i32()
 }
 
-/// Reads the answer to a request of this version, without the size before it.
+/// Decodes a response frame without its size prefix, for a request of this version.
 ///
 /// # Errors
 /// When the bytes are not the response.
@@ -171,7 +171,7 @@ pub fn unsupported_api_versions(listener: Listener) -> ApiVersionsResponse {
     }
 }
 
-/// Whether an ApiVersions response carries that error, and so is in version 0: the code stands first in every version.
+/// Whether an ApiVersions response has that error, and so is in version 0. The error code comes first in every version.
 fn is_unsupported_version(frame: &Bytes) -> bool {
     frame.get(4..6) == Some(&ErrorCode::UnsupportedVersion.code().to_be_bytes()[..])
 }

@@ -1,11 +1,11 @@
 //! Kafka's requests, responses and internal records as values, and their bytes.
 //!
-//! One module a message (`wire::fetch_request`), its top struct re-exported (`wire::FetchRequest`). The structs are made
-//! from the files in `schemas`; [`Decoder`] and [`Encoder`] are what they are made of. Field names and defaults are the
-//! protocol's, so `..Default::default()` fills in what a message of Kafka's would.
+//! Each message has a module (`wire::fetch_request`), and its top-level struct is re-exported (`wire::FetchRequest`). The
+//! structs are generated from the files in `schemas`, and use [`Decoder`] and [`Encoder`]. Field names and defaults are
+//! the protocol's, so `..Default::default()` gives the same values as in Kafka.
 //!
-//! Invariant: this crate only turns bytes into values and back. It never trusts a length, never panics on what it
-//! decodes, and copies no records.
+//! Invariant: this crate only converts between bytes and values. It never trusts a length, never panics on its input, and
+//! copies no records.
 
 mod api_key;
 mod decoder;

@@ -1,4 +1,4 @@
-//! What every message can do.
+//! The traits that all messages implement.
 
 use std::ops::RangeInclusive;
 
@@ -15,7 +15,7 @@ pub trait Message: Sized + Clone + Default + PartialEq + std::fmt::Debug {
     /// The first version with compact lengths and tagged fields, if there is one.
     const FLEXIBLE: Option<i16>;
 
-    /// Reads the message and leaves the decoder behind it. Fields that the version lacks have their defaults.
+    /// Decodes the message and advances the decoder past it. Fields that the version lacks have their defaults.
     ///
     /// # Errors
     /// When the bytes are not this message in this version, or the decoder's [`Limits`] do not allow it.
@@ -54,11 +54,11 @@ pub trait Message: Sized + Clone + Default + PartialEq + std::fmt::Debug {
     }
 }
 
-/// A message that asks for another.
+/// A request message.
 pub trait Request: Message {
     /// Which API it belongs to.
     const API_KEY: ApiKey;
-    /// The answer.
+    /// The response message.
     type Response: Message;
 }
 

@@ -1,4 +1,4 @@
-//! Record batches within a message: bytes, or a hole that is filled from elsewhere.
+//! Record batches within a message: in memory, or a placeholder for external data.
 
 use bytes::Bytes;
 
@@ -7,7 +7,7 @@ use bytes::Bytes;
 pub enum Records {
     /// In memory, shared and never copied.
     Bytes(Bytes),
-    /// Elsewhere (a range of a file): the encoder counts the bytes and leaves a [`crate::Chunk::External`].
+    /// Not in memory, such as a file range. The encoder counts the bytes and emits a [`crate::Chunk::External`].
     External {
         /// Chosen by the caller, and returned in the chunk.
         id: u32,
@@ -30,7 +30,7 @@ impl Records {
         self.size_bytes() == 0
     }
 
-    /// The bytes, if they are in memory; what was decoded always is.
+    /// The bytes, if they are in memory, as decoded records always are.
     pub fn as_bytes(&self) -> Option<&Bytes> {
         match self {
             Records::Bytes(bytes) => Some(bytes),

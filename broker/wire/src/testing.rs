@@ -24,7 +24,7 @@ mod view_code {
     pub(crate) use super::{Json, Random, Sample};
 }
 
-/// What a message is for, with the number that announces it.
+/// The kind of a message, with its API key or record type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// A request of the API with this key.
@@ -46,7 +46,7 @@ pub enum Kind {
 pub struct MessageType {
     /// The protocol's name.
     pub name: &'static str,
-    /// What it is for.
+    /// Its kind.
     pub kind: Kind,
     /// The versions that it has.
     pub versions: RangeInclusive<i16>,
@@ -61,7 +61,7 @@ pub struct MessageType {
 /// A message whose type is not known to the compiler.
 pub type BoxedMessage = Box<dyn AnyMessage>;
 
-/// What can be done with any message.
+/// The object-safe operations of a message.
 pub trait AnyMessage: Debug {
     /// As [`Message::encode`].
     fn encode(&self, encoder: &mut Encoder, version: i16) -> Result<(), EncodeError>;

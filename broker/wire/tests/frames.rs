@@ -18,7 +18,7 @@ static ALLOCATOR: counting::Counting = counting::Counting;
 fn joined(chunks: &[Chunk]) -> Bytes {
     let mut whole = BytesMut::new();
     for chunk in chunks {
-        let Chunk::Bytes(bytes) = chunk else { panic!("a hole in {chunks:?}") };
+        let Chunk::Bytes(bytes) = chunk else { panic!("an external chunk in {chunks:?}") };
         whole.extend_from_slice(bytes);
     }
     let frame = whole.freeze();
@@ -67,18 +67,18 @@ fn unknown_apis_and_versions_are_refused_by_name() {
 }
 
 #[test]
-fn api_versions_of_any_version_gets_an_answer_that_its_sender_can_read() {
+fn api_versions_of_any_version_gets_a_readable_response() {
     let frame = Bytes::from_static(b"\0\x12\x7f\xff\0\0\0\x07\xff\xff\0whatever comes then");
     let (head, _) = frame::decode_request(frame).unwrap();
     assert!(head.is_unsupported_api_versions(Listener::Broker));
-    let answer = frame::unsupported_api_versions(Listener::Broker);
+    let response = frame::unsupported_api_versions(Listener::Broker);
     let bytes =
-        frame::encode_response::<ApiVersionsRequest>(API_VERSIONS_FALLBACK_VERSION, 7, &answer).unwrap();
+        frame::encode_response::<ApiVersionsRequest>(API_VERSIONS_FALLBACK_VERSION, 7, &response).unwrap();
     // Header version 0, then body version 0: the code 35, one API: 18 from 0 to 4.
     let bytes = joined(&bytes);
     assert_eq!(bytes, &b"\0\0\0\x07\0\x23\0\0\0\x01\0\x12\0\0\0\x04"[..]);
     let (correlation_id, read) = frame::decode_response::<ApiVersionsRequest>(bytes, 4).unwrap();
-    assert_eq!((correlation_id, read), (7, answer));
+    assert_eq!((correlation_id, read), (7, response));
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn the_advertised_range_decides_which_api_versions_requests_are_unsupported() {
 }
 
 #[test]
-fn the_header_of_an_api_versions_answer_is_always_version_0() {
+fn the_api_versions_response_header_is_always_version_0() {
     let response = ApiVersionsResponse { throttle_time_ms: 5, ..ApiVersionsResponse::default() };
     for version in ApiVersionsResponse::VERSIONS {
         let bytes = joined(&frame::encode_response::<ApiVersionsRequest>(version, 9, &response).unwrap());
@@ -107,25 +107,26 @@ fn the_header_of_an_api_versions_answer_is_always_version_0() {
 }
 
 #[test]
-fn fetched_records_are_slices_or_holes_and_never_copied() {
+fn fetched_records_are_slices_or_external_and_never_copied() {
     let records = Bytes::from(vec![7; 5000]);
     let partition = |records: Records| PartitionData { records: Some(records), ..PartitionData::default() };
-    let hole = Records::External { id: 4, size_bytes: 70_000 };
+    let external = Records::External { id: 4, size_bytes: 70_000 };
     let response = FetchResponse {
         responses: vec![FetchableTopicResponse {
-            partitions: vec![partition(records.clone().into()), partition(hole)],
+            partitions: vec![partition(records.clone().into()), partition(external)],
             ..FetchableTopicResponse::default()
         }],
         ..FetchResponse::default()
     };
     for version in FetchResponse::VERSIONS {
         let chunks = frame::encode_response::<FetchRequest>(version, 1, &response).unwrap();
-        let [Chunk::Bytes(head), Chunk::Bytes(slice), Chunk::Bytes(_), hole, rest @ ..] = &chunks[..] else {
+        let [Chunk::Bytes(head), Chunk::Bytes(slice), Chunk::Bytes(_), external, rest @ ..] = &chunks[..]
+        else {
             panic!("version {version}: {chunks:?}");
         };
         assert_eq!(slice.as_ptr(), records.as_ptr());
-        assert_eq!(*hole, Chunk::External { id: 4, size_bytes: 70_000 });
-        // Only flexible versions have anything behind the last records.
+        assert_eq!(*external, Chunk::External { id: 4, size_bytes: 70_000 });
+        // Only flexible versions have anything after the last records.
         assert_eq!(rest.len(), usize::from(version >= 12));
         let total: usize = chunks.iter().map(Chunk::size_bytes).sum();
         assert_eq!(frame::frame_size(head[..4].try_into().unwrap(), usize::MAX).unwrap(), total - 4);

@@ -1,4 +1,4 @@
-//! Records of internal topics by the numbers in front of them.
+//! Records of the metadata log and the internal topics, with their type prefixes.
 
 use bytes::Bytes;
 use ottla_wire::{
@@ -19,7 +19,7 @@ fn metadata_records_have_a_frame() {
 }
 
 #[test]
-fn damaged_metadata_records_are_refused() {
+fn corrupt_metadata_records_are_rejected() {
     let refused = |bytes: &'static [u8]| MetadataRecord::decode(Bytes::from_static(bytes)).unwrap_err();
     let unknown = |what, number| DecodeError::UnknownType { what, number };
     assert_eq!(refused(b"\x02\x14\x00\x00"), unknown("metadata frame version", 2));
@@ -32,7 +32,7 @@ fn damaged_metadata_records_are_refused() {
 }
 
 #[test]
-fn keys_say_what_values_are() {
+fn the_key_type_determines_the_value_type() {
     let key =
         GroupRecordKey::from(OffsetCommitKey { group: "g".to_owned(), topic: "t".to_owned(), partition: 5 });
     let bytes = key.encode().unwrap();

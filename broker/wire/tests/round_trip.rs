@@ -1,5 +1,5 @@
-//! Random instances of every message in every version survive encoding and decoding, and no damage to their bytes makes
-//! the decoder panic or reserve more memory than it may.
+//! Random instances of every message round-trip in every version, and no corruption of their bytes makes the decoder
+//! panic or exceed its memory budget.
 
 use bytes::Bytes;
 use ottla_wire::testing::{BoxedMessage, MESSAGES, MessageType, Random};
@@ -29,7 +29,7 @@ fn for_samples(each: u64, mut check: impl FnMut(&'static MessageType, i16, Bytes
 
 /// At most 300 of `count` positions, from the first to the last.
 fn spread(count: usize) -> impl Iterator<Item = usize> {
-    // Odd, so that bits are not all of the same place in their bytes.
+    // An odd step, so that different bit positions within a byte are hit.
     (0..count).step_by(count.div_ceil(300) | 1)
 }
 
@@ -62,7 +62,7 @@ fn no_truncation_is_accepted_or_harmful() {
     for_samples(2, |message, version, bytes, _| {
         for length in spread(bytes.len()) {
             let accepted = decode_within_bound(message, version, bytes.slice(..length));
-            assert!(accepted.is_none(), "{} v{version} cut to {length}: {bytes:?}", message.name);
+            assert!(accepted.is_none(), "{} v{version} truncated to {length}: {bytes:?}", message.name);
         }
     });
 }

@@ -1,7 +1,6 @@
-//! The frame of each message that makes the decoder reserve the most memory per byte: one array filled with elements
-//! that are as empty as the schema allows. (Whatever is put into such an element costs more bytes than it reserves
-//! relative to the fuller of the two arrays, so a mixture is never worse than the worst array alone.) Requests stay
-//! within their budget or are refused by it; responses and records are never refused.
+//! Builds the frame of each message that makes the decoder allocate the most memory per byte: one array filled with
+//! elements that are as empty as the schema allows. (A mixture of arrays is never worse than the worst array alone.)
+//! Requests stay within their budget or are rejected by it; responses and records are never rejected.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -24,7 +23,7 @@ static ALLOCATOR: counting::Counting = counting::Counting;
 const REQUEST_BYTES: usize = 256 << 10;
 const OTHER_BYTES: usize = 16 << 10;
 
-/// The way to an array: the indexes of fields, the last one is the array's.
+/// The path to an array, as field indexes.
 type FieldPath = Vec<usize>;
 
 #[test]
@@ -65,7 +64,7 @@ fn the_worst_frame_of_each_message_is_decoded_within_the_bound() {
         }
     }
     assert!(frames > 1000, "only {frames} frames");
-    // Room for a field more, and not so much that the limit means nothing.
+    // The limit leaves room for another field, but is not so high that it is meaningless.
     let (ratio, at) = &worst[&Limits::RESPONSE.factor];
     let factor = Limits::RESPONSE.factor as f64;
     assert!((factor / 2.0..factor * 0.95).contains(ratio), "the worst ratio is {ratio} in {at}");
@@ -85,7 +84,7 @@ fn decode(
     }
 }
 
-/// The ways to all arrays below these fields.
+/// The paths to all arrays below these fields.
 fn arrays(schema: &Schema, fields: &[Field], version: i16) -> Vec<FieldPath> {
     let mut paths = Vec::new();
     for (index, field) in fields.iter().enumerate().filter(|(_, field)| field.versions.contains(version)) {
@@ -102,7 +101,7 @@ fn arrays(schema: &Schema, fields: &[Field], version: i16) -> Vec<FieldPath> {
     paths
 }
 
-/// The message with as little as possible but in the array that `path` leads to.
+/// A message that is as empty as possible, except for the array at `path`.
 fn frame(schema: &Schema, version: i16, path: &[usize]) -> Vec<u8> {
     let array = path.iter().fold(None, |parent: Option<&Field>, index| {
         let fields = match parent.map(|field| &field.ty) {
@@ -119,7 +118,7 @@ fn frame(schema: &Schema, version: i16, path: &[usize]) -> Vec<u8> {
     encoder.into_bytes().unwrap().to_vec()
 }
 
-/// Fields as empty as they may be; `fill` leads to the array to be filled, and says with how many elements.
+/// Writes fields that are as empty as possible. `fill` is the path to the array to fill, and its number of elements.
 fn write_fields(
     e: &mut Encoder,
     schema: &Schema,

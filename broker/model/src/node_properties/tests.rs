@@ -12,7 +12,7 @@ fn node_ids() {
     for (text, expected) in [
         ("", "node.id is missing"),
         ("node.id=\nbroker.id=1", "line 1: invalid value '' for node.id: not a number of type INT"),
-        ("node.id=1\nbroker.id=2", "line 2: broker.id=2 is another id than node.id=1"),
+        ("node.id=1\nbroker.id=2", "line 2: broker.id=2 differs from node.id=1"),
         ("node.id=-1", "line 1: node.id must be at least 0"),
     ] {
         assert_eq!(read(text, node_id).unwrap_err(), expected);
@@ -45,7 +45,7 @@ fn directories() {
     }
     for (text, expected) in [
         ("log.dirs=\nlog.dir=/a", "line 1: log.dirs names no directory"),
-        ("log.dirs=/a/b,/a-2,/a", "line 1: log.dirs names /a and /a/b; none may be in another"),
+        ("log.dirs=/a/b,/a-2,/a", "line 1: log.dirs names /a and /a/b; log directories must not be nested"),
     ] {
         assert_eq!(read(text, Directories::read).unwrap_err(), expected);
     }

@@ -87,7 +87,7 @@ fn every_encoding_gives_the_same_entries() {
 }
 
 #[test]
-fn what_is_not_text_is_refused_with_its_line() {
+fn binary_data_is_rejected_with_its_line() {
     let appended = [b"a=1\nb=2\n".to_vec(), utf16("\u{feff}c=3\n", u16::to_le_bytes)].concat();
     let utf32: Vec<u8> = "\u{feff}a=1".chars().flat_map(|c| u32::from(c).to_le_bytes()).collect();
     let truncated = utf16("a=1\nb=2", u16::to_le_bytes)[..13].to_vec();

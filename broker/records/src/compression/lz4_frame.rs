@@ -20,11 +20,11 @@ pub(super) fn check(data: &[u8]) -> Result<(), &'static str> {
     // Flags, block descriptor and header checksum.
     rest = rest.get(3 + optional(CONTENT_SIZE, 8)..).ok_or(INCOMPLETE)?;
     loop {
-        let (length, behind) = rest.split_first_chunk().ok_or(INCOMPLETE)?;
+        let (length, remaining) = rest.split_first_chunk().ok_or(INCOMPLETE)?;
         match (u32::from_le_bytes(*length) & BLOCK_LENGTH_MASK) as usize {
-            0 if behind.len() < optional(CONTENT_CHECKSUM, 4) => return Err(INCOMPLETE),
+            0 if remaining.len() < optional(CONTENT_CHECKSUM, 4) => return Err(INCOMPLETE),
             0 => return Ok(()),
-            length => rest = behind.get(length + optional(BLOCK_CHECKSUMS, 4)..).ok_or(INCOMPLETE)?,
+            length => rest = remaining.get(length + optional(BLOCK_CHECKSUMS, 4)..).ok_or(INCOMPLETE)?,
         }
     }
 }

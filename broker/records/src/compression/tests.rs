@@ -13,9 +13,9 @@ proptest! {
     }
 
     #[test]
-    fn damage_never_panics_nor_passes_the_limit(
+    fn corrupt_data_never_panics_or_exceeds_the_limit(
         data in proptest::collection::vec(0u8..4, 0..4000), flips in proptest::collection::vec((any::<u16>(), any::<u8>()), 1..8),
-        cut in any::<u16>(),
+        dropped_bytes in any::<u16>(),
     ) {
         for codec in Compression::ALL {
             let mut compressed = codec.compress(&data, None);
@@ -25,7 +25,7 @@ proptest! {
                     *byte ^= bits;
                 }
             }
-            compressed.truncate(compressed.len().saturating_sub(usize::from(cut % 16)));
+            compressed.truncate(compressed.len().saturating_sub(usize::from(dropped_bytes % 16)));
             if let Ok(output) = codec.decompress(&compressed, 5000) {
                 prop_assert!(output.len() <= 5000);
             }
@@ -34,7 +34,7 @@ proptest! {
 }
 
 #[test]
-fn bombs_are_refused_and_the_limit_itself_is_not() {
+fn output_is_accepted_up_to_the_limit_and_rejected_beyond() {
     let zeros = vec![0u8; 64 << 20];
     for codec in Compression::ALL {
         let bomb = codec.compress(&zeros, None);
@@ -81,7 +81,7 @@ fn snappy_is_read_bare_and_framed_and_concatenated() {
 }
 
 #[test]
-fn snappy_blocks_that_lie_about_their_size_are_damaged() {
+fn snappy_blocks_with_a_false_size_are_rejected() {
     // A varint of 1,000,000 in front of one literal byte.
     let lie = [0xc0, 0x84, 0x3d, 0x00, b'x'];
     assert!(matches!(

@@ -1,5 +1,5 @@
-//! The framing that Java's snappy library puts around snappy blocks, and that Kafka therefore uses: an 8-byte magic, two
-//! version numbers, then blocks of at most 32 KiB of input, each behind its length. Streams may be concatenated.
+//! The xerial framing of Java's snappy library, which Kafka uses: an 8-byte magic, two version numbers, then
+//! length-prefixed blocks of at most 32 KiB of input. Streams may be concatenated.
 
 use std::io;
 
@@ -33,8 +33,8 @@ pub(super) fn compress(data: &[u8]) -> io::Result<Vec<u8>> {
 /// Reads framed data, or one bare block when the magic is missing.
 pub(super) fn decompress(data: &[u8], limited: &mut LimitedOutput) -> Result<(), BatchError> {
     for block in Blocks::new(data) {
-        let block = block.map_err(|error| limited.damaged(error))?;
-        let size = decompressed_size(block).map_err(|error| limited.damaged(error))?;
+        let block = block.map_err(|error| limited.corrupt(error))?;
+        let size = decompressed_size(block).map_err(|error| limited.corrupt(error))?;
         let start = limited.output.len();
         if size > limited.limit_bytes - start {
             return Err(limited.too_large());
@@ -42,12 +42,12 @@ pub(super) fn decompress(data: &[u8], limited: &mut LimitedOutput) -> Result<(),
         limited.output.resize(start + size, 0);
         snap::raw::Decoder::new()
             .decompress(block, &mut limited.output[start..])
-            .map_err(|error| limited.damaged(error))?;
+            .map_err(|error| limited.corrupt(error))?;
     }
     Ok(())
 }
 
-/// The same, a block at a time. A block beyond the limit is an error of the kind `FileTooLarge`.
+/// Decompresses one block at a time. A block beyond the limit fails with `FileTooLarge`.
 pub(super) struct Reader<'a> {
     blocks: Blocks<'a>,
     block_bytes_max: usize,
@@ -93,18 +93,18 @@ impl<'a> Blocks<'a> {
     }
 
     fn framed_block(&mut self) -> Result<Option<&'a [u8]>, &'static str> {
-        const CUT_OFF: &str = "cut off within a block";
+        const TRUNCATED: &str = "a block is truncated";
         while self.rest.starts_with(&MAGIC) {
-            self.rest = self.rest.get(HEADER_SIZE_BYTES..).ok_or("cut off within its header")?;
+            self.rest = self.rest.get(HEADER_SIZE_BYTES..).ok_or("the header is truncated")?;
         }
         if self.rest.is_empty() {
             return Ok(None);
         }
-        let (length, behind) = self.rest.split_first_chunk::<4>().ok_or(CUT_OFF)?;
+        let (length, remaining) = self.rest.split_first_chunk::<4>().ok_or(TRUNCATED)?;
         let length =
             usize::try_from(i32::from_be_bytes(*length)).map_err(|_| "a block has a negative length")?;
-        let (block, behind) = behind.split_at_checked(length).ok_or(CUT_OFF)?;
-        self.rest = behind;
+        let (block, remaining) = remaining.split_at_checked(length).ok_or(TRUNCATED)?;
+        self.rest = remaining;
         Ok(Some(block))
     }
 }

@@ -1,4 +1,4 @@
-//! A walk sees what the views of the decompressed body see, and holds little of what bombs decompress to.
+//! A walk agrees with the views of the decompressed body, and uses bounded memory for decompression bombs.
 
 use std::task::{Context, Waker};
 
@@ -11,8 +11,8 @@ use crate::{BATCH_HEADER_SIZE_BYTES, BatchBuilder, BatchHeader, Header, RecordVi
 
 const LIMIT_BYTES: usize = 64 << 20;
 
-/// Runs a walk over all records; how often it paused.
-fn walk(batch: Batch<'_>, limit_bytes: usize) -> (Result<Vec<PassedRecord>, BatchError>, usize) {
+/// Walks all records. Also returns how often the walk yielded.
+fn walk(batch: Batch<'_>, limit_bytes: usize) -> (Result<Vec<RecordMetadata>, BatchError>, usize) {
     let mut pauses = 0;
     let mut walking = Box::pin(async {
         let mut walk = RecordWalk::new(batch, limit_bytes, LIMIT_BYTES)?;
@@ -42,10 +42,10 @@ fn batch_of(body: &[u8], codec: Compression, count: i32) -> Vec<u8> {
     batch
 }
 
-fn views(header: &BatchHeader, body: &[u8]) -> Result<Vec<PassedRecord>, BatchError> {
+fn views(header: &BatchHeader, body: &[u8]) -> Result<Vec<RecordMetadata>, BatchError> {
     RecordViews::new(header, body)
         .map(|view| {
-            view.map(|view| PassedRecord {
+            view.map(|view| RecordMetadata {
                 offset: view.offset,
                 timestamp: view.timestamp,
                 has_key: view.key.is_some(),
@@ -56,12 +56,12 @@ fn views(header: &BatchHeader, body: &[u8]) -> Result<Vec<PassedRecord>, BatchEr
 
 proptest! {
     #[test]
-    fn a_walk_sees_what_views_see(
-        made in vec((option::of(vec(any::<u8>(), 0..300)), option::of(vec(any::<u8>(), 0..20_000)), 0usize..3, any::<i32>()), 1..8),
-        damage in option::of((any::<u16>(), any::<u8>())), cut in 0usize..3, count_off in -1i32..2,
+    fn a_walk_agrees_with_the_views(
+        generated in vec((option::of(vec(any::<u8>(), 0..300)), option::of(vec(any::<u8>(), 0..20_000)), 0usize..3, any::<i32>()), 1..8),
+        damage in option::of((any::<u16>(), any::<u8>())), dropped_bytes in 0usize..3, count_off in -1i32..2,
     ) {
         let mut builder = BatchBuilder::new();
-        for (key, value, headers, timestamp) in &made {
+        for (key, value, headers, timestamp) in &generated {
             let header = Header { key: "h".into(), value: value.clone().map(Into::into) };
             let timestamp = TimestampMs(i64::from(*timestamp));
             builder.push(timestamp, key.as_deref(), value.as_deref(), &vec![header; *headers]);
@@ -72,15 +72,15 @@ proptest! {
             let position = usize::from(position) % body.len();
             body[position] ^= bits;
         }
-        body.truncate(body.len() - if damage.is_some() { cut } else { 0 });
+        body.truncate(body.len() - if damage.is_some() { dropped_bytes } else { 0 });
         for codec in Compression::ALL {
-            let count = made.len() as i32 + if cut == 1 { count_off } else { 0 };
+            let count = generated.len() as i32 + if dropped_bytes == 1 { count_off } else { 0 };
             let bytes = batch_of(&body, codec, count);
             let batch = Batch::parse(&bytes).unwrap();
             let (walked, _) = walk(batch, LIMIT_BYTES);
             match views(&batch.header, &body) {
                 Ok(seen) => prop_assert_eq!(walked, Ok(seen)),
-                // Which of two faults of a record is named may differ.
+                // They may report different errors for a record that has two.
                 Err(error) => {
                     let error_code = error.error_code();
                     prop_assert_eq!(walked.map_err(|error| error.error_code()), Err(error_code));
@@ -94,10 +94,10 @@ proptest! {
         for codec in Compression::ALL {
             let bytes = batch_of(&bytes, codec, count);
             let _ = walk(Batch::parse(&bytes).unwrap(), LIMIT_BYTES);
-            // Not even what the codec says it is.
-            let mut lies = bytes.clone();
-            lies[22] = (lies[22] & !7) | ((codec.id() + 1) % 5);
-            let _ = walk(Batch::parse(&lies).unwrap(), LIMIT_BYTES);
+            // The data is not even in the batch's codec.
+            let mut wrong_codec = bytes.clone();
+            wrong_codec[22] = (wrong_codec[22] & !7) | ((codec.id() + 1) % 5);
+            let _ = walk(Batch::parse(&wrong_codec).unwrap(), LIMIT_BYTES);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! All generated files: made, formatted, written, and compared with what is checked in.
+//! Generates, formats and writes all generated files.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -8,10 +8,10 @@ use anyhow::{Context, Result, ensure};
 
 use super::{lists, names, schema, types, views};
 
-/// Paths relative to `src`, and what belongs there.
+/// The contents of files, by path relative to `src`.
 pub type Files = BTreeMap<PathBuf, String>;
 
-/// Makes every file from the schemas below the crate's `root`, formatted.
+/// Generates and formats every file from the schemas below the crate's `root`.
 pub fn generate(root: &Path) -> Result<Files> {
     let schemas = schema::read_all(&root.join("schemas"))?;
     let mut files = Files::new();
@@ -28,7 +28,7 @@ pub fn generate(root: &Path) -> Result<Files> {
     format(root, files)
 }
 
-/// Replaces the generated files below `src`, and removes those that are no more.
+/// Replaces the generated files below `src`, and removes stale ones.
 pub fn write(files: &Files, src: &Path) -> Result<()> {
     for stale in existing(src)?.into_iter().filter(|path| !files.contains_key(path)) {
         std::fs::remove_file(src.join(stale))?;
@@ -43,7 +43,7 @@ pub fn write(files: &Files, src: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The generated files that are there, relative to `src`.
+/// The existing generated files, relative to `src`.
 pub fn existing(src: &Path) -> Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for root in ["generated", "testing/generated"] {
@@ -65,9 +65,9 @@ fn format(root: &Path, files: Files) -> Result<Files> {
     let roots = files.keys().filter(|path| path.ends_with("generated.rs"));
     let mut rustfmt = Command::new("rustfmt");
     rustfmt.args(["--edition", "2024", "--config-path"]).arg(root.join("../../.rustfmt.toml"));
-    // The list of modules leads to the others.
+    // rustfmt follows the module lists to the other files.
     rustfmt.args(roots.map(|path| scratch.path().join(path)));
-    let output = rustfmt.output().context("rustfmt (a component of the toolchain) does not start")?;
+    let output = rustfmt.output().context("failed to start rustfmt (a component of the toolchain)")?;
     ensure!(output.status.success(), "rustfmt: {}", String::from_utf8_lossy(&output.stderr));
     let read = |path: PathBuf| -> Result<_> {
         let text = std::fs::read_to_string(scratch.path().join(&path))?;

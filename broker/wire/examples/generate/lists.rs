@@ -1,4 +1,4 @@
-//! What is made from all messages together: the module list, the API keys, the record families.
+//! Generates the files that cover all messages: the module list, the API keys and the record families.
 
 use std::fmt::Write;
 

@@ -1,4 +1,4 @@
-//! Makes `src/generated` from `schemas`: `cargo run -p ottla-wire --example generate`.
+//! Generates `src/generated` from `schemas`: `cargo run -p ottla-wire --example generate`.
 
 mod files;
 mod lists;

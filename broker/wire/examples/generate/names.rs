@@ -1,6 +1,6 @@
-//! The protocol's names as Rust's and as JSON's.
+//! Converts the protocol's names to Rust and JSON names.
 
-/// `TransactionalId` as `transactional_id`; not yet safe from keywords.
+/// Converts `TransactionalId` to `transactional_id`, without escaping keywords.
 pub fn snake(name: &str) -> String {
     let letters: Vec<char> = name.chars().collect();
     let mut snake = String::new();

@@ -1,11 +1,11 @@
-//! The schema files as values: parsing and the checks that make the generated code sound.
+//! Parses the schema files, and runs the checks that make the generated code sound.
 
 use std::fmt;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
 
-/// What a message is for, with the number that announces it.
+/// The kind of a message, with its API key or record type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Kind {
     Request(i16),
@@ -61,7 +61,7 @@ pub struct Field {
     pub array: bool,
     pub nullable: Option<Versions>,
     pub versions: Versions,
-    /// The versions of what it stands in: where they equal `versions`, no check is needed.
+    /// The versions of the enclosing struct or message. If they equal `versions`, no version check is needed.
     pub parent_versions: Versions,
     pub tag: Option<u32>,
     pub default: Option<String>,

@@ -1,4 +1,4 @@
-//! A message's Rust: its structs, their defaults, decoding and encoding.
+//! Generates the Rust code of a message: its structs, their defaults, decoding and encoding.
 
 use std::fmt::Write;
 
@@ -318,7 +318,7 @@ fn encode_field(schema: &Schema, owner: &str, field: &Field) -> String {
     format!("match &{this} {{ {null} Some(value) => {{ {some} }} }}")
 }
 
-/// An expression that is true when the field holds something else than its default.
+/// An expression that is true if the field differs from its default.
 pub fn differs(field: &Field) -> String {
     let this = format!("self.{}", names::field(&field.name));
     let null_default = field.default.as_deref() == Some("null");
@@ -401,7 +401,7 @@ pub fn version_check(field: &Field) -> Option<String> {
     range_check(field.versions, field.parent_versions)
 }
 
-/// The same where the version is known to be flexible.
+/// Like [`version_check`], for a version that is known to be flexible.
 pub fn version_check_after(field: &Field, flexible: Option<i16>) -> Option<String> {
     let first = field.parent_versions.first.max(flexible.unwrap_or_default());
     range_check(field.versions, Versions { first, ..field.parent_versions })

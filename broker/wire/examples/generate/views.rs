@@ -1,4 +1,4 @@
-//! A message for tests: its JSON as Kafka's tools show it, and random instances.
+//! Generates the test support of a message: its JSON as Kafka's tools print it, and random instances.
 
 use std::fmt::Write;
 

@@ -1,7 +1,7 @@
 //! Which versions of which APIs Apache Kafka 4.3.1 advertises with default settings, on each kind of listener,
 //! followed by Ottla's extensions.
 //!
-//! What a node of ours advertises is the part of it that the node serves.
+//! A node advertises the subset that it implements.
 
 use std::ops::RangeInclusive;
 
@@ -10,13 +10,13 @@ use crate::ApiKey;
 /// The kind of listener that a request arrives at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Listener {
-    /// Of clients and other brokers.
+    /// For clients and other brokers.
     Broker,
-    /// Of the quorum (`controller.listener.names`).
+    /// For the quorum (`controller.listener.names`).
     Controller,
 }
 
-/// What ApiVersions says about this API on such a listener; none if it is not offered there.
+/// The versions of this API that ApiVersions lists on such a listener; `None` if it is not offered there.
 pub fn advertised(listener: Listener, api_key: ApiKey) -> Option<RangeInclusive<i16>> {
     let (_, broker, controller) = TABLE.iter().find(|(key, ..)| *key == api_key)?;
     let (first, last) = match listener {
@@ -26,8 +26,8 @@ pub fn advertised(listener: Listener, api_key: ApiKey) -> Option<RangeInclusive<
     Some(first..=last)
 }
 
-/// Whether a request in this version is answered rather than refused: what is advertised, and has a definition. They
-/// differ for Produce alone, advertised from version 0 for the sake of old librdkafka, though 0 to 2 are gone.
+/// Whether a request in this version is accepted: it must be advertised and have a schema. These differ only for Produce,
+/// which is advertised from version 0 for old librdkafka clients, although versions 0 to 2 are removed.
 pub fn is_accepted(listener: Listener, api_key: ApiKey, api_version: i16) -> bool {
     advertised(listener, api_key).is_some_and(|versions| versions.contains(&api_version))
         && api_key.versions().contains(&api_version)
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_advertised_has_definitions_but_for_produce() {
+    fn advertised_versions_have_schemas_except_for_old_produce() {
         for listener in [Listener::Broker, Listener::Controller] {
             for api_key in ApiKey::ALL {
                 let Some(versions) = advertised(listener, *api_key) else { continue };
@@ -149,7 +149,7 @@ mod tests {
         assert_eq!(advertised(Listener::Broker, ApiKey::Vote), None);
     }
 
-    /// What Apache Kafka 4.3.1 answered on both listeners, API by API.
+    /// Compares with the responses of Apache Kafka 4.3.1 on both listeners.
     #[test]
     fn the_table_is_that_of_kafka() {
         let as_kafka = |range: Range| match range {

@@ -1,4 +1,4 @@
-//! Random values of the protocol's types: small, and often at an edge.
+//! Random values of the protocol's types: small, and often boundary values.
 
 use bytes::Bytes;
 use model::Uuid;
@@ -9,7 +9,7 @@ use crate::Records;
 #[derive(Clone, Debug)]
 pub struct Random {
     state: u64,
-    /// How many arrays the value being made stands in: deeper ones are shorter.
+    /// How many arrays enclose the current value; deeper arrays are shorter.
     depth: u32,
 }
 
