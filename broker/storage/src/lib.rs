@@ -11,12 +11,10 @@ mod aborted_transaction;
 mod access;
 mod batch_scanner;
 mod bootstrap_file;
-mod checked_ranges;
 mod checkpoint;
 mod clean_shutdown;
 mod cleaner;
 mod config;
-mod damage;
 mod error;
 mod file_cache;
 mod flushed_offset;
@@ -40,6 +38,8 @@ mod small_file;
 mod snapshot_file;
 #[cfg(test)]
 mod testing;
+mod verification;
+mod verified_ranges;
 
 pub use aborted_transaction::AbortedTransaction;
 pub use access::{
@@ -52,7 +52,6 @@ pub use checkpoint::OffsetCheckpoint;
 pub use clean_shutdown::CleanShutdown;
 pub use cleaner::{CleanerConfig, clean};
 pub use config::{BrokerCompression, CleanupPolicy, LogConfig, ProduceValidation};
-pub use damage::{check_segment, verify_again};
 pub use error::{AppendError, LogError, OpenError, ReadError, StorageError, TimestampedOffset};
 pub use file_cache::{FileCache, OPEN_FILE_COUNT_MAX_DEFAULT};
 pub use format::{ControllerEndpoint, Format, FormatError, InitialController, InitialControllers};
@@ -79,3 +78,4 @@ pub use snapshot_file::{
     PartialSnapshot, SnapshotHead, SnapshotId, SnapshotReader, SnapshotWriter, list_snapshots,
     remove_snapshots_before,
 };
+pub use verification::{check_segment, verify_again};

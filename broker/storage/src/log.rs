@@ -8,7 +8,6 @@
 //! schedules flushes, retention and the removal of files.
 
 mod append;
-mod checking;
 mod cleaning;
 mod corruption;
 mod creation;
@@ -24,6 +23,7 @@ mod replacement;
 mod retention;
 mod scan;
 mod truncate;
+mod verification;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -40,7 +40,6 @@ use crate::producer_state::ProducerState;
 use crate::segment::{LogLocation, Segment};
 
 pub use append::AppendInfo;
-pub(crate) use checking::RepairRound;
 pub use cleaning::Dirtiness;
 pub(crate) use cleaning::{CleaningRound, LastBatch, SourceSegment};
 pub(crate) use corruption::rebuild_derived_state;
@@ -53,6 +52,7 @@ pub use relocation::{FutureLog, Relocation};
 pub(crate) use replacement::{commit_cleaned, drop_cleaned, finish_committed};
 pub use retention::Removal;
 pub(crate) use retention::scan_for_unset_timestamps;
+pub(crate) use verification::RepairRound;
 
 /// A marker for the next recovery: an fsync of this log failed, or the fsync of a truncation did not complete.
 const FAILED_FSYNC_FILE_NAME: &str = "failed-fsync";

@@ -14,7 +14,6 @@ use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader, Batches};
 
 use crate::access::LogAccess;
 use crate::cleaner::swap_in;
-use crate::damage::IntactBatches;
 use crate::error::{ReadError, StorageError, is_media_error};
 use crate::index_file::entries;
 use crate::leader_epochs::LeaderEpochs;
@@ -22,6 +21,7 @@ use crate::log::{RepairRound, SourceSegment, rebuild_derived_state};
 use crate::salvage::{Bounds, CorruptRange, Piece, Salvage, restore_header};
 use crate::segment::{AppendedBatch, LogLocation, Segment, file_path};
 use crate::small_file;
+use crate::verification::IntactBatches;
 
 /// How much of a corrupt range is copied at once when it is set aside.
 const SET_ASIDE_STEP_BYTES: u64 = 64 << 10;

@@ -16,14 +16,14 @@ use model::{Offset, TimestampMs};
 use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
 
 use crate::aborted_transaction::AbortedTransaction;
-use crate::checked_ranges::VerifiedRanges;
 use crate::config::LogConfig;
-use crate::damage::{Unverified, UnverifiedOf};
 use crate::error::{ReadError, StorageError};
 use crate::file_cache::{FileCache, FileKind};
 use crate::index_file::{Entry, IndexFile, OffsetEntry, Stored, TimeEntry};
 use crate::leader_epochs::LeaderEpochs;
 use crate::pages::{Missing, Pages};
+use crate::verification::{Unverified, UnverifiedOf};
+use crate::verified_ranges::VerifiedRanges;
 
 /// How many bytes are read at once when searching for a batch header.
 const SEARCH_WINDOW_BYTES: usize = 4096;

@@ -2,7 +2,7 @@
 //!
 //! Where the end of a log or a whole segment is missing, a placeholder that is no batch takes its place. It keeps the
 //! offsets taken and is [repaired](crate::repair_segment) like any corrupt range. A sealed segment that merely ends too
-//! early is found when it is [verified](crate::damage).
+//! early is found when it is [verified](crate::verification).
 
 use std::io::IoSlice;
 use std::ops::Range;

@@ -10,10 +10,10 @@ use records::BatchHeader;
 
 use super::{Log, LogState};
 use crate::aborted_transaction::AbortedTransaction;
-use crate::damage::Unverified;
 use crate::error::ReadError;
 use crate::pages::Pages;
 use crate::segment::Boundary;
+use crate::verification::Unverified;
 
 /// What to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Individual edge cases of a log, on the simulated disk.
 
 mod cleaner;
-mod damage;
+mod corruption;
 mod faults;
 mod repair;
 mod retired;

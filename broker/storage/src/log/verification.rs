@@ -1,4 +1,4 @@
-//! Tracks which batches of a log are unverified, and starts repairs; see [`crate::damage`].
+//! Tracks which batches of a log are unverified, and starts repairs; see [`crate::verification`].
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -9,10 +9,10 @@ use model::Offset;
 
 use super::{Log, LogState, SourceSegment};
 use crate::config::LogConfig;
-use crate::damage::{Unverified, UnverifiedOf};
 use crate::error::{ReadError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::pages::Pages;
+use crate::verification::{Unverified, UnverifiedOf};
 
 /// A segment that a repair rewrites.
 pub(crate) struct RepairRound<E: Env> {
