@@ -6,7 +6,8 @@ use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStderr, Command, Stdio};
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc;
 use std::time::Duration;
 
 use client::{Client, ClientConfig, CreateTopic, Producer, ProducerConfig, ProducerRecord};
@@ -108,7 +109,7 @@ struct Running(Child);
 /// A broker that has logged `ready`.
 struct Broker {
     process: Running,
-    lines: std::io::Lines<BufReader<ChildStderr>>,
+    lines: mpsc::IntoIter<std::io::Result<String>>,
     /// By listener.
     ports: BTreeMap<String, u16>,
     http_port: u16,
@@ -118,7 +119,11 @@ struct Broker {
 impl Broker {
     fn wait_ready(mut command: Command) -> Self {
         let mut process = Running(command.spawn().unwrap());
-        let lines = BufReader::new(process.0.stderr.take().unwrap()).lines();
+        let stderr = BufReader::new(process.0.stderr.take().unwrap());
+        // Read the log continuously: the broker blocks once the pipe is full.
+        let (sender, lines) = mpsc::channel();
+        std::thread::spawn(move || stderr.lines().try_for_each(|line| sender.send(line)));
+        let lines = lines.into_iter();
         let mut broker = Broker { process, lines, ports: BTreeMap::new(), http_port: 0, log: Vec::new() };
         let ready = broker.read_until("message", "ready");
         broker.http_port = u16::try_from(ready["http_port"].as_u64().unwrap()).unwrap();
