@@ -1,4 +1,4 @@
-//! What a node is told at start, as plain values. `server` reads it from `server.properties`.
+//! A node's static configuration, as plain values. `server` reads it from `server.properties`.
 
 mod security;
 
@@ -10,10 +10,10 @@ use model::NodeId;
 
 pub use self::security::{ListenerSecurity, QuotaWindows, SecurityConfig};
 
-/// Where a controller listens for others.
+/// The address of a controller listener.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ControllerAddress {
-    /// A name or an address.
+    /// A host name or an IP address.
     pub host: String,
     /// The port.
     pub port: u16,
@@ -35,22 +35,22 @@ pub enum ListenerRole {
     Controller,
 }
 
-/// How the bytes of a listener travel (`listener.security.protocol.map`).
+/// A listener's encryption and authentication (`listener.security.protocol.map`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SecurityProtocol {
-    /// As they are.
+    /// Neither TLS nor SASL.
     #[default]
     Plaintext,
-    /// By TLS.
+    /// TLS.
     Ssl,
-    /// As they are, after a SASL login.
+    /// SASL without TLS.
     SaslPlaintext,
-    /// By TLS, after a SASL login.
+    /// SASL over TLS.
     SaslSsl,
 }
 
 impl SecurityProtocol {
-    /// Kafka's number for it.
+    /// Kafka's numeric ID of the protocol.
     pub fn code(self) -> i16 {
         match self {
             SecurityProtocol::Plaintext => 0,
@@ -71,42 +71,42 @@ impl SecurityProtocol {
     }
 }
 
-/// A listening socket, and where clients are told to find it.
+/// A listener's bind address and advertised address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListenerConfig {
     /// The listener's name, upper case.
     pub name: String,
     /// Broker or controller.
     pub role: ListenerRole,
-    /// How its bytes travel. The environment knows with which certificates.
+    /// Its security protocol. The environment holds the certificates.
     pub security_protocol: SecurityProtocol,
-    /// What to bind; empty for all addresses.
+    /// The host to bind; empty for all addresses.
     pub host: String,
-    /// What to bind; 0 for any free port.
+    /// The port to bind; 0 for any free port.
     pub port: u16,
-    /// The host that clients are told; never empty.
+    /// The advertised host; never empty.
     pub advertised_host: String,
-    /// The port that clients are told; 0 for the bound one.
+    /// The advertised port; 0 for the bound one.
     pub advertised_port: u16,
 }
 
-/// How a node gets on with others.
+/// Settings for quorum membership, heartbeats and replication.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClusterConfig {
     /// `controller.quorum.auto.join.enable`: whether a controller makes itself a voter.
     pub joins_quorum: bool,
-    /// How long controllers wait for each other.
+    /// The quorum's election and fetch timeouts.
     pub quorum_timeouts: quorum::Timeouts,
-    /// How long a broker may be silent before the controller fences it.
+    /// How long a broker may miss heartbeats before the controller fences it.
     pub broker_session_timeout: Duration,
-    /// How often a broker says that it is there.
+    /// How often a broker sends a heartbeat.
     pub broker_heartbeat_interval: Duration,
-    /// How long a follower may not have caught up before it leaves the ISR.
+    /// How long a follower may lag before it is removed from the ISR.
     pub replica_lag_max: Duration,
 }
 
 impl Default for ClusterConfig {
-    /// Kafka's times.
+    /// Kafka's defaults.
     fn default() -> Self {
         Self {
             joins_quorum: false,
@@ -118,7 +118,7 @@ impl Default for ClusterConfig {
     }
 }
 
-/// Everything that a node is told. Times and sizes carry Kafka's names.
+/// The complete static configuration of a node. Each field names its Kafka config key.
 #[derive(Clone, Debug)]
 pub struct NodeConfig {
     /// `node.id`.
@@ -132,12 +132,12 @@ pub struct NodeConfig {
     pub listeners: Vec<ListenerConfig>,
     /// `inter.broker.listener.name`.
     pub inter_broker_listener: String,
-    /// `ottla.replication.by.inter.broker.listener.only`: whether a replica that comes by another listener is refused. Whoever
-    /// pretends to be one that has everything would let records be committed that only the leader has.
+    /// `ottla.replication.by.inter.broker.listener.only`: whether replica fetches on other listeners are rejected. A
+    /// client that poses as a caught-up follower could get records committed that only the leader has.
     pub replicates_by_own_listener: bool,
-    /// The first of `controller.listener.names`: the listener by which controllers are asked.
+    /// The first of `controller.listener.names`: the listener for requests to controllers.
     pub controller_listener: String,
-    /// `log.dirs`: at least one, and first the one that has the metadata too.
+    /// `log.dirs`: at least one. The first also holds the metadata log.
     pub log_dirs: Vec<PathBuf>,
     /// The keys of `server.properties` as given, for DescribeConfigs and as defaults of topics.
     pub static_config: BTreeMap<String, String>,
@@ -159,14 +159,14 @@ pub struct NodeConfig {
     pub groups: coordinator::GroupCoordinatorConfig,
     /// `socket.request.max.bytes`.
     pub request_bytes_max: usize,
-    /// `queued.max.request.bytes`: what the requests of all connections may hold; -1 stands for
+    /// `queued.max.request.bytes`: the memory for the requests of all connections; -1 means
     /// [`REQUEST_MEMORY_BYTES_DEFAULT`].
     pub request_memory_bytes: usize,
     /// `fetch.max.bytes`.
     pub fetch_bytes_max: i32,
     /// `max.incremental.fetch.session.cache.slots`.
     pub fetch_session_slots: usize,
-    /// How many files of logs are kept open at most.
+    /// The maximum number of open log files.
     pub log_file_count_max: usize,
     /// `max.connections`, over all listeners.
     pub connection_count_max: usize,
@@ -174,18 +174,18 @@ pub struct NodeConfig {
     pub connection_count_per_ip_max: usize,
     /// `connections.max.idle.ms`.
     pub connection_idle_max: Duration,
-    /// `request.timeout.ms`: also the time within which a client must read an answer.
+    /// `request.timeout.ms`: also the time within which a client must read a response.
     pub request_timeout: Duration,
     /// `log.retention.check.interval.ms`.
     pub retention_check_interval: Duration,
-    /// `ottla.log.check.max.bytes.per.second`: how much of what an earlier process has written is read to find damage; 0 where
-    /// nobody looks.
+    /// `ottla.log.check.max.bytes.per.second`: the rate at which segments from before the last start are scrubbed; 0
+    /// disables scrubbing.
     pub log_check_bytes_per_second: u64,
     /// `ottla.produce.validation`.
     pub produce_validation: storage::ProduceValidation,
-    /// What the log cleaner may use; `None` where `log.cleaner.enable` says that there is none.
+    /// The log cleaner's settings; `None` if `log.cleaner.enable` is false.
     pub cleaner: Option<storage::CleanerConfig>,
-    /// `log.cleaner.backoff.ms`: how often it is looked for logs to clean.
+    /// `log.cleaner.backoff.ms`: how often the cleaner checks for logs to compact.
     pub cleaner_interval: Duration,
     /// `log.flush.offset.checkpoint.interval.ms`.
     pub recovery_point_checkpoint_interval: Duration,
@@ -193,7 +193,7 @@ pub struct NodeConfig {
     pub log_start_checkpoint_interval: Duration,
     /// `replica.high.watermark.checkpoint.interval.ms`.
     pub high_watermark_checkpoint_interval: Duration,
-    /// `log.flush.scheduler.interval.ms`, at most: how often `flush.ms` is looked at.
+    /// `log.flush.scheduler.interval.ms`, at most: how often `flush.ms` is checked.
     pub flush_check_interval: Duration,
     /// `producer.id.expiration.check.interval.ms`.
     pub producer_expiration_check_interval: Duration,
@@ -205,26 +205,26 @@ pub struct NodeConfig {
     pub metadata_retention: quorum::RetentionPolicy,
     /// `metadata.log.segment.bytes`.
     pub metadata_segment_bytes: u32,
-    /// `metadata.max.idle.interval.ms`: after what time without records the active controller writes one that says nothing.
+    /// `metadata.max.idle.interval.ms`: the idle time after which the active controller writes a no-op record.
     pub metadata_idle_max: Option<Duration>,
-    /// `controller.quorum.voters`: who votes when the directory was formatted for static voters.
+    /// `controller.quorum.voters`: the voters when the directory was formatted for static voters.
     pub static_voters: BTreeMap<NodeId, ControllerAddress>,
-    /// `controller.quorum.bootstrap.servers`: who may know the quorum when this node does not.
+    /// `controller.quorum.bootstrap.servers`: the controllers through which this node discovers the quorum.
     pub bootstrap_controllers: Vec<ControllerAddress>,
-    /// What has to do with other nodes.
+    /// Quorum, heartbeat and replication settings.
     pub cluster: ClusterConfig,
     /// Authentication, authorization and quotas.
     pub security: SecurityConfig,
 }
 
-/// The request memory when `queued.max.request.bytes` does not say: half of it is for small requests, the other half has
-/// room for one of the largest.
+/// The request memory if `queued.max.request.bytes` is not set. Half is for small requests, and the other half fits one
+/// request of the maximum size.
 pub const REQUEST_MEMORY_BYTES_DEFAULT: usize = 2 * 104_857_600;
 
-/// How many files of logs are kept open at most, where there are handles for them.
+/// The default maximum number of open log files, if the file descriptor limit allows it.
 pub const LOG_FILE_COUNT_MAX_DEFAULT: usize = storage::OPEN_FILE_COUNT_MAX_DEFAULT;
 
-/// File handles for all but connections and the files of logs: listeners, HTTP, files that are written and closed.
+/// File descriptors reserved for listeners, HTTP and short-lived files.
 const OTHER_HANDLE_COUNT: usize = 128;
 
 impl NodeConfig {
@@ -280,13 +280,13 @@ impl NodeConfig {
         }
     }
 
-    /// Whether the node has a role: it has the roles that it listens for (`process.roles`).
+    /// Whether the node has a role (`process.roles`), which follows from its listeners.
     pub fn has_role(&self, role: ListenerRole) -> bool {
         self.listeners.iter().any(|listener| listener.role == role)
     }
 
-    /// Shares out the file handles that the process may have: logs get half of them, as far as they can use them, and
-    /// connections what is left, so that clients cannot take them from logs.
+    /// Divides the process's file descriptor limit: logs get up to half and connections the rest, so that clients cannot
+    /// starve the logs.
     pub fn share_out_handles(&mut self, handle_count_max: usize) {
         let shared = handle_count_max.saturating_sub(OTHER_HANDLE_COUNT);
         self.log_file_count_max = self.log_file_count_max.min(shared / 2).max(1);

@@ -1,4 +1,4 @@
-//! What a node counts, as plain atomics. `server` gives them names and prints them.
+//! A node's metrics, as plain atomics. `server` names and exports them.
 
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
@@ -7,7 +7,7 @@ use image::{LEADER_RECOVERING, MetadataImage, PartitionRegistration};
 use model::{NodeId, PartitionIndex};
 use wire::{ApiKey, MetadataRecord};
 
-/// Versions of one API that are counted apart; all of Kafka's are below.
+/// The number of versions counted separately per API. All of Kafka's versions are lower.
 const VERSION_COUNT_MAX: usize = 20;
 /// Buckets of a [`Durations`]: powers of two of microseconds, from 1 µs to over half an hour.
 const BUCKET_COUNT: usize = 32;
@@ -49,7 +49,7 @@ impl Gauge {
     }
 }
 
-/// Durations by powers of two of a microsecond.
+/// A histogram of durations, with power-of-two buckets in microseconds.
 #[derive(Debug, Default)]
 pub struct Durations {
     buckets: [AtomicU64; BUCKET_COUNT],
@@ -67,8 +67,7 @@ impl Durations {
         self.buckets.iter().map(|bucket| bucket.load(Ordering::Relaxed)).sum()
     }
 
-    /// The duration that the share `quantile` (0 to 1) of all was not above, to a factor of two; zero when there are
-    /// none.
+    /// The given quantile (0 to 1), accurate to a factor of two; zero if nothing was recorded.
     pub fn quantile(&self, quantile: f64) -> Duration {
         let counts: Vec<u64> = self.buckets.iter().map(|bucket| bucket.load(Ordering::Relaxed)).collect();
         let total: u64 = counts.iter().sum();
@@ -84,7 +83,7 @@ impl Durations {
     }
 }
 
-/// What is counted of records that come and go: by topic, and of all topics together.
+/// The kinds of traffic that are counted, per topic and in total.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Traffic {
     /// Records that producers sent.
@@ -125,7 +124,7 @@ impl TrafficCounters {
     }
 }
 
-/// What was counted of each [`Traffic`] at some time.
+/// A snapshot of [`TrafficCounters`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TrafficCounts([u64; TRAFFIC_COUNT]);
 
@@ -144,20 +143,20 @@ impl std::ops::AddAssign for TrafficCounts {
     }
 }
 
-/// What is counted of one API.
+/// The metrics of one API.
 #[derive(Debug, Default)]
 pub struct ApiMetrics {
     /// Requests by version.
     pub requests: [Counter; VERSION_COUNT_MAX],
-    /// From the whole request having arrived to its answer being ready.
+    /// The time from receiving a whole request until its response is ready.
     pub total_time: Durations,
 }
 
-/// What a node counts.
+/// The metrics of a node.
 #[derive(Debug)]
 pub struct Metrics {
     apis: Vec<ApiMetrics>,
-    /// Records that came and went, of all topics, those that are gone or never were included.
+    /// The traffic of all topics, including deleted and unknown ones.
     pub traffic: TrafficCounters,
     /// Fetches that wait for data.
     pub waiting_fetches: Gauge,
@@ -181,15 +180,15 @@ pub struct Metrics {
     pub corrupt_segments: Gauge,
     /// Segments that a repair has rewritten.
     pub repaired_segments: Counter,
-    /// In-sync replicas that partitions led here have lost, whoever took them out.
+    /// Replicas removed from the ISRs of partitions led here, by this leader or by the controller.
     pub isr_shrinks: Counter,
-    /// Replicas of partitions led here that came to be in sync.
+    /// Replicas added to the ISRs of partitions led here.
     pub isr_expands: Counter,
-    /// Changes of ISRs that this node asked the controller for in vain.
+    /// AlterPartition updates from this node that failed.
     pub isr_updates_failed: Counter,
-    /// Leaders that this node has given to partitions as the active controller.
+    /// Partition leader elections by this node as the active controller.
     pub leader_elections: Counter,
-    /// Those of them that may lack committed records.
+    /// Elections of leaders that may lack committed records.
     pub unclean_leader_elections: Counter,
 }
 
@@ -219,12 +218,12 @@ impl Default for Metrics {
 }
 
 impl Metrics {
-    /// What is counted of this API.
+    /// The metrics of one API.
     pub fn api(&self, key: ApiKey) -> &ApiMetrics {
         &self.apis[key.index()]
     }
 
-    /// Counts what a partition led here has lost and got.
+    /// Counts the ISR shrinks and expansions of a partition led here.
     pub(crate) fn isr_changed(&self, before: &PartitionRegistration, now: &PartitionRegistration) {
         let count =
             |some: &[NodeId], others: &[NodeId]| some.iter().filter(|id| !others.contains(id)).count();
@@ -232,8 +231,8 @@ impl Metrics {
         self.isr_expands.add(count(&now.isr, &before.isr) as u64);
     }
 
-    /// Counts the elections among what was decided over `image`.
-    pub(crate) fn decided(&self, image: &MetadataImage, records: &[(MetadataRecord, i16)]) {
+    /// Counts the leader elections in `records`, which were decided on `image`.
+    pub(crate) fn count_elections(&self, image: &MetadataImage, records: &[(MetadataRecord, i16)]) {
         for (record, _) in records {
             let MetadataRecord::PartitionChange(change) = record else { continue };
             let leader = NodeId(change.leader);

@@ -6,7 +6,7 @@ mod acceptor;
 mod client_quotas;
 mod connection;
 pub(crate) mod dispatch;
-mod inbox;
+mod frame_reader;
 mod listener;
 mod scram_credentials;
 
@@ -18,18 +18,18 @@ use crate::context::NodeContext;
 use crate::raft::ActiveController;
 use acceptor::ConnectionCounts;
 use dispatch::RequestHandler;
-use inbox::RequestMemory;
+use frame_reader::RequestMemory;
 
 pub(crate) use client_quotas::ClientQuotas;
-pub(crate) use connection::Answer;
-pub(crate) use inbox::RequestMemoryShare;
+pub(crate) use connection::EncodedResponse;
+pub(crate) use frame_reader::RequestMemoryShare;
 pub(crate) use listener::{BoundListener, ListenerOf};
 pub(crate) use scram_credentials::ScramCredentials;
 
 /// What all listeners and connections of a node share.
 pub(crate) struct SocketServer<E: Env> {
     node: Arc<NodeContext<E>>,
-    /// Is told when a broker's connection closes.
+    /// Is notified when a broker's connection closes.
     controller: Arc<ActiveController<E>>,
     client_quotas: Arc<ClientQuotas<E>>,
     credentials: Arc<ScramCredentials>,

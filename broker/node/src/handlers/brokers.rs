@@ -1,5 +1,5 @@
-//! What brokers and controllers ask the active controller: BrokerRegistration, BrokerHeartbeat, ControllerRegistration,
-//! AlterPartition, AssignReplicasToDirs, AllocateProducerIds; and UnregisterBroker, which clients ask.
+//! Requests to the active controller from nodes (BrokerRegistration, BrokerHeartbeat, ControllerRegistration,
+//! AlterPartition, AssignReplicasToDirs, AllocateProducerIds) and from admin clients (UnregisterBroker).
 
 use controller::{
     decide_allocate_producer_ids, decide_alter_partition, decide_assign_replicas_to_dirs,

@@ -30,13 +30,13 @@ pub(crate) async fn describe<E: Env>(
     request: DescribeClusterRequest,
 ) -> DescribeClusterResponse {
     let role = call.peer.listener.role;
-    let (offered, asked) = match role {
+    let (offered, requested) = match role {
         ListenerRole::Broker => (BROKERS, request.endpoint_type),
         ListenerRole::Controller => (CONTROLLERS, request.endpoint_type),
     };
-    if asked != offered {
-        let error = match asked {
-            // A client that cannot say what it wants wants brokers.
+    if requested != offered {
+        let error = match requested {
+            // Version 0 has no endpoint type and always means brokers.
             _ if call.version() < ENDPOINT_TYPE_VERSION => ErrorCode::InvalidRequest,
             BROKERS | CONTROLLERS => ErrorCode::MismatchedEndpointType,
             _ => ErrorCode::UnsupportedEndpointType,
@@ -44,7 +44,7 @@ pub(crate) async fn describe<E: Env>(
         return DescribeClusterResponse {
             error_code: error.code(),
             error_message: Some(format!(
-                "this listener serves endpoint type {offered}, {asked} was asked for"
+                "this listener serves endpoint type {offered}, but the request is for type {requested}"
             )),
             ..DescribeClusterResponse::default()
         };
@@ -92,7 +92,7 @@ pub(crate) async fn describe_quorum<E: Env>(
     call: Call<E>,
     request: DescribeQuorumRequest,
 ) -> DescribeQuorumResponse {
-    // Its leader alone knows how far the others are.
+    // Only the leader knows the progress of the other replicas.
     if call.raft().describe().is_none()
         && call.listener() == wire::frame::Listener::Broker
         && let Ok(response) = call.forward(&request, std::time::Duration::ZERO).await
@@ -103,10 +103,10 @@ pub(crate) async fn describe_quorum<E: Env>(
     let topics = request.topics.into_iter().map(|topic| {
         let is_metadata = topic.topic_name == METADATA_TOPIC;
         let partitions =
-            topic.partitions.iter().map(|asked| match is_metadata && asked.partition_index == 0 {
+            topic.partitions.iter().map(|requested| match is_metadata && requested.partition_index == 0 {
                 true => quorum_partition(&call),
                 false => PartitionData {
-                    partition_index: asked.partition_index,
+                    partition_index: requested.partition_index,
                     error_code: ErrorCode::UnknownTopicOrPartition.code(),
                     error_message: (version >= DIRECTORIES_VERSION)
                         .then(|| format!("{METADATA_TOPIC} has one partition, 0, and is the only quorum")),

@@ -36,12 +36,13 @@ pub(crate) async fn describe<E: Env>(
     request: DescribeConfigsRequest,
 ) -> DescribeConfigsResponse {
     let image = call.image();
-    // One resource of a kind that has no configuration spoils the whole request.
-    let stranger = request.resources.iter().map(|resource| resource.resource_type).find(|id| !is_kind(*id));
+    // One unknown resource type fails the whole request.
+    let unknown_type =
+        request.resources.iter().map(|resource| resource.resource_type).find(|id| !is_kind(*id));
     let results = request.resources.iter().map(|resource| {
-        let entries = |node, image, resource| match stranger {
+        let entries = |node, image, resource| match unknown_type {
             None => entries(node, image, resource),
-            Some(id) => Err((ErrorCode::InvalidRequest, format!("{id} is not a type of resource"))),
+            Some(id) => Err((ErrorCode::InvalidRequest, format!("unknown config resource type {id}"))),
         };
         let (entries, error) = match entries(call.node(), &image, resource) {
             Ok(entries) => (entries, (ErrorCode::None, String::new())),
@@ -86,17 +87,17 @@ fn entries<E: Env>(
         }
         ConfigResourceType::ClientMetrics => {
             if name.is_empty() {
-                return Err(invalid("a client metrics subscription has a name".to_owned()));
+                return Err(invalid("the client metrics subscription name must not be empty".to_owned()));
             }
             Ok(configs.describe_client_metrics(name))
         }
         ConfigResourceType::Group => {
             if name.is_empty() {
-                return Err(invalid("a group has a name".to_owned()));
+                return Err(invalid("the group name must not be empty".to_owned()));
             }
             Ok(configs.describe_group(name))
         }
-        // Levels of loggers are set where the process is started.
+        // Log levels are set when the process starts.
         ConfigResourceType::BrokerLogger => {
             check_is_this_broker(node, name)?;
             Ok(Vec::new())
@@ -116,7 +117,9 @@ fn check_is_this_broker<E: Env>(node: &NodeContext<E>, name: &str) -> Result<(),
         Ok(id) if id == own.0 => Ok(()),
         Ok(id) => Err((
             ErrorCode::InvalidRequest,
-            format!("broker {own} was asked about the configuration of broker {id}"),
+            format!(
+                "broker {own} cannot describe the configuration of broker {id}; send the request to that broker"
+            ),
         )),
         Err(_) => Err((ErrorCode::InvalidRequest, format!("'{name}' is not a broker id"))),
     }
@@ -146,23 +149,23 @@ fn described(
     }
 }
 
-/// What is answered for each resource: by the broker itself where it has an answer, for all others by the controller.
-async fn answer_each<R, A>(
+/// The result for each resource, in order: `local_result` where it has one, and otherwise the controller's.
+async fn collect_results<R, A>(
     resources: Vec<R>,
-    own_answer: impl Fn(&R) -> Option<A>,
-    ask: impl AsyncFnOnce(Vec<R>) -> Vec<A>,
+    local_result: impl Fn(&R) -> Option<A>,
+    forward: impl AsyncFnOnce(Vec<R>) -> Vec<A>,
 ) -> Vec<A> {
-    let own: Vec<Option<A>> = resources.iter().map(own_answer).collect();
+    let own: Vec<Option<A>> = resources.iter().map(local_result).collect();
     let others: Vec<R> =
         resources.into_iter().zip(&own).filter(|(_, own)| own.is_none()).map(|(other, _)| other).collect();
-    let decided = if others.is_empty() { Vec::new() } else { ask(others).await };
+    let decided = if others.is_empty() { Vec::new() } else { forward(others).await };
     let mut decided = decided.into_iter();
     own.into_iter().filter_map(|own| own.or_else(|| decided.next())).collect()
 }
 
 pub(crate) async fn alter<E: Env>(call: Call<E>, request: AlterConfigsRequest) -> AlterConfigsResponse {
     type Resource = wire::alter_configs_request::AlterConfigsResource;
-    let answer = |resource: &Resource, (error_code, error_message)| {
+    let result = |resource: &Resource, (error_code, error_message)| {
         alter_configs_response::AlterConfigsResourceResponse {
             error_code,
             error_message,
@@ -170,19 +173,19 @@ pub(crate) async fn alter<E: Env>(call: Call<E>, request: AlterConfigsRequest) -
             resource_name: resource.resource_name.clone(),
         }
     };
-    let own_answer = |resource: &Resource| {
-        let own = call.answer_of_broker(resource.resource_type, &resource.resource_name, None)?;
-        (own.0 != ErrorCode::None.code()).then(|| answer(resource, own))
+    let local_result = |resource: &Resource| {
+        let own = call.broker_result(resource.resource_type, &resource.resource_name, None)?;
+        (own.0 != ErrorCode::None.code()).then(|| result(resource, own))
     };
     let validate_only = request.validate_only;
-    let responses = answer_each(request.resources, own_answer, async |resources| {
+    let responses = collect_results(request.resources, local_result, async |resources| {
         let request = AlterConfigsRequest { resources, validate_only };
         let decided = call.decide(&request, |context| controller::decide_alter_configs(context, &request));
         match decided.await {
             Ok(decided) => decided.responses,
             Err(error) => {
                 let failure = (error.code().code(), Some(error.to_string()));
-                request.resources.iter().map(|resource| answer(resource, failure.clone())).collect()
+                request.resources.iter().map(|resource| result(resource, failure.clone())).collect()
             }
         }
     });
@@ -194,7 +197,7 @@ pub(crate) async fn alter_incrementally<E: Env>(
     request: IncrementalAlterConfigsRequest,
 ) -> IncrementalAlterConfigsResponse {
     type Resource = wire::incremental_alter_configs_request::AlterConfigsResource;
-    let answer = |resource: &Resource, (error_code, error_message)| {
+    let result = |resource: &Resource, (error_code, error_message)| {
         incremental_alter_configs_response::AlterConfigsResourceResponse {
             error_code,
             error_message,
@@ -202,13 +205,13 @@ pub(crate) async fn alter_incrementally<E: Env>(
             resource_name: resource.resource_name.clone(),
         }
     };
-    let own_answer = |resource: &Resource| {
+    let local_result = |resource: &Resource| {
         let key = resource.configs.first().map(|config| &config.name);
-        let own = call.answer_of_broker(resource.resource_type, &resource.resource_name, key)?;
-        Some(answer(resource, own))
+        let own = call.broker_result(resource.resource_type, &resource.resource_name, key)?;
+        Some(result(resource, own))
     };
     let validate_only = request.validate_only;
-    let responses = answer_each(request.resources, own_answer, async |resources| {
+    let responses = collect_results(request.resources, local_result, async |resources| {
         let request = IncrementalAlterConfigsRequest { resources, validate_only };
         let decided =
             call.decide(&request, |context| controller::decide_incremental_alter_configs(context, &request));
@@ -216,7 +219,7 @@ pub(crate) async fn alter_incrementally<E: Env>(
             Ok(decided) => decided.responses,
             Err(error) => {
                 let failure = (error.code().code(), Some(error.to_string()));
-                request.resources.iter().map(|resource| answer(resource, failure.clone())).collect()
+                request.resources.iter().map(|resource| result(resource, failure.clone())).collect()
             }
         }
     });
@@ -227,8 +230,8 @@ pub(crate) async fn alter_incrementally<E: Env>(
 }
 
 impl<E: Env> Call<E> {
-    /// What this node answers itself about a change, when it is asked as a broker.
-    fn answer_of_broker(
+    /// The result of a config change that a broker determines without the controller.
+    fn broker_result(
         &self,
         resource_type: i8,
         name: &str,

@@ -1,4 +1,4 @@
-//! DeleteRecords: moves the start of logs, and answers once all replicas that run have deleted what was before (KIP-107).
+//! DeleteRecords: advances log start offsets, and responds once all live replicas have done so (KIP-107).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,10 +25,11 @@ pub(crate) async fn handle<E: Env>(
 ) -> DeleteRecordsResponse {
     let replicas = &*replicas;
     let deadline = replicas.node.env.now() + Duration::from_millis(request.timeout_ms.max(0) as u64);
-    // All are begun before the first is waited for.
+    // Start all deletions before waiting for any.
     let begun = request.topics.into_iter().map(|topic| {
-        let begin =
-            |asked: &DeleteRecordsPartition| (asked.partition_index, begin(replicas, &topic.name, asked));
+        let begin = |requested: &DeleteRecordsPartition| {
+            (requested.partition_index, begin(replicas, &topic.name, requested))
+        };
         let partitions: Vec<_> = topic.partitions.iter().map(begin).collect();
         (topic.name, partitions)
     });
@@ -48,39 +49,39 @@ pub(crate) async fn handle<E: Env>(
     DeleteRecordsResponse { topics, ..DeleteRecordsResponse::default() }
 }
 
-/// Deletes on this leader, and says from where on it has records now.
+/// Advances the leader's log start offset and returns it.
 fn begin<E: Env>(
     replicas: &ReplicaManager<E>,
     topic: &str,
-    asked: &DeleteRecordsPartition,
+    requested: &DeleteRecordsPartition,
 ) -> Result<(Arc<Partition<E>>, Offset), ErrorCode> {
     if model::is_internal_topic(topic) {
         return Err(ErrorCode::InvalidTopicException);
     }
-    let partition = replicas.partition(topic, asked.partition_index)?;
+    let partition = replicas.partition(topic, requested.partition_index)?;
     partition.check_leader(-1)?;
     let start = partition.with(|log| {
         let policy = log.config().cleanup_policy;
         if policy.compact && !policy.delete || log.config().mirror_link.is_some() {
             return Err(ErrorCode::PolicyViolation);
         }
-        let offset = (asked.offset != HIGH_WATERMARK).then_some(Offset(asked.offset));
+        let offset = (requested.offset != HIGH_WATERMARK).then_some(Offset(requested.offset));
         log.delete_records(offset).map_err(|error: ReadError| error.code())
     });
     Ok((partition, start?))
 }
 
-/// Waits for the other replicas, as long as the client does.
+/// Waits for the followers until the request's deadline.
 async fn end<E: Env>(
     replicas: &ReplicaManager<E>,
     partition: &Partition<E>,
     start: Offset,
     deadline: Instant,
 ) -> (i64, ErrorCode) {
-    let runs = |node: NodeId| {
+    let is_alive = |node: NodeId| {
         replicas.metadata.image().cluster.brokers.get(&node).is_some_and(|other| !other.fenced)
     };
-    match partition.deleted(&replicas.node.env, start, deadline, runs).await {
+    match partition.deleted(&replicas.node.env, start, deadline, is_alive).await {
         Ok(low_watermark) => (low_watermark.0, ErrorCode::None),
         Err(error) => (start.0, error),
     }

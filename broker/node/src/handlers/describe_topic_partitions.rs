@@ -14,7 +14,7 @@ use wire::{DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse};
 use super::Call;
 use super::metadata::TOPIC_OPERATIONS;
 
-/// `max.request.partition.size.limit`: the most partitions of one answer.
+/// `max.request.partition.size.limit`: the most partitions in one response.
 const PARTITION_COUNT_MAX: usize = 2000;
 
 pub(crate) async fn handle<E: Env>(
@@ -23,24 +23,24 @@ pub(crate) async fn handle<E: Env>(
 ) -> DescribeTopicPartitionsResponse {
     let image = call.image();
     let start = request.cursor.as_ref().map(|cursor| (cursor.topic_name.as_str(), cursor.partition_index));
-    let asks_for_all = request.topics.is_empty();
-    let mut names: BTreeSet<&str> = match asks_for_all {
+    let lists_all_topics = request.topics.is_empty();
+    let mut names: BTreeSet<&str> = match lists_all_topics {
         true => image.topics.by_name.keys().map(|name| &**name).collect(),
         false => request.topics.iter().map(|topic| topic.name.as_str()).collect(),
     };
     if let Some((first, partition)) = start {
-        // A page goes on where the one before ended, so that the topic must be among those asked for.
-        if partition < 0 || (!asks_for_all && !names.contains(first)) {
+        // A page continues where the previous one ended, so the cursor's topic must be among the requested ones.
+        if partition < 0 || (!lists_all_topics && !names.contains(first)) {
             return refused(request.topics.iter().map(|topic| topic.name.clone()), ErrorCode::InvalidRequest);
         }
         names.retain(|name| *name >= first);
     }
-    let mut room =
+    let mut remaining =
         usize::try_from(request.response_partition_limit).unwrap_or(0).clamp(1, PARTITION_COUNT_MAX);
     let mut response = DescribeTopicPartitionsResponse::default();
     let mut denied = Vec::new();
     if let Some(access) = call.access() {
-        names.retain(|name| match asks_for_all {
+        names.retain(|name| match lists_all_topics {
             true => access.reveals(Operation::Describe, ResourceType::Topic, name),
             false => {
                 let checked = access.check_topic(Operation::Describe, name, model::Uuid::ZERO);
@@ -55,18 +55,18 @@ pub(crate) async fn handle<E: Env>(
                 Err(_) => ErrorCode::InvalidTopicException,
             };
             // A topic that was deleted between two pages of all topics is no error.
-            if !asks_for_all {
+            if !lists_all_topics {
                 response.topics.push(failed(name.to_owned(), error));
             }
             continue;
         };
         let from = start.filter(|(first, _)| *first == name).map_or(0, |(_, partition)| partition);
-        if room == 0 {
+        if remaining == 0 {
             response.next_cursor = Some(Cursor { topic_name: name.to_owned(), partition_index: from });
             break;
         }
-        let (described, next) = describe(&image, topic, from, room, &call.peer.listener.name);
-        room -= described.partitions.len();
+        let (described, next) = describe(&image, topic, from, remaining, &call.peer.listener.name);
+        remaining -= described.partitions.len();
         response.topics.push(described);
         if let Some(partition_index) = next {
             response.next_cursor = Some(Cursor { topic_name: name.to_owned(), partition_index });
@@ -81,13 +81,13 @@ fn describe(
     image: &MetadataImage,
     topic: &TopicImage,
     from: i32,
-    room: usize,
+    remaining: usize,
     listener: &str,
 ) -> (DescribeTopicPartitionsResponseTopic, Option<i32>) {
     let mut rest = topic.partitions.iter().filter(|(index, _)| index.0 >= from);
     let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<i32>>();
     let mut partitions = Vec::new();
-    for (index, partition) in rest.by_ref().take(room) {
+    for (index, partition) in rest.by_ref().take(remaining) {
         let leader = image.cluster.brokers.get(&partition.leader).filter(|broker| !broker.fenced);
         let error = match leader {
             None => ErrorCode::LeaderNotAvailable,

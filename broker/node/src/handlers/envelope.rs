@@ -10,11 +10,11 @@ use wire::{ApiKey, EnvelopeRequest, EnvelopeResponse};
 
 use super::forwarding::requester_of;
 use super::{Call, Router};
-use crate::network::Answer;
+use crate::network::EncodedResponse;
 
 use crate::network::dispatch::{Outcome, RequestContext};
 
-/// What may be wrapped: what brokers cannot answer themselves.
+/// The APIs that brokers forward to the controller.
 const FORWARDABLE: &[ApiKey] = &[
     ApiKey::CreateTopics,
     ApiKey::DeleteTopics,
@@ -42,19 +42,19 @@ pub(crate) async fn handle<E: Env>(
     call: Call<E>,
     request: EnvelopeRequest,
 ) -> EnvelopeResponse {
-    match answer(&router, call, request).await {
+    match handle_enclosed(&router, call, request).await {
         Ok(response) => EnvelopeResponse { response_data: Some(response), ..EnvelopeResponse::default() },
         Err(error) => EnvelopeResponse { error_code: error.code(), ..EnvelopeResponse::default() },
     }
 }
 
-/// The wrapped answer, with its header.
-async fn answer<E: Env>(
+/// Handles the enclosed request, and returns its response with the header.
+async fn handle_enclosed<E: Env>(
     router: &Arc<Router<E>>,
     call: Call<E>,
     request: EnvelopeRequest,
 ) -> Result<Bytes, ErrorCode> {
-    // The broker looks for another controller then, which it would not do for its client's answer.
+    // An error on the Envelope makes the broker find the new controller; one in the enclosed response would not.
     if !call.raft().is_active() {
         return Err(ErrorCode::NotController);
     }
@@ -69,18 +69,18 @@ async fn answer<E: Env>(
     if !context.is_served() {
         return Err(ErrorCode::UnsupportedVersion);
     }
-    let answer = match router.route(context, body) {
-        Outcome::Answer(answer) => Some(answer),
-        Outcome::Later(answer) | Outcome::Blocked(answer) => answer.await,
+    let response = match router.route(context, body) {
+        Outcome::Ready(response) => Some(response),
+        Outcome::Later(response) | Outcome::Blocked(response) => response.await,
         Outcome::Close | Outcome::Malformed(_) => None,
     };
-    answer.map(unframed::<E>).ok_or(ErrorCode::UnsupportedVersion)
+    response.map(unframed::<E>).ok_or(ErrorCode::UnsupportedVersion)
 }
 
-/// An answer without its size, in one piece. None of these has parts in files.
-fn unframed<E: Env>(answer: Answer<E>) -> Bytes {
+/// A response in one buffer, without its size prefix. Forwardable responses have no file ranges.
+fn unframed<E: Env>(response: EncodedResponse<E>) -> Bytes {
     let mut bytes = BytesMut::new();
-    for part in answer {
+    for part in response {
         if let Part::Bytes(part) = part {
             bytes.extend_from_slice(&part);
         }

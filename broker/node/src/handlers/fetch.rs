@@ -1,6 +1,6 @@
 //! Fetch: reads ranges of files for each partition, and waits for more when there is too little (see [`read_allowed`]).
 //!
-//! The answer holds file ranges, which go from the page cache to the socket without passing through here.
+//! The response holds file ranges, which go from the page cache to the socket without passing through here.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -17,7 +17,7 @@ use super::Call;
 use super::authorization::Access;
 use super::reply::Reply;
 use crate::metrics::Traffic;
-use crate::network::Answer;
+use crate::network::EncodedResponse;
 use crate::network::dispatch::{self, Outcome, RequestContext};
 use crate::replicas::{
     FetchContext, Limits, PartitionAnswer, PartitionFetch, PartitionRead, ReplicaManager, SessionRequest,
@@ -26,9 +26,9 @@ use crate::replicas::{
 
 /// The first version that names topics by id.
 const TOPIC_ID_VERSION: i16 = 13;
-/// The first version whose clients say where they are, and follow the answer to another replica (KIP-392).
+/// The first version whose clients send their rack and follow a preferred read replica (KIP-392).
 const REPLICA_CHOICE_VERSION: i16 = 11;
-/// Reads what is committed only (KIP-98).
+/// The isolation level `read_committed` (KIP-98).
 const READ_COMMITTED: i8 = 1;
 
 pub(crate) fn handle<E: Env>(
@@ -45,7 +45,7 @@ async fn fetch<E: Env>(
     call: &Call<E>,
     request: FetchRequest,
     reply: Reply<FetchRequest, E>,
-) -> Option<Answer<E>> {
+) -> Option<EncodedResponse<E>> {
     let RequestContext { peer, head, memory, .. } = &call.context;
     let uses_topic_ids = head.api_version >= TOPIC_ID_VERSION;
     let replica_id =
@@ -86,13 +86,13 @@ async fn fetch<E: Env>(
     let session = session_request(request, uses_topic_ids);
     let session_epoch = session.epoch;
     if replicas.node.env.buggify(200) {
-        // As when others need the room.
+        // Simulates an eviction from the session cache.
         replicas.fetch_sessions.forget(session.id);
     }
     let context = match replicas.fetch_sessions.begin(session, replicas.node.env.now()) {
         Ok(context) => context,
         Err(error) => {
-            tracing::debug!(%error, session_epoch, "fetch session");
+            tracing::debug!(%error, session_epoch, "rejected a fetch because of its session");
             return reply.encode(failure(error), &[]);
         }
     };
@@ -122,7 +122,7 @@ fn denials(
     of_topics.collect()
 }
 
-/// Whom a client in this rack would rather read from than from this broker.
+/// The brokers in the client's rack, if it should read from one of them instead of this broker.
 fn nearer_brokers<E: Env>(replicas: &ReplicaManager<E>, rack: &str, listener: &str) -> Vec<NodeId> {
     let is_in_rack = |other: &Option<String>| other.as_deref() == Some(rack);
     if !replicas.node.config.consumers_read_in_their_rack
@@ -175,16 +175,16 @@ fn respond<E: Env>(
     uses_topic_ids: bool,
     follower: Option<NodeId>,
     reads: Vec<PartitionRead<E>>,
-) -> Option<Answer<E>> {
+) -> Option<EncodedResponse<E>> {
     if follower.is_none() {
         reply.charge(QuotaKind::Fetch, reads.iter().map(|read| read.size_bytes).sum());
     }
-    let answers: Vec<_> = reads.iter().map(PartitionRead::for_session).collect();
+    let results: Vec<_> = reads.iter().map(PartitionRead::for_session).collect();
     let (session_id, named) = replicas.fetch_sessions.finish(
         context,
         uses_topic_ids,
         follower.is_some(),
-        &answers,
+        &results,
         replicas.node.env.now(),
         || replicas.node.env.random_u64(),
     );

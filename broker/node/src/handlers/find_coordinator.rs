@@ -1,4 +1,4 @@
-//! FindCoordinator: where a group's coordinator is. The topic that groups are kept in is created when it is missing.
+//! FindCoordinator: the broker that coordinates a group. Creates the offsets topic if it is missing.
 
 use env::Env;
 use model::{ErrorCode, NodeId};
@@ -52,19 +52,19 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
     };
     match key_type {
         GROUP => {}
-        // Never a retriable error: clients would go on asking for ever.
+        // The error must not be retriable, or clients would retry forever.
         TRANSACTION => {
             return refused(
                 key,
                 ErrorCode::InvalidRequest,
-                "transactions are not built yet in this version of Ottla",
+                "transactions are not supported in this version of Ottla",
             );
         }
         SHARE => {
             return refused(
                 key,
                 ErrorCode::InvalidRequest,
-                "share groups are not built yet in this version of Ottla",
+                "share groups are not supported in this version of Ottla",
             );
         }
         _ => return refused(key, ErrorCode::InvalidRequest, "unknown coordinator type"),
@@ -94,7 +94,11 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
             error_code: ErrorCode::None.code(),
             error_message: Some(no_error_message(call.version()).to_owned()),
         },
-        None => refused(key, ErrorCode::CoordinatorNotAvailable, "the coordinator has no leader"),
+        None => refused(
+            key,
+            ErrorCode::CoordinatorNotAvailable,
+            "the group's partition of the offsets topic has no leader",
+        ),
     }
 }
 
@@ -109,7 +113,7 @@ fn creation_failure(error: ErrorCode, replication_factor: i16) -> String {
     }
 }
 
-/// What stands where the message of an error would be: a field that has to be there, and that nobody reads.
+/// The error message of a successful response, as Kafka sends it.
 fn no_error_message(version: i16) -> &'static str {
     if version < BATCHED_VERSION { "NONE" } else { "" }
 }

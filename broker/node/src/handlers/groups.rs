@@ -1,4 +1,4 @@
-//! The requests of classic groups: what they ask of a coordinator goes to it as it is.
+//! The APIs of classic consumer groups. Requests are passed to the group coordinator unchanged.
 
 use std::sync::Arc;
 
@@ -22,18 +22,18 @@ use crate::network::RequestMemoryShare;
 /// The operations on a group (KIP-430), as bits: read, delete, describe, describe configs, alter configs.
 const GROUP_OPERATIONS: i32 = 1 << 3 | 1 << 6 | 1 << 8 | 1 << 10 | 1 << 11;
 
-/// Asks the coordinator of `group_id`; the whole request is for that group.
-pub(super) async fn ask<E: Env>(
+/// Passes a request for a single group to its coordinator.
+pub(super) async fn send_to_coordinator<E: Env>(
     coordinators: &Coordinators<E>,
     call: &Call<E>,
     group_id: &str,
     request: GroupRequest,
 ) -> GroupResponse {
-    ask_holding(coordinators, call, &call.memory, group_id, request).await
+    send_and_release(coordinators, call, &call.memory, group_id, request).await
 }
 
-/// Asks the coordinator of `group_id`, and gives `memory` back once that has decided.
-async fn ask_holding<E: Env>(
+/// Like [`send_to_coordinator`], and releases `memory` once the coordinator has processed the request.
+async fn send_and_release<E: Env>(
     coordinators: &Coordinators<E>,
     call: &Call<E>,
     memory: &RequestMemoryShare,
@@ -46,10 +46,10 @@ async fn ask_holding<E: Env>(
         // As Java prints an address without a host name.
         client_host: format!("/{}", call.peer.address.ip()),
     };
-    coordinators.groups.handle(group_id, &caller, request, &call.image(), || memory.give_back()).await
+    coordinators.groups.handle(group_id, &caller, request, &call.image(), || memory.release()).await
 }
 
-macro_rules! asked {
+macro_rules! group_handler {
     ($name:ident, $request:ty, $response:ty, $variant:ident) => {
         pub(crate) async fn $name<E: Env>(
             coordinators: Arc<Coordinators<E>>,
@@ -57,19 +57,20 @@ macro_rules! asked {
             request: $request,
         ) -> $response {
             let group_id = request.group_id.clone();
-            match ask(&coordinators, &call, &group_id, GroupRequest::$variant(request)).await {
+            match send_to_coordinator(&coordinators, &call, &group_id, GroupRequest::$variant(request)).await
+            {
                 GroupResponse::$variant(response) => response,
-                other => unreachable!("the answer to another request: {other:?}"),
+                other => unreachable!("the coordinator returned a response of another API: {other:?}"),
             }
         }
     };
 }
 
-asked!(join, JoinGroupRequest, JoinGroupResponse, JoinGroup);
-asked!(sync, SyncGroupRequest, SyncGroupResponse, SyncGroup);
-asked!(heartbeat, HeartbeatRequest, HeartbeatResponse, Heartbeat);
-asked!(leave, LeaveGroupRequest, LeaveGroupResponse, LeaveGroup);
-asked!(delete_offsets, OffsetDeleteRequest, OffsetDeleteResponse, OffsetDelete);
+group_handler!(join, JoinGroupRequest, JoinGroupResponse, JoinGroup);
+group_handler!(sync, SyncGroupRequest, SyncGroupResponse, SyncGroup);
+group_handler!(heartbeat, HeartbeatRequest, HeartbeatResponse, Heartbeat);
+group_handler!(leave, LeaveGroupRequest, LeaveGroupResponse, LeaveGroup);
+group_handler!(delete_offsets, OffsetDeleteRequest, OffsetDeleteResponse, OffsetDelete);
 
 pub(crate) async fn describe<E: Env>(
     coordinators: Arc<Coordinators<E>>,
@@ -124,11 +125,12 @@ pub(crate) async fn delete<E: Env>(
     let mut seen = std::collections::BTreeSet::new();
     for group_id in request.groups_names.into_iter().filter(|group_id| seen.insert(group_id.clone())) {
         let one = DeleteGroupsRequest { groups_names: vec![group_id.clone()] };
-        // The names of the others stay, and with them the memory of the request.
+        // The remaining group names still occupy the request's memory, so it is not released.
         let nothing = RequestMemoryShare::default();
-        let answer =
-            ask_holding(&coordinators, &call, &nothing, &group_id, GroupRequest::DeleteGroups(one)).await;
-        match answer {
+        let response =
+            send_and_release(&coordinators, &call, &nothing, &group_id, GroupRequest::DeleteGroups(one))
+                .await;
+        match response {
             GroupResponse::DeleteGroups(response) => results.extend(response.results),
             _ => results.push(DeletableGroupResult {
                 group_id,

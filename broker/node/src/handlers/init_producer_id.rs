@@ -1,4 +1,4 @@
-//! InitProducerId: an id for an idempotent producer. Transactions are not built yet.
+//! InitProducerId: an id for an idempotent producer. Transactions are not supported.
 
 use std::sync::Arc;
 
@@ -21,10 +21,10 @@ pub(crate) async fn handle<E: Env>(
         ..InitProducerIdResponse::default()
     };
     if request.transactional_id.is_some() {
-        // Never a retriable error: clients would go on asking for ever.
+        // The error must not be retriable, or clients would retry forever.
         tracing::info!(
             client = call.client_id(),
-            "refuse a transactional producer: transactions are not built yet"
+            "rejected a transactional producer: transactions are not supported"
         );
         return refused(ErrorCode::InvalidRequest);
     }
@@ -36,8 +36,8 @@ pub(crate) async fn handle<E: Env>(
             ..InitProducerIdResponse::default()
         },
         Err(error) => {
-            tracing::debug!(%error, "no producer id");
-            // The only reason for which Java's clients before 3.3 ask again.
+            tracing::debug!(%error, "failed to allocate a producer ID");
+            // The only error that Java clients before 3.3 retry.
             refused(ErrorCode::CoordinatorLoadInProgress)
         }
     }

@@ -21,7 +21,7 @@ const EARLIEST_PENDING_UPLOAD: i64 = -6;
 /// The first version of each special timestamp that is not in all of them.
 const FIRST_VERSIONS: [(i64, i16); 4] =
     [(MAX_TIMESTAMP, 7), (EARLIEST_LOCAL, 8), (LATEST_TIERED, 9), (EARLIEST_PENDING_UPLOAD, 11)];
-/// The first version whose answer has room for a leader epoch.
+/// The first version whose response has a leader epoch.
 const LEADER_EPOCH_VERSION: i16 = 4;
 /// The first version in which a client knows OFFSET_NOT_AVAILABLE.
 const NOT_AVAILABLE_VERSION: i16 = 5;
@@ -30,7 +30,7 @@ const CONSUMER: i32 = -1;
 /// Only what is committed (KIP-98).
 const READ_COMMITTED: i8 = 1;
 
-/// "There is none."
+/// The result when no offset matches.
 const NONE: TimestampedOffset = TimestampedOffset {
     timestamp: TimestampMs::NONE,
     offset: Offset::UNKNOWN,
@@ -42,22 +42,25 @@ pub(crate) async fn handle<E: Env>(
     call: Call<E>,
     request: ListOffsetsRequest,
 ) -> ListOffsetsResponse {
-    let tells_epoch = call.version() >= LEADER_EPOCH_VERSION;
-    let sees = match (request.replica_id, request.isolation_level) {
-        (CONSUMER, READ_COMMITTED) => Sees::Committed,
-        (CONSUMER, _) => Sees::Replicated,
-        (ANY_REPLICA, _) => Sees::Anywhere,
-        _ => Sees::All,
+    let has_epoch = call.version() >= LEADER_EPOCH_VERSION;
+    let isolation = match (request.replica_id, request.isolation_level) {
+        (CONSUMER, READ_COMMITTED) => FetchIsolation::TxnCommitted,
+        (CONSUMER, _) => FetchIsolation::HighWatermark,
+        (ANY_REPLICA, _) => FetchIsolation::AnyReplicaLogEnd,
+        _ => FetchIsolation::LogEnd,
     };
     let mut topics = Vec::with_capacity(request.topics.len());
     for topic in request.topics {
         let mut count: BTreeMap<i32, usize> = BTreeMap::new();
-        topic.partitions.iter().for_each(|asked| *count.entry(asked.partition_index).or_default() += 1);
+        topic
+            .partitions
+            .iter()
+            .for_each(|requested| *count.entry(requested.partition_index).or_default() += 1);
         let mut partitions = Vec::with_capacity(topic.partitions.len());
-        for asked in &topic.partitions {
-            let found = match count.remove(&asked.partition_index) {
-                Some(1) => find(&replicas, &call, &topic.name, asked, sees).await,
-                // Named more than once, it is answered once.
+        for requested in &topic.partitions {
+            let found = match count.remove(&requested.partition_index) {
+                Some(1) => find(&replicas, &call, &topic.name, requested, isolation).await,
+                // A duplicated partition gets a single error.
                 Some(_) => Err(ErrorCode::InvalidRequest),
                 None => continue,
             };
@@ -66,11 +69,11 @@ pub(crate) async fn handle<E: Env>(
                 Err(error) => (NONE, error),
             };
             partitions.push(ListOffsetsPartitionResponse {
-                partition_index: asked.partition_index,
+                partition_index: requested.partition_index,
                 error_code: error.code(),
                 timestamp: found.timestamp.0,
                 offset: found.offset.0,
-                leader_epoch: if tells_epoch { found.leader_epoch.0 } else { LeaderEpoch::NONE.0 },
+                leader_epoch: if has_epoch { found.leader_epoch.0 } else { LeaderEpoch::NONE.0 },
             });
         }
         topics.push(ListOffsetsTopicResponse { name: topic.name, partitions });
@@ -78,45 +81,46 @@ pub(crate) async fn handle<E: Env>(
     ListOffsetsResponse { topics, ..ListOffsetsResponse::default() }
 }
 
-/// Up to where a log goes for who asks.
+/// The upper bound of the offsets that the requester may see.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Sees {
-    /// Records of transactions that have ended.
-    Committed,
-    /// What all replicas in sync have.
-    Replicated,
-    /// A replica has to learn where the leader's log ends, be it committed or not.
-    All,
-    /// The same of a replica that need not lead.
-    Anywhere,
+enum FetchIsolation {
+    /// The last stable offset, for `read_committed` consumers.
+    TxnCommitted,
+    /// The high watermark, for other consumers.
+    HighWatermark,
+    /// The leader's log end offset, for followers.
+    LogEnd,
+    /// The log end offset of any replica, leader or not.
+    AnyReplicaLogEnd,
 }
 
 async fn find<E: Env>(
     replicas: &ReplicaManager<E>,
     call: &Call<E>,
     topic: &str,
-    asked: &ListOffsetsPartition,
-    sees: Sees,
+    requested: &ListOffsetsPartition,
+    isolation: FetchIsolation,
 ) -> Result<TimestampedOffset, ErrorCode> {
-    let partition = replicas.partition(topic, asked.partition_index)?;
-    let epoch = match (sees, partition.check_leader(asked.current_leader_epoch)) {
-        (Sees::Anywhere, Err(ErrorCode::NotLeaderOrFollower)) => {
+    let partition = replicas.partition(topic, requested.partition_index)?;
+    let epoch = match (isolation, partition.check_leader(requested.current_leader_epoch)) {
+        (FetchIsolation::AnyReplicaLogEnd, Err(ErrorCode::NotLeaderOrFollower)) => {
             partition.following().map_or(LeaderEpoch::NONE, |following| following.epoch)
         }
         (_, led) => led?,
     };
-    let first = FIRST_VERSIONS.iter().find(|(timestamp, _)| *timestamp == asked.timestamp);
-    let is_unknown = asked.timestamp < EARLIEST && first.is_none();
+    let first = FIRST_VERSIONS.iter().find(|(timestamp, _)| *timestamp == requested.timestamp);
+    let is_unknown = requested.timestamp < EARLIEST && first.is_none();
     if is_unknown || first.is_some_and(|(_, version)| call.version() < *version) {
         return Err(ErrorCode::UnsupportedVersion);
     }
-    // Where a new leader does not know yet how far consumers have seen, the end would go back (KIP-207).
-    let has_caught_up = matches!(sees, Sees::All | Sees::Anywhere) || partition.has_caught_up();
+    // Until a new leader's high watermark has caught up, the latest offset could go backwards (KIP-207).
+    let has_caught_up = matches!(isolation, FetchIsolation::LogEnd | FetchIsolation::AnyReplicaLogEnd)
+        || partition.has_caught_up();
     let (upper_bound, start, start_epoch) = partition.with(|log| {
-        let upper = match sees {
-            Sees::Committed => log.last_stable_offset(),
-            Sees::Replicated => log.high_watermark(),
-            Sees::All | Sees::Anywhere => log.log_end_offset(),
+        let upper = match isolation {
+            FetchIsolation::TxnCommitted => log.last_stable_offset(),
+            FetchIsolation::HighWatermark => log.high_watermark(),
+            FetchIsolation::LogEnd | FetchIsolation::AnyReplicaLogEnd => log.log_end_offset(),
         };
         let start = log.log_start_offset();
         (upper, start, log.leader_epochs().epoch_of(start))
@@ -126,7 +130,7 @@ async fn find<E: Env>(
         _ => ErrorCode::LeaderNotAvailable,
     };
     let at = |offset, leader_epoch| TimestampedOffset { timestamp: TimestampMs::NONE, offset, leader_epoch };
-    match asked.timestamp {
+    match requested.timestamp {
         LATEST if !has_caught_up => Err(not_available),
         LATEST => Ok(at(upper_bound, epoch)),
         EARLIEST | EARLIEST_LOCAL => Ok(at(start, start_epoch.unwrap_or(LeaderEpoch::NONE))),

@@ -1,4 +1,4 @@
-//! DescribeLogDirs: what each log takes on disk, and how much room there is. AlterReplicaLogDirs: where logs shall be (KIP-113).
+//! DescribeLogDirs (log sizes and free disk space) and AlterReplicaLogDirs (moves between log directories, KIP-113).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -46,10 +46,10 @@ pub(crate) async fn describe<E: Env>(
         let wanted = log_dirs.wanted.lock().get(&partition.key()).copied();
         partition.with(|log| {
             let home = log_dirs.of(log).index;
-            // The leader's own log lags behind nobody.
+            // The current log has no lag; only a future log has.
             add(home, log.size_bytes(), 0, false);
             if let Some(wanted) = wanted.filter(|wanted| *wanted != home) {
-                // A move that waits for its turn has copied nothing.
+                // A queued move has copied nothing yet.
                 let future = log.future().filter(|_| log_dirs.naming(log).any(|dir| dir == wanted));
                 let (size_bytes, end) = future
                     .map_or((0, log.log_start_offset()), |future| (future.size_bytes, future.end_offset));
@@ -59,9 +59,9 @@ pub(crate) async fn describe<E: Env>(
     };
     match &request.topics {
         None => logs.table.all().iter().for_each(|partition| describe(partition)),
-        // As many steps as there is asked for, in whatever order and how often.
-        Some(asked) => {
-            for topic in asked {
+        // The work is linear in the request's size, whatever its order and duplicates.
+        Some(requested) => {
+            for topic in requested {
                 let here =
                     topic.partitions.iter().filter_map(|index| logs.table.by_name(&topic.topic, *index));
                 here.for_each(|partition| describe(&partition));
@@ -84,7 +84,11 @@ async fn result<E: Env>(
     let (usage, error) = match env.disk().usage(dir.log_dir.path()).await {
         Ok(usage) => (Some(usage), ErrorCode::None),
         Err(error) => {
-            tracing::warn!(%error, "read the room on the volume");
+            tracing::warn!(
+            dir = %dir.log_dir.path().display(),
+            %error,
+            "failed to read the disk usage of a log directory; DescribeLogDirs reports KAFKA_STORAGE_ERROR for it"
+            );
             (None, ErrorCode::KafkaStorageError)
         }
     };
@@ -111,15 +115,15 @@ pub(crate) async fn alter_replicas<E: Env>(
 ) -> AlterReplicaLogDirsResponse {
     let mut topics: BTreeMap<String, BTreeMap<i32, ErrorCode>> = BTreeMap::new();
     for dir in &request.dirs {
-        // By its text, as Kafka compares it: with a slash behind it, it is another.
+        // Paths are compared as text, as in Kafka, so a trailing slash does not match.
         let own = logs.dirs.all.iter().find(|own| own.log_dir.path().as_os_str() == &*dir.path);
         for topic in &dir.topics {
             let results = topics.entry(topic.name.clone()).or_default();
             for index in &topic.partitions {
                 let error = own.map_or(ErrorCode::LogDirNotFound, |own| {
-                    want(&logs, &call.image(), &topic.name, *index, own)
+                    set_target_dir(&logs, &call.image(), &topic.name, *index, own)
                 });
-                // A partition that is sent to two places goes to the last one.
+                // If a partition is listed under several directories, the last one wins.
                 results.insert(*index, error);
             }
         }
@@ -136,8 +140,8 @@ pub(crate) async fn alter_replicas<E: Env>(
     AlterReplicaLogDirsResponse { results: topics.into_iter().map(topic).collect(), ..Default::default() }
 }
 
-/// Takes note of where a replica shall be: also one that is not here yet, and that a reassignment may bring.
-fn want<E: Env>(
+/// Records a replica's target directory, even if a reassignment has yet to bring the replica here.
+fn set_target_dir<E: Env>(
     logs: &Logs<E>,
     image: &MetadataImage,
     topic: &str,

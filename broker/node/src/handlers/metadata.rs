@@ -1,4 +1,4 @@
-//! Metadata: the brokers, and the topics asked for, created on the way where that is allowed.
+//! Metadata: the brokers and the requested topics, which are auto-created where that is allowed.
 
 use std::sync::Arc;
 
@@ -26,19 +26,19 @@ pub(super) const TOPIC_OPERATIONS: i32 =
 /// The operations on the cluster: create, alter, describe, cluster action, describe configs, alter configs, idempotent
 /// write.
 pub(super) const CLUSTER_OPERATIONS: i32 = 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
-/// "Not asked for".
+/// Authorized operations were not requested.
 pub(super) const NO_OPERATIONS: i32 = i32::MIN;
 
 pub(crate) async fn handle<E: Env>(call: Call<E>, request: MetadataRequest) -> MetadataResponse {
     let version = call.version();
-    let asks_for_all = match &request.topics {
+    let lists_all_topics = match &request.topics {
         None => true,
         Some(topics) => version < NULL_IS_ALL_VERSION && topics.is_empty(),
     };
     let operations =
         if request.include_topic_authorized_operations { TOPIC_OPERATIONS } else { NO_OPERATIONS };
     let mut topics = Vec::new();
-    if asks_for_all {
+    if lists_all_topics {
         let image = call.image();
         topics.extend(
             image
@@ -79,7 +79,7 @@ async fn one_topic<E: Env>(
         return match image.topic_by_id(topic.topic_id) {
             Some(known) => known_topic(&image, known, call, operations),
             None => MetadataResponseTopic {
-                // Before there may be none, a topic without a name has an empty one.
+                // Before names became nullable, a topic without a name has an empty one.
                 name: (call.version() < NULL_NAME_VERSION).then(String::new),
                 ..failed_topic(String::new(), topic.topic_id, ErrorCode::UnknownTopicId)
             },
@@ -108,20 +108,20 @@ async fn one_topic<E: Env>(
         (ErrorCode::None | ErrorCode::TopicAlreadyExists, Some(known)) => {
             known_topic(&image, known, call, operations)
         }
-        // What Kafka says while it creates a topic, and clients take as a reason to ask again.
+        // Kafka returns this while it creates a topic, and clients retry.
         (ErrorCode::None | ErrorCode::TopicAlreadyExists, None) => {
             missing(name, ErrorCode::UnknownTopicOrPartition)
         }
         (error @ ErrorCode::InvalidTopicException, _) => missing(name, error),
-        // Any other error would have librdkafka drop what it holds for the topic.
+        // Any other error would make librdkafka drop its queued messages for the topic.
         (error, _) => {
-            tracing::debug!(topic = name, %error, "a topic that a client wants cannot be created now");
+            tracing::debug!(topic = name, %error, "failed to auto-create a topic");
             missing(name, ErrorCode::UnknownTopicOrPartition)
         }
     }
 }
 
-/// A topic as it is created because somebody asked about it.
+/// The definition of an auto-created topic.
 pub(super) fn implicit_topic(
     node_config: &NodeConfig,
     name: &str,
@@ -201,12 +201,12 @@ fn brokers(image: &MetadataImage, listener: &str) -> Vec<MetadataResponseBroker>
     reachable.collect()
 }
 
-/// Clients send what is for the controller to this broker, which passes it on: any will do that they reach (KIP-500), and by
-/// `chance` another one the next time, should this one not answer.
-pub(super) fn controller_id(image: &MetadataImage, listener: &str, chance: u64) -> i32 {
+/// The broker that clients use as the controller. Any reachable broker forwards their requests (KIP-500). It is chosen at
+/// random, so that a retry can reach another one.
+pub(super) fn controller_id(image: &MetadataImage, listener: &str, random: u64) -> i32 {
     let brokers = brokers(image, listener);
     match brokers.len() as u64 {
         0 => NodeId::NONE.0,
-        count => brokers[(chance % count) as usize].node_id,
+        count => brokers[(random % count) as usize].node_id,
     }
 }

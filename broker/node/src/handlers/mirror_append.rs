@@ -70,7 +70,7 @@ pub(crate) fn handle<E: Env>(
         reply.encode(MirrorAppendResponse { topics, ..Default::default() }, &[])
     });
     match outcome {
-        Outcome::Later(answer) if !all_appended.load(Ordering::Relaxed) => Outcome::Blocked(answer),
+        Outcome::Later(response) if !all_appended.load(Ordering::Relaxed) => Outcome::Blocked(response),
         outcome => outcome,
     }
 }

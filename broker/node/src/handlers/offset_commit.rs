@@ -7,7 +7,7 @@ use env::Env;
 use wire::{OffsetCommitRequest, OffsetCommitResponse};
 
 use super::Call;
-use super::groups::ask;
+use super::groups::send_to_coordinator;
 use crate::coordinators::Coordinators;
 
 pub(crate) async fn handle<E: Env>(
@@ -16,8 +16,8 @@ pub(crate) async fn handle<E: Env>(
     request: OffsetCommitRequest,
 ) -> OffsetCommitResponse {
     let group_id = request.group_id.clone();
-    match ask(&coordinators, &call, &group_id, GroupRequest::OffsetCommit(request)).await {
+    match send_to_coordinator(&coordinators, &call, &group_id, GroupRequest::OffsetCommit(request)).await {
         GroupResponse::OffsetCommit(response) => response,
-        other => unreachable!("the answer to another request: {other:?}"),
+        other => unreachable!("the coordinator returned a response of another API: {other:?}"),
     }
 }

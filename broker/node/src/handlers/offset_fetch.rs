@@ -18,16 +18,16 @@ pub(crate) async fn handle<E: Env>(
     let version = call.version();
     let require_stable = request.require_stable;
     let image = call.image();
-    let mut answers = Vec::new();
+    let mut results = Vec::new();
     for group in offset_fetch::groups_of(request, version) {
         let topics = ImageTopics(&image);
-        let answer = coordinators
+        let result = coordinators
             .groups
             .with_coordinator(&group.group_id, &image, |coordinator| {
                 coordinator.fetch_offsets(&group, version, require_stable, &topics)
             })
             .await;
-        answers.push(answer.unwrap_or_else(|error| offset_fetch::group_error(&group, version, error)));
+        results.push(result.unwrap_or_else(|error| offset_fetch::group_error(&group, version, error)));
     }
-    offset_fetch::response(answers, version)
+    offset_fetch::response(results, version)
 }

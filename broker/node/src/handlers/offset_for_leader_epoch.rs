@@ -18,7 +18,11 @@ pub(crate) async fn handle<E: Env>(
     request: OffsetForLeaderEpochRequest,
 ) -> OffsetForLeaderEpochResponse {
     let topics = request.topics.into_iter().map(|topic| OffsetForLeaderTopicResult {
-        partitions: topic.partitions.iter().map(|asked| epoch_end(&replicas, &topic.topic, asked)).collect(),
+        partitions: topic
+            .partitions
+            .iter()
+            .map(|requested| epoch_end(&replicas, &topic.topic, requested))
+            .collect(),
         topic: topic.topic,
     });
     OffsetForLeaderEpochResponse { topics: topics.collect(), ..OffsetForLeaderEpochResponse::default() }
@@ -27,23 +31,23 @@ pub(crate) async fn handle<E: Env>(
 fn epoch_end<E: Env>(
     replicas: &ReplicaManager<E>,
     topic: &str,
-    asked: &OffsetForLeaderPartition,
+    requested: &OffsetForLeaderPartition,
 ) -> EpochEndOffset {
-    let mut answer = EpochEndOffset { partition: asked.partition, ..EpochEndOffset::default() };
-    let checked = replicas.partition(topic, asked.partition).and_then(|partition| {
-        partition.check_leader(asked.current_leader_epoch)?;
+    let mut response = EpochEndOffset { partition: requested.partition, ..EpochEndOffset::default() };
+    let checked = replicas.partition(topic, requested.partition).and_then(|partition| {
+        partition.check_leader(requested.current_leader_epoch)?;
         Ok(partition)
     });
     match checked {
-        Err(error) => answer.error_code = error.code(),
+        Err(error) => response.error_code = error.code(),
         Ok(partition) => {
             if let Some((epoch, end)) =
-                partition.with(|log| log.epoch_end_offset(LeaderEpoch(asked.leader_epoch)))
+                partition.with(|log| log.epoch_end_offset(LeaderEpoch(requested.leader_epoch)))
             {
-                answer.leader_epoch = epoch.0;
-                answer.end_offset = end.0;
+                response.leader_epoch = epoch.0;
+                response.end_offset = end.0;
             }
         }
     }
-    answer
+    response
 }

@@ -30,20 +30,20 @@ const ERROR_MESSAGE_VERSION: i16 = 8;
 /// The first version that names topics by id.
 const TOPIC_ID_VERSION: i16 = 13;
 
-/// What a request wants to be true before it is answered.
+/// The conditions that a request sets for its response.
 #[derive(Clone, Copy)]
-struct Terms {
-    /// All in-sync replicas have its records (`acks=all`).
+struct AckPolicy {
+    /// Whether all in-sync replicas must have the records (`acks=all`).
     needs_all: bool,
-    /// How long it waits for them.
+    /// When the wait for them times out.
     deadline: Instant,
 }
 
-/// What came of one partition of a request.
+/// The progress of one partition of a request.
 enum Appended<E: Env> {
-    /// The answer is known.
+    /// The response is known.
     Done(PartitionProduceResponse),
-    /// Appended; a flush or followers have to come before the answer.
+    /// Appended; the response waits for a flush or for followers.
     ToCommit(Arc<Partition<E>>, Written, PartitionProduceResponse),
     /// Parts of the log must be fetched before the append.
     ToAppend(Arc<Partition<E>>, ProducedBatch, i32),
@@ -68,7 +68,7 @@ pub(crate) fn handle<E: Env>(
     let head = call.context.head;
     let acks = request.acks;
     let timeout = Duration::from_millis(request.timeout_ms.max(0) as u64);
-    let terms = Terms { needs_all: acks == -1, deadline: replicas.node.env.now() + timeout };
+    let policy = AckPolicy { needs_all: acks == -1, deadline: replicas.node.env.now() + timeout };
     let mut topics = Vec::with_capacity(request.topic_data.len());
     for topic in request.topic_data {
         let mut partitions = Vec::with_capacity(topic.partition_data.len());
@@ -87,7 +87,7 @@ pub(crate) fn handle<E: Env>(
                 (-1..=1, Some(partition)) => {
                     replicas.count(Some(&partition), Traffic::Produce, 1);
                     let records = data.records.as_ref().and_then(|records| records.as_bytes());
-                    append(&replicas, &head, partition, data.index, records, terms)
+                    append(&replicas, &head, partition, data.index, records, policy)
                 }
                 (-1..=1, None) => {
                     replicas.count(None, Traffic::Produce, 1);
@@ -108,7 +108,7 @@ pub(crate) fn handle<E: Env>(
         .iter()
         .flat_map(|(.., partitions)| partitions)
         .all(|partition| matches!(partition, Appended::Done(_) | Appended::ToCommit(..)));
-    let answer = async move {
+    let response = async move {
         if !all_appended {
             let all = topics.iter().flat_map(|(.., partitions)| partitions);
             let waiting = all.filter_map(|appended| match appended {
@@ -116,33 +116,33 @@ pub(crate) fn handle<E: Env>(
                 _ => None,
             });
             replicas.logs.create_logs(waiting.collect()).await;
-            // Nobody's records wait for the followers of others.
+            // Append everything first, so that no partition's append waits for another's followers.
             for appended in topics.iter_mut().flat_map(|(.., partitions)| partitions) {
-                append_rest(&replicas, &head, appended, terms).await;
+                append_rest(&replicas, &head, appended, policy).await;
             }
         }
         let mut responses = Vec::with_capacity(topics.len());
         for (name, topic_id, partitions) in topics {
             let mut partition_responses = Vec::with_capacity(partitions.len());
             for appended in partitions {
-                partition_responses.push(finish(&replicas, appended, terms).await);
+                partition_responses.push(finish(&replicas, appended, policy).await);
             }
             responses.push(TopicProduceResponse { name, topic_id, partition_responses });
         }
         respond(reply, acks, responses)
     };
-    match dispatch::start(answer) {
-        Outcome::Later(answer) if !all_appended => Outcome::Blocked(answer),
+    match dispatch::start(response) {
+        Outcome::Later(response) if !all_appended => Outcome::Blocked(response),
         outcome => outcome,
     }
 }
 
-/// The answer's bytes. With `acks=0` the client reads none: an error can only be told by closing the connection.
+/// Encodes the response. With `acks=0` there is none, and an error is signalled by closing the connection.
 fn respond<E: Env>(
     reply: Reply<ProduceRequest, E>,
     acks: i16,
     responses: Vec<TopicProduceResponse>,
-) -> Option<crate::network::Answer<E>> {
+) -> Option<crate::network::EncodedResponse<E>> {
     if acks == 0 {
         let mut partitions = responses.iter().flat_map(|topic| &topic.partition_responses);
         return partitions.all(|partition| partition.error_code == 0).then(Vec::new);
@@ -156,7 +156,7 @@ fn append<E: Env>(
     partition: Arc<Partition<E>>,
     index: i32,
     records: Option<&Bytes>,
-    terms: Terms,
+    policy: AckPolicy,
 ) -> Appended<E> {
     let Some(records) = records else { return failed(index, ErrorCode::InvalidRecord) };
     if model::is_internal_topic(&partition.at.topic) && head.client_id.as_deref() != Some(ADMIN_CLIENT_ID) {
@@ -173,8 +173,8 @@ fn append<E: Env>(
     if replicas.node.env.buggify(50) {
         return Appended::ToAppend(partition, batch, index);
     }
-    match partition.append_inline(&batch, terms.needs_all) {
-        Ok(written) => appended(replicas, partition, &batch, index, written, terms),
+    match partition.append_inline(&batch, policy.needs_all) {
+        Ok(written) => appended(replicas, partition, &batch, index, written, policy),
         Err(PartitionError::Append(AppendError::Missing(_))) => Appended::ToAppend(partition, batch, index),
         Err(error) => refused(replicas, head, &partition, index, error),
     }
@@ -186,7 +186,7 @@ fn appended<E: Env>(
     batch: &ProducedBatch,
     index: i32,
     written: Written,
-    terms: Terms,
+    policy: AckPolicy,
 ) -> Appended<E> {
     let info = written.info;
     if !info.is_duplicate {
@@ -203,18 +203,18 @@ fn appended<E: Env>(
         log_start_offset: info.log_start_offset.0,
         ..PartitionProduceResponse::default()
     };
-    match info.is_flush_due || (terms.needs_all && written.awaits_followers) {
+    match info.is_flush_due || (policy.needs_all && written.awaits_followers) {
         true => Appended::ToCommit(partition, written, response),
         false => Appended::Done(response),
     }
 }
 
-/// Appends what could not be at once.
+/// Performs the validation and the append that could not be done inline.
 async fn append_rest<E: Env>(
     replicas: &ReplicaManager<E>,
     head: &RequestHead,
     appended: &mut Appended<E>,
-    terms: Terms,
+    policy: AckPolicy,
 ) {
     if let Appended::ToValidate(partition, records, index) = appended {
         let (partition, index) = (Arc::clone(partition), *index);
@@ -228,18 +228,18 @@ async fn append_rest<E: Env>(
     }
     if let Appended::ToAppend(partition, batch, index) = appended {
         let (partition, index) = (Arc::clone(partition), *index);
-        *appended = match partition.append_waiting(&replicas.node.env, batch, terms.needs_all).await {
-            Ok(written) => self::appended(replicas, partition, batch, index, written, terms),
+        *appended = match partition.append_waiting(&replicas.node.env, batch, policy.needs_all).await {
+            Ok(written) => self::appended(replicas, partition, batch, index, written, policy),
             Err(error) => refused(replicas, head, &partition, index, error),
         };
     }
 }
 
-/// Waits for what the answer needs.
+/// Waits until a partition's response is known.
 async fn finish<E: Env>(
     replicas: &ReplicaManager<E>,
     appended: Appended<E>,
-    terms: Terms,
+    policy: AckPolicy,
 ) -> PartitionProduceResponse {
     let (partition, written, response) = match appended {
         Appended::Done(response) => return response,
@@ -248,30 +248,30 @@ async fn finish<E: Env>(
             return response_of(index, ErrorCode::UnknownServerError);
         }
     };
-    match commit(replicas, &partition, written, terms).await {
+    match commit(replicas, &partition, written, policy).await {
         Ok(()) => response,
         Err(error) => response_of(response.index, error),
     }
 }
 
-/// Waits until a batch is on disk and with the followers, as far as the topic and the request ask for that.
+/// Waits until a batch is flushed and replicated, as far as the topic and the request require.
 async fn commit<E: Env>(
     replicas: &ReplicaManager<E>,
     partition: &Arc<Partition<E>>,
     written: Written,
-    terms: Terms,
+    policy: AckPolicy,
 ) -> Result<(), ErrorCode> {
     let end = written.info.last_offset.plus(1);
     if written.info.is_flush_due {
         replicas.logs.flush(partition, end).await.map_err(|error| error.code())?;
     }
-    match terms.needs_all && written.awaits_followers {
-        true => partition.committed(&replicas.node.env, written.epoch, end, terms.deadline).await,
+    match policy.needs_all && written.awaits_followers {
+        true => partition.committed(&replicas.node.env, written.epoch, end, policy.deadline).await,
         false => Ok(()),
     }
 }
 
-/// The batch breaks a rule.
+/// Counts and reports a batch that failed validation.
 fn rejected<E: Env>(
     replicas: &ReplicaManager<E>,
     head: &RequestHead,

@@ -1,4 +1,4 @@
-//! What the nodes of the metadata quorum ask each other: Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch, FetchSnapshot.
+//! The requests between nodes of the metadata quorum: Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch, FetchSnapshot.
 
 use std::cmp::Ordering;
 use std::time::Duration;
@@ -16,14 +16,14 @@ use wire::{
 
 use super::Call;
 use crate::config::ControllerAddress;
-use crate::network::Answer;
+use crate::network::EncodedResponse;
 use crate::network::dispatch::{self, Outcome};
 use crate::raft::{Leader, METADATA_TOPIC};
 
 /// The most of a snapshot that is sent at once.
 const SNAPSHOT_PART_BYTES_MAX: i32 = 1 << 20;
 
-/// The code with which a request about anything but the one quorum is refused.
+/// Rejects a request for another cluster, or for anything but the metadata partition.
 fn check<E: Env>(call: &Call<E>, cluster_id: Option<&str>, is_ours: bool) -> Result<(), ErrorCode> {
     match cluster_id {
         Some(cluster_id) if cluster_id != call.node().cluster_id() => Err(ErrorCode::InconsistentClusterId),
@@ -32,12 +32,12 @@ fn check<E: Env>(call: &Call<E>, cluster_id: Option<&str>, is_ours: bool) -> Res
     }
 }
 
-/// What the quorum answers.
-pub(super) async fn ask<E: Env>(call: &Call<E>, request: Request) -> Result<Reply, ErrorCode> {
-    call.raft().answer(request).await.ok_or(ErrorCode::BrokerNotAvailable)
+/// Passes a request to the quorum and waits for its reply.
+pub(super) async fn submit<E: Env>(call: &Call<E>, request: Request) -> Result<Reply, ErrorCode> {
+    call.raft().handle_request(request).await.ok_or(ErrorCode::BrokerNotAvailable)
 }
 
-/// Where the leader listens that an answer names, in that answer's own form. The first version of each has no room for it.
+/// The leader's endpoint in the response's own type. Version 0 of each response has no such field.
 fn endpoints<E: Env, T>(
     call: &Call<E>,
     leader: Option<NodeId>,
@@ -64,7 +64,7 @@ macro_rules! only_partition {
     };
 }
 
-/// Answers BeginQuorumEpoch or EndQuorumEpoch, whose answers differ in their types' names only.
+/// Builds a BeginQuorumEpoch or EndQuorumEpoch response, which differ only in their type names.
 macro_rules! epoch_response {
     ($call:expr, $replied:expr, $response:ident, $module:ident) => {
         match $replied {
@@ -91,21 +91,21 @@ pub(crate) async fn vote<E: Env>(call: Call<E>, mut request: VoteRequest) -> Vot
     let partition = only_partition!(request.topics, topic_name, partition_index);
     let checked = check(&call, request.cluster_id.as_deref(), partition.is_some());
     let replied = match (checked, partition) {
-        (Ok(()), Some(asked)) => {
-            // Before version 1 nobody says who is asked.
+        (Ok(()), Some(requested)) => {
+            // Version 0 does not name the voter.
             let voter =
                 if request.voter_id < 0 { call.node().config.node_id } else { NodeId(request.voter_id) };
             let candidate =
-                ReplicaKey { id: NodeId(asked.replica_id), directory_id: asked.replica_directory_id };
-            let epoch = LeaderEpoch(asked.last_offset_epoch);
+                ReplicaKey { id: NodeId(requested.replica_id), directory_id: requested.replica_directory_id };
+            let epoch = LeaderEpoch(requested.last_offset_epoch);
             let request = Request::Vote {
-                epoch: LeaderEpoch(asked.replica_epoch),
+                epoch: LeaderEpoch(requested.replica_epoch),
                 candidate,
-                voter: ReplicaKey { id: voter, directory_id: asked.voter_directory_id },
-                log_end: LogEnd { epoch, offset: Offset(asked.last_offset) },
-                is_pre_vote: asked.pre_vote,
+                voter: ReplicaKey { id: voter, directory_id: requested.voter_directory_id },
+                log_end: LogEnd { epoch, offset: Offset(requested.last_offset) },
+                is_pre_vote: requested.pre_vote,
             };
-            ask(&call, request).await
+            submit(&call, request).await
         }
         (checked, _) => Err(checked.err().unwrap_or(ErrorCode::InvalidRequest)),
     };
@@ -136,20 +136,20 @@ pub(crate) async fn begin_epoch<E: Env>(
     let partition = only_partition!(request.topics, topic_name, partition_index);
     let checked = check(&call, request.cluster_id.as_deref(), partition.is_some());
     let replied = match (checked, partition) {
-        (Ok(()), Some(asked)) => {
-            let (epoch, leader) = (LeaderEpoch(asked.leader_epoch), NodeId(asked.leader_id));
-            let replied = ask(&call, Request::BeginEpoch { epoch, leader }).await;
-            // Who is refused may name anybody.
+        (Ok(()), Some(requested)) => {
+            let (epoch, leader) = (LeaderEpoch(requested.leader_epoch), NodeId(requested.leader_id));
+            let replied = submit(&call, Request::BeginEpoch { epoch, leader }).await;
+            // Do not trust the endpoint in a rejected request.
             if replied.as_ref().is_ok_and(|reply| reply.error.is_none())
                 && let Some(endpoint) = request.leader_endpoints.into_iter().next()
             {
                 let address = ControllerAddress { host: endpoint.host, port: endpoint.port };
                 call.raft().learn(leader, address);
             }
-            // Who leads is good to know, whoever was to hear it.
+            // The leader is adopted even if the request was meant for another voter.
             let own = call.raft().own_key();
             let is_for_this = [-1, own.id.0].contains(&request.voter_id)
-                && [Uuid::ZERO, own.directory_id].contains(&asked.voter_directory_id);
+                && [Uuid::ZERO, own.directory_id].contains(&requested.voter_directory_id);
             replied.map(|reply| match reply.error.is_none() && !is_for_this {
                 true => Reply { error: ErrorCode::InvalidVoterKey, ..reply },
                 false => reply,
@@ -167,11 +167,11 @@ pub(crate) async fn end_epoch<E: Env>(
     let partition = only_partition!(request.topics, topic_name, partition_index);
     let checked = check(&call, request.cluster_id.as_deref(), partition.is_some());
     let replied = match (checked, partition) {
-        (Ok(()), Some(asked)) => {
-            let candidates = asked.preferred_candidates.iter().map(|candidate| candidate.candidate_id);
-            let successors = candidates.chain(asked.preferred_successors).map(NodeId).collect();
-            let (epoch, leader) = (LeaderEpoch(asked.leader_epoch), NodeId(asked.leader_id));
-            ask(&call, Request::EndEpoch { epoch, leader, successors }).await
+        (Ok(()), Some(requested)) => {
+            let candidates = requested.preferred_candidates.iter().map(|candidate| candidate.candidate_id);
+            let successors = candidates.chain(requested.preferred_successors).map(NodeId).collect();
+            let (epoch, leader) = (LeaderEpoch(requested.leader_epoch), NodeId(requested.leader_id));
+            submit(&call, Request::EndEpoch { epoch, leader, successors }).await
         }
         (checked, _) => Err(checked.err().unwrap_or(ErrorCode::InvalidRequest)),
     };
@@ -188,38 +188,38 @@ pub(crate) fn fetch<E: Env>(
     dispatch::start(fetch_metadata(call, request))
 }
 
-async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Option<Answer<E>> {
+async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Option<EncodedResponse<E>> {
     let is_ours = |topic: &wire::fetch_request::FetchTopic| {
         topic.topic == METADATA_TOPIC || topic.topic_id == Uuid::ONE
     };
-    let asked = match &mut request.topics[..] {
+    let requested = match &mut request.topics[..] {
         [topic] if is_ours(topic) && topic.partitions.len() == 1 => topic.partitions.pop(),
         _ => None,
     };
-    let checked = check(&call, request.cluster_id.as_deref(), asked.is_some());
+    let checked = check(&call, request.cluster_id.as_deref(), requested.is_some());
     let mut response = FetchResponse::default();
     let mut files = Vec::new();
-    match (checked, asked) {
-        (Ok(()), Some(asked)) => {
+    match (checked, requested) {
+        (Ok(()), Some(requested)) => {
             let id = request.replica_id.max(request.replica_state.replica_id);
             // A broker fetches from a new leader at once, and sends its first heartbeat up to an interval later.
             if let Some(other) = call.image().cluster.brokers.get(&NodeId(id)) {
                 *call.peer.broker.lock() = Some((other.id, other.epoch));
             }
-            let epoch = LeaderEpoch(asked.last_fetched_epoch);
+            let epoch = LeaderEpoch(requested.last_fetched_epoch);
             let fetch = Request::Fetch {
-                epoch: LeaderEpoch(asked.current_leader_epoch),
-                replica: ReplicaKey { id: NodeId(id), directory_id: asked.replica_directory_id },
-                log_end: LogEnd { epoch, offset: Offset(asked.fetch_offset) },
-                high_watermark: Some(Offset(asked.high_watermark)).filter(|offset| offset.0 < i64::MAX),
+                epoch: LeaderEpoch(requested.current_leader_epoch),
+                replica: ReplicaKey { id: NodeId(id), directory_id: requested.replica_directory_id },
+                log_end: LogEnd { epoch, offset: Offset(requested.fetch_offset) },
+                high_watermark: Some(Offset(requested.high_watermark)).filter(|offset| offset.0 < i64::MAX),
                 wait_max: Duration::from_millis(request.max_wait_ms.max(0) as u64),
             };
             let is_valid = request.max_wait_ms >= 0
-                && asked.fetch_offset >= 0
-                && asked.last_fetched_epoch >= 0
-                && asked.current_leader_epoch >= 0;
+                && requested.fetch_offset >= 0
+                && requested.last_fetched_epoch >= 0
+                && requested.current_leader_epoch >= 0;
             let reply = match is_valid {
-                true => ask(&call, fetch).await,
+                true => submit(&call, fetch).await,
                 false => Err(ErrorCode::InvalidRequest),
             };
             let leader = reply.as_ref().ok().and_then(|reply| reply.leader);
@@ -230,7 +230,7 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
                     port: i32::from(address.port),
                     ..Default::default()
                 });
-            let mut partition = fetched(&call, reply, &asked, request.max_bytes, &mut files).await;
+            let mut partition = fetched(&call, reply, &requested, request.max_bytes, &mut files).await;
             partition.aborted_transactions = None;
             response.responses = vec![fetch_response::FetchableTopicResponse {
                 topic: METADATA_TOPIC.to_owned(),
@@ -246,9 +246,9 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
 async fn fetched<E: Env>(
     call: &Call<E>,
     reply: Result<Reply, ErrorCode>,
-    asked: &wire::fetch_request::FetchPartition,
+    requested: &wire::fetch_request::FetchPartition,
     bytes_max: i32,
-    files: &mut Vec<Answer<E>>,
+    files: &mut Vec<EncodedResponse<E>>,
 ) -> fetch_response::PartitionData {
     let empty = fetch_response::PartitionData {
         high_watermark: -1,
@@ -282,8 +282,8 @@ async fn fetched<E: Env>(
         Fetched::Records => {
             let metadata = call.raft();
             let request = ReadRequest {
-                offset: Offset(asked.fetch_offset),
-                bytes_max: bytes_max.min(asked.partition_max_bytes).max(0) as u64,
+                offset: Offset(requested.fetch_offset),
+                bytes_max: bytes_max.min(requested.partition_max_bytes).max(0) as u64,
                 upper_bound: storage::LogAccess::with(metadata, |log| log.log_end_offset()),
                 at_least_one: true,
             };
@@ -293,7 +293,7 @@ async fn fetched<E: Env>(
                         Some(Records::External { id: 0, size_bytes: slice.size_bytes as u32 });
                     files.push(slice.parts);
                 }
-                // Cut off or deleted a moment ago: the next fetch hears why.
+                // Just truncated or deleted; the next fetch reports why.
                 Ok(_) => {}
                 Err(error) => partition.error_code = error.code().code(),
             }
@@ -306,20 +306,20 @@ pub(crate) async fn fetch_snapshot<E: Env>(
     call: Call<E>,
     mut request: FetchSnapshotRequest,
 ) -> FetchSnapshotResponse {
-    let asked = match &mut request.topics[..] {
+    let requested = match &mut request.topics[..] {
         [topic] if topic.partitions.len() == 1 => {
-            topic.partitions.pop().map(|asked| (topic.name.clone(), asked))
+            topic.partitions.pop().map(|requested| (topic.name.clone(), requested))
         }
         _ => None,
     };
-    let checked = check(&call, request.cluster_id.as_deref(), asked.is_some());
-    let (Ok(()), Some((name, asked))) = (checked, asked) else {
+    let checked = check(&call, request.cluster_id.as_deref(), requested.is_some());
+    let (Ok(()), Some((name, requested))) = (checked, requested) else {
         let error = checked.err().unwrap_or(ErrorCode::InvalidRequest);
         return FetchSnapshotResponse { error_code: error.code(), ..Default::default() };
     };
     let leader = *call.raft().leader().borrow();
-    let part = match name == METADATA_TOPIC && asked.partition == 0 {
-        true => snapshot_part(&call, leader, &asked, (request.replica_id, request.max_bytes)).await,
+    let part = match name == METADATA_TOPIC && requested.partition == 0 {
+        true => snapshot_part(&call, leader, &requested, (request.replica_id, request.max_bytes)).await,
         false => Err(ErrorCode::UnknownTopicOrPartition),
     };
     let (error, (bytes, size_bytes)) = match part {
@@ -327,19 +327,19 @@ pub(crate) async fn fetch_snapshot<E: Env>(
         Err(error) => (error, Default::default()),
     };
     let partition = fetch_snapshot_response::PartitionSnapshot {
-        index: asked.partition,
+        index: requested.partition,
         error_code: error.code(),
         snapshot_id: fetch_snapshot_response::SnapshotId {
-            end_offset: asked.snapshot_id.end_offset,
-            epoch: asked.snapshot_id.epoch,
+            end_offset: requested.snapshot_id.end_offset,
+            epoch: requested.snapshot_id.epoch,
         },
-        // An answer that names an older leader is none, for Apache Kafka.
+        // Apache Kafka ignores a response that names an older leader.
         current_leader: fetch_snapshot_response::LeaderIdAndEpoch {
             leader_id: id_of(leader.node),
             leader_epoch: leader.epoch.0,
         },
         size: size_bytes as i64,
-        position: asked.position,
+        position: requested.position,
         unaligned_records: Some(Records::Bytes(bytes)),
     };
     let node_endpoints = endpoints(&call, leader.node, |node_id, address| {
@@ -349,14 +349,14 @@ pub(crate) async fn fetch_snapshot<E: Env>(
     FetchSnapshotResponse { topics, node_endpoints, ..Default::default() }
 }
 
-/// The part of a snapshot that a `replica` asks for, no longer than it wants, and the size of the whole.
+/// The requested chunk of a snapshot, and the snapshot's total size.
 async fn snapshot_part<E: Env>(
     call: &Call<E>,
     leader: Leader,
-    asked: &fetch_snapshot_request::PartitionSnapshot,
+    requested: &fetch_snapshot_request::PartitionSnapshot,
     (replica, bytes_max): (i32, i32),
 ) -> Result<(bytes::Bytes, u64), ErrorCode> {
-    match asked.current_leader_epoch.cmp(&leader.epoch.0) {
+    match requested.current_leader_epoch.cmp(&leader.epoch.0) {
         Ordering::Less => return Err(ErrorCode::FencedLeaderEpoch),
         Ordering::Greater => return Err(ErrorCode::UnknownLeaderEpoch),
         Ordering::Equal if leader.node != Some(call.node().config.node_id) => {
@@ -365,10 +365,10 @@ async fn snapshot_part<E: Env>(
         Ordering::Equal => {}
     }
     let id = SnapshotId {
-        end_offset: Offset(asked.snapshot_id.end_offset),
-        epoch: LeaderEpoch(asked.snapshot_id.epoch),
+        end_offset: Offset(requested.snapshot_id.end_offset),
+        epoch: LeaderEpoch(requested.snapshot_id.epoch),
     };
-    let replica = ReplicaKey { id: NodeId(replica), directory_id: asked.replica_directory_id };
+    let replica = ReplicaKey { id: NodeId(replica), directory_id: requested.replica_directory_id };
     let bytes_max = bytes_max.clamp(1, SNAPSHOT_PART_BYTES_MAX) as usize;
-    call.raft().snapshot_part(replica, id, asked.position, bytes_max).await
+    call.raft().snapshot_part(replica, id, requested.position, bytes_max).await
 }

@@ -10,7 +10,7 @@ use wire::{
 
 use super::Call;
 
-/// The first ElectLeaders whose answer has an error of its own.
+/// The first ElectLeaders whose response has a top-level error code.
 const ELECTION_ERROR_VERSION: i16 = 1;
 
 pub(crate) async fn elect_leaders<E: Env>(
@@ -44,7 +44,7 @@ pub(crate) async fn list<E: Env>(
     call: Call<E>,
     request: ListPartitionReassignmentsRequest,
 ) -> ListPartitionReassignmentsResponse {
-    // The active controller knows of those that were asked for a moment ago through another broker.
+    // Only the active controller knows of reassignments just started through another broker.
     let list = |context: &controller::Context<'_>| {
         Decision::unchanged(controller::list_partition_reassignments(context.image, &request))
     };

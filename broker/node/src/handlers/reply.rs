@@ -1,4 +1,4 @@
-//! The way of every response to its bytes: authorization amends it, and quotas set its throttle time.
+//! Finishes every response: authorization amends it, quotas set its throttle time, and it is encoded.
 
 use std::time::Duration;
 
@@ -8,14 +8,14 @@ use wire::{Message, Request};
 
 use super::Call;
 use super::authorization::{Access, Amendment};
-use crate::network::Answer;
+use crate::network::EncodedResponse;
 
 /// Encodes the response to one request.
 pub(crate) struct Reply<R: Request, E: Env> {
     version: i16,
     correlation_id: i32,
     amendment: Option<(Amendment<R::Response>, Access)>,
-    /// Whom to charge; `None` while the cluster has no quota.
+    /// The client to charge; `None` while the cluster has no quota.
     client: Option<Call<E>>,
     throttle: Duration,
 }
@@ -47,7 +47,7 @@ impl<R: Request, E: Env> Reply<R, E> {
         self,
         mut response: R::Response,
         files: &[Vec<Part<FileOf<E>>>],
-    ) -> Option<Answer<E>> {
+    ) -> Option<EncodedResponse<E>> {
         if let Some((amend, access)) = self.amendment {
             amend(&mut response, &access);
         }

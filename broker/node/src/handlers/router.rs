@@ -141,7 +141,7 @@ fn authorize<R: RequiredRights, E: Env>(
         match request.authorize(&access) {
             Verdict::Allow => {}
             Verdict::Deny(response) => {
-                return reply.encode(response, &[]).map_or(Outcome::Close, Outcome::Answer);
+                return reply.encode(response, &[]).map_or(Outcome::Close, Outcome::Ready);
             }
             Verdict::Amend(amendment) => reply.amend(amendment, access),
         }

@@ -1,4 +1,4 @@
-//! CreateTopics, DeleteTopics, CreatePartitions: decided by the controller, answered once this node acts on it.
+//! CreateTopics, DeleteTopics, CreatePartitions. The controller decides them, and responds once the change is committed.
 
 use env::Env;
 use model::ErrorCode;
@@ -88,7 +88,7 @@ pub(crate) async fn create_partitions<E: Env>(
     })
 }
 
-/// Creates one topic for a client that only asked about it; what Kafka answers while that is under way.
+/// Auto-creates a topic under this node's own principal, and returns the result's error code.
 pub(crate) async fn create_implicitly<E: Env>(
     call: &Call<E>,
     topic: wire::create_topics_request::CreatableTopic,

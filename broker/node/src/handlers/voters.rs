@@ -1,5 +1,5 @@
-//! Who votes in the metadata quorum: AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter (KIP-853). The quorum's leader
-//! decides; a broker asks it for its clients, a controller that does not lead says so.
+//! Changes to the voter set: AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter (KIP-853). The quorum's leader decides. A
+//! broker forwards its clients' requests, and a controller that is not the leader returns an error.
 
 use std::time::Duration;
 
@@ -13,17 +13,17 @@ use wire::{
 };
 
 use super::Call;
-use super::quorum::ask;
+use super::quorum::submit;
 use crate::config::ListenerRole;
 
-/// A leader that has removed itself answers and resigns at once: how much later than the resignation its answer may arrive.
+/// A leader that removes itself responds and resigns at once. Its response may arrive this long after the resignation.
 const RESIGNATION_GRACE: Duration = Duration::from_secs(2);
 
 fn key(id: i32, directory_id: Uuid) -> ReplicaKey {
     ReplicaKey { id: NodeId(id), directory_id }
 }
 
-/// Whether the leader is to be asked for a client of this broker.
+/// Whether this broker must forward the request to the leader.
 fn is_forwarded<E: Env>(call: &Call<E>) -> bool {
     call.peer.listener.role == ListenerRole::Broker && call.raft().describe().is_none()
 }
@@ -41,44 +41,45 @@ async fn change<E: Env>(
     change: VoterChange,
     stage: ChangeStage,
 ) -> Result<Reply, ErrorCode> {
-    let reply = ask(call, Request::ChangeVoters { epoch, change, stage }).await?;
+    let reply = submit(call, Request::ChangeVoters { epoch, change, stage }).await?;
     if reply.error.is_none() { Ok(reply) } else { Err(reply.error) }
 }
 
-/// What a code means here.
+/// The error message for a failed voter change.
 fn reason(error: ErrorCode) -> Option<String> {
     let reason = match error {
         ErrorCode::None => return None,
         ErrorCode::RequestTimedOut => {
             "the voters cannot be changed now: the leader is new, the last change is not committed yet, or too few \
-             of the new voters are there and up to date"
+             of the new voters are reachable and caught up"
         }
-        ErrorCode::UnsupportedVersion => "voters can only be changed from kraft.version 1 on",
-        ErrorCode::DuplicateVoter => "a node with this id is a voter",
-        ErrorCode::VoterNotFound => "no voter has this id and this directory",
+        ErrorCode::UnsupportedVersion => "changing voters requires kraft.version 1 or later",
+        ErrorCode::DuplicateVoter => "a node with this ID is already a voter",
+        ErrorCode::VoterNotFound => "no voter has this node ID and directory ID",
         ErrorCode::InvalidRequest => {
-            "a voter has a directory id, a controller's listener and the cluster's kraft.version, and one must stay"
+            "a voter needs a directory ID, a controller listener and support for the cluster's kraft.version, and \
+            the last voter cannot be removed"
         }
-        ErrorCode::InconsistentClusterId => "this is another cluster",
+        ErrorCode::InconsistentClusterId => "the request's cluster ID does not match this cluster",
         error => return Some(error.to_string()),
     };
     Some(reason.to_owned())
 }
 
 pub(crate) async fn add<E: Env>(call: Call<E>, request: AddRaftVoterRequest) -> AddRaftVoterResponse {
-    let answer = |error: ErrorCode| AddRaftVoterResponse {
+    let respond = |error: ErrorCode| AddRaftVoterResponse {
         error_code: error.code(),
         error_message: reason(error),
         ..AddRaftVoterResponse::default()
     };
     if is_forwarded(&call) {
         let forwarded = call.forward(&request, Duration::ZERO).await;
-        return forwarded.unwrap_or_else(|error| answer(error.code()));
+        return forwarded.unwrap_or_else(|error| respond(error.code()));
     }
-    answer(added(&call, request).await.err().unwrap_or(ErrorCode::None))
+    respond(add_voter(&call, request).await.err().unwrap_or(ErrorCode::None))
 }
 
-async fn added<E: Env>(call: &Call<E>, request: AddRaftVoterRequest) -> Result<(), ErrorCode> {
+async fn add_voter<E: Env>(call: &Call<E>, request: AddRaftVoterRequest) -> Result<(), ErrorCode> {
     check_cluster(call, request.cluster_id.as_deref())?;
     let endpoint = |listener: wire::add_raft_voter_request::Listener| VoterEndpoint {
         listener: listener.name,
@@ -88,9 +89,9 @@ async fn added<E: Env>(call: &Call<E>, request: AddRaftVoterRequest) -> Result<(
     let endpoints = request.listeners.into_iter().map(endpoint).collect();
     let voter = Voter::new(key(request.voter_id, request.voter_directory_id), endpoints);
     change(call, None, VoterChange::Add(voter.clone()), ChangeStage::Possible).await?;
-    // One that nobody reaches must not get a vote.
+    // An unreachable node must not become a voter.
     let kraft_versions = call.raft().kraft_versions_of(&voter).await.map_err(|error| {
-        tracing::info!(node = request.voter_id, %error, "ask a new voter what it speaks");
+        tracing::info!(node = request.voter_id, %error, "rejected a new voter: failed to query its supported kraft.version");
         ErrorCode::RequestTimedOut
     })?;
     let stage = if request.ack_when_committed { ChangeStage::Committed } else { ChangeStage::Appended };
@@ -101,24 +102,24 @@ pub(crate) async fn remove<E: Env>(
     call: Call<E>,
     request: RemoveRaftVoterRequest,
 ) -> RemoveRaftVoterResponse {
-    let answer = |error: ErrorCode| RemoveRaftVoterResponse {
+    let respond = |error: ErrorCode| RemoveRaftVoterResponse {
         error_code: error.code(),
         error_message: reason(error),
         ..RemoveRaftVoterResponse::default()
     };
     if is_forwarded(&call) {
         let forwarded = call.forward(&request, RESIGNATION_GRACE).await;
-        return forwarded.unwrap_or_else(|error| answer(error.code()));
+        return forwarded.unwrap_or_else(|error| respond(error.code()));
     }
     let removed = async {
         check_cluster(&call, request.cluster_id.as_deref())?;
         let voter = key(request.voter_id, request.voter_directory_id);
         change(&call, None, VoterChange::Remove(voter), ChangeStage::Committed).await
     };
-    answer(removed.await.err().unwrap_or(ErrorCode::None))
+    respond(removed.await.err().unwrap_or(ErrorCode::None))
 }
 
-/// A voter listens elsewhere.
+/// Updates a voter's endpoints and supported versions.
 pub(crate) async fn update<E: Env>(
     call: Call<E>,
     request: UpdateRaftVoterRequest,

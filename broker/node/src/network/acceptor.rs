@@ -12,7 +12,7 @@ use super::connection::{self, Unauthenticated};
 use super::{BoundListener, ListenerOf, SocketServer};
 use crate::config::{ListenerRole, SecurityProtocol};
 
-/// How long to wait before accepting again when the process has no file handle left.
+/// How long to wait before accepting again when the process has no file descriptor left.
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
 /// Accepts connections until the process ends.
@@ -21,7 +21,7 @@ pub(crate) async fn accept<E: Env>(
     mut socket: ListenerOf<E>,
     listener: Arc<BoundListener>,
 ) {
-    // Other nodes are never limited where clients have a listener of their own: without them this one serves nobody.
+    // Connections from other nodes are exempt from limits if clients have their own listener: the node depends on them.
     let of_brokers =
         server.node.config.listeners.iter().filter(|listener| listener.role == ListenerRole::Broker);
     let is_for_nodes = listener.role == ListenerRole::Controller
@@ -32,7 +32,7 @@ pub(crate) async fn accept<E: Env>(
         let conn = match socket.accept().await {
             Ok(conn) => conn,
             Err(error) => {
-                tracing::warn!(listener = %listener.name, %error, "accept connection");
+                tracing::warn!(listener = %listener.name, %error, "failed to accept a connection; retrying");
                 server.node.env.sleep(ACCEPT_RETRY).await;
                 continue;
             }
@@ -43,17 +43,17 @@ pub(crate) async fn accept<E: Env>(
         }
         let Some(slot) = ConnectionSlot::take(&server, is_for_nodes, address.ip()) else {
             server.node.metrics.connections_refused.add(1);
-            tracing::info!(peer = %address, "refuse connection: max.connections is reached");
+            tracing::info!(peer = %address, "closed a new connection: max.connections or max.connections.per.ip is reached");
             continue;
         };
         server.node.metrics.connections_accepted.add(1);
         let is_secured = listener.security_protocol != SecurityProtocol::Plaintext;
-        let place = is_secured.then(|| unauthenticated.enter(limits.unauthenticated_count_max));
+        let login_slot = is_secured.then(|| unauthenticated.enter(limits.unauthenticated_count_max));
         let listener = Arc::clone(&listener);
         server.node.spawn("connection", async move {
             let server = &slot.server;
             if is_for_nodes || server.client_quotas.admit_connection(address.ip()).await {
-                connection::serve(Arc::clone(server), listener, conn, place).await;
+                connection::serve(Arc::clone(server), listener, conn, login_slot).await;
             } else {
                 server.node.metrics.connections_refused.add(1);
                 tracing::info!(peer = %address, "closed a new connection: its address exceeds the quota connection_creation_rate");

@@ -1,9 +1,9 @@
-//! One client connection: frames in, answers out, in order.
+//! One client connection: reads request frames and writes their responses in order.
 //!
-//! A request is handled start to finish in the connection's own task. Each starts once the one before has appended
-//! or waits for something; up to [`PARKED_COUNT_MAX`] may be unanswered, then nothing more is read. Answers leave in
-//! the order of their requests, those that are ready together in one write. A malformed frame closes its connection
-//! and no other; so does a client that does not read its answers.
+//! A request is handled entirely in the connection's own task. It starts once the previous one has appended or is
+//! waiting. With [`IN_FLIGHT_COUNT_MAX`] requests in flight, reading pauses. Responses are sent in request order, and those
+//! that are ready together share one write. A malformed frame closes only its own connection, and so does a client that
+//! does not read its responses.
 
 mod login;
 mod session;
@@ -24,29 +24,29 @@ use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use super::dispatch::{self, Outcome};
-use super::inbox::{Frame, Inbox, InboxError, RequestMemoryShare};
+use super::frame_reader::{Frame, FrameError, FrameReader, RequestMemoryShare};
 use super::{BoundListener, SocketServer};
 use session::{Admission, Session};
-use unauthenticated::Place;
 pub(crate) use unauthenticated::Unauthenticated;
+use unauthenticated::UnauthenticatedSlot;
 
-/// How many requests of one connection may wait for their answers: what clients pipeline.
-pub(crate) const PARKED_COUNT_MAX: usize = 5;
-/// As long as more than this of answers is held in memory and not sent, nothing more is read of a connection.
+/// The maximum number of pipelined requests per connection that await their responses.
+pub(crate) const IN_FLIGHT_COUNT_MAX: usize = 5;
+/// Reading pauses while a connection holds more than this of unsent responses in memory.
 const UNSENT_BYTES_MAX: usize = 1 << 20;
-/// The pace below which a client counts as not reading.
+/// The rate below which a client counts as not reading.
 const WRITE_BYTES_PER_SECOND_MIN: u64 = 256 << 10;
 /// How long a connection stays open after the response that refuses its login. kafka-python discards a response that
 /// it reads together with the end of the stream, and then retries for ever.
 const REFUSAL_LINGER: Duration = Duration::from_secs(1);
 
-/// An encoded answer; empty when the request wants none.
-pub(crate) type Answer<E> = Vec<Part<FileOf<E>>>;
+/// An encoded response; empty if the request expects none.
+pub(crate) type EncodedResponse<E> = Vec<Part<FileOf<E>>>;
 
-/// An answer that waits for something; `None` closes the connection.
-pub(crate) type LaterAnswer<E> = Pin<Box<dyn Future<Output = Option<Answer<E>>> + Send>>;
+/// A response that is not ready yet; `None` closes the connection.
+pub(crate) type PendingResponse<E> = Pin<Box<dyn Future<Output = Option<EncodedResponse<E>>> + Send>>;
 
-/// What a handler may know of where its request came from.
+/// The remote end of a connection, as handlers see it.
 #[derive(Debug)]
 pub(crate) struct Peer {
     pub(crate) address: SocketAddr,
@@ -59,13 +59,13 @@ pub(crate) struct Peer {
     pub(crate) muted_until: Mutex<Option<Instant>>,
 }
 
-/// Serves the connection until either side closes it. On a listener with TLS or SASL, it holds `place` until it has
+/// Serves the connection until either side closes it. On a listener with TLS or SASL, it holds `slot` until it has
 /// authenticated.
 pub(crate) async fn serve<E: Env>(
     server: Arc<SocketServer<E>>,
     listener: Arc<BoundListener>,
     conn: ConnOf<E>,
-    place: Option<Place>,
+    slot: Option<UnauthenticatedSlot>,
 ) {
     let address = conn.peer_addr();
     let peer = Arc::new(Peer {
@@ -77,7 +77,7 @@ pub(crate) async fn serve<E: Env>(
     });
     let (authenticated, has_authenticated) = oneshot::channel();
     {
-        let mut limit = pin!(limit_authentication(&server, place, has_authenticated));
+        let mut limit = pin!(limit_authentication(&server, slot, has_authenticated));
         let mut connection = None;
         let served = async {
             let opened = Connection::open(&server, &peer, conn, authenticated).await?;
@@ -112,23 +112,25 @@ fn report_end<E: Env>(server: &SocketServer<E>, peer: &Peer, ended: &Result<(), 
             tracing::info!(peer = %address, listener = peer.listener.name, reason, "authentication failed; closing the connection");
         }
         Ok(()) => tracing::debug!(peer = %address, "connection closed"),
-        Err(reason) if reason.is_peer_fault() => tracing::info!(peer = %address, %reason, "close connection"),
-        Err(reason) => tracing::debug!(peer = %address, %reason, "close connection"),
+        Err(reason) if reason.is_peer_fault() => {
+            tracing::info!(peer = %address, %reason, "closing the connection because of a client error")
+        }
+        Err(reason) => tracing::debug!(peer = %address, %reason, "closing the connection"),
     }
 }
 
 /// Ends, with the reason, if the connection takes too long to authenticate.
 async fn limit_authentication<E: Env>(
     server: &SocketServer<E>,
-    place: Option<Place>,
+    slot: Option<UnauthenticatedSlot>,
     authenticated: oneshot::Receiver<()>,
 ) -> String {
-    if let Some(mut place) = place {
+    if let Some(mut slot) = slot {
         let limit = server.node.config.security.authentication_timeout;
         tokio::select! {
             biased;
             _ = authenticated => {}
-            () = place.evicted() => return "it is the oldest of more than ottla.max.unauthenticated.connections".to_owned(),
+            () = slot.evicted() => return "it is the oldest of more than ottla.max.unauthenticated.connections".to_owned(),
             () = server.node.env.sleep(limit) => return format!("the client did not authenticate within {limit:?}"),
         }
     }
@@ -139,7 +141,7 @@ async fn limit_authentication<E: Env>(
 #[derive(Debug, thiserror::Error)]
 enum CloseReason {
     #[error(transparent)]
-    Inbox(#[from] InboxError),
+    Frame(#[from] FrameError),
     #[error("{0}")]
     Malformed(String),
     #[error("{0}")]
@@ -147,8 +149,8 @@ enum CloseReason {
     /// Authentication has failed, and the last response says so.
     #[error("{0}")]
     Refused(String),
-    #[error("request asks to close the connection")]
-    Asked,
+    #[error("the request failed and no error response can be sent")]
+    ByHandler,
     #[error("idle for {0:?}")]
     Idle(Duration),
     #[error("the client did not read {size_bytes} bytes within {limit:?}")]
@@ -158,47 +160,47 @@ enum CloseReason {
 }
 
 impl CloseReason {
-    /// Whether somebody should look at the client, rather than that it just went away.
+    /// Whether the client misbehaved, rather than just disconnected.
     fn is_peer_fault(&self) -> bool {
         matches!(
             self,
             CloseReason::Malformed(_)
                 | CloseReason::NotReading { .. }
-                | CloseReason::Inbox(InboxError::TooLarge { .. } | InboxError::TooSlow { .. })
+                | CloseReason::Frame(FrameError::TooLarge { .. } | FrameError::TooSlow { .. })
         )
     }
 }
 
-struct Unanswered<E: Env> {
-    answer: Waiting<E>,
-    /// Whether later requests must wait until this one is answered.
+struct InFlightRequest<E: Env> {
+    response: ResponseState<E>,
+    /// Whether later requests must wait until this one has its response.
     blocks: bool,
 }
 
-impl<E: Env> Unanswered<E> {
-    /// What its answer holds in memory; ranges of files hold none.
+impl<E: Env> InFlightRequest<E> {
+    /// The memory that its response holds; file ranges hold none.
     fn held_bytes(&self) -> usize {
-        let Waiting::Ready(parts) = &self.answer else { return 0 };
+        let ResponseState::Ready(parts) = &self.response else { return 0 };
         let in_memory = |part: &Part<FileOf<E>>| if let Part::Bytes(bytes) = part { bytes.len() } else { 0 };
         parts.iter().map(in_memory).sum()
     }
 }
 
-enum Waiting<E: Env> {
-    /// It holds nothing of its request any more, however long those before it take.
-    Ready(Answer<E>),
-    /// The request counts until its answer is known, unless it gives its share back before.
-    Later { answer: LaterAnswer<E>, _memory: RequestMemoryShare },
-    /// The connection is to be closed once everything before is answered.
+enum ResponseState<E: Env> {
+    /// The request's memory is already released, however long earlier requests take.
+    Ready(EncodedResponse<E>),
+    /// The request holds its memory until the response is ready, unless the handler releases it earlier.
+    Later { response: PendingResponse<E>, _memory: RequestMemoryShare },
+    /// The connection closes after all earlier responses are sent.
     Close(CloseReason),
 }
 
 struct Connection<E: Env> {
     server: Arc<SocketServer<E>>,
     peer: Arc<Peer>,
-    inbox: Inbox<E, <ConnOf<E> as Conn<FileOf<E>>>::Reader>,
+    frames: FrameReader<E, <ConnOf<E> as Conn<FileOf<E>>>::Reader>,
     writer: <ConnOf<E> as Conn<FileOf<E>>>::Writer,
-    unanswered: VecDeque<Unanswered<E>>,
+    in_flight: VecDeque<InFlightRequest<E>>,
     session: Session,
     /// Dropped once the client has authenticated.
     unauthenticated: Option<oneshot::Sender<()>>,
@@ -224,14 +226,14 @@ impl<E: Env> Connection<E> {
         let mut connection = Self {
             server: Arc::clone(server),
             peer: Arc::clone(peer),
-            inbox: Inbox::new(
+            frames: FrameReader::new(
                 server.node.env.clone(),
                 reader,
                 server.request_memory.clone(),
                 frame_bytes_max,
             ),
             writer,
-            unanswered: VecDeque::new(),
+            in_flight: VecDeque::new(),
             session,
             unauthenticated: Some(unauthenticated),
         };
@@ -241,7 +243,7 @@ impl<E: Env> Connection<E> {
 
     fn lift_limits_if_authenticated(&mut self) {
         if self.session.is_authenticated() && self.unauthenticated.take().is_some() {
-            self.inbox.set_frame_bytes_max(self.server.node.config.request_bytes_max);
+            self.frames.set_frame_bytes_max(self.server.node.config.request_bytes_max);
         }
     }
 
@@ -252,14 +254,14 @@ impl<E: Env> Connection<E> {
         let mut idle = Box::pin(env.sleep_until(last_active + idle_max));
         loop {
             while self.may_accept()
-                && let Some(frame) = self.inbox.ready_frame().transpose()
+                && let Some(frame) = self.frames.ready_frame().transpose()
             {
                 last_active = env.now();
                 self.accept(frame)?;
             }
-            match self.unanswered.front().map(|front| &front.answer) {
-                Some(Waiting::Ready(_)) => {
-                    // What has arrived meanwhile is answered with them.
+            match self.in_flight.front().map(|front| &front.response) {
+                Some(ResponseState::Ready(_)) => {
+                    // Handle requests that have arrived meanwhile, so that their responses share the write.
                     if self.may_accept()
                         && let Some(frame) = self.arrived_frame().await
                     {
@@ -270,44 +272,46 @@ impl<E: Env> Connection<E> {
                     last_active = env.now();
                     continue;
                 }
-                Some(Waiting::Later { .. }) | None => {}
-                Some(Waiting::Close(_)) => {
-                    if let Some(Unanswered { answer: Waiting::Close(reason), .. }) =
-                        self.unanswered.pop_front()
+                Some(ResponseState::Later { .. }) | None => {}
+                Some(ResponseState::Close(_)) => {
+                    if let Some(InFlightRequest { response: ResponseState::Close(reason), .. }) =
+                        self.in_flight.pop_front()
                     {
                         return Err(reason);
                     }
                 }
             }
             let muted_until = self.muted_until();
-            let may_read = muted_until.is_none() && may_accept(&self.unanswered);
+            let may_read = muted_until.is_none() && may_accept(&self.in_flight);
             let unmuted = async {
                 match muted_until {
                     Some(until) => env.sleep_until(until).await,
                     None => std::future::pending().await,
                 }
             };
-            let Self { inbox, unanswered, .. } = &mut *self;
-            let front_answered = poll_fn(|cx| {
-                advance(unanswered, cx);
-                match unanswered.front() {
-                    None | Some(Unanswered { answer: Waiting::Later { .. }, .. }) => Poll::Pending,
+            let Self { frames, in_flight, .. } = &mut *self;
+            let front_ready = poll_fn(|cx| {
+                advance(in_flight, cx);
+                match in_flight.front() {
+                    None | Some(InFlightRequest { response: ResponseState::Later { .. }, .. }) => {
+                        Poll::Pending
+                    }
                     Some(_) => Poll::Ready(()),
                 }
             });
             tokio::select! {
                 biased;
-                () = front_answered => {}
+                () = front_ready => {}
                 () = unmuted => last_active = env.now(),
-                frame = async { if may_read { inbox.next_frame().await } else { Err(inbox.stalled().await) } } => {
+                frame = async { if may_read { frames.next_frame().await } else { Err(frames.stalled().await) } } => {
                     let Some(frame) = frame.transpose() else { return Ok(()) };
                     last_active = env.now();
                     self.accept(frame)?;
                 }
                 () = &mut idle => {
                     let idle_for = env.now().saturating_since(last_active);
-                    // Also while answers are waited for, as Kafka does: behind as many as a connection may wait for,
-                    // nothing is read, and so not noticed either that the client has gone.
+                    // This also applies with requests in flight, as in Kafka: a connection at its pipelining limit is not
+                    // read, so a disconnect would go unnoticed.
                     if idle_for >= idle_max {
                         return Err(CloseReason::Idle(idle_for));
                     }
@@ -319,17 +323,17 @@ impl<E: Env> Connection<E> {
 
     /// Discards requests until the client closes the connection or [`REFUSAL_LINGER`] has passed.
     async fn linger(&mut self) {
-        let Self { server, inbox, .. } = self;
+        let Self { server, frames, .. } = self;
         let deadline = server.node.env.now() + REFUSAL_LINGER;
         // A client that keeps sending can starve the timer, so the loop reads the clock too.
         let discard = async {
-            while server.node.env.now() < deadline && matches!(inbox.next_frame().await, Ok(Some(_))) {}
+            while server.node.env.now() < deadline && matches!(frames.next_frame().await, Ok(Some(_))) {}
         };
         env::timeout(&server.node.env, REFUSAL_LINGER, discard).await;
     }
 
     fn may_accept(&self) -> bool {
-        may_accept(&self.unanswered) && self.muted_until().is_none()
+        may_accept(&self.in_flight) && self.muted_until().is_none()
     }
 
     fn muted_until(&self) -> Option<Instant> {
@@ -338,20 +342,20 @@ impl<E: Env> Connection<E> {
         *until
     }
 
-    /// The next frame, if it need not be waited for. What is wrong with it comes up again with the next look.
+    /// The next frame, if it is available without waiting. An error recurs on the next read.
     async fn arrived_frame(&mut self) -> Option<Frame> {
-        let mut next = pin!(self.inbox.next_frame());
+        let mut next = pin!(self.frames.next_frame());
         match poll_fn(|cx| Poll::Ready(next.as_mut().poll(cx))).await {
             Poll::Ready(Ok(frame)) => frame,
             Poll::Ready(Err(_)) | Poll::Pending => None,
         }
     }
 
-    /// Handles one request as far as it goes at once. One that closes the connection does so once those before it are
-    /// answered.
-    fn accept(&mut self, frame: Result<Frame, InboxError>) -> Result<(), CloseReason> {
-        let closes = |reason| (Waiting::Close(reason), true);
-        let (answer, blocks) = match frame {
+    /// Handles one request until it has to wait. A request that closes the connection does so after all earlier responses
+    /// are sent.
+    fn accept(&mut self, frame: Result<Frame, FrameError>) -> Result<(), CloseReason> {
+        let closes = |reason| (ResponseState::Close(reason), true);
+        let (response, blocks) = match frame {
             Ok(Frame { bytes, share }) => match self.session.admit(&self.server, bytes) {
                 Admission::Dispatch(bytes) => match dispatch::handle(
                     &self.server,
@@ -360,46 +364,48 @@ impl<E: Env> Connection<E> {
                     bytes,
                     share.clone(),
                 ) {
-                    Outcome::Answer(answer) => (Waiting::Ready(answer), false),
-                    Outcome::Later(answer) => (Waiting::Later { answer, _memory: share }, false),
-                    Outcome::Blocked(answer) => (Waiting::Later { answer, _memory: share }, true),
-                    Outcome::Close => closes(CloseReason::Asked),
+                    Outcome::Ready(response) => (ResponseState::Ready(response), false),
+                    Outcome::Later(response) => (ResponseState::Later { response, _memory: share }, false),
+                    Outcome::Blocked(response) => (ResponseState::Later { response, _memory: share }, true),
+                    Outcome::Close => closes(CloseReason::ByHandler),
                     Outcome::Malformed(reason) => closes(CloseReason::Malformed(reason)),
                 },
-                Admission::Respond(answer) => {
+                Admission::Respond(response) => {
                     self.lift_limits_if_authenticated();
-                    (Waiting::Ready(answer), false)
+                    (ResponseState::Ready(response), false)
                 }
-                Admission::Fail(answer, reason) => {
+                Admission::Fail(response, reason) => {
                     let (env, delay) = (
                         self.server.node.env.clone(),
                         self.server.node.config.security.failed_authentication_delay,
                     );
                     let close =
-                        if answer.is_empty() { CloseReason::Authentication } else { CloseReason::Refused };
-                    let answer = Box::pin(async move {
+                        if response.is_empty() { CloseReason::Authentication } else { CloseReason::Refused };
+                    let response = Box::pin(async move {
                         env.sleep(delay).await;
-                        Some(answer)
+                        Some(response)
                     });
-                    let answer = Waiting::Later { answer, _memory: RequestMemoryShare::default() };
-                    self.unanswered.push_back(Unanswered { answer, blocks: true });
+                    let response = ResponseState::Later { response, _memory: RequestMemoryShare::default() };
+                    self.in_flight.push_back(InFlightRequest { response, blocks: true });
                     closes(close(reason))
                 }
                 Admission::Close(reason) => closes(CloseReason::Authentication(reason)),
             },
-            Err(error @ InboxError::TooLarge { .. }) => closes(error.into()),
+            Err(error @ FrameError::TooLarge { .. }) => closes(error.into()),
             Err(error) => return Err(error.into()),
         };
-        self.unanswered.push_back(Unanswered { answer, blocks });
+        self.in_flight.push_back(InFlightRequest { response, blocks });
         Ok(())
     }
 
-    /// Sends the answers at the front of the queue that are ready.
+    /// Sends the responses at the front of the queue that are ready.
     async fn send_ready(&mut self) -> Result<(), CloseReason> {
         let mut parts = Vec::new();
-        while let Some(Unanswered { answer: Waiting::Ready(_), .. }) = self.unanswered.front() {
-            if let Some(Unanswered { answer: Waiting::Ready(answer), .. }) = self.unanswered.pop_front() {
-                if parts.is_empty() { parts = answer } else { parts.extend(answer) }
+        while let Some(InFlightRequest { response: ResponseState::Ready(_), .. }) = self.in_flight.front() {
+            if let Some(InFlightRequest { response: ResponseState::Ready(response), .. }) =
+                self.in_flight.pop_front()
+            {
+                if parts.is_empty() { parts = response } else { parts.extend(response) }
             }
         }
         self.server.node.env.settle().await;
@@ -409,11 +415,11 @@ impl<E: Env> Connection<E> {
         let size_bytes: u64 = parts.iter().map(Part::size_bytes).sum();
         let limit = self.server.node.config.request_timeout
             + Duration::from_secs(size_bytes / WRITE_BYTES_PER_SECOND_MIN);
-        let Self { server, inbox, writer, unanswered, .. } = self;
+        let Self { server, frames, writer, in_flight, .. } = self;
         let mut sending = pin!(env::timeout(&server.node.env, limit, writer.write(parts)));
-        let mut stalled = pin!(inbox.stalled());
+        let mut stalled = pin!(frames.stalled());
         let sent = poll_fn(|cx| {
-            advance(unanswered, cx);
+            advance(in_flight, cx);
             match sending.as_mut().poll(cx) {
                 Poll::Ready(sent) => Poll::Ready(Ok(sent)),
                 Poll::Pending => stalled.as_mut().poll(cx).map(Err),
@@ -426,22 +432,22 @@ impl<E: Env> Connection<E> {
     }
 }
 
-/// Whether there may be another request behind these.
-fn may_accept<E: Env>(unanswered: &VecDeque<Unanswered<E>>) -> bool {
-    unanswered.len() < PARKED_COUNT_MAX
-        && !unanswered.back().is_some_and(|last| last.blocks)
-        && unanswered.iter().map(Unanswered::held_bytes).sum::<usize>() <= UNSENT_BYTES_MAX
+/// Whether another request may be accepted.
+fn may_accept<E: Env>(in_flight: &VecDeque<InFlightRequest<E>>) -> bool {
+    in_flight.len() < IN_FLIGHT_COUNT_MAX
+        && !in_flight.back().is_some_and(|last| last.blocks)
+        && in_flight.iter().map(InFlightRequest::held_bytes).sum::<usize>() <= UNSENT_BYTES_MAX
 }
 
-/// Lets every answer that waits go on. Not only the first: one behind it may be the next in the queue for something that
-/// others wait for, the first one among them, and must not sit on it.
-fn advance<E: Env>(unanswered: &mut VecDeque<Unanswered<E>>, cx: &mut Context<'_>) {
-    for Unanswered { answer, blocks } in unanswered {
-        if let Waiting::Later { answer: later, .. } = answer
+/// Polls every pending response, not only the first. A later one may be next in line for a resource that others,
+/// including the first, are waiting for.
+fn advance<E: Env>(in_flight: &mut VecDeque<InFlightRequest<E>>, cx: &mut Context<'_>) {
+    for InFlightRequest { response, blocks } in in_flight {
+        if let ResponseState::Later { response: later, .. } = response
             && let Poll::Ready(ready) = later.as_mut().poll(cx)
         {
             *blocks |= ready.is_none();
-            *answer = ready.map_or(Waiting::Close(CloseReason::Asked), Waiting::Ready);
+            *response = ready.map_or(ResponseState::Close(CloseReason::ByHandler), ResponseState::Ready);
         }
     }
 }
@@ -453,28 +459,28 @@ mod tests {
 
     use super::*;
 
-    fn unanswered(answer: Waiting<SimEnv>, blocks: bool) -> Unanswered<SimEnv> {
-        Unanswered { answer, blocks }
+    fn in_flight(response: ResponseState<SimEnv>, blocks: bool) -> InFlightRequest<SimEnv> {
+        InFlightRequest { response, blocks }
     }
 
-    fn waiting() -> Unanswered<SimEnv> {
+    fn waiting() -> InFlightRequest<SimEnv> {
         later(false)
     }
 
-    fn later(blocks: bool) -> Unanswered<SimEnv> {
-        let answer = Box::pin(std::future::pending());
-        unanswered(Waiting::Later { answer, _memory: RequestMemoryShare::default() }, blocks)
+    fn later(blocks: bool) -> InFlightRequest<SimEnv> {
+        let response = Box::pin(std::future::pending());
+        in_flight(ResponseState::Later { response, _memory: RequestMemoryShare::default() }, blocks)
     }
 
-    /// An answer that is ready, behind one that is not.
-    fn ready(size_bytes: usize) -> Unanswered<SimEnv> {
-        unanswered(Waiting::Ready(vec![Part::Bytes(Bytes::from(vec![0; size_bytes]))]), false)
+    /// A response that is ready.
+    fn ready(size_bytes: usize) -> InFlightRequest<SimEnv> {
+        in_flight(ResponseState::Ready(vec![Part::Bytes(Bytes::from(vec![0; size_bytes]))]), false)
     }
 
     #[test]
-    fn a_connection_holds_a_bounded_count_of_answers_and_of_their_bytes() {
+    fn a_connection_holds_a_bounded_count_of_responses_and_of_their_bytes() {
         let mut held = VecDeque::new();
-        for _ in 0..PARKED_COUNT_MAX {
+        for _ in 0..IN_FLIGHT_COUNT_MAX {
             assert!(may_accept(&held));
             held.push_back(waiting());
         }
@@ -483,7 +489,7 @@ mod tests {
         let mut held = VecDeque::from([waiting(), ready(UNSENT_BYTES_MAX / 2)]);
         assert!(may_accept(&held));
         held.push_back(ready(UNSENT_BYTES_MAX));
-        assert!(!may_accept(&held), "the first ones are to be sent before");
+        assert!(!may_accept(&held), "earlier responses must be sent first");
         held.truncate(1);
         assert!(may_accept(&held));
 

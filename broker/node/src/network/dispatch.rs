@@ -1,7 +1,7 @@
-//! From a frame to its handler: which APIs are served where, and how their answers are encoded.
+//! From a frame to its handler: which APIs are served where, and how their responses are encoded.
 //!
 //! The table [`SERVED`] is what ApiVersions advertises. A request for anything else closes the connection, as
-//! Kafka's brokers do: there is no error answer that a client could read. The exception is ApiVersions itself, which
+//! Kafka's brokers do: there is no error response that a client could read. The exception is ApiVersions itself, which
 //! returns `UNSUPPORTED_VERSION` for every version outside its advertised range.
 
 use std::sync::Arc;
@@ -15,22 +15,22 @@ use wire::frame::{self, API_VERSIONS_FALLBACK_VERSION, Listener, RequestHead};
 use wire::{ApiKey, Chunk, Decoder, Message, Request};
 
 use super::SocketServer;
-use super::connection::{Answer, LaterAnswer, Peer};
-use super::inbox::RequestMemoryShare;
+use super::connection::{EncodedResponse, Peer, PendingResponse};
+use super::frame_reader::RequestMemoryShare;
 use crate::config::ListenerRole;
 use crate::context::NodeContext;
 
 /// Handles a request whose header is decoded, and whose API and version are served.
 pub(crate) type RequestHandler<E> = Box<dyn Fn(RequestContext, Decoder) -> Outcome<E> + Send + Sync>;
 
-/// What becomes of a request.
+/// The result of handling a request.
 pub(crate) enum Outcome<E: Env> {
-    /// It is answered; empty when the client wants no answer.
-    Answer(Answer<E>),
-    /// It waits for something; the next request may start.
-    Later(LaterAnswer<E>),
-    /// It waits for something that the next request must not overtake.
-    Blocked(LaterAnswer<E>),
+    /// The response is ready; empty if the client expects none.
+    Ready(EncodedResponse<E>),
+    /// The response is pending; the next request may start.
+    Later(PendingResponse<E>),
+    /// The response is pending, and the next request must not overtake this one.
+    Blocked(PendingResponse<E>),
     /// It is not served: the connection is closed.
     Close,
     /// It cannot be read: the connection is closed.
@@ -46,7 +46,7 @@ pub(crate) struct RequestContext {
     pub(crate) requester: Arc<Requester>,
     /// Whether it came in an Envelope, so that `peer` is a broker and not the client.
     pub(crate) is_forwarded: bool,
-    /// What the request holds; a handler that waits as long as its client likes must do without.
+    /// The request's memory. A handler whose wait time the client controls must release it on demand.
     pub(crate) memory: RequestMemoryShare,
 }
 
@@ -149,7 +149,7 @@ pub(crate) fn is_served(role: ListenerRole, api_key: ApiKey) -> bool {
     SERVED.contains(&api_key) && frame::advertised(wire_listener(role), api_key).is_some()
 }
 
-/// Handles a frame as far as it goes at once.
+/// Handles a frame until it has to wait.
 pub(crate) fn handle<E: Env>(
     server: &SocketServer<E>,
     peer: &Arc<Peer>,
@@ -196,17 +196,17 @@ fn record_time<E: Env>(
     let record = move |node: &NodeContext<E>| {
         node.metrics.record_request_time(key, node.env.now().saturating_since(started));
     };
-    let timed = |answer: LaterAnswer<E>| -> LaterAnswer<E> {
+    let timed = |response: PendingResponse<E>| -> PendingResponse<E> {
         let node = Arc::clone(node);
         Box::pin(async move {
-            let answer = answer.await;
+            let response = response.await;
             record(&node);
-            answer
+            response
         })
     };
     match outcome {
-        Outcome::Later(answer) => Outcome::Later(timed(answer)),
-        Outcome::Blocked(answer) => Outcome::Blocked(timed(answer)),
+        Outcome::Later(response) => Outcome::Later(timed(response)),
+        Outcome::Blocked(response) => Outcome::Blocked(timed(response)),
         outcome => {
             record(node);
             outcome
@@ -214,36 +214,38 @@ fn record_time<E: Env>(
     }
 }
 
-/// Runs an answer as far as it goes at once.
-pub(crate) fn start<E: Env>(answer: impl Future<Output = Option<Answer<E>>> + Send + 'static) -> Outcome<E> {
-    let mut answer: LaterAnswer<E> = Box::pin(answer);
-    // Whatever it waits for learns of the connection's task when that polls it again, which is at once.
-    match answer.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-        Poll::Ready(Some(answer)) => Outcome::Answer(answer),
+/// Polls a response once, so that one that is ready needs no further scheduling.
+pub(crate) fn start<E: Env>(
+    response: impl Future<Output = Option<EncodedResponse<E>>> + Send + 'static,
+) -> Outcome<E> {
+    let mut response: PendingResponse<E> = Box::pin(response);
+    // The connection's task polls it again immediately, which registers the real waker.
+    match response.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+        Poll::Ready(Some(response)) => Outcome::Ready(response),
         Poll::Ready(None) => Outcome::Close,
-        Poll::Pending => Outcome::Later(answer),
+        Poll::Pending => Outcome::Later(response),
     }
 }
 
 fn finish<R: Request, E: Env>(version: i16, correlation_id: i32, response: R::Response) -> Outcome<E> {
     match encode::<R, E>(version, correlation_id, &response, &[]) {
-        Some(answer) => Outcome::Answer(answer),
+        Some(response) => Outcome::Ready(response),
         None => Outcome::Close,
     }
 }
 
-/// The answer's bytes; `files` fill the holes of [`wire::Records::External`], by index. `None`, after a log line,
-/// when the version cannot express the response: a fault of ours.
+/// Encodes a response; `files` supplies the [`wire::Records::External`] ranges by index. Logs an error and returns `None`
+/// if the version cannot represent the response, which is a bug.
 pub(crate) fn encode<R: Request, E: Env>(
     version: i16,
     correlation_id: i32,
     response: &R::Response,
     files: &[Vec<Part<FileOf<E>>>],
-) -> Option<Answer<E>> {
+) -> Option<EncodedResponse<E>> {
     let chunks = match frame::encode_response::<R>(version, correlation_id, response) {
         Ok(chunks) => chunks,
         Err(error) => {
-            tracing::error!(%error, response = <R::Response as Message>::NAME, version, "encode response");
+            tracing::error!(%error, response = <R::Response as Message>::NAME, version, "failed to encode a response, which is a bug in Ottla; the client does not receive it");
             return None;
         }
     };

@@ -15,7 +15,7 @@ pub(crate) struct BoundListener {
     pub(crate) security_protocol: SecurityProtocol,
     /// The port that is bound.
     pub(crate) port: u16,
-    /// What clients are told.
+    /// The address that is advertised to clients.
     pub(crate) advertised_host: String,
     pub(crate) advertised_port: u16,
 }

@@ -55,20 +55,26 @@ impl<E: Env> ActiveController<E> {
         }
     }
 
-    /// Decides over the metadata, as the active controller, and waits until this node acts on it.
+    /// Runs a decision as the active controller, and waits until its records are committed and published.
     pub(crate) async fn decide<R>(
         &self,
         decide: impl FnOnce(&Context<'_>) -> Decision<R>,
     ) -> Result<R, RecordError> {
-        self.recorded(self.raft.decide(|image, next_offset| self.decided(image, next_offset, decide))).await
+        self.await_commit(
+            self.raft.decide(|image, next_offset| self.run_decision(image, next_offset, decide)),
+        )
+        .await
     }
 
     /// As [`ActiveController::decide`], for the first decision of a new leader of the quorum.
     async fn activate<R>(&self, decide: impl FnOnce(&Context<'_>) -> Decision<R>) -> Result<R, RecordError> {
-        self.recorded(self.raft.activate(|image, next_offset| self.decided(image, next_offset, decide))).await
+        self.await_commit(
+            self.raft.activate(|image, next_offset| self.run_decision(image, next_offset, decide)),
+        )
+        .await
     }
 
-    fn decided<R>(
+    fn run_decision<R>(
         &self,
         image: &MetadataImage,
         next_offset: Offset,
@@ -76,16 +82,16 @@ impl<E: Env> ActiveController<E> {
     ) -> (Records, R) {
         let (node, file) = (self.node.config.node_id, &self.node.config.static_config);
         let decision = decide(&Context { node, image, file, next_offset, now: self.node.env.now() });
-        self.node.metrics.decided(image, &decision.records);
+        self.node.metrics.count_elections(image, &decision.records);
         (decision.records, decision.response)
     }
 
-    async fn recorded<R>(&self, decided: Result<(R, Recorded), RecordError>) -> Result<R, RecordError> {
-        if let Err(RecordError::Append(AppendError::Storage(error))) = &decided {
+    async fn await_commit<R>(&self, outcome: Result<(R, Recorded), RecordError>) -> Result<R, RecordError> {
+        if let Err(RecordError::Append(AppendError::Storage(error))) = &outcome {
             let at = TopicPartition { topic: METADATA_TOPIC.to_owned(), partition: PartitionIndex(0) };
             (self.on_storage_error)(&at, error);
         }
-        let (response, recorded) = decided?;
+        let (response, recorded) = outcome?;
         match self.raft.committed(recorded).await {
             true => Ok(response),
             false => Err(RecordError::NotLeader),

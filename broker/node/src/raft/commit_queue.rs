@@ -1,14 +1,13 @@
-//! What waits for its records to be committed.
+//! Holds values until their records are committed.
 //!
-//! A decision reads the speculative state and yields records; they are appended; they are then applied to the
-//! speculative state at once, so that the next decision builds on them; and what others may see of it waits here until
-//! the log is committed that far.
+//! A decision reads the speculative state and yields records. They are appended and at once applied to the speculative
+//! state, so that the next decision builds on them. The result waits here until the log is committed that far.
 
 use std::collections::VecDeque;
 
 use model::Offset;
 
-/// Values in the order of the log's ends behind which they become visible.
+/// Values ordered by the log end offset at which they become visible.
 #[derive(Debug)]
 pub(crate) struct CommitQueue<T> {
     waiting: VecDeque<(Offset, T)>,
@@ -21,19 +20,19 @@ impl<T> Default for CommitQueue<T> {
 }
 
 impl<T> CommitQueue<T> {
-    /// `value` becomes visible once everything before `end` is committed. Ends never go back.
+    /// Queues `value` until everything before `end` is committed. `end` must not decrease.
     pub(crate) fn push(&mut self, end: Offset, value: T) {
         assert!(self.waiting.back().is_none_or(|(last, _)| *last <= end));
         self.waiting.push_back((end, value));
     }
 
-    /// Takes out what is visible with everything before `committed` committed, each with its end.
+    /// Removes and returns the values whose end offset is at most `committed`.
     pub(crate) fn take(&mut self, committed: Offset) -> Vec<(Offset, T)> {
         let count = self.waiting.partition_point(|(end, _)| *end <= committed);
         self.waiting.drain(..count).collect()
     }
 
-    /// The log is cut off from `end` on: what came later never becomes visible. Answers the last one that still may.
+    /// Drops the values beyond `end` after a log truncation. Returns the last remaining one.
     pub(crate) fn truncate(&mut self, end: Offset) -> Option<&(Offset, T)> {
         self.waiting.retain(|(other, _)| *other <= end);
         self.waiting.back()

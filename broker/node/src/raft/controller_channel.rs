@@ -6,7 +6,7 @@ use std::time::Duration;
 use controller::{Context, Decision};
 use env::Env;
 
-use super::log::Lane;
+use super::log::ConnectionKind;
 use super::{ActiveController, MetadataLog, RecordError};
 use crate::context::NodeContext;
 
@@ -14,7 +14,7 @@ use crate::context::NodeContext;
 pub(crate) struct ControllerChannel<E: Env> {
     node: Arc<NodeContext<E>>,
     raft: Arc<MetadataLog<E>>,
-    /// Decides instead while this node is the leader.
+    /// Handles the requests while this node is the leader.
     pub(crate) local: Arc<ActiveController<E>>,
 }
 
@@ -27,7 +27,7 @@ impl<E: Env> ControllerChannel<E> {
         Self { node, raft, local }
     }
 
-    /// What the active controller answers, which is this node or another that is asked.
+    /// Runs `decide` if this node is the active controller, and otherwise sends `request` to the one that is.
     pub(crate) async fn request<R: wire::Request>(
         &self,
         request: &R,
@@ -39,7 +39,7 @@ impl<E: Env> ControllerChannel<E> {
         }
     }
 
-    /// Asks the active controller, which is another node, in this node's own name.
+    /// Sends a request to the active controller under this node's own principal.
     async fn forward<R: wire::Request>(&self, request: &R) -> Result<R::Response, RecordError> {
         self.with_controller(Duration::ZERO, |connection| async move {
             let version = connection.version_of::<R>(i16::MAX)?;
@@ -48,25 +48,26 @@ impl<E: Env> ControllerChannel<E> {
         .await
     }
 
-    /// Runs `exchange` with the active controller, which may respond for `grace` after it is known to be active no more.
+    /// Runs `exchange` with the active controller. Fails `grace` after the quorum's leader has changed.
     pub(crate) async fn with_controller<T, F: Future<Output = Result<T, RecordError>>>(
         &self,
         grace: Duration,
         exchange: impl FnOnce(client::Connection<E>) -> F,
     ) -> Result<T, RecordError> {
         let mut leader = self.raft.leader();
-        let asked = *leader.borrow_and_update();
+        let target = *leader.borrow_and_update();
         let other =
-            asked.node.filter(|node| *node != self.node.config.node_id).ok_or(RecordError::NotLeader)?;
-        let answer = async { exchange(self.raft.connection(other, Lane::Controller).await?).await };
+            target.node.filter(|node| *node != self.node.config.node_id).ok_or(RecordError::NotLeader)?;
+        let response =
+            async { exchange(self.raft.connection(other, ConnectionKind::Controller).await?).await };
         let replaced = async {
-            let _ = leader.wait_for(|leader| *leader != asked).await;
+            let _ = leader.wait_for(|leader| *leader != target).await;
             self.node.env.sleep(grace).await;
         };
         tokio::select! {
             biased;
-            answer = answer => answer,
-            // Who leads no more may never answer.
+            response = response => response,
+            // A former leader may never respond.
             () = replaced => Err(RecordError::NotLeader),
         }
     }

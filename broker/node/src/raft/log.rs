@@ -1,10 +1,9 @@
-//! The metadata log: `__cluster_metadata-0`, the quorum that orders it, and the image that it makes.
+//! The metadata log: `__cluster_metadata-0`, the Raft quorum that replicates it, and the image built from it.
 //!
-//! The quorum decides what happens to the log; [`run`](MetadataLog::run), one task, carries it out: it tells the quorum
-//! what has happened, persists elections, appends and cuts, speaks to the other nodes, and hands what became committed to
-//! the node before anybody who waits for that commit goes on. An append by the leader changes the speculative image at
-//! once; the task flushes it. The log always flushes before it commits. A disk that fails here ends the node: without its
-//! metadata it can promise nothing.
+//! The quorum state machine decides what happens to the log, and one task, [`run`](MetadataLog::run), carries it out. It
+//! feeds events to the quorum, persists elections, appends and truncates, sends requests to other nodes, and publishes
+//! each commit before it wakes those who wait for it. An append by the leader changes the speculative image at once, and
+//! the task flushes it. The log is always flushed before it is committed. A disk failure here stops the node.
 
 mod discovery;
 mod identity;
@@ -33,21 +32,21 @@ use wire::MetadataRecord;
 use super::status::{QuorumPlace, QuorumRole};
 use crate::raft::commit_queue::CommitQueue;
 use peers::Peers;
-use run::Notice;
+use run::QuorumInput;
 
 pub(crate) use messages::METADATA_TOPIC;
 pub use open::MetadataLogError;
 pub(crate) use open::OpenMetadataLog;
-pub(crate) use peers::Lane;
+pub(crate) use peers::ConnectionKind;
 pub(crate) use replay::read_parts;
 
-/// The most records of a batch, and so, as in Kafka, of a decision that is carried out as a whole or not at all.
+/// The maximum records per batch and therefore, as in Kafka, per atomic decision.
 const BATCH_RECORD_COUNT_MAX: usize = 10_000;
 
 /// Records with the version that each is written in.
 pub(crate) type Records = Vec<(MetadataRecord, i16)>;
 
-/// See the module.
+/// This node's replica of the metadata log, and its state in the quorum.
 pub(crate) struct MetadataLog<E: Env> {
     env: E,
     dir: PathBuf,
@@ -55,11 +54,11 @@ pub(crate) struct MetadataLog<E: Env> {
     retention: RetentionPolicy,
     peers: Peers<E>,
     state: Mutex<State<E>>,
-    /// What has happened elsewhere, for the task that drives the quorum.
-    notices: mpsc::Sender<Notice>,
-    /// Locked by that task as long as it runs.
-    inbox: tokio::sync::Mutex<mpsc::Receiver<Notice>>,
-    /// Locked while a snapshot is fetched: one at a time.
+    /// Sends messages to the task that drives the quorum.
+    inputs: mpsc::Sender<QuorumInput>,
+    /// Locked by that task while it runs.
+    receiver: tokio::sync::Mutex<mpsc::Receiver<QuorumInput>>,
+    /// Ensures that only one snapshot is fetched at a time.
     fetching: tokio::sync::Mutex<()>,
     /// Wakes that task when something was appended.
     work: Notify,
@@ -72,21 +71,21 @@ pub(crate) struct MetadataLog<E: Env> {
     stopped: watch::Sender<bool>,
 }
 
-/// Who leads the quorum, as far as this node knows.
+/// The quorum's leader, as far as this node knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Leader {
     pub(crate) epoch: LeaderEpoch,
     pub(crate) node: Option<NodeId>,
 }
 
-/// Where a decision is in the log.
+/// The position of a decision in the log.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Recorded {
     epoch: LeaderEpoch,
     end: Offset,
 }
 
-/// Batches of a leader.
+/// A summary of batches that this node appended as the leader.
 struct Appended {
     epoch: LeaderEpoch,
     size_bytes: u64,
@@ -97,23 +96,23 @@ struct Appended {
 struct State<E: Env> {
     log: Log<E>,
     quorum: Quorum,
-    /// The right to append, until the quorum takes it back.
+    /// The right to append, until the quorum revokes it.
     leadership: Option<Leadership>,
-    /// Whether what a new leader has to write first is written; before, it decides nothing.
+    /// Whether the activation records are written. No other decision is made before.
     is_active: bool,
-    /// What this node has appended as a leader and not yet told the quorum.
+    /// Appends that have not been reported to the quorum yet.
     appended: Option<Appended>,
-    /// With everything that is in the log.
+    /// The image including uncommitted records.
     speculative: MetadataImage,
     /// Images that wait for their commit.
     pending: CommitQueue<MetadataImage>,
-    /// What the last commit left, and the offset behind it.
+    /// The end offset and the image of the last commit.
     committed: (Offset, Arc<MetadataImage>),
-    /// The time of the newest record, for the heads of snapshots, which may cover a little less.
+    /// The timestamp of the newest record, for snapshot headers. A snapshot may end slightly earlier.
     last_append_time: TimestampMs,
     failure: Option<MetadataLogError>,
-    /// Whether a decision found no room since the quorum was told last.
-    lacks_room: bool,
+    /// Whether an append has failed for lack of disk space or file descriptors since the last report to the quorum.
+    is_append_blocked: bool,
 }
 
 impl<E: Env> LogAccess<E> for MetadataLog<E> {
@@ -127,13 +126,13 @@ impl<E: Env> LogAccess<E> for MetadataLog<E> {
 pub(crate) enum RecordError {
     #[error("this node does not lead the metadata quorum")]
     NotLeader,
-    #[error("metadata log: {0}")]
+    #[error("failed to append to the metadata log: {0}")]
     Append(#[from] AppendError),
-    #[error("metadata record: {0}")]
+    #[error("failed to encode a metadata record: {0}")]
     Encode(#[from] wire::EncodeError),
-    #[error("the request makes {0} metadata records, {BATCH_RECORD_COUNT_MAX} are the most")]
+    #[error("the request needs {0} metadata records, but the limit is {BATCH_RECORD_COUNT_MAX}; split it up")]
     TooLarge(usize),
-    #[error("the active controller does not answer: {0}")]
+    #[error("the request to the active controller failed: {0}")]
     Controller(#[from] client::ClientError),
     #[error(
         "the active controller rejected the forwarded request with {0}; check its log, and that it authorizes this broker"
@@ -142,13 +141,13 @@ pub(crate) enum RecordError {
 }
 
 impl<E: Env> MetadataLog<E> {
-    /// What DescribeQuorum says.
+    /// The data for DescribeQuorum; `None` unless this node is the leader.
     pub(crate) fn describe(&self) -> Option<QuorumDescription> {
         let now = (self.env.now(), self.env.wall_clock());
         self.state.lock().quorum.describe(now)
     }
 
-    /// What this node is in the quorum, and how far its log goes.
+    /// This node's role in the quorum and its log offsets.
     pub(crate) fn place(&self, node_id: NodeId) -> QuorumPlace {
         let state = self.state.lock();
         let (quorum, election) = (&state.quorum, state.quorum.election());
@@ -176,23 +175,23 @@ impl<E: Env> MetadataLog<E> {
         self.state.lock().quorum.voters().kraft_version()
     }
 
-    /// Who leads the quorum.
+    /// Watches the quorum's leader.
     pub(crate) fn leader(&self) -> watch::Receiver<Leader> {
         self.leader.subscribe()
     }
 
-    /// The epoch that this node leads, if it does: to be told apart from those before.
+    /// Watches the epoch that this node leads, if any.
     pub(crate) fn led(&self) -> watch::Receiver<Option<LeaderEpoch>> {
         self.led.subscribe()
     }
 
-    /// Whether this node decides for the cluster.
+    /// Whether this node is the active controller.
     pub(crate) fn is_active(&self) -> bool {
         self.state.lock().is_active
     }
 
-    /// Decides something over the speculative image and records it. The response may be given once that is committed, see
-    /// [`MetadataLog::committed`]. `decide` is given the offset that its first record will have.
+    /// Runs a decision on the speculative image and appends its records. The response may be sent once they are
+    /// committed, see [`MetadataLog::committed`]. `decide` receives the offset of its first record.
     pub(crate) fn decide<R>(
         &self,
         decide: impl FnOnce(&MetadataImage, Offset) -> (Records, R),
@@ -204,7 +203,7 @@ impl<E: Env> MetadataLog<E> {
         self.record(&mut state, decide)
     }
 
-    /// As [`MetadataLog::decide`], for the first decision of a leader, after which others are taken.
+    /// Like [`MetadataLog::decide`], for a leader's first decision, which enables all others.
     pub(crate) fn activate<R>(
         &self,
         decide: impl FnOnce(&MetadataImage, Offset) -> (Records, R),
@@ -220,7 +219,7 @@ impl<E: Env> MetadataLog<E> {
         state: &mut State<E>,
         decide: impl FnOnce(&MetadataImage, Offset) -> (Records, R),
     ) -> Result<(R, Recorded), RecordError> {
-        // Also for what was appended before something failed.
+        // Notify first, so that batches appended before a failure are flushed too.
         self.work.notify_one();
         let leadership = state.leadership.ok_or(RecordError::NotLeader)?;
         let start = state.log.log_end_offset();
@@ -239,20 +238,20 @@ impl<E: Env> MetadataLog<E> {
             if let Err(error) = state.append(leadership.epoch(), &builder.build()) {
                 if let AppendError::Storage(error) = &error {
                     match error.is_transient() {
-                        true => state.lacks_room = true,
+                        true => state.is_append_blocked = true,
                         false => self.fail(state, error.clone().into()),
                     }
                 }
                 return Err(error.into());
             }
-            state.show(batch.iter().map(|(record, _)| record));
+            state.apply_speculatively(batch.iter().map(|(record, _)| record));
             state.last_append_time = now;
         }
         Ok((response, Recorded { epoch: leadership.epoch(), end: state.log.log_end_offset() }))
     }
 
-    /// Ends once a decision is committed and this node acts on it. `false` when that will not happen, or nobody can say:
-    /// another leader may have kept it or not.
+    /// Waits until a decision is committed and published. Returns `false` if the epoch changes first: the next leader may
+    /// or may not have kept the records.
     pub(crate) async fn committed(&self, Recorded { epoch, end }: Recorded) -> bool {
         let (mut committed, mut leader) = (self.committed.subscribe(), self.leader.subscribe());
         mistakes::inject!(DecisionIsAnsweredBeforeItsCommit => let end = Offset(0));
@@ -269,53 +268,53 @@ impl<E: Env> MetadataLog<E> {
         self.stopped.send_replace(true);
     }
 
-    /// Ends when the log has failed or was stopped.
+    /// Waits until the log has failed or was stopped.
     pub(crate) async fn ended(&self) {
         let mut stopped = self.stopped.subscribe();
         let _ = stopped.wait_for(|stopped| *stopped).await;
     }
 
-    /// Why the log has failed, for the first who asks; `None` when it was stopped.
+    /// Takes the error that stopped the log; `None` after an ordinary stop.
     pub(crate) fn take_failure(&self) -> Option<MetadataLogError> {
         self.state.lock().failure.take()
     }
 
-    /// Ends the node: without its metadata it can promise nothing.
+    /// Stops the node, which cannot operate without its metadata.
     fn fail(&self, state: &mut State<E>, error: MetadataLogError) {
-        tracing::error!(%error, "metadata log failed: this node cannot go on");
+        tracing::error!(%error, "the metadata log failed; stopping this node");
         state.failure = Some(error);
         self.stop();
     }
 
-    /// Ends once this node acts on all that was committed when it joined its leader, or itself leads and decides.
+    /// Waits until this node has published all that was committed when it joined its leader, or is the active controller.
     pub(crate) async fn caught_up(&self) {
         let mut committed = self.committed.subscribe();
-        let is_there = |published: &Offset| {
+        let is_caught_up = |published: &Offset| {
             let state = self.state.lock();
             let knows_all = state.quorum.is_caught_up() && *published >= state.committed.0;
             state.is_active || state.leadership.is_none() && knows_all
         };
-        let _ = committed.wait_for(is_there).await;
+        let _ = committed.wait_for(is_caught_up).await;
     }
 
-    /// What is committed, be it acted on yet or not, and the offset behind it.
+    /// The end offset and the image of the last commit, which may not be published yet.
     pub(crate) fn committed_image(&self) -> (Offset, Arc<MetadataImage>) {
         self.state.lock().committed.clone()
     }
 
-    /// Tells of each [`MetadataLog::committed_offset`].
+    /// Watches [`MetadataLog::committed_offset`].
     pub(crate) fn commits(&self) -> watch::Receiver<Offset> {
         self.committed.subscribe()
     }
 
-    /// Everything before this offset is committed, and this node acts on it.
+    /// Everything before this offset is committed and published.
     pub(crate) fn committed_offset(&self) -> Offset {
         *self.committed.borrow()
     }
 }
 
-/// Whether a record says all of what it changes. A broker that comes or goes changes its partitions one by one, and goes
-/// over all of them again when it registers, so that such a decision may end half-way.
+/// Whether a record is valid without the rest of its decision. A broker's state change updates its partitions one by one,
+/// and registration revisits all of them, so such a decision need not be atomic.
 fn stands_alone(record: &MetadataRecord) -> bool {
     matches!(
         record,
@@ -327,7 +326,7 @@ fn stands_alone(record: &MetadataRecord) -> bool {
 }
 
 impl<E: Env> State<E> {
-    /// Appends a batch of this leader that has its offsets.
+    /// Appends a batch whose offsets this leader has already assigned.
     fn append(&mut self, epoch: LeaderEpoch, batch: &Bytes) -> Result<(), AppendError> {
         self.log.append_as_follower(batch, &LeaderEpochs::default(), &Pages::default())?;
         let nothing = Appended { epoch, size_bytes: 0, voters: Vec::new() };
@@ -335,14 +334,14 @@ impl<E: Env> State<E> {
         Ok(())
     }
 
-    /// Makes records at the log's end part of the speculative image, and of what their commit will show.
-    fn show<'a>(&mut self, records: impl IntoIterator<Item = &'a MetadataRecord>) {
+    /// Applies newly appended records to the speculative image, and queues that image for their commit.
+    fn apply_speculatively<'a>(&mut self, records: impl IntoIterator<Item = &'a MetadataRecord>) {
         records.into_iter().for_each(|record| self.speculative.apply(record));
         let (end, image) = (self.log.log_end_offset(), self.speculative.clone());
         self.pending.push(end, image);
     }
 
-    /// Takes over the newest image that is committed now; whether there is a new one.
+    /// Adopts the newest committed image. Returns whether there was a new one.
     fn take_committed(&mut self, committed: Offset) -> bool {
         self.log.update_high_watermark(committed);
         let Some((end, image)) = self.pending.take(committed).pop() else { return false };
@@ -352,12 +351,12 @@ impl<E: Env> State<E> {
 }
 
 impl RecordError {
-    /// Whether there is no active controller, or none that answers.
+    /// Whether there is no active controller, or it is unreachable.
     pub(crate) fn is_absence(&self) -> bool {
         matches!(self, RecordError::NotLeader | RecordError::Controller(_))
     }
 
-    /// What the client is answered.
+    /// The error code for the client.
     pub(crate) fn code(&self) -> model::ErrorCode {
         match self {
             RecordError::NotLeader | RecordError::Controller(_) => model::ErrorCode::NotController,

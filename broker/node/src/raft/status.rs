@@ -2,15 +2,15 @@
 
 use model::{LeaderEpoch, NodeId, Offset};
 
-/// What a node is in the metadata quorum, by the names that Kafka's metrics have for it.
+/// A node's role in the metadata quorum, named as in Kafka's metrics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs)] // the names are Kafka's
 pub enum QuorumRole {
     Leader,
     Follower,
-    /// Follows without a vote.
+    /// Follows the leader but is not a voter.
     Observer,
-    /// Asks for votes, or would if it were elected.
+    /// Has voted for itself, and knows no leader yet.
     Candidate,
     /// Has voted, and knows no leader yet.
     Voted,
@@ -35,13 +35,13 @@ impl QuorumRole {
 /// The metadata quorum as one node sees it.
 #[derive(Clone, Copy, Debug)]
 pub struct QuorumPlace {
-    /// What the node is in it.
+    /// The node's role.
     pub role: QuorumRole,
-    /// Who leads it, if that is known.
+    /// The leader, if known.
     pub leader: Option<NodeId>,
     /// The newest epoch.
     pub epoch: LeaderEpoch,
-    /// Whom the node voted for in it.
+    /// The candidate that the node voted for in this epoch.
     pub voted: Option<NodeId>,
     /// The offset up to which metadata is known to be committed.
     pub high_watermark: Option<Offset>,

@@ -14,7 +14,7 @@ use wire::{
     SaslHandshakeRequest, SaslHandshakeResponse,
 };
 
-use super::Answer;
+use super::EncodedResponse;
 use super::session::{ActiveLogin, Admission, Session};
 use crate::config::ListenerSecurity;
 use crate::network::{SocketServer, dispatch};
@@ -36,7 +36,7 @@ fn decode<R: Request>(head: &RequestHead, mut body: Decoder) -> Result<R, String
     R::decode(&mut body, head.api_version).map_err(|error| error.to_string())
 }
 
-fn encode<R: Request, E: Env>(head: &RequestHead, response: &R::Response) -> Answer<E> {
+fn encode<R: Request, E: Env>(head: &RequestHead, response: &R::Response) -> EncodedResponse<E> {
     dispatch::encode::<R, E>(head.api_version, head.correlation_id, response, &[]).unwrap_or_default()
 }
 

@@ -18,7 +18,7 @@ use tokio::sync::watch;
 use wire::ApiKey;
 
 use super::login::Stage;
-use super::{Answer, Peer};
+use super::{EncodedResponse, Peer};
 use crate::config::ListenerSecurity;
 use crate::network::SocketServer;
 
@@ -27,9 +27,9 @@ pub(super) enum Admission<E: Env> {
     /// It is dispatched.
     Dispatch(Bytes),
     /// It was part of a login, and this is its response.
-    Respond(Answer<E>),
+    Respond(EncodedResponse<E>),
     /// Authentication has failed: after a delay, the response is sent, and nothing more is served.
-    Fail(Answer<E>, String),
+    Fail(EncodedResponse<E>, String),
     /// The connection is closed without a response.
     Close(String),
 }

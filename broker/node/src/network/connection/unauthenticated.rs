@@ -19,14 +19,14 @@ struct Waiting {
 }
 
 /// Counts one connection until it is dropped.
-pub(crate) struct Place {
+pub(crate) struct UnauthenticatedSlot {
     all: Arc<Unauthenticated>,
     number: u64,
     evicted: oneshot::Receiver<()>,
 }
 
 impl Unauthenticated {
-    pub(crate) fn enter(self: &Arc<Self>, count_max: usize) -> Place {
+    pub(crate) fn enter(self: &Arc<Self>, count_max: usize) -> UnauthenticatedSlot {
         let (sender, evicted) = oneshot::channel();
         let mut waiting = self.0.lock();
         if waiting.connections.len() >= count_max {
@@ -35,18 +35,18 @@ impl Unauthenticated {
         let number = waiting.next_number;
         waiting.next_number += 1;
         waiting.connections.insert(number, sender);
-        Place { all: Arc::clone(self), number, evicted }
+        UnauthenticatedSlot { all: Arc::clone(self), number, evicted }
     }
 }
 
-impl Place {
-    /// Ends when a newer connection has taken the place.
+impl UnauthenticatedSlot {
+    /// Completes when a newer connection has taken this slot.
     pub(super) async fn evicted(&mut self) {
         let _ = (&mut self.evicted).await;
     }
 }
 
-impl Drop for Place {
+impl Drop for UnauthenticatedSlot {
     fn drop(&mut self) {
         self.all.0.lock().connections.remove(&self.number);
     }

@@ -1,4 +1,4 @@
-//! What a node does for the whole cluster while it leads the quorum: it is the active controller.
+//! The active controller's background work: activation, fencing, automatic leader elections and no-op records.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,11 +14,11 @@ use wire::ControllerRegistrationRequest;
 use super::ActiveController;
 use crate::raft::{RecordError, Records};
 
-/// How often the active controller looks for what is due, at the least.
-const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+/// The longest pause between checks for expired sessions and due elections.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 impl<E: Env> ActiveController<E> {
-    /// Takes over whenever this node comes to lead the quorum. `bootstrap` is what an empty log begins with.
+    /// Activates the controller whenever this node becomes the quorum's leader. `bootstrap` initializes an empty log.
     pub(super) async fn run(
         self: Arc<Self>,
         bootstrap: Records,
@@ -30,23 +30,23 @@ impl<E: Env> ActiveController<E> {
                 let mut upkeep = match self.take_over(&bootstrap, &registration).await {
                     Ok(upkeep) => upkeep,
                     Err(error) => {
-                        tracing::warn!(%error, "become the active controller");
-                        self.node.env.sleep(LOOK_INTERVAL).await;
+                        tracing::warn!(%error, "failed to become the active controller; retrying");
+                        self.node.env.sleep(CHECK_INTERVAL).await;
                         continue;
                     }
                 };
-                // Some may have ended with the controller before.
+                // Brokers may have exited together with the previous controller.
                 for broker in self.metadata.image().cluster.brokers.values() {
                     let (this, node, epoch) = (Arc::clone(&self), broker.id, broker.epoch);
                     self.node.spawn("probe-liveness", async move { this.probe_liveness(node, epoch).await });
                 }
-                while env::timeout(&self.node.env, self.next_look(), led.changed()).await.is_none() {
-                    if let Err(error) = self.fence_silent_brokers().await {
-                        tracing::warn!(%error, "fence silent brokers");
+                while env::timeout(&self.node.env, self.next_check_delay(), led.changed()).await.is_none() {
+                    if let Err(error) = self.fence_stale_brokers().await {
+                        tracing::warn!(%error, "failed to fence brokers that missed their heartbeats");
                     }
                     while upkeep.is_due(self.node.env.now()) {
                         if let Err(error) = self.decide(|context| upkeep.decide(context)).await {
-                            tracing::warn!(%error, "elect leaders unasked");
+                            tracing::warn!(%error, "failed to run automatic partition leader elections");
                             break;
                         }
                     }
@@ -57,8 +57,8 @@ impl<E: Env> ActiveController<E> {
         }
     }
 
-    /// Writes a record that says nothing whenever nobody else has written one for this long: who follows sees that the log
-    /// can still be written. Where nobody follows, it is not worth the disk's time.
+    /// Writes a no-op record whenever the log has been idle for `idle_max`, which shows followers that it is still
+    /// writable. Skipped when there are no followers.
     pub(super) async fn write_when_idle(self: Arc<Self>, idle_max: Duration) {
         let mut last_end = None;
         loop {
@@ -71,13 +71,13 @@ impl<E: Env> ActiveController<E> {
             }
             let written = self.raft.decide(|_, _| (vec![no_op_record()], ()));
             if let Err(error) = written {
-                tracing::debug!(%error, "write a record that says nothing");
+                tracing::debug!(%error, "failed to write a no-op metadata record");
             }
             last_end = Some(self.raft.with(|log| log.log_end_offset()));
         }
     }
 
-    /// Writes what a new leader of the quorum has to before it decides anything else.
+    /// Writes the records that must precede any other decision of a new leader.
     async fn take_over(
         &self,
         bootstrap: &Records,
@@ -97,19 +97,22 @@ impl<E: Env> ActiveController<E> {
         };
         let (response, upkeep) = self.decide(register).await?;
         if response.error_code != 0 {
-            tracing::error!(reason = response.error_message, "register this controller");
+            tracing::error!(
+                reason = response.error_message,
+                "failed to register the active controller; DescribeCluster may omit it or list outdated endpoints"
+            );
         }
         Ok(upkeep)
     }
 
-    fn next_look(&self) -> Duration {
+    fn next_check_delay(&self) -> Duration {
         let next = self.heartbeats.lock().next_deadline();
-        next.map_or(LOOK_INTERVAL, |next| {
-            next.saturating_since(self.node.env.now()).clamp(LOOK_INTERVAL / 10, LOOK_INTERVAL)
+        next.map_or(CHECK_INTERVAL, |next| {
+            next.saturating_since(self.node.env.now()).clamp(CHECK_INTERVAL / 10, CHECK_INTERVAL)
         })
     }
 
-    pub(super) async fn fence_silent_brokers(&self) -> Result<(), RecordError> {
+    pub(super) async fn fence_stale_brokers(&self) -> Result<(), RecordError> {
         let is_due =
             self.heartbeats.lock().next_deadline().is_some_and(|deadline| deadline <= self.node.env.now());
         if !is_due {

@@ -13,7 +13,7 @@ use model::{ErrorCode, NodeId};
 use quorum::Event;
 
 use super::MetadataLog;
-use super::run::Notice;
+use super::run::QuorumInput;
 use crate::config::ControllerAddress;
 
 /// The pause before the first search. It doubles after each search, up to [`BACKOFF_MAX`].
@@ -56,7 +56,7 @@ impl<E: Env> MetadataLog<E> {
         for voter in voters {
             let reply = self.peers.identity().probe(&connection, voter, learn).await?;
             if let Some(leader) = reply.leader {
-                self.tell(Notice::Event(Event::LeaderFound { epoch: reply.epoch, leader })).await;
+                self.enqueue(QuorumInput::Event(Event::LeaderFound { epoch: reply.epoch, leader })).await;
             }
             if reply.error.is_none() {
                 let recorded = self.address_in_quorum(voter);

@@ -59,7 +59,8 @@ impl Identity {
                 log_end: LogEnd::default(),
                 is_pre_vote: true,
             };
-            let (reply, _) = messages::ask(connection, &self.cluster_id, &[], &request, &learn).await?;
+            let (reply, _) =
+                messages::send_request(connection, &self.cluster_id, &[], &request, &learn).await?;
             attempts += 1;
             if reply.error != ErrorCode::FencedLeaderEpoch || attempts == ATTEMPTS_MAX {
                 return Ok(reply);

@@ -19,12 +19,12 @@ use crate::config::ControllerAddress;
 
 /// The topic of the metadata log.
 pub(crate) const METADATA_TOPIC: &str = "__cluster_metadata";
-/// How much of the log a follower asks for at once, as in Kafka.
+/// The maximum size of a metadata fetch, as in Kafka.
 const FETCH_BYTES_MAX: i32 = 8 << 20;
 
-/// Asks another node, which may hear of `own_endpoints` for the first time. Returns its answer and, with [`Fetched::Records`], the
-/// records. `learn` is told where leaders listen.
-pub(super) async fn ask<E: Env>(
+/// Sends a request to another node, advertising `own_endpoints`. Returns the reply and, with [`Fetched::Records`], the
+/// records. `learn` receives the leader addresses in the response.
+pub(super) async fn send_request<E: Env>(
     connection: &Connection<E>,
     cluster_id: &str,
     own_endpoints: &[VoterEndpoint],
@@ -56,8 +56,10 @@ pub(super) async fn ask<E: Env>(
                     ControllerAddress { host: endpoint.host, port: endpoint.port },
                 );
             }
-            let partition =
-                only(response.error_code, response.topics.into_iter().flat_map(|topic| topic.partitions))?;
+            let partition = single_partition(
+                response.error_code,
+                response.topics.into_iter().flat_map(|topic| topic.partitions),
+            )?;
             let is_granted = partition.vote_granted;
             let content = ReplyContent::Vote { is_granted };
             Ok((
@@ -84,8 +86,10 @@ pub(super) async fn ask<E: Env>(
             let request =
                 BeginQuorumEpochRequest { cluster_id, topics, leader_endpoints, ..Default::default() };
             let response = connection.request(&request, REQUEST_LIMIT).await?;
-            let partition =
-                only(response.error_code, response.topics.into_iter().flat_map(|topic| topic.partitions))?;
+            let partition = single_partition(
+                response.error_code,
+                response.topics.into_iter().flat_map(|topic| topic.partitions),
+            )?;
             let content = ReplyContent::Nothing;
             Ok((
                 reply(partition.error_code, partition.leader_epoch, partition.leader_id, content),
@@ -118,8 +122,10 @@ pub(super) async fn ask<E: Env>(
             let leader_endpoints = own_endpoints.iter().map(endpoint).collect();
             let request = EndQuorumEpochRequest { cluster_id, topics, leader_endpoints };
             let response = connection.request(&request, REQUEST_LIMIT).await?;
-            let partition =
-                only(response.error_code, response.topics.into_iter().flat_map(|topic| topic.partitions))?;
+            let partition = single_partition(
+                response.error_code,
+                response.topics.into_iter().flat_map(|topic| topic.partitions),
+            )?;
             let content = ReplyContent::Nothing;
             Ok((
                 reply(partition.error_code, partition.leader_epoch, partition.leader_id, content),
@@ -153,8 +159,10 @@ pub(super) async fn ask<E: Env>(
                 let port = u16::try_from(endpoint.port).unwrap_or(0);
                 learn(NodeId(endpoint.node_id), ControllerAddress { host: endpoint.host, port });
             }
-            let partition =
-                only(response.error_code, response.responses.into_iter().flat_map(|topic| topic.partitions))?;
+            let partition = single_partition(
+                response.error_code,
+                response.responses.into_iter().flat_map(|topic| topic.partitions),
+            )?;
             let records = match partition.records {
                 Some(Records::Bytes(bytes)) => bytes,
                 _ => Bytes::new(),
@@ -177,7 +185,7 @@ pub(super) async fn ask<E: Env>(
             Ok((reply(partition.error_code, leader.leader_epoch, leader.leader_id, content), records))
         }
         Request::ChangeVoters { epoch, change, stage } => {
-            let nobody = NodeId::NONE.0;
+            let no_leader = NodeId::NONE.0;
             let (error, epoch, leader) = match change {
                 VoterChange::Add(voter) => {
                     let listener = |endpoint: &VoterEndpoint| add_raft_voter_request::Listener {
@@ -193,7 +201,7 @@ pub(super) async fn ask<E: Env>(
                         listeners: voter.endpoints.iter().map(listener).collect(),
                         ack_when_committed: *stage == ChangeStage::Committed,
                     };
-                    (connection.request(&request, REQUEST_LIMIT).await?.error_code, -1, nobody)
+                    (connection.request(&request, REQUEST_LIMIT).await?.error_code, -1, no_leader)
                 }
                 VoterChange::Remove(voter) => {
                     let request = RemoveRaftVoterRequest {
@@ -201,7 +209,7 @@ pub(super) async fn ask<E: Env>(
                         voter_id: voter.id.0,
                         voter_directory_id: voter.directory_id,
                     };
-                    (connection.request(&request, REQUEST_LIMIT).await?.error_code, -1, nobody)
+                    (connection.request(&request, REQUEST_LIMIT).await?.error_code, -1, no_leader)
                 }
                 VoterChange::Update(voter) => {
                     let listener = |endpoint: &VoterEndpoint| update_raft_voter_request::Listener {
@@ -239,10 +247,10 @@ fn reply(error: i16, epoch: i32, leader: i32, content: ReplyContent) -> Reply {
     }
 }
 
-/// The answer about the only partition there is.
-fn only<T>(error: i16, partitions: impl IntoIterator<Item = T>) -> Result<T, ClientError> {
+/// The single partition of a response.
+fn single_partition<T>(error: i16, partitions: impl IntoIterator<Item = T>) -> Result<T, ClientError> {
     let subject = || METADATA_TOPIC.to_owned();
     ClientError::check(subject, error, None)?;
-    let missing = || ClientError::Invalid(format!("an answer that says nothing about {METADATA_TOPIC}"));
+    let missing = || ClientError::Invalid(format!("the response has no entry for {METADATA_TOPIC}"));
     partitions.into_iter().next().ok_or_else(missing)
 }

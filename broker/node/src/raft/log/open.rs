@@ -1,4 +1,4 @@
-//! Opening the metadata log: the newest snapshot, and the log behind it.
+//! Opens the metadata log: loads the newest snapshot and replays the records after it.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -26,10 +26,10 @@ use crate::config::ClusterConfig;
 use crate::config::ControllerAddress;
 use crate::raft::commit_queue::CommitQueue;
 
-/// How many notices may wait for the quorum's task: each node asks for one thing at a time.
-const NOTICE_COUNT_MAX: usize = 64;
+/// The capacity of the quorum task's channel. Each node has one request in flight at a time.
+const INPUT_COUNT_MAX: usize = 64;
 
-/// Why the metadata cannot be opened, or kept.
+/// Why the metadata log cannot be opened or written.
 #[derive(Debug, thiserror::Error)]
 pub enum MetadataLogError {
     /// A file could not be read or written.
@@ -54,27 +54,29 @@ pub enum MetadataLogError {
         /// Which offsets, and what is wrong with them.
         reason: String,
     },
-    /// A record in it is not one that this version knows.
-    #[error("metadata record at offset {offset}: {reason}")]
+    /// A record cannot be decoded.
+    #[error("cannot decode the metadata record at offset {offset}: {reason}")]
     Record {
-        /// Where it is; in a snapshot, the snapshot's end.
+        /// The record's offset, or the end offset of its snapshot.
         offset: Offset,
         /// What is wrong with it.
         reason: String,
     },
-    /// The quorum's only voter is this node with another disk.
-    #[error("the quorum's only voter is node {} with another directory than {}", .0.id, .0.directory_id)]
+    /// The quorum's only voter has this node's ID but another directory ID.
+    #[error("the quorum's only voter is node {}, but its directory ID is not this node's ({})", .0.id, .0.directory_id)]
     NotAVoter(ReplicaKey),
-    /// The quorum counts on a node that is no controller.
-    #[error("node {0} is a voter of the quorum, but no controller; remove it from the voters first")]
+    /// This node is a voter but lacks the controller role.
+    #[error(
+        "node {0} is a voter of the quorum but lacks the controller role; remove it from the voters first"
+    )]
     NotAController(NodeId),
     /// This node cannot take part in the quorum.
     #[error(transparent)]
     Quorum(#[from] QuorumError),
     /// A record could not be written.
-    #[error("write metadata: {0}")]
+    #[error("failed to append to the metadata log: {0}")]
     Append(#[from] storage::AppendError),
-    /// The log could not be flushed or cut.
+    /// The log could not be flushed or truncated.
     #[error(transparent)]
     Log(#[from] storage::LogError),
 }
@@ -94,7 +96,7 @@ pub(crate) struct OpenMetadataLog<E: Env> {
     pub(crate) node_id: NodeId,
     pub(crate) directory_id: Uuid,
     pub(crate) cluster_id: String,
-    /// Where this node listens for other controllers; nowhere if it is none.
+    /// This node's controller endpoints; empty without the controller role.
     pub(crate) endpoints: Vec<VoterEndpoint>,
     /// `controller.quorum.voters`, when the directory was formatted for static voters.
     pub(crate) static_voters: BTreeMap<NodeId, ControllerAddress>,
@@ -119,7 +121,7 @@ impl<E: Env> OpenMetadataLog<E> {
         self.join(log, base, replayed).await.map_err(X::from)
     }
 
-    /// The log, what is surely committed of it (the newest snapshot), and what all of it says.
+    /// Returns the log, the newest snapshot (which is known to be committed), and the state after all records.
     async fn replay(
         &self,
     ) -> Result<(storage::Log<E>, (Option<storage::SnapshotId>, MetadataImage), Replayed), MetadataLogError>
@@ -127,7 +129,7 @@ impl<E: Env> OpenMetadataLog<E> {
         let snapshot = list_snapshots(&self.env, &self.dir).await?.last().copied();
         let mut replayed = match snapshot {
             Some(id) => Replayed::snapshot(&self.env, &self.dir, id).await?,
-            None => Replayed::nothing(),
+            None => Replayed::empty(),
         };
         let base = (snapshot, replayed.image.clone());
         let start = snapshot.map_or(Offset(0), |id| id.end_offset);
@@ -136,7 +138,7 @@ impl<E: Env> OpenMetadataLog<E> {
             files: Arc::clone(&self.files),
             dir: self.dir.clone(),
             config: Arc::new(self.config.clone()),
-            // Kafka gives no word on how far its metadata log is on disk, so all of it is checked.
+            // Kafka stores no recovery point for the metadata log, so all of it is recovered.
             is_clean: false,
             recovery_point: Offset(0),
             log_start_offset: Offset(0),
@@ -199,7 +201,7 @@ impl<E: Env> OpenMetadataLog<E> {
             }
             _ => {}
         }
-        // As Kafka numbers those whose ids it does not know.
+        // Bootstrap servers get negative IDs, as in Kafka.
         let servers: BTreeMap<NodeId, ControllerAddress> =
             (2..).map(|number| NodeId(-number)).zip(self.bootstrap_controllers).collect();
         let election = read_quorum_state(&self.env, &self.dir).await?;
@@ -224,14 +226,14 @@ impl<E: Env> OpenMetadataLog<E> {
         };
         let quorum = Quorum::open(config, boot, self.env.now())?;
         let mut pending = CommitQueue::default();
-        // What is on disk may be committed or not: the quorum will say.
+        // The quorum determines later how much of the log is committed.
         pending.push(end, replayed.image.clone());
         let base_end = snapshot.map_or(Offset(0), |id| id.end_offset);
         let state = State {
             log,
             quorum,
             leadership: None,
-            lacks_room: false,
+            is_append_blocked: false,
             is_active: false,
             appended: None,
             speculative: replayed.image,
@@ -240,7 +242,7 @@ impl<E: Env> OpenMetadataLog<E> {
             last_append_time: replayed.last_append_time,
             failure: None,
         };
-        let (notices, inbox) = mpsc::channel(NOTICE_COUNT_MAX);
+        let (inputs, receiver) = mpsc::channel(INPUT_COUNT_MAX);
         Ok(Arc::new(MetadataLog {
             peers: Peers::new(
                 self.env.clone(),
@@ -253,8 +255,8 @@ impl<E: Env> OpenMetadataLog<E> {
             cluster_id: self.cluster_id,
             retention: self.retention,
             state: Mutex::new(state),
-            notices,
-            inbox: tokio::sync::Mutex::new(inbox),
+            inputs,
+            receiver: tokio::sync::Mutex::new(receiver),
             fetching: tokio::sync::Mutex::default(),
             work: Notify::new(),
             committed: watch::Sender::new(Offset(0)),
@@ -266,20 +268,20 @@ impl<E: Env> OpenMetadataLog<E> {
     }
 }
 
-/// Whether a snapshot came in the place of a log that ends so, and the node did not get to cutting that off.
+/// Whether a fetched snapshot supersedes this log, because the node stopped before it truncated the log.
 fn replaces(snapshot: storage::SnapshotId, end: Offset, last_epoch: Option<LeaderEpoch>) -> bool {
     let differs = |epoch| epoch < snapshot.epoch || epoch > snapshot.epoch && end == snapshot.end_offset;
     end < snapshot.end_offset || last_epoch.is_some_and(differs)
 }
 
-/// The start of a log and the epochs behind it, as the quorum wants them. Their file may still have some whose segments are gone.
+/// The log start and the epochs from there on. The checkpoint file may still list epochs of deleted segments.
 fn epochs_from(
     start: Offset,
     mut epochs: LeaderEpochs,
     snapshot: Option<quorum::SnapshotId>,
 ) -> (LogEnd, Vec<(LeaderEpoch, Offset)>) {
     epochs.truncate_from_start(start);
-    // What is before the log is in the snapshot that ends there, if that is the newest; else its first epoch tells.
+    // The epoch before the log start is that of the newest snapshot if it ends there, and otherwise the log's first.
     let epoch = match snapshot.filter(|id| id.end_offset == start) {
         Some(id) => id.epoch,
         None if start == Offset(0) => LeaderEpoch(0),
@@ -300,7 +302,7 @@ mod tests {
         assert_eq!(replaced, [true, true, true, true, false, false, false]);
     }
 
-    /// A leader said that epoch 2 ends at 146, and a follower kept records of that epoch where others have those of the next.
+    /// Otherwise a leader reports that epoch 2 ends at 146, and a follower keeps diverging records of that epoch.
     #[test]
     fn an_epoch_that_ended_before_the_log_does_not_end_at_its_start() {
         let epochs = LeaderEpochs::from_file(b"0\n3\n2 116\n3 133\n4 165\n").unwrap();

@@ -19,12 +19,12 @@ use parking_lot::Mutex;
 use super::identity::Identity;
 use crate::config::ControllerAddress;
 
-/// `controller.quorum.request.timeout.ms`: how long another controller may take to answer.
+/// `controller.quorum.request.timeout.ms`: how long another controller may take to respond.
 pub(super) const REQUEST_LIMIT: Duration = Duration::from_secs(2);
 
-/// What a connection is for. Answers come in order, and those of the quorum may wait for news.
+/// The purpose of a connection. Responses arrive in order, so the quorum's long polls need their own connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Lane {
+pub(crate) enum ConnectionKind {
     /// The quorum's own messages.
     Quorum,
     /// Requests to the active controller.
@@ -34,7 +34,7 @@ pub(crate) enum Lane {
 /// The error code of a controller's response, or why there was no response.
 pub(super) type Outcome = Result<ErrorCode, ClientError>;
 
-/// One connection to each controller on each lane, made when first needed.
+/// One connection of each kind to each controller, opened on first use.
 pub(super) struct Peers<E: Env> {
     env: E,
     identity: Identity,
@@ -43,7 +43,7 @@ pub(super) struct Peers<E: Env> {
     configured: BTreeMap<NodeId, ControllerAddress>,
     learned: Mutex<BTreeMap<NodeId, ControllerAddress>>,
     outcomes: Mutex<BTreeMap<NodeId, Outcome>>,
-    connections: Mutex<BTreeMap<(NodeId, Lane), Connected<E>>>,
+    connections: Mutex<BTreeMap<(NodeId, ConnectionKind), Connected<E>>>,
 }
 
 struct Connected<E: Env> {
@@ -128,7 +128,7 @@ impl<E: Env> Peers<E> {
 
     /// Records that `node` has served a fetch on `connection`, which only the leader can do.
     pub(super) fn mark_verified(&self, node: NodeId, connection: &Connection<E>) {
-        if let Some(connected) = self.connections.lock().get_mut(&(node, Lane::Quorum)) {
+        if let Some(connected) = self.connections.lock().get_mut(&(node, ConnectionKind::Quorum)) {
             connected.is_verified |= connected.connection.address() == connection.address();
         }
     }
@@ -142,15 +142,15 @@ impl<E: Env> Peers<E> {
     pub(super) async fn connection(
         &self,
         node: NodeId,
-        lane: Lane,
+        kind: ConnectionKind,
         recorded: Option<ControllerAddress>,
     ) -> Result<Connection<E>, ClientError> {
         let addresses = self.candidates(node, recorded);
-        if let Some(connection) = self.existing(node, lane, &addresses) {
+        if let Some(connection) = self.existing(node, kind, &addresses) {
             return Ok(connection);
         }
         let is_ambiguous = addresses.len() > 1;
-        let must_verify = is_ambiguous || lane == Lane::Controller;
+        let must_verify = is_ambiguous || kind == ConnectionKind::Controller;
         let mut attempts: FuturesUnordered<_> =
             addresses.into_iter().map(|address| self.attempt(node, address, must_verify)).collect();
         let mut failure = None;
@@ -161,7 +161,7 @@ impl<E: Env> Peers<E> {
                         self.learn(node, connected.address.clone());
                     }
                     let connection = connected.connection.clone();
-                    self.connections.lock().insert((node, lane), connected);
+                    self.connections.lock().insert((node, kind), connected);
                     return Ok(connection);
                 }
                 // A refusal takes precedence: the quorum concludes from it that the node's process has exited.
@@ -173,14 +173,19 @@ impl<E: Env> Peers<E> {
             .unwrap_or_else(|| ClientError::Invalid(format!("the address of controller {node} is unknown"))))
     }
 
-    /// The open connection on a lane, unless the node's `addresses` make it doubtful.
-    fn existing(&self, node: NodeId, lane: Lane, addresses: &[ControllerAddress]) -> Option<Connection<E>> {
+    /// The open connection of this kind, unless the node's `addresses` make it doubtful.
+    fn existing(
+        &self,
+        node: NodeId,
+        kind: ConnectionKind,
+        addresses: &[ControllerAddress],
+    ) -> Option<Connection<E>> {
         let mut connections = self.connections.lock();
-        let Connected { address, connection, is_verified } = connections.get(&(node, lane))?;
+        let Connected { address, connection, is_verified } = connections.get(&(node, kind))?;
         if connection.is_closed() {
-            // Its process has ended, and what waits for news of it on the other lane may never hear of that.
-            for lane in [Lane::Quorum, Lane::Controller] {
-                if let Some(connected) = connections.remove(&(node, lane)) {
+            // The peer has exited, and a long poll on the other connection may never notice.
+            for kind in [ConnectionKind::Quorum, ConnectionKind::Controller] {
+                if let Some(connected) = connections.remove(&(node, kind)) {
                     connected.connection.close();
                 }
             }
@@ -189,7 +194,7 @@ impl<E: Env> Peers<E> {
         if addresses.contains(address) && (*is_verified || addresses.len() == 1) {
             return Some(connection.clone());
         }
-        connections.remove(&(node, lane));
+        connections.remove(&(node, kind));
         None
     }
 
@@ -208,7 +213,7 @@ impl<E: Env> Peers<E> {
 
     /// Whether the quorum's connection to `node` is open, verified, and leads to `address`.
     fn is_verified_at(&self, node: NodeId, address: &ControllerAddress) -> bool {
-        self.connections.lock().get(&(node, Lane::Quorum)).is_some_and(|connected| {
+        self.connections.lock().get(&(node, ConnectionKind::Quorum)).is_some_and(|connected| {
             connected.is_verified && connected.address == *address && !connected.connection.is_closed()
         })
     }

@@ -1,4 +1,4 @@
-//! What the records of the metadata log and its snapshots say.
+//! Rebuilds the metadata image and the voter history from snapshots and log records.
 
 use std::path::Path;
 
@@ -16,7 +16,7 @@ use super::MetadataLogError;
 /// How much of the log is read at once.
 const READ_BYTES: u64 = 1 << 20;
 
-/// The state that records lead to.
+/// The state after replaying records.
 #[derive(Clone, Debug)]
 pub(super) struct Replayed {
     pub(super) image: MetadataImage,
@@ -27,8 +27,8 @@ pub(super) struct Replayed {
     pub(super) last_append_time: TimestampMs,
 }
 
-/// What one batch says.
-pub(super) struct Content {
+/// The decoded content of one batch.
+pub(super) struct BatchContent {
     pub(super) records: Vec<MetadataRecord>,
     /// Sets of voters, each with its record's offset.
     pub(super) voters: Vec<(Offset, VoterSet)>,
@@ -36,8 +36,8 @@ pub(super) struct Content {
 }
 
 impl Replayed {
-    /// Before all records.
-    pub(super) fn nothing() -> Self {
+    /// The state before any record.
+    pub(super) fn empty() -> Self {
         Self {
             image: MetadataImage::default(),
             voters: None,
@@ -46,13 +46,13 @@ impl Replayed {
         }
     }
 
-    /// What a snapshot in `dir` says.
+    /// Loads a snapshot from `dir`.
     pub(super) async fn snapshot<E: Env>(
         env: &E,
         dir: &Path,
         id: SnapshotId,
     ) -> Result<Self, MetadataLogError> {
-        let mut replayed = Self::nothing();
+        let mut replayed = Self::empty();
         let mut reader = SnapshotReader::open(env, &id.path(dir)).await?;
         while let Some(values) = reader.next().await? {
             for value in values {
@@ -95,25 +95,25 @@ impl Replayed {
         Ok(())
     }
 
-    fn add(&mut self, content: Content) {
+    fn add(&mut self, content: BatchContent) {
         content.records.iter().for_each(|record| self.image.apply(record));
         self.last_append_time = content.last_append_time;
         for (offset, set) in content.voters {
-            // Who has heard of no voters before may have to forget them again.
-            let nobody = || VoterHistory::new(VoterSet::from_static([]));
-            self.voters.get_or_insert_with(nobody).push(offset, set);
+            // Start from an empty set, so that a truncation can also revert the first voter set.
+            let no_voters = || VoterHistory::new(VoterSet::from_static([]));
+            self.voters.get_or_insert_with(no_voters).push(offset, set);
             self.voters_are_recorded = true;
         }
     }
 }
 
-/// What a batch says from the offset `start` on.
-pub(super) fn read_batch(batch: &Bytes, start: Offset) -> Result<Content, MetadataLogError> {
+/// Decodes a batch's records from offset `start` on.
+pub(super) fn read_batch(batch: &Bytes, start: Offset) -> Result<BatchContent, MetadataLogError> {
     let records =
         RecordIter::new(batch, DECOMPRESSED_BYTES_MAX).map_err(|error| record_error(start, error))?;
     let is_control = records.header().attributes.is_control();
     let mut content =
-        Content { records: Vec::new(), voters: Vec::new(), last_append_time: TimestampMs::NONE };
+        BatchContent { records: Vec::new(), voters: Vec::new(), last_append_time: TimestampMs::NONE };
     for record in records {
         let record = record.map_err(|error| record_error(start, error))?;
         if record.offset < start {
@@ -153,7 +153,7 @@ fn record_error(offset: Offset, reason: impl ToString) -> MetadataLogError {
     MetadataLogError::Record { offset, reason: reason.to_string() }
 }
 
-/// The bytes of ranges of files.
+/// Reads `parts` into one buffer.
 pub(crate) async fn read_parts<F: File>(parts: &[env::Part<F>]) -> std::io::Result<Bytes> {
     let mut whole = Vec::new();
     for part in parts {

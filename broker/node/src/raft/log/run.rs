@@ -1,4 +1,4 @@
-//! The task that drives the quorum: what has happened goes in, what shall happen is done, in order.
+//! The task that drives the quorum state machine: it feeds in events and performs the resulting actions in order.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
@@ -20,39 +20,39 @@ use storage::{AppendError, LeaderEpochs, LogAccess, LogError, StorageError, writ
 use tokio::sync::{mpsc, oneshot, watch};
 use wire::ApiVersionsRequest;
 
-use super::peers::{Lane, REQUEST_LIMIT};
+use super::peers::{ConnectionKind, REQUEST_LIMIT};
 use super::replay::{Replayed, read_batch};
 use super::{Appended, Leader, MetadataLog, MetadataLogError, messages};
 use crate::config::ControllerAddress;
 
-/// How long to wait before writing again when there was no room or no file handle for it.
+/// The backoff after a write failed for lack of disk space or file descriptors.
 const WRITE_RETRY: Duration = Duration::from_millis(100);
 
-/// How long a leader that stops may take to tell the others.
-const GOODBYE_LIMIT: Duration = Duration::from_millis(500);
+/// How long a stopping leader may take to announce its resignation.
+const RESIGNATION_LIMIT: Duration = Duration::from_millis(500);
 
-/// What has happened outside of the task.
-pub(super) enum Notice {
-    /// Another node asks.
-    Asked { request: Request, answer: oneshot::Sender<Reply> },
-    /// Another node has answered, with records where it says so, or has not.
-    Answered { from: NodeId, id: RequestId, answer: Option<(Reply, Bytes)> },
+/// A message to the quorum task.
+pub(super) enum QuorumInput {
+    /// A request from another node.
+    Request { request: Request, reply_to: oneshot::Sender<Reply> },
+    /// Another node's reply and its records; `None` if the request failed.
+    Response { from: NodeId, id: RequestId, response: Option<(Reply, Bytes)> },
     /// Anything else.
     Event(Event),
 }
 
 impl<E: Env> MetadataLog<E> {
-    /// Takes part in the quorum until the node stops. `publish` makes the node act on an image; the quorum goes on
-    /// meanwhile, and of the images that are committed until then only the newest is published. None is before the node
-    /// has caught up once: its logs may be newer than its metadata, and would be taken for another topic's, or nobody's.
+    /// Runs the quorum until the node stops. `publish` applies an image to the node. The quorum continues meanwhile, and
+    /// only the newest of the images committed in that time is published next. Nothing is published before the node has
+    /// caught up once: its logs may be newer than its metadata, and would be mistaken for stray logs or another topic's.
     pub(crate) async fn run<F>(self: Arc<Self>, mut publish: impl FnMut(Arc<MetadataImage>) -> F)
     where
         F: Future<Output = ()>,
     {
-        let (commits, mut news) = watch::channel(());
+        let (commits, mut new_commits) = watch::channel(());
         let publishing = async {
             let mut has_caught_up = false;
-            while news.changed().await.is_ok() {
+            while new_commits.changed().await.is_ok() {
                 let (end, image) = {
                     let state = self.state.lock();
                     has_caught_up |= state.quorum.is_caught_up();
@@ -65,14 +65,14 @@ impl<E: Env> MetadataLog<E> {
                 self.committed.send_replace(end);
             }
         };
-        let mut inbox = self.inbox.lock().await;
+        let mut receiver = self.receiver.lock().await;
         let log = Arc::clone(&self);
         self.spawn("quorum-wait", async move { log.report_waiting().await });
         for (server, address) in self.peers.bootstrap_servers() {
             let log = Arc::clone(&self);
             self.spawn("quorum-discovery", async move { log.discover(server, address).await });
         }
-        futures::join!(self.take_part(&mut inbox, commits), publishing);
+        futures::join!(self.run_quorum(&mut receiver, commits), publishing);
     }
 
     /// Runs a task until the log is stopped.
@@ -87,65 +87,69 @@ impl<E: Env> MetadataLog<E> {
         });
     }
 
-    async fn take_part(self: &Arc<Self>, inbox: &mut mpsc::Receiver<Notice>, commits: watch::Sender<()>) {
+    async fn run_quorum(
+        self: &Arc<Self>,
+        receiver: &mut mpsc::Receiver<QuorumInput>,
+        commits: watch::Sender<()>,
+    ) {
         let mut driver = Driver {
             log: Arc::clone(self),
             commits,
-            asked: BTreeMap::new(),
-            next_asked: 0,
+            pending_replies: BTreeMap::new(),
+            next_request_id: 0,
             fetched: None,
             flushed: None,
             retry_count: 0,
         };
-        match driver.drive(inbox).await {
+        match driver.drive(receiver).await {
             Err(error) if !*self.stopped.borrow() => self.fail(&mut self.state.lock(), error),
-            // What could not be written when the node was stopped, its last flush says.
+            // During a shutdown, the final flush reports write failures.
             Ok(()) | Err(_) => {}
         }
-        // Whoever still asks hears at once that nobody answers.
-        inbox.close();
-        while inbox.recv().await.is_some() {}
+        // Fail the queued requests immediately.
+        receiver.close();
+        while receiver.recv().await.is_some() {}
     }
 
-    /// What the quorum answers another node; `None` when this node stops.
-    pub(crate) async fn answer(&self, request: Request) -> Option<Reply> {
-        let (answer, reply) = oneshot::channel();
-        self.notices.send(Notice::Asked { request, answer }).await.ok()?;
+    /// The quorum's reply to another node's request; `None` if this node is stopping.
+    pub(crate) async fn handle_request(&self, request: Request) -> Option<Reply> {
+        let (reply_to, reply) = oneshot::channel();
+        self.inputs.send(QuorumInput::Request { request, reply_to }).await.ok()?;
         reply.await.ok()
     }
 
     /// Flushes the log for the last time, once [`MetadataLog::run`] has ended.
     pub(crate) async fn close(&self) -> Result<(), LogError> {
-        drop(self.inbox.lock().await);
+        drop(self.receiver.lock().await);
         storage::flush_all(self).await
     }
 
-    pub(super) async fn tell(&self, notice: Notice) {
+    pub(super) async fn enqueue(&self, input: QuorumInput) {
         // The task is gone when the node stops.
-        let _ = self.notices.send(notice).await;
+        let _ = self.inputs.send(input).await;
     }
 }
 
 struct Driver<E: Env> {
     log: Arc<MetadataLog<E>>,
-    /// Tells that something was committed.
+    /// Signals each commit.
     commits: watch::Sender<()>,
-    /// Other nodes' requests that wait for their answers.
-    asked: BTreeMap<RequestId, oneshot::Sender<Reply>>,
-    next_asked: u64,
-    /// The records that the last answer brought.
+    /// Requests from other nodes that await a reply.
+    pending_replies: BTreeMap<RequestId, oneshot::Sender<Reply>>,
+    next_request_id: u64,
+    /// The records of the last fetch response.
     fetched: Option<(RequestId, Bytes)>,
-    /// How far the quorum knows the log to be on disk.
+    /// The flushed offset last reported to the quorum.
     flushed: Option<Offset>,
-    /// How often something was tried again in vain.
+    /// The number of consecutive failed writes.
     retry_count: u64,
 }
 
 impl<E: Env> Driver<E> {
-    async fn drive(&mut self, inbox: &mut mpsc::Receiver<Notice>) -> Result<(), MetadataLogError> {
+    async fn drive(&mut self, receiver: &mut mpsc::Receiver<QuorumInput>) -> Result<(), MetadataLogError> {
         let log = Arc::clone(&self.log);
         let mut stopped = log.stopped.subscribe();
-        self.take(Event::Start).await?;
+        self.step(Event::Start).await?;
         loop {
             self.flush().await?;
             let deadline = log.state.lock().quorum.next_deadline();
@@ -158,57 +162,57 @@ impl<E: Env> Driver<E> {
             let event = tokio::select! {
                 biased;
                 _ = stopped.wait_for(|stopped| *stopped) => break,
-                Some(notice) = inbox.recv() => self.event_of(notice),
-                () = log.work.notified() => match std::mem::take(&mut log.state.lock().lacks_room) {
+                Some(input) = receiver.recv() => self.event_of(input),
+                () = log.work.notified() => match std::mem::take(&mut log.state.lock().is_append_blocked) {
                     true => Event::NoRoom,
                     false => Event::Tick,
                 },
                 () = tick => Event::Tick,
             };
             let is_snapshot_done = matches!(event, Event::SnapshotWritten(_) | Event::SnapshotFailed(_));
-            self.take(event).await?;
+            self.step(event).await?;
             if is_snapshot_done {
-                self.take(Event::Tick).await?;
+                self.step(Event::Tick).await?;
             }
         }
-        self.take(Event::Shutdown).await?;
-        let goodbye = async {
+        self.step(Event::Shutdown).await?;
+        let resignation = async {
             while !log.state.lock().quorum.has_said_goodbye() {
-                let Some(notice) = inbox.recv().await else { break };
-                let event = self.event_of(notice);
-                self.take(event).await?;
+                let Some(input) = receiver.recv().await else { break };
+                let event = self.event_of(input);
+                self.step(event).await?;
             }
             Ok(())
         };
-        env::timeout(&log.env, GOODBYE_LIMIT, goodbye).await.unwrap_or(Ok(()))
+        env::timeout(&log.env, RESIGNATION_LIMIT, resignation).await.unwrap_or(Ok(()))
     }
 
-    fn event_of(&mut self, notice: Notice) -> Event {
-        match notice {
-            Notice::Asked { request, answer } => {
-                let id = RequestId(self.next_asked);
-                self.next_asked += 1;
-                self.asked.insert(id, answer);
+    fn event_of(&mut self, input: QuorumInput) -> Event {
+        match input {
+            QuorumInput::Request { request, reply_to } => {
+                let id = RequestId(self.next_request_id);
+                self.next_request_id += 1;
+                self.pending_replies.insert(id, reply_to);
                 Event::Asked { id, request }
             }
-            Notice::Answered { from, id, answer } => {
-                let reply = answer.map(|(reply, records)| {
+            QuorumInput::Response { from, id, response } => {
+                let reply = response.map(|(reply, records)| {
                     self.fetched = Some((id, records));
                     reply
                 });
                 Event::Answered { from, id, reply }
             }
-            Notice::Event(event) => event,
+            QuorumInput::Event(event) => event,
         }
     }
 
-    /// Gives an event to the quorum, and does what follows.
-    async fn take(&mut self, event: Event) -> Result<(), MetadataLogError> {
+    /// Steps the quorum with an event and performs the resulting actions.
+    async fn step(&mut self, event: Event) -> Result<(), MetadataLogError> {
         let mut events = VecDeque::from([event]);
         while let Some(event) = events.pop_front() {
             let (step, leader) = {
                 let mut state = self.log.state.lock();
-                // The quorum hears of every append before anything else.
+                // Appends are reported to the quorum before any other event.
                 let event = match state.appended.take() {
                     Some(Appended { epoch, size_bytes, voters }) => {
                         events.push_front(event);
@@ -233,14 +237,14 @@ impl<E: Env> Driver<E> {
             for action in actions {
                 self.act(action, &mut events).await?;
             }
-            // Not before the epoch's first batch is in the log.
+            // Leadership is published only after the epoch's first batch is in the log.
             let led = self.log.state.lock().leadership.map(|leadership| leadership.epoch());
             self.log.led.send_if_modified(|known| std::mem::replace(known, led) != led);
         }
         Ok(())
     }
 
-    /// Writes `quorum-state`, however long there is no room for it.
+    /// Writes `quorum-state`, retrying while the disk is full.
     async fn persist(&mut self, election: &ElectionState) -> Result<(), MetadataLogError> {
         mistakes::inject!(VoteIsNotKept => return Ok(()));
         let (mut data, version) = election.to_data(self.log.state.lock().quorum.voters());
@@ -249,18 +253,18 @@ impl<E: Env> Driver<E> {
         }
         loop {
             match write_quorum_state(&self.log.env, &self.log.dir, &data, version).await {
-                Err(error) if error.is_transient() => self.wait_for_room(error).await?,
+                Err(error) if error.is_transient() => self.back_off(error).await?,
                 written => return Ok(written?),
             }
         }
     }
 
-    /// There was no room, or no file handle, to write something: it is tried again after a while. Not when the node stops,
-    /// nor while it starts: then somebody has to hear of it.
-    async fn wait_for_room(&mut self, error: StorageError) -> Result<(), MetadataLogError> {
+    /// Backs off after a write failed for lack of disk space or file descriptors. Returns the error instead during
+    /// startup and shutdown, so that it is reported.
+    async fn back_off(&mut self, error: StorageError) -> Result<(), MetadataLogError> {
         self.retry_count += 1;
         if self.retry_count.is_power_of_two() {
-            tracing::warn!(%error, retry_count = self.retry_count, "write metadata; tried again");
+            tracing::warn!(%error, retry_count = self.retry_count, "failed to write to the metadata log directory; retrying");
         }
         let mut stopped = self.log.stopped.subscribe();
         let stopped = stopped.wait_for(|stopped| *stopped);
@@ -270,14 +274,14 @@ impl<E: Env> Driver<E> {
         }
     }
 
-    /// Makes sure that everything is on disk, and lets the quorum know.
+    /// Flushes the whole log and reports the flushed offset to the quorum.
     async fn flush(&mut self) -> Result<(), MetadataLogError> {
         while self.flushed < Some(self.log.with(|log| log.log_end_offset())) {
             let end = self.log.with(|log| log.log_end_offset());
             mistakes::inject!(FetchedMetadataIsNotFlushed if self.log.led.borrow().is_none() => return self.on_flushed(end).await);
             match storage::flush(&*self.log, end).await {
                 Ok(()) => self.on_flushed(self.log.with(|log| log.recovery_point())).await?,
-                Err(LogError::Storage(error)) if error.is_transient() => self.wait_for_room(error).await?,
+                Err(LogError::Storage(error)) if error.is_transient() => self.back_off(error).await?,
                 Err(error) => return Err(error.into()),
             }
         }
@@ -286,18 +290,18 @@ impl<E: Env> Driver<E> {
 
     async fn on_flushed(&mut self, end: Offset) -> Result<(), MetadataLogError> {
         (self.flushed, self.retry_count) = (Some(end), 0);
-        self.take(Event::Flushed { end }).await
+        self.step(Event::Flushed { end }).await
     }
 
     async fn act(&mut self, action: Action, events: &mut VecDeque<Event>) -> Result<(), MetadataLogError> {
         let log = Arc::clone(&self.log);
         match action {
             Action::Lead(leadership) => {
-                tracing::info!(epoch = leadership.epoch().0, "lead the metadata quorum");
+                tracing::info!(epoch = leadership.epoch().0, "became the leader of the metadata quorum");
                 log.state.lock().leadership = Some(leadership);
             }
             Action::Resign { epoch } => {
-                tracing::info!(epoch = epoch.0, "lead the metadata quorum no more");
+                tracing::info!(epoch = epoch.0, "resigned as the leader of the metadata quorum");
                 let mut state = log.state.lock();
                 (state.leadership, state.is_active) = (None, false);
                 let end = state.log.log_end_offset();
@@ -329,24 +333,24 @@ impl<E: Env> Driver<E> {
             }
             Action::Ask { to, id, request } => {
                 log.env.clone().spawn("quorum-request", async move {
-                    let answer = log.ask(to, &request).await;
-                    if let Err(ClientError::Connect { is_refused: true, .. }) = answer {
-                        log.tell(Notice::Event(Event::ProcessEnded(to))).await;
+                    let response = log.send_request(to, &request).await;
+                    if let Err(ClientError::Connect { is_refused: true, .. }) = response {
+                        log.enqueue(QuorumInput::Event(Event::ProcessEnded(to))).await;
                     }
-                    log.tell(Notice::Answered { from: to, id, answer: answer.ok() }).await;
-                    // It arrives twice, and behind later ones. A fetch would wait, and hold these up.
+                    log.enqueue(QuorumInput::Response { from: to, id, response: response.ok() }).await;
+                    // Injects a delayed duplicate. A duplicate fetch would block later requests on the connection.
                     if !matches!(request, Request::Fetch { .. } | Request::ChangeVoters { .. })
                         && log.env.buggify(4)
                     {
                         log.env.sleep(Duration::from_millis(log.env.random_u64() % 2000)).await;
-                        let _ = log.ask(to, &request).await;
+                        let _ = log.send_request(to, &request).await;
                     }
                 });
             }
             Action::Reply { id, reply } => {
-                if let Some(answer) = self.asked.remove(&id) {
-                    // Who has asked may have gone.
-                    let _ = answer.send(reply);
+                if let Some(reply_to) = self.pending_replies.remove(&id) {
+                    // The requester may have disconnected.
+                    let _ = reply_to.send(reply);
                 }
             }
             Action::Replicate(id) => {
@@ -357,7 +361,7 @@ impl<E: Env> Driver<E> {
             Action::FetchSnapshot { from, id } => {
                 log.env.clone().spawn("fetch-snapshot", async move {
                     let is_complete = log.fetch_snapshot(from, id).await;
-                    log.tell(Notice::Event(Event::SnapshotFetched { id, is_complete })).await;
+                    log.enqueue(QuorumInput::Event(Event::SnapshotFetched { id, is_complete })).await;
                 });
             }
             Action::InstallSnapshot(id) => events.push_back(self.install(id).await?),
@@ -365,7 +369,7 @@ impl<E: Env> Driver<E> {
         Ok(())
     }
 
-    /// Appends a batch of the quorum's own: the first one of this node's epoch, or new voters.
+    /// Appends a control batch: the first batch of this node's epoch, or a new voter set.
     async fn append(&mut self, batch: &ControlBatch) -> Result<(), MetadataLogError> {
         let now = self.log.env.wall_clock();
         loop {
@@ -374,20 +378,20 @@ impl<E: Env> Driver<E> {
                 let base = state.log.log_end_offset();
                 let appended = state.append(batch.epoch, &batch.to_bytes(base, now));
                 if appended.is_ok() {
-                    let news = state.appended.as_mut();
-                    news.into_iter().for_each(|news| news.voters.extend(batch.voters(base)));
-                    state.show([]);
+                    let update = state.appended.as_mut();
+                    update.into_iter().for_each(|update| update.voters.extend(batch.voters(base)));
+                    state.apply_speculatively([]);
                 }
                 appended
             };
             match appended {
-                Err(AppendError::Storage(error)) if error.is_transient() => self.wait_for_room(error).await?,
+                Err(AppendError::Storage(error)) if error.is_transient() => self.back_off(error).await?,
                 appended => return Ok(appended?),
             }
         }
     }
 
-    /// Appends what was fetched from the leader. Nothing of it when it was damaged on its way.
+    /// Appends the records fetched from the leader, or none of them if any batch is corrupt.
     async fn replicate(&mut self, records: Bytes) -> Result<Event, MetadataLogError> {
         let start = self.log.with(|log| log.log_end_offset());
         let epoch = self.log.leader.borrow().epoch;
@@ -396,11 +400,11 @@ impl<E: Env> Driver<E> {
         let (mut batches, mut voters, mut contents) = (Vec::new(), Vec::new(), Vec::new());
         for batch in Batches::new(&records) {
             let Ok(batch) = batch.and_then(|batch| batch.verify_crc().map(|()| batch)) else {
-                tracing::warn!("fetched metadata is damaged; fetched again");
+                tracing::warn!(offset = start.0, "fetched metadata records are corrupt; fetching them again");
                 return Ok(nothing);
             };
             if batch.header.leader_epoch > epoch {
-                // Who sent it has another leader by now, and perhaps another log.
+                // The sender is in a newer epoch, and its log may have changed.
                 return Ok(nothing);
             }
             let content = read_batch(&records.slice_ref(batch.bytes), start)?;
@@ -414,7 +418,7 @@ impl<E: Env> Driver<E> {
                 match storage::append_as_follower(&*self.log, &bytes, &LeaderEpochs::default(), || true).await
                 {
                     Err(AppendError::Storage(error)) if error.is_transient() => {
-                        self.wait_for_room(error).await?;
+                        self.back_off(error).await?;
                     }
                     appended => {
                         appended?;
@@ -424,16 +428,16 @@ impl<E: Env> Driver<E> {
             }
             size_bytes += bytes.len() as u64;
             let mut state = self.log.state.lock();
-            state.show(&records);
+            state.apply_speculatively(&records);
             state.last_append_time = last_append_time;
         }
         let end = self.log.with(|log| log.log_end_offset());
         Ok(Event::Replicated { batches, end, size_bytes, voters })
     }
 
-    /// Cuts off what the leader does not have, and what it said with it.
+    /// Truncates the diverging end of the log, and rolls back the speculative image.
     async fn truncate(&mut self, end: Offset) -> Result<(), MetadataLogError> {
-        tracing::info!(end = end.0, "cut off metadata that was never committed");
+        tracing::info!(end = end.0, "truncating uncommitted records of the metadata log");
         storage::truncate_to(&*self.log, end, || true).await?;
         self.flushed = self.flushed.min(Some(end));
         let (at, image) = {
@@ -441,21 +445,21 @@ impl<E: Env> Driver<E> {
             let kept = state.pending.truncate(end).cloned();
             kept.unwrap_or_else(|| (state.committed.0, MetadataImage::clone(&state.committed.1)))
         };
-        // Images are kept at the ends of batches, but for those that were in the log when it was opened.
-        let mut replayed = Replayed { image, ..Replayed::nothing() };
+        // There is an image for the end of each batch, except for batches that were replayed at startup.
+        let mut replayed = Replayed { image, ..Replayed::empty() };
         replayed.read_log(&self.log.dir, &*self.log, at, end).await?;
         let mut state = self.log.state.lock();
         mistakes::inject!(CutOffMetadataStaysInTheImage => replayed.image = state.speculative.clone());
         state.speculative = replayed.image;
         if at < end {
-            state.show([]);
+            state.apply_speculatively([]);
         }
         Ok(())
     }
 
-    /// Lets a snapshot take the place of log and image.
+    /// Replaces the log and the image with a fetched snapshot.
     async fn install(&mut self, id: quorum::SnapshotId) -> Result<Event, MetadataLogError> {
-        tracing::info!(end_offset = id.end_offset.0, "start from the leader's snapshot");
+        tracing::info!(end_offset = id.end_offset.0, "installing the leader's metadata snapshot");
         let file = storage::SnapshotId { end_offset: id.end_offset, epoch: id.epoch };
         let replayed = Replayed::snapshot(&self.log.env, &self.log.dir, file).await?;
         storage::truncate_fully_and_start_at(&*self.log, id.end_offset, || true).await?;
@@ -475,7 +479,7 @@ impl<E: Env> Driver<E> {
 }
 
 impl<E: Env> MetadataLog<E> {
-    /// Where a controller listens for others. Voters that the configuration names are not known by it to the quorum.
+    /// A controller's address. The voter set has no endpoints for static voters, which come from the configuration.
     pub(crate) fn address_of(&self, controller: NodeId) -> Option<ControllerAddress> {
         let own = match controller == self.peers.node_id() {
             true => self.state.lock().quorum.endpoints().first().map(address),
@@ -488,7 +492,7 @@ impl<E: Env> MetadataLog<E> {
         self.state.lock().quorum.voters().get(voter)?.endpoints.first().map(address)
     }
 
-    /// Somebody says where a controller listens.
+    /// Records a controller's address as reported by another node.
     pub(crate) fn learn(&self, node: NodeId, address: ControllerAddress) {
         self.peers.learn(node, address);
     }
@@ -499,11 +503,15 @@ impl<E: Env> MetadataLog<E> {
     }
 
     /// A connection to another controller.
-    pub(crate) async fn connection(&self, to: NodeId, lane: Lane) -> Result<Connection<E>, ClientError> {
-        self.peers.connection(to, lane, self.address_in_quorum(to)).await
+    pub(crate) async fn connection(
+        &self,
+        to: NodeId,
+        kind: ConnectionKind,
+    ) -> Result<Connection<E>, ClientError> {
+        self.peers.connection(to, kind, self.address_in_quorum(to)).await
     }
 
-    /// The levels of `kraft.version` that a node speaks, asked where it says that it listens.
+    /// Queries the `kraft.version` range that a voter supports, at its advertised endpoint.
     pub(crate) async fn kraft_versions_of(&self, voter: &Voter) -> Result<RangeInclusive<i16>, ClientError> {
         let no_endpoint = || ClientError::Invalid(format!("controller {} has no endpoint", voter.key.id));
         let address = voter.endpoints.first().map(address).ok_or_else(no_endpoint)?;
@@ -520,20 +528,21 @@ impl<E: Env> MetadataLog<E> {
         Ok(levels.map_or(0..=0, |levels| levels.min_version..=levels.max_version))
     }
 
-    async fn ask(&self, to: NodeId, request: &Request) -> Result<(Reply, Bytes), ClientError> {
-        let asked = async {
-            let connection = self.connection(to, Lane::Quorum).await?;
+    async fn send_request(&self, to: NodeId, request: &Request) -> Result<(Reply, Bytes), ClientError> {
+        let result = async {
+            let connection = self.connection(to, ConnectionKind::Quorum).await?;
             let learn = |node, address| self.peers.learn(node, address);
             let own = self.state.lock().quorum.endpoints().to_vec();
-            let (reply, records) = messages::ask(&connection, &self.cluster_id, &own, request, learn).await?;
+            let (reply, records) =
+                messages::send_request(&connection, &self.cluster_id, &own, request, learn).await?;
             if matches!(request, Request::Fetch { .. }) && reply.error.is_none() && reply.leader == Some(to) {
                 self.peers.mark_verified(to, &connection);
             }
             Ok((reply, records))
         };
-        let asked: Result<(Reply, Bytes), ClientError> = asked.await;
-        self.peers.record_outcome(to, asked.as_ref().map(|(reply, _)| reply.error).map_err(Clone::clone));
-        asked.inspect_err(|error| tracing::debug!(to = to.0, %error, "ask another controller"))
+        let result: Result<(Reply, Bytes), ClientError> = result.await;
+        self.peers.record_outcome(to, result.as_ref().map(|(reply, _)| reply.error).map_err(Clone::clone));
+        result.inspect_err(|error| tracing::debug!(to = to.0, %error, "request to another controller failed"))
     }
 }
 

@@ -1,4 +1,4 @@
-//! Snapshots of the metadata, and the log and older snapshots that they make superfluous.
+//! Writes, fetches and serves metadata snapshots, and deletes the segments and snapshots that they make obsolete.
 
 use std::sync::Arc;
 
@@ -15,14 +15,14 @@ use wire::{FetchSnapshotRequest, Records, fetch_snapshot_request};
 
 use super::MetadataLog;
 use super::messages::METADATA_TOPIC;
-use super::peers::{Lane, REQUEST_LIMIT};
-use super::run::Notice;
+use super::peers::{ConnectionKind, REQUEST_LIMIT};
+use super::run::QuorumInput;
 
 /// How much of a snapshot is fetched at once.
 const SNAPSHOT_PART_BYTES: i32 = 1 << 20;
 
 impl<E: Env> MetadataLog<E> {
-    /// Writes the snapshot that the quorum asked for, and removes what it makes superfluous.
+    /// Writes the snapshot that the quorum requested, and then applies retention.
     pub(super) async fn take_snapshot(
         self: &Arc<Self>,
         id: quorum::SnapshotId,
@@ -40,14 +40,14 @@ impl<E: Env> MetadataLog<E> {
                 Event::SnapshotWritten(id)
             }
             Err(reason) => {
-                tracing::warn!(end_offset = id.end_offset.0, %reason, "write snapshot; tried again later");
+                tracing::warn!(end_offset = id.end_offset.0, %reason, "failed to write a metadata snapshot; retrying later");
                 Event::SnapshotFailed(id)
             }
         };
         let is_written = matches!(event, Event::SnapshotWritten(_));
-        self.tell(Notice::Event(event)).await;
-        if is_written && let Err(error) = self.remove_superfluous().await {
-            tracing::warn!(%error, "remove old metadata");
+        self.enqueue(QuorumInput::Event(event)).await;
+        if is_written && let Err(error) = self.apply_retention().await {
+            tracing::warn!(%error, "failed to delete old metadata snapshots or segments; retrying after the next snapshot");
         }
     }
 
@@ -78,8 +78,8 @@ impl<E: Env> MetadataLog<E> {
         result.map_err(|error| error.to_string())?
     }
 
-    /// Removes snapshots and log that retention no longer wants.
-    async fn remove_superfluous(&self) -> Result<(), FileError> {
+    /// Deletes the snapshots and segments that are beyond retention.
+    async fn apply_retention(&self) -> Result<(), FileError> {
         let mut snapshots = Vec::new();
         for id in list_snapshots(&self.env, &self.dir).await? {
             snapshots.push(self.describe_snapshot(id).await?);
@@ -96,21 +96,24 @@ impl<E: Env> MetadataLog<E> {
             // Every start is the end of a snapshot.
             let epoch = snapshots.iter().find(|snapshot| snapshot.id.end_offset == start);
             let epoch = epoch.map_or(LeaderEpoch(0), |snapshot| snapshot.id.epoch);
-            self.tell(Notice::Event(Event::LogStartMoved(LogEnd { epoch, offset: start }))).await;
+            self.enqueue(QuorumInput::Event(Event::LogStartMoved(LogEnd { epoch, offset: start }))).await;
         }
         Ok(())
     }
 
-    /// Gets a snapshot from another node. Whether all of it is there.
+    /// Fetches a snapshot from another node. Returns whether it is complete.
     pub(super) async fn fetch_snapshot(&self, from: NodeId, id: quorum::SnapshotId) -> bool {
         let _turn = self.fetching.lock().await;
         let fetched = self.fetch_snapshot_parts(from, id).await;
-        let fetched = fetched.inspect_err(|reason| tracing::warn!(%reason, "fetch snapshot; tried again"));
+        let fetched = fetched.inspect_err(|reason| {
+            tracing::warn!(from = from.0, %reason, "failed to fetch a metadata snapshot; retrying");
+        });
         fetched.is_ok()
     }
 
     async fn fetch_snapshot_parts(&self, from: NodeId, id: quorum::SnapshotId) -> Result<(), String> {
-        let connection = self.connection(from, Lane::Quorum).await.map_err(|error| error.to_string())?;
+        let connection =
+            self.connection(from, ConnectionKind::Quorum).await.map_err(|error| error.to_string())?;
         let file_id = SnapshotId { end_offset: id.end_offset, epoch: id.epoch };
         let mut file =
             PartialSnapshot::create(&self.env, &self.dir, file_id).map_err(|error| error.to_string())?;
@@ -137,22 +140,23 @@ impl<E: Env> MetadataLog<E> {
                 connection.request(&request, REQUEST_LIMIT).await.map_err(|error| error.to_string())?;
             let part = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
             let part = part.filter(|part| response.error_code == 0 && part.error_code == 0);
-            let part = part.ok_or_else(|| format!("node {from} refuses snapshot {file_id}"))?;
+            let part =
+                part.ok_or_else(|| format!("node {from} rejected the request for snapshot {file_id}"))?;
             let Some(Records::Bytes(bytes)) = part.unaligned_records else {
-                return Err("records outside memory".to_owned());
+                return Err("the FetchSnapshot response has no records".to_owned());
             };
             file.append(&bytes).await.map_err(|error| error.to_string())?;
-            self.tell(Notice::Event(Event::SnapshotPartFetched)).await;
+            self.enqueue(QuorumInput::Event(Event::SnapshotPartFetched)).await;
             if file.size_bytes() as i64 >= part.size {
                 return file.finish().await.map_err(|error| error.to_string());
             }
             if bytes.is_empty() {
-                return Err(format!("node {from} sends nothing of snapshot {file_id}"));
+                return Err(format!("node {from} sent an empty chunk of snapshot {file_id}"));
             }
         }
     }
 
-    /// A part of a snapshot for another node, and the size of all of it.
+    /// Reads a chunk of a snapshot for another node. Also returns the snapshot's total size.
     pub(crate) async fn snapshot_part(
         &self,
         replica: ReplicaKey,
@@ -160,18 +164,20 @@ impl<E: Env> MetadataLog<E> {
         position: i64,
         bytes_max: usize,
     ) -> Result<(Bytes, u64), ErrorCode> {
-        let gone = |_| ErrorCode::SnapshotNotFound;
-        // That one says how this node was formatted.
+        let not_found = |_| ErrorCode::SnapshotNotFound;
+        // The bootstrap snapshot describes only how this node was formatted.
         if id.end_offset == Offset(0) {
             return Err(ErrorCode::SnapshotNotFound);
         }
-        let file = self.env.disk().open(&id.path(&self.dir), OpenMode::Read).map_err(gone)?;
-        let size_bytes = file.size_bytes().map_err(gone)?;
+        let file = self.env.disk().open(&id.path(&self.dir), OpenMode::Read).map_err(not_found)?;
+        let size_bytes = file.size_bytes().map_err(not_found)?;
         let position = u64::try_from(position).ok().filter(|position| *position < size_bytes);
         let position = position.ok_or(ErrorCode::PositionOutOfRange)?;
-        let part =
-            file.read_at(position, bytes_max.min((size_bytes - position) as usize)).await.map_err(gone)?;
-        self.tell(Notice::Event(Event::SnapshotPartSent(replica))).await;
+        let part = file
+            .read_at(position, bytes_max.min((size_bytes - position) as usize))
+            .await
+            .map_err(not_found)?;
+        self.enqueue(QuorumInput::Event(Event::SnapshotPartSent(replica))).await;
         Ok((part, size_bytes))
     }
 
@@ -189,13 +195,13 @@ impl<E: Env> MetadataLog<E> {
     async fn remove_log_before(&self, start: Offset, now: TimestampMs) -> Result<(), FileError> {
         let moved = self.with(|log| log.delete_records(Some(start)));
         if let Err(error) = moved {
-            tracing::warn!(%error, "move the start of the metadata log");
+            tracing::warn!(%error, "failed to advance the start offset of the metadata log; keeping its old segments");
             return Ok(());
         }
         match storage::delete_old_segments(&self.env, self, now).await {
             Ok(removal) => Ok(removal.purge(self.env.disk()).await?),
             Err(error) => {
-                tracing::warn!(%error, "remove segments of the metadata log");
+                tracing::warn!(%error, "failed to delete old segments of the metadata log; they remain on disk");
                 Ok(())
             }
         }

@@ -1,7 +1,7 @@
-//! The request memory: what the requests of all connections may hold together, and who gets it next.
+//! The memory pool for the requests of all connections.
 //!
-//! A share is taken whole, at once or in line. Whoever holds one and could do without it is told when others wait for
-//! it: one holder at a time, the next when that one has given its share back and others wait still.
+//! A share is reserved whole, immediately or after queueing. Holders that could release theirs early are notified when
+//! others wait: one at a time, and the next only if others still wait after that release.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -10,9 +10,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
-/// The largest frame that takes its memory from the part for small ones: what producers send by default, and more.
+/// The largest frame that uses the pool for small frames. It exceeds the default size of produce requests.
 const SMALL_FRAME_BYTES_MAX: usize = 2 << 20;
-/// One part in so many of the request memory is for small frames.
+/// Small frames get one in this many bytes of the request memory.
 const SMALL_FRAME_SHARE: usize = 2;
 /// The unit in which request memory is counted, so that the count fits a semaphore.
 pub(super) const MEMORY_UNIT_BYTES: usize = 1 << 10;
@@ -32,8 +32,8 @@ pub(super) struct MemoryPart {
     wanted: Notify,
 }
 
-/// A share of the request memory, or nothing. Clones are the same share: it is given back when the last is dropped, or
-/// by [`RequestMemoryShare::give_back`].
+/// A reservation of request memory, possibly empty. Clones share it: it is released when the last is dropped, or by
+/// [`RequestMemoryShare::release`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestMemoryShare(Option<Arc<Held>>);
 
@@ -43,11 +43,11 @@ struct Held {
     permits: Mutex<Option<OwnedSemaphorePermit>>,
 }
 
-/// Waits in line for a share.
-pub(super) type ShareLater = Pin<Box<dyn Future<Output = RequestMemoryShare> + Send>>;
+/// A queued reservation.
+pub(super) type PendingShare = Pin<Box<dyn Future<Output = RequestMemoryShare> + Send>>;
 
 impl RequestMemory {
-    /// Room for `size_bytes` of requests.
+    /// A pool of `size_bytes`.
     pub(crate) fn new(size_bytes: usize) -> Self {
         let units = size_bytes.div_ceil(MEMORY_UNIT_BYTES).clamp(2, u32::MAX as usize);
         let small_units = (units / SMALL_FRAME_SHARE).max(1);
@@ -59,12 +59,12 @@ impl RequestMemory {
         (self.small.free.available_permits() + self.large.free.available_permits()) * MEMORY_UNIT_BYTES
     }
 
-    /// `held_bytes` for a frame of `frame_size`, at once or in line.
+    /// Reserves `held_bytes` for a frame of `frame_size`, or queues for them.
     pub(super) fn take(
         &self,
         frame_size: usize,
         held_bytes: usize,
-    ) -> Result<RequestMemoryShare, ShareLater> {
+    ) -> Result<RequestMemoryShare, PendingShare> {
         if held_bytes == 0 {
             return Ok(RequestMemoryShare::default());
         }
@@ -74,11 +74,11 @@ impl RequestMemory {
             Ok(permits) => Ok(RequestMemoryShare::new(part, permits)),
             Err(_) => {
                 let permits = Arc::clone(&part.free).acquire_many_owned(units);
-                let in_line = InLine::new(part);
+                let waiter = Waiter::new(part);
                 Err(Box::pin(async move {
-                    // An error would say that the semaphore is closed, which nobody does.
+                    // The semaphore is never closed.
                     let Ok(permits) = permits.await else { return RequestMemoryShare::default() };
-                    RequestMemoryShare::new(Arc::clone(&in_line.0), permits)
+                    RequestMemoryShare::new(Arc::clone(&waiter.0), permits)
                 }))
             }
         }
@@ -105,20 +105,20 @@ impl RequestMemoryShare {
         Self(Some(Arc::new(Held { part, permits: Mutex::new(Some(permits)) })))
     }
 
-    /// Gives it back before it is dropped: the request holds nothing worth counting any more.
-    pub(crate) fn give_back(&self) {
+    /// Releases the memory early, when the request no longer holds a significant amount.
+    pub(crate) fn release(&self) {
         if let Some(held) = &self.0 {
-            held.give_back();
+            held.release();
         }
     }
 
-    /// Whether others wait for what this share is of.
+    /// Whether other frames wait for memory of this share's pool.
     pub(super) fn is_wanted(&self) -> bool {
         self.0.as_ref().is_some_and(|held| held.part.is_waited_for())
     }
 
-    /// Ends when others wait for what this share is of, and it is this holder's turn to make room; a share of nothing
-    /// is never wanted.
+    /// Completes when others wait for memory and it is this holder's turn to release it. Never completes for an empty
+    /// share.
     pub(crate) async fn wanted(&self) {
         let Some(held) = &self.0 else { return std::future::pending().await };
         while !held.part.is_waited_for() {
@@ -128,7 +128,7 @@ impl RequestMemoryShare {
 }
 
 impl Held {
-    fn give_back(&self) {
+    fn release(&self) {
         let Some(permits) = self.permits.lock().take() else { return };
         drop(permits);
         if self.part.is_waited_for() {
@@ -139,14 +139,14 @@ impl Held {
 
 impl Drop for Held {
     fn drop(&mut self) {
-        self.give_back();
+        self.release();
     }
 }
 
 /// Counts as waiting until dropped.
-struct InLine(Arc<MemoryPart>);
+struct Waiter(Arc<MemoryPart>);
 
-impl InLine {
+impl Waiter {
     fn new(part: Arc<MemoryPart>) -> Self {
         part.waiting_count.fetch_add(1, Ordering::AcqRel);
         part.wanted.notify_one();
@@ -154,7 +154,7 @@ impl InLine {
     }
 }
 
-impl Drop for InLine {
+impl Drop for Waiter {
     fn drop(&mut self) {
         self.0.waiting_count.fetch_sub(1, Ordering::AcqRel);
     }

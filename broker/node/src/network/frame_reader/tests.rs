@@ -1,4 +1,4 @@
-//! Frames out of bytes that arrive in any pieces, and who waits for whom when memory is short. In virtual time.
+//! Tests framing of arbitrarily split input, and queueing when request memory is scarce. Runs in virtual time.
 
 use futures::FutureExt;
 use sim::{SimEnv, World};
@@ -12,7 +12,7 @@ const LARGE: usize = 3 << 20;
 const SMALL: usize = 64 << 10;
 const FRAME_BYTES_MAX: usize = 100 << 20;
 
-/// Gives what is sent to it, piece by piece; the end when the sender is gone.
+/// Yields the chunks sent to it, and end of stream once the sender is dropped.
 struct Pieces {
     source: mpsc::UnboundedReceiver<Bytes>,
     piece: Bytes,
@@ -31,34 +31,34 @@ impl ConnReader for Pieces {
 
 struct Peer {
     wire: mpsc::UnboundedSender<Bytes>,
-    inbox: Inbox<SimEnv, Pieces>,
+    frames: FrameReader<SimEnv, Pieces>,
 }
 
 impl Peer {
     fn new(env: &SimEnv, memory: &RequestMemory) -> Self {
         let (wire, source) = mpsc::unbounded_channel();
         let reader = Pieces { source, piece: Bytes::new() };
-        Self { wire, inbox: Inbox::new(env.clone(), reader, memory.clone(), FRAME_BYTES_MAX) }
+        Self { wire, frames: FrameReader::new(env.clone(), reader, memory.clone(), FRAME_BYTES_MAX) }
     }
 
     fn send(&self, bytes: &[u8]) {
         self.wire.send(Bytes::copy_from_slice(bytes)).unwrap();
     }
 
-    /// Nothing but a frame's length and `sent` of its bytes.
+    /// Sends a frame's length prefix and only `sent` of its bytes.
     fn announce(&self, frame_size: usize, sent: usize) {
         let mut bytes = frame(sent);
         bytes[..4].copy_from_slice(&(frame_size as i32).to_be_bytes());
         self.send(&bytes);
     }
 
-    /// What the inbox gives without waiting.
-    fn try_next(&mut self) -> Option<Result<Option<Frame>, InboxError>> {
-        self.inbox.next_frame().now_or_never()
+    /// Polls for the next frame once.
+    fn try_next(&mut self) -> Option<Result<Option<Frame>, FrameError>> {
+        self.frames.next_frame().now_or_never()
     }
 
     fn takes(&mut self, frame_size: usize) -> Frame {
-        let taken = self.try_next().expect("it waits for nothing").unwrap().expect("a frame");
+        let taken = self.try_next().expect("the frame is ready").unwrap().expect("a frame");
         assert_eq!(taken.bytes.len(), frame_size);
         taken
     }
@@ -81,7 +81,7 @@ fn check(scenario: impl AsyncFnOnce(SimEnv, RequestMemory)) {
     let env = world.host("node").boot();
     let memory = RequestMemory::new(MEMORY_BYTES);
     world.block_on(scenario(env, memory.clone()));
-    assert_eq!(memory.free_bytes(), MEMORY_BYTES, "all is given back");
+    assert_eq!(memory.free_bytes(), MEMORY_BYTES, "all memory is released");
 }
 
 #[test]
@@ -117,10 +117,10 @@ fn frames_of_all_sizes_in_pieces_of_all_sizes() {
         drop(peer.wire);
         world.block_on(async {
             for (index, expected) in sent.iter().enumerate() {
-                let frame = peer.inbox.next_frame().await.unwrap().expect("as many frames as were sent");
+                let frame = peer.frames.next_frame().await.unwrap().expect("as many frames as were sent");
                 assert!(frame.bytes == expected[..], "frame {index} of seed {seed} differs");
             }
-            assert!(peer.inbox.next_frame().await.unwrap().is_none());
+            assert!(peer.frames.next_frame().await.unwrap().is_none());
         });
         assert_eq!(memory.free_bytes(), MEMORY_BYTES);
     }
@@ -131,7 +131,7 @@ fn large_frames_that_arrive_together_do_not_wait_for_each_other() {
     check(async |env, memory| {
         let mut peers: Vec<Peer> = (0..8).map(|_| Peer::new(&env, &memory)).collect();
         let bytes = frame(LARGE);
-        // All come at the same pace, and all together are far more than there is memory.
+        // All arrive at the same rate, and together far exceed the memory.
         let mut taken = 0;
         for piece in bytes.chunks(256 << 10) {
             for peer in &mut peers {
@@ -139,7 +139,7 @@ fn large_frames_that_arrive_together_do_not_wait_for_each_other() {
                 taken += usize::from(peer.try_next().is_some());
             }
         }
-        // Each frame that is answered lets the next one in.
+        // Each completed frame admits the next.
         for _ in 0..peers.len() {
             taken += peers.iter_mut().filter_map(Peer::try_next).count();
         }
@@ -148,10 +148,10 @@ fn large_frames_that_arrive_together_do_not_wait_for_each_other() {
 }
 
 #[test]
-fn who_announces_large_frames_keeps_nobody_waiting() {
+fn length_prefixes_alone_reserve_no_memory() {
     check(async |env, memory| {
-        let mut silent: Vec<Peer> = (0..500).map(|_| Peer::new(&env, &memory)).collect();
-        for (index, peer) in silent.iter_mut().enumerate() {
+        let mut idle: Vec<Peer> = (0..500).map(|_| Peer::new(&env, &memory)).collect();
+        for (index, peer) in idle.iter_mut().enumerate() {
             peer.announce([SMALL, 1 << 20, LARGE, FRAME_BYTES_MAX][index % 4], 100);
             peer.waits();
         }
@@ -179,27 +179,27 @@ fn large_frames_keep_no_small_one_waiting() {
 }
 
 #[test]
-fn a_frame_that_stalls_is_given_up_when_others_wait_for_its_memory() {
+fn a_stalled_frame_fails_when_others_wait_for_its_memory() {
     check(async |env, memory| {
         let mut stalled = Peer::new(&env, &memory);
         stalled.announce(LARGE, BUFFER_BYTES_MAX);
         stalled.waits();
-        // Nobody needs the memory: it may take its time.
-        let ended = env::timeout(&env, Duration::from_secs(60), stalled.inbox.next_frame()).await;
+        // No other frame needs the memory, so it may arrive slowly.
+        let ended = env::timeout(&env, Duration::from_secs(60), stalled.frames.next_frame()).await;
         assert!(ended.is_none(), "{ended:?}");
 
         let mut other = Peer::new(&env, &memory);
         other.send(&frame(LARGE));
         other.waits();
-        let ended = env::timeout(&env, 3 * STALL_MAX, stalled.inbox.next_frame()).await;
-        assert!(matches!(ended, Some(Err(InboxError::TooSlow { .. }))), "{ended:?}");
+        let ended = env::timeout(&env, 3 * STALL_MAX, stalled.frames.next_frame()).await;
+        assert!(matches!(ended, Some(Err(FrameError::TooSlow { .. }))), "{ended:?}");
         drop(stalled);
         other.takes(LARGE);
     });
 }
 
 #[test]
-fn a_frame_that_keeps_its_pace_is_not_given_up() {
+fn a_frame_at_the_minimum_rate_does_not_fail() {
     check(async |env, memory| {
         let mut slow = Peer::new(&env, &memory);
         slow.announce(LARGE, BUFFER_BYTES_MAX);
@@ -214,14 +214,14 @@ fn a_frame_that_keeps_its_pace_is_not_given_up() {
                 wire.send(Bytes::from(vec![0; STALL_BYTES_MIN / 2])).unwrap();
             }
         };
-        let ended = futures::future::select(Box::pin(slow.inbox.next_frame()), Box::pin(sending)).await;
+        let ended = futures::future::select(Box::pin(slow.frames.next_frame()), Box::pin(sending)).await;
         assert!(matches!(ended, futures::future::Either::Right(_)));
     });
 }
 
-/// What came fast at first is no credit for a stall.
+/// A fast start does not excuse a later stall.
 #[test]
-fn a_frame_that_stalls_before_its_end_is_given_up_too() {
+fn a_frame_that_stalls_just_before_its_end_fails() {
     check(async |env, memory| {
         let mut stalled = Peer::new(&env, &memory);
         stalled.announce(LARGE, LARGE - 1);
@@ -229,47 +229,47 @@ fn a_frame_that_stalls_before_its_end_is_given_up_too() {
         let mut other = Peer::new(&env, &memory);
         other.send(&frame(LARGE));
         other.waits();
-        let ended = env::timeout(&env, 3 * STALL_MAX, stalled.inbox.next_frame()).await;
-        assert!(matches!(ended, Some(Err(InboxError::TooSlow { .. }))), "{ended:?}");
+        let ended = env::timeout(&env, 3 * STALL_MAX, stalled.frames.next_frame()).await;
+        assert!(matches!(ended, Some(Err(FrameError::TooSlow { .. }))), "{ended:?}");
         drop(stalled);
         other.takes(LARGE);
     });
 }
 
 #[test]
-fn a_frame_that_has_all_the_memory_may_take_its_time_while_nobody_waits() {
+fn a_slow_frame_keeps_its_memory_without_contention() {
     check(async |env, memory| {
         let mut slow = Peer::new(&env, &memory);
         slow.announce(MEMORY_BYTES / 2, BUFFER_BYTES_MAX);
         slow.waits();
         assert_eq!(memory.free_bytes(), MEMORY_BYTES / 2, "it has the whole part");
-        let ended = env::timeout(&env, Duration::from_secs(60), slow.inbox.next_frame()).await;
+        let ended = env::timeout(&env, Duration::from_secs(60), slow.frames.next_frame()).await;
         assert!(ended.is_none(), "{ended:?}");
     });
 }
 
-/// A connection does not read while its client does not: what its next frame holds must not be held for that long.
+/// Reading pauses while the client does not read its responses. The next frame must not hold its memory that long.
 #[test]
-fn a_frame_is_given_up_also_while_it_is_not_read() {
+fn a_stalled_frame_fails_while_reading_is_paused() {
     check(async |env, memory| {
         let mut unread = Peer::new(&env, &memory);
         unread.announce(LARGE, BUFFER_BYTES_MAX);
         unread.waits();
-        let ended = env::timeout(&env, Duration::from_secs(60), unread.inbox.stalled()).await;
+        let ended = env::timeout(&env, Duration::from_secs(60), unread.frames.stalled()).await;
         assert!(ended.is_none(), "nobody waits: {ended:?}");
         let mut other = Peer::new(&env, &memory);
         other.send(&frame(LARGE));
         other.waits();
-        let ended = env::timeout(&env, 3 * STALL_MAX, unread.inbox.stalled()).await;
-        assert!(matches!(ended, Some(InboxError::TooSlow { .. })), "{ended:?}");
+        let ended = env::timeout(&env, 3 * STALL_MAX, unread.frames.stalled()).await;
+        assert!(matches!(ended, Some(FrameError::TooSlow { .. })), "{ended:?}");
         drop(unread);
         other.takes(LARGE);
     });
 }
 
-/// Memory that falls to a connection that takes no frame now goes to the next in line.
+/// Memory granted to a paused connection passes to the next in the queue.
 #[test]
-fn who_does_not_take_its_turn_gives_it_up() {
+fn a_paused_connection_releases_its_reservation() {
     check(async |env, memory| {
         let mut first = Peer::new(&env, &memory);
         first.send(&frame(LARGE));
@@ -280,7 +280,7 @@ fn who_does_not_take_its_turn_gives_it_up() {
             peer.waits();
         }
         drop(held);
-        let ended = env::timeout(&env, 3 * STALL_MAX, unread.inbox.stalled()).await;
+        let ended = env::timeout(&env, 3 * STALL_MAX, unread.frames.stalled()).await;
         assert!(ended.is_none(), "{ended:?}");
         let held = other.takes(LARGE);
         unread.waits();
@@ -290,7 +290,7 @@ fn who_does_not_take_its_turn_gives_it_up() {
 }
 
 #[test]
-fn who_holds_memory_is_told_one_by_one_that_others_wait_for_it() {
+fn holders_are_notified_of_contention_one_at_a_time() {
     check(async |env, memory| {
         const HOLDER_COUNT: usize = 4;
         let frame_size = MEMORY_BYTES / 2 / HOLDER_COUNT;
@@ -308,12 +308,12 @@ fn who_holds_memory_is_told_one_by_one_that_others_wait_for_it() {
         let mut other = Peer::new(&env, &memory);
         other.send(&frame(2 * frame_size));
         other.waits();
-        // Clones are one share, and the first to be told makes room before the second hears of it.
+        // Clones are one share, and the first holder releases it before the second is notified.
         for (index, share) in held.iter().enumerate() {
             let is_wanted = futures::poll!(&mut wanted[index]).is_ready();
             assert_eq!(is_wanted, index < 2, "{index}");
             if is_wanted {
-                share.clone().give_back();
+                share.clone().release();
                 other.try_next().into_iter().for_each(|taken| drop(taken.unwrap().unwrap().share));
             }
         }
@@ -322,7 +322,7 @@ fn who_holds_memory_is_told_one_by_one_that_others_wait_for_it() {
 }
 
 #[test]
-fn who_waits_for_memory_keeps_its_place() {
+fn a_waiting_frame_keeps_its_queue_position() {
     check(async |env, memory| {
         let mut first = Peer::new(&env, &memory);
         first.send(&frame(LARGE));
@@ -332,7 +332,7 @@ fn who_waits_for_memory_keeps_its_place() {
             peer.send(&frame(LARGE));
             peer.waits();
         }
-        // What interrupts a connection's waiting, an answer that is ready, does not send it to the end of the line.
+        // Interrupting the wait, as a ready response does, keeps the connection's position in the queue.
         peers[0].waits();
         drop(held);
         peers[1].waits();
@@ -374,11 +374,11 @@ fn frames_beyond_the_limit_are_refused_before_they_arrive() {
         for announced in [FRAME_BYTES_MAX as i32 + 1, -1, i32::MIN] {
             let mut peer = Peer::new(&env, &memory);
             peer.send(&announced.to_be_bytes());
-            assert!(matches!(peer.try_next(), Some(Err(InboxError::TooLarge { .. }))));
+            assert!(matches!(peer.try_next(), Some(Err(FrameError::TooLarge { .. }))));
         }
         let mut peer = Peer::new(&env, &memory);
         peer.announce(SMALL, SMALL - 1);
         drop(peer.wire);
-        assert!(matches!(peer.inbox.next_frame().await, Err(InboxError::Truncated)));
+        assert!(matches!(peer.frames.next_frame().await, Err(FrameError::Truncated)));
     });
 }

@@ -1,19 +1,18 @@
-//! The incoming half of a connection cut into frames: a 4-byte length and that many bytes.
+//! Splits a connection's incoming bytes into frames: a 4-byte length and that many bytes.
 //!
-//! Small frames are sliced out of one shared buffer that grows with the traffic; a large frame gets a buffer of its
-//! own size, so that what its handler keeps pins nothing else. What requests hold is taken from the node's
-//! [`RequestMemory`] before it is held, and given back once their answers are known:
+//! Small frames are sliced out of one shared buffer that grows with the traffic. A large frame gets its own buffer, so
+//! that whatever its handler keeps pins nothing else. A request reserves its memory from the node's [`RequestMemory`] in
+//! advance, and releases it once its response is ready:
 //!
-//! - A frame takes all its memory at once, or waits in line for it and holds none meanwhile: no two frames can wait
-//!   for each other.
-//! - Large frames have a part of the memory to themselves: whoever announces them cannot keep a small one waiting.
-//! - To announce costs nothing: a large frame takes its memory only after as many bytes as fit the shared buffer.
-//! - A frame that has its memory may take its time (the connection's idle limit) while there is enough for all. When
-//!   others wait for memory it must keep a pace, or its connection is closed; also when it is not read because the
-//!   client does not read its answers.
+//! - A frame reserves all its memory at once, or queues for it and holds none, so frames cannot deadlock.
+//! - Large frames have a separate pool, so they cannot delay small ones.
+//! - A length prefix alone reserves nothing: a large frame reserves its memory only after it has filled the shared
+//!   buffer.
+//! - A frame that has its memory may arrive slowly (up to the connection's idle limit) while there is enough for all.
+//!   Once others wait for memory it must arrive at a minimum rate, or its connection is closed. This also applies while
+//!   reading is paused because the client does not read its responses.
 //!
-//! Not counted, since a connection holds little of it: its shared buffer, and frames so small that counting them would
-//! cost more (see [`held_bytes`]).
+//! The shared buffer and very small frames are not counted, since a connection holds little of them (see [`held_bytes`]).
 
 mod memory;
 
@@ -26,28 +25,26 @@ use env::{ConnReader, Env};
 use model::Instant;
 use wire::ApiKey;
 
-use memory::ShareLater;
+use memory::PendingShare;
 pub(crate) use memory::{RequestMemory, RequestMemoryShare};
 
 /// The first buffer of a connection: an idle one costs no more.
 const BUFFER_BYTES_MIN: usize = 1 << 10;
 /// How far the shared buffer of a busy connection grows, and the largest frame that is read into it.
 const BUFFER_BYTES_MAX: usize = 32 << 10;
-/// Frames up to this size are not counted, whatever they ask; those of a Produce not even as far as the shared buffer
-/// goes.
+/// Frames up to this size are not counted. For Produce, the threshold is the size of the shared buffer.
 const UNCOUNTED_BYTES_MAX: usize = 4 << 10;
-/// What a decoded request takes at most beside its frame, in sizes of the frame; records stay in the frame.
+/// The maximum size of a decoded request, as a multiple of its frame size. Records stay in the frame.
 const DECODED_FACTOR: usize = 4;
-/// How long a frame that keeps no pace may keep others waiting for memory, and how often that is looked at.
+/// How long a stalled frame may keep others waiting for memory, and how often that is checked.
 const STALL_MAX: Duration = Duration::from_secs(2);
-/// What a frame that counts as arriving brings in that time.
+/// The bytes that must arrive in that time for a frame not to count as stalled.
 const STALL_BYTES_MIN: usize = 64 << 10;
 
 type Timer = Pin<Box<dyn Future<Output = ()> + Send>>;
 
-/// What the request in a frame may hold, as far as it is counted. A Produce is decoded to slices of its frame; others
-/// may be decoded to more than the frame has. Uncounted is what can be neither large nor many: a connection has few
-/// unanswered requests.
+/// The memory to reserve for a frame. A Produce request decodes to slices of its frame; others may decode to more than
+/// their frame size. Small frames are free, because a connection has few requests in flight.
 fn held_bytes(frame_size: usize, api_key: i16) -> usize {
     let is_produce = [ApiKey::Produce.key(), ApiKey::MirrorAppend.key()].contains(&api_key);
     let uncounted_bytes_max = if is_produce { BUFFER_BYTES_MAX } else { UNCOUNTED_BYTES_MAX };
@@ -55,21 +52,23 @@ fn held_bytes(frame_size: usize, api_key: i16) -> usize {
     if frame_size <= uncounted_bytes_max { 0 } else { frame_size * factor }
 }
 
-/// A frame without its length, and what it holds of the request memory.
+/// A frame without its length prefix, and its reserved memory.
 #[derive(Debug)]
 pub(crate) struct Frame {
     pub(crate) bytes: Bytes,
     pub(crate) share: RequestMemoryShare,
 }
 
-/// Why a connection gives no more frames.
+/// Why no more frames can be read.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum InboxError {
+pub(crate) enum FrameError {
     #[error(
-        "frame of {announced} bytes announced, {max} is the maximum (socket.request.max.bytes, or sasl.server.max.receive.size before a login)"
+        "request size {announced} exceeds the limit of {max} bytes (socket.request.max.bytes, or sasl.server.max.receive.size before a login)"
     )]
     TooLarge { announced: i64, max: usize },
-    #[error("{arrived} of a frame's {frame_size} bytes came within {within:?} while others wait for memory")]
+    #[error(
+        "only {arrived} of a request's {frame_size} bytes arrived in {within:?} while others wait for memory"
+    )]
     TooSlow { arrived: usize, frame_size: usize, within: Duration },
     #[error("connection closed in the middle of a frame")]
     Truncated,
@@ -83,55 +82,55 @@ struct Partial {
     buffer: BytesMut,
     frame_size: usize,
     share: RequestMemoryShare,
-    /// When its pace was last looked at, and how much had arrived then.
-    looked_at: (Instant, usize),
+    /// The time of the last rate check, and the bytes received until then.
+    last_check: (Instant, usize),
 }
 
 impl Partial {
-    /// An error when it kept no pace since the last look and others wait for its memory.
-    fn check_pace(&mut self, now: Instant) -> Result<(), InboxError> {
-        let (since, arrived_before) = self.looked_at;
+    /// Fails if too little has arrived since the last check and others wait for this frame's memory.
+    fn check_rate(&mut self, now: Instant) -> Result<(), FrameError> {
+        let (since, arrived_before) = self.last_check;
         let (within, arrived) = (now.saturating_since(since), self.buffer.len() - arrived_before);
         if within < STALL_MAX {
             return Ok(());
         }
         if arrived < STALL_BYTES_MIN && self.share.is_wanted() {
-            return Err(InboxError::TooSlow { arrived, frame_size: self.frame_size, within });
+            return Err(FrameError::TooSlow { arrived, frame_size: self.frame_size, within });
         }
-        self.looked_at = (now, self.buffer.len());
+        self.last_check = (now, self.buffer.len());
         Ok(())
     }
 }
 
-/// How far the frame at the front of the shared buffer has come to its memory.
+/// The state of the memory reservation for the first frame in the shared buffer.
 enum Admission {
-    NotAsked,
-    Waiting(ShareLater),
+    NotRequested,
+    Waiting(PendingShare),
     Granted(RequestMemoryShare),
 }
 
-/// Cuts what a [`ConnReader`] gives into frames.
-pub(crate) struct Inbox<E, R> {
+/// Splits the bytes of a [`ConnReader`] into frames.
+pub(crate) struct FrameReader<E, R> {
     env: E,
     reader: R,
     buffer: BytesMut,
     buffer_size: usize,
     admission: Admission,
     partial: Option<Partial>,
-    /// When to look at the pace of a frame again. It outlives frames, so that a busy connection seldom sets a timer.
+    /// The timer for the next rate check. It outlives frames, so that a busy connection rarely sets a timer.
     stall_check: Option<Timer>,
     memory: RequestMemory,
     frame_bytes_max: usize,
 }
 
-impl<E: Env, R: ConnReader> Inbox<E, R> {
+impl<E: Env, R: ConnReader> FrameReader<E, R> {
     pub(crate) fn new(env: E, reader: R, memory: RequestMemory, frame_bytes_max: usize) -> Self {
         Self {
             env,
             reader,
             buffer: BytesMut::new(),
             buffer_size: BUFFER_BYTES_MIN,
-            admission: Admission::NotAsked,
+            admission: Admission::NotRequested,
             partial: None,
             stall_check: None,
             memory,
@@ -143,8 +142,8 @@ impl<E: Env, R: ConnReader> Inbox<E, R> {
         self.frame_bytes_max = frame_bytes_max;
     }
 
-    /// A frame that has arrived whole already, and has its memory.
-    pub(crate) fn ready_frame(&mut self) -> Result<Option<Frame>, InboxError> {
+    /// The next frame, if it is complete and has its memory.
+    pub(crate) fn ready_frame(&mut self) -> Result<Option<Frame>, FrameError> {
         if self.partial.is_some() {
             return Ok(None);
         }
@@ -159,7 +158,7 @@ impl<E: Env, R: ConnReader> Inbox<E, R> {
     }
 
     /// The next frame; `None` when the peer closed between frames. Cancel-safe.
-    pub(crate) async fn next_frame(&mut self) -> Result<Option<Frame>, InboxError> {
+    pub(crate) async fn next_frame(&mut self) -> Result<Option<Frame>, FrameError> {
         loop {
             if let Some(frame) = self.ready_frame()? {
                 return Ok(Some(frame));
@@ -181,11 +180,11 @@ impl<E: Env, R: ConnReader> Inbox<E, R> {
                     continue;
                 }
             }
-            self.make_room();
+            self.reserve_capacity();
             let had_bytes = !self.buffer.is_empty();
             let count = self.reader.read(&mut self.buffer).await?;
             if count == 0 {
-                return if had_bytes { Err(InboxError::Truncated) } else { Ok(None) };
+                return if had_bytes { Err(FrameError::Truncated) } else { Ok(None) };
             }
             if self.buffer.len() == self.buffer.capacity() {
                 self.buffer_size = (self.buffer_size * 2).min(BUFFER_BYTES_MAX);
@@ -194,21 +193,21 @@ impl<E: Env, R: ConnReader> Inbox<E, R> {
     }
 
     /// The size of the frame that the buffer starts with, once its four bytes are there.
-    fn announced_size(&self) -> Result<Option<usize>, InboxError> {
+    fn announced_size(&self) -> Result<Option<usize>, FrameError> {
         let Some(length) = self.buffer.first_chunk::<4>() else { return Ok(None) };
         let announced = i32::from_be_bytes(*length);
         match usize::try_from(announced) {
             Ok(size) if size <= self.frame_bytes_max => Ok(Some(size)),
-            _ => Err(InboxError::TooLarge { announced: announced.into(), max: self.frame_bytes_max }),
+            _ => Err(FrameError::TooLarge { announced: announced.into(), max: self.frame_bytes_max }),
         }
     }
 
-    /// The memory of the frame that the buffer starts with; when it has to be waited for, it is asked for once.
+    /// Reserves memory for the first frame in the buffer. If none is free, queues for it once and returns `None`.
     fn admit(&mut self, frame_size: usize) -> Option<RequestMemoryShare> {
-        match std::mem::replace(&mut self.admission, Admission::NotAsked) {
+        match std::mem::replace(&mut self.admission, Admission::NotRequested) {
             Admission::Granted(share) => return Some(share),
             Admission::Waiting(share) => self.admission = Admission::Waiting(share),
-            Admission::NotAsked => {
+            Admission::NotRequested => {
                 let api_key = self.buffer[4..].first_chunk().map_or(-1, |key| i16::from_be_bytes(*key));
                 match self.memory.take(frame_size, held_bytes(frame_size, api_key)) {
                     Ok(share) => return Some(share),
@@ -219,7 +218,7 @@ impl<E: Env, R: ConnReader> Inbox<E, R> {
         None
     }
 
-    fn make_room(&mut self) {
+    fn reserve_capacity(&mut self) {
         if self.buffer.capacity() - self.buffer.len() < BUFFER_BYTES_MIN / 2 || self.buffer.is_empty() {
             self.buffer.reserve(self.buffer_size - self.buffer.len().min(self.buffer_size / 2));
         }
@@ -230,38 +229,38 @@ impl<E: Env, R: ConnReader> Inbox<E, R> {
         let arrived = self.buffer.split();
         let mut buffer = BytesMut::with_capacity(frame_size);
         buffer.extend_from_slice(&arrived);
-        let looked_at = (self.env.now(), buffer.len());
-        self.partial = Some(Partial { buffer, frame_size, share, looked_at });
+        let last_check = (self.env.now(), buffer.len());
+        self.partial = Some(Partial { buffer, frame_size, share, last_check });
     }
 
-    /// For while no frame is to be taken: what the next one holds must not keep others waiting meanwhile. Ends with
-    /// the reason to close the connection, if ever. Cancel-safe.
-    pub(crate) async fn stalled(&mut self) -> InboxError {
+    /// Runs while reading is paused, so that the next frame's memory does not keep others waiting. Returns only if the
+    /// connection must be closed. Cancel-safe.
+    pub(crate) async fn stalled(&mut self) -> FrameError {
         loop {
             if let Admission::Waiting(share) = &mut self.admission {
                 self.admission = Admission::Granted(share.await);
                 self.stall_check = None;
             }
-            if self.partial.is_none() && matches!(self.admission, Admission::NotAsked) {
+            if self.partial.is_none() && matches!(self.admission, Admission::NotRequested) {
                 return std::future::pending().await;
             }
             self.stall_check.get_or_insert_with(|| stall_timer(&self.env)).await;
             self.stall_check = None;
             if let Some(partial) = &mut self.partial
-                && let Err(stalled) = partial.check_pace(self.env.now())
+                && let Err(stalled) = partial.check_rate(self.env.now())
             {
                 return stalled;
             }
             if let Admission::Granted(share) = &self.admission
                 && share.is_wanted()
             {
-                // Nothing of it was used yet: it is asked for again.
-                self.admission = Admission::NotAsked;
+                // Release the unused reservation; it is requested again later.
+                self.admission = Admission::NotRequested;
             }
         }
     }
 
-    async fn finish_large_frame(&mut self) -> Result<Frame, InboxError> {
+    async fn finish_large_frame(&mut self) -> Result<Frame, FrameError> {
         let Self { env, reader, partial, stall_check, .. } = self;
         while let Some(partial) = partial
             && partial.buffer.len() < partial.frame_size
@@ -270,17 +269,17 @@ impl<E: Env, R: ConnReader> Inbox<E, R> {
                 biased;
                 count = reader.read(&mut partial.buffer) => {
                     if count? == 0 {
-                        return Err(InboxError::Truncated);
+                        return Err(FrameError::Truncated);
                     }
                 }
                 () = stall_check.get_or_insert_with(|| stall_timer(env)) => {
                     *stall_check = None;
-                    partial.check_pace(env.now())?;
+                    partial.check_rate(env.now())?;
                 }
             }
         }
         let Some(Partial { mut buffer, frame_size, share, .. }) = partial.take() else {
-            return Err(InboxError::Truncated);
+            return Err(FrameError::Truncated);
         };
         // The allocator may have rounded the buffer up, and the next frame's start may lie in it.
         self.buffer.extend_from_slice(&buffer[frame_size..]);
