@@ -1,4 +1,4 @@
-//! What every part of a node is given: the environment, the configuration, the node's identity and its tasks.
+//! The context that all parts of a node share: the environment, the configuration, the node's identity and its tasks.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -69,7 +69,7 @@ impl<E: Env> NodeContext<E> {
         self.registered.notify_waiters();
     }
 
-    /// Ends once this incarnation is registered.
+    /// Completes once this incarnation is registered.
     pub(crate) async fn registered(&self) {
         loop {
             let registered = self.registered.notified();
@@ -97,7 +97,7 @@ impl<E: Env> NodeContext<E> {
         });
     }
 
-    /// Runs a task that ends with the node.
+    /// Spawns a task that is cancelled when the node stops.
     pub(crate) fn spawn(&self, name: &'static str, task: impl Future<Output = ()> + Send + 'static) {
         let mut stopping = self.stopping.subscribe();
         self.env.spawn(name, async move {
@@ -109,12 +109,12 @@ impl<E: Env> NodeContext<E> {
         });
     }
 
-    /// Ends all tasks of [`NodeContext::spawn`] where they stand.
-    pub(crate) fn end_tasks(&self) {
+    /// Cancels all tasks of [`NodeContext::spawn`].
+    pub(crate) fn cancel_tasks(&self) {
         self.stopping.send_replace(true);
     }
 
-    /// Whether the node's logs are being closed, or are so already.
+    /// Whether the node's logs are being closed or are closed.
     pub(crate) fn is_stopping(&self) -> bool {
         *self.stopping.borrow()
     }
@@ -130,10 +130,10 @@ impl<E: Env> NodeContext<E> {
         });
     }
 
-    /// Ends with the reason once the node must stop.
+    /// Completes with the reason once the node must stop.
     pub(crate) async fn failed(&self) -> String {
         let mut reason = self.failure.subscribe();
-        // The guard must be gone before anything else is awaited: futures are to be `Send`.
+        // The guard must be dropped before the next await, so that the future is `Send`.
         let reason = reason.wait_for(Option::is_some).await.ok().and_then(|reason| reason.clone());
         match reason {
             Some(reason) => reason,
@@ -142,8 +142,8 @@ impl<E: Env> NodeContext<E> {
     }
 }
 
-/// Does something to a log in a task of its own, which goes on when whoever asked for it goes away in the middle: an fsync that
-/// nobody waits for may fail unheard, and half a truncation leaves in the file what is cut off.
+/// Runs a log operation in its own task, so that it completes even if the caller is cancelled. A cancelled fsync could
+/// fail unnoticed, and a cancelled truncation would leave truncated records in the file.
 pub(crate) async fn spawn_detached<E: Env, T: Send + 'static>(
     env: &E,
     name: &'static str,
@@ -151,12 +151,12 @@ pub(crate) async fn spawn_detached<E: Env, T: Send + 'static>(
 ) -> T {
     let (sender, ended) = oneshot::channel();
     env.spawn(name, async move {
-        // Whoever asked may have gone.
+        // The caller may have been cancelled.
         let _ = sender.send(work.await);
     });
     match ended.await {
         Ok(output) => output,
-        // The process ends.
+        // The process is exiting.
         Err(_) => std::future::pending().await,
     }
 }

@@ -1,11 +1,11 @@
-//! A node from its start to its stop.
+//! Startup and shutdown of a node.
 //!
-//! The start: bind the listeners, take the log directories, open the metadata (refusing what is not supported before
-//! anything is written), join the quorum, read what was committed, open the logs, register, unfence, serve. The stop:
-//! leave the cluster in order, stop leading, close every log, and mark the directories as cleanly shut down.
+//! Startup binds the listeners, locks the log directories, opens the metadata log (rejecting unsupported features before
+//! anything is written), joins the quorum, catches up, opens the logs, registers, waits to be unfenced, and accepts
+//! clients. Shutdown does a controlled shutdown, resigns, closes every log, and writes the clean shutdown markers.
 //!
-//! A node that is a controller alone registers no broker, and has no logs but that of the metadata. One that is a broker
-//! alone follows the quorum without a vote, and never decides for the cluster.
+//! A controller-only node registers no broker and has only the metadata log. A broker-only node is an observer of the
+//! quorum.
 
 mod assemble;
 mod bootstrap;
@@ -27,7 +27,7 @@ use storage::{FileCache, FileError, LogConfig, LogDirError, metadata_partition_d
 use crate::config::{ListenerRole, NodeConfig};
 use crate::context::NodeContext;
 use crate::handlers::BrokerParts;
-use crate::logs::{Boot, LogDirs, lock_directories};
+use crate::logs::{LogDirs, ShutdownState, lock_directories};
 use crate::network::{BoundListener, ListenerOf, SocketServer};
 use crate::raft::{
     ControllerChannel, MetadataCache, MetadataLog, MetadataLogError, OpenMetadataLog, RecordError,
@@ -37,7 +37,7 @@ use registration::Membership;
 
 pub use observe::{Belief, NodeView, PartitionView};
 
-/// Why a node did not start. Each is one line for people.
+/// Why a node did not start. Each message is one line.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// A listener's address cannot be bound.
@@ -49,7 +49,7 @@ pub enum StartError {
         host: String,
         /// The port to bind.
         port: u16,
-        /// What the system said.
+        /// The operating system's error.
         reason: io::Error,
     },
     /// The log directory is not usable.
@@ -69,7 +69,7 @@ pub enum StartError {
     Registration {
         /// This node.
         node: NodeId,
-        /// Why.
+        /// The controller's error code.
         code: ErrorCode,
     },
     /// The metadata log failed.
@@ -80,7 +80,7 @@ pub enum StartError {
     Failed(String),
 }
 
-/// A first record could not be written.
+/// A metadata record could not be written during startup.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct RecordFailure(String);
@@ -111,7 +111,7 @@ impl<E: Env> Node<E> {
     /// Starts a node on formatted log directories.
     ///
     /// # Errors
-    /// When it cannot serve; nothing that was acknowledged before is lost by that.
+    /// If the node cannot start. No acknowledged data is lost in that case.
     pub async fn start(env: E, config: NodeConfig) -> Result<Self, StartError> {
         let (sockets, listeners) = bind(&env, &config).await?;
         let log_dirs = lock_directories(&env, &config.log_dirs, config.node_id).await?;
@@ -135,13 +135,13 @@ impl<E: Env> Node<E> {
             retention: config.metadata_retention,
         };
         let raft = raft.open::<StartError>(|image| bootstrap.check(image)).await?;
-        let boot = Boot::take(&log_dirs).await?;
+        let shutdown_state = ShutdownState::read_and_clear(&log_dirs).await?;
         let context = Arc::new(NodeContext::new(env, config, log_dir.cluster_id().to_owned()));
-        let log_dirs = LogDirs::new(log_dirs, &boot);
+        let log_dirs = LogDirs::new(log_dirs, &shutdown_state);
         let (node, publisher) = Self::assemble(context, raft, log_dirs, files, listeners);
         publisher.credentials.set_formatted(&bootstrap.records);
-        let (previous_epoch, is_clean) = (boot.previous_epoch, boot.is_clean);
-        node.context.env.spawn("metadata", publisher.run(Arc::clone(&node.raft), boot));
+        let (previous_epoch, is_clean) = (shutdown_state.previous_epoch, shutdown_state.is_clean);
+        node.context.env.spawn("metadata", publisher.run(Arc::clone(&node.raft), shutdown_state));
         // Controllers must reach each other before they can elect a leader.
         let of_controllers = |socket: &(_, BoundListener)| socket.1.role == ListenerRole::Controller;
         let (controllers, brokers): (Vec<_>, Vec<_>) = sockets.into_iter().partition(of_controllers);
@@ -214,7 +214,7 @@ impl<E: Env> Node<E> {
         }
     }
 
-    /// Apache Kafka or an earlier release may have stored them.
+    /// Warns about dynamic TLS and SASL configs, which Apache Kafka or an earlier release may have stored.
     fn warn_about_dynamic_security_keys(&self) {
         let own = image::ConfigResource::new(
             image::ConfigResourceType::Broker,
@@ -254,7 +254,7 @@ async fn bind<E: Env>(
     Ok((sockets, listeners))
 }
 
-/// Where other controllers find this one.
+/// The endpoints at which other controllers reach this one.
 fn voter_endpoints(listeners: &[BoundListener]) -> Vec<VoterEndpoint> {
     let controllers = listeners.iter().filter(|listener| listener.role == ListenerRole::Controller);
     let endpoint = |listener: &BoundListener| VoterEndpoint {
@@ -268,7 +268,7 @@ fn voter_endpoints(listeners: &[BoundListener]) -> Vec<VoterEndpoint> {
 fn metadata_log_config(config: &NodeConfig) -> LogConfig {
     LogConfig {
         segment_bytes: config.metadata_segment_bytes,
-        // Snapshots say what may go, nothing else does.
+        // Only snapshots allow segments to be deleted.
         retention_ms: None,
         retention_bytes: None,
         cleanup_policy: storage::CleanupPolicy { delete: false, compact: false },

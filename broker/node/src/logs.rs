@@ -2,7 +2,6 @@
 //!
 //! This layer knows nothing of leaders and followers. It reaches each log through its [`LogOwner`].
 
-mod boot;
 mod checkpoints;
 mod cleaner;
 mod close;
@@ -15,6 +14,7 @@ mod open;
 mod relocation;
 mod remove;
 mod scrub;
+mod shutdown_state;
 mod table;
 mod topic_config;
 mod unopened;
@@ -31,10 +31,10 @@ use flusher::Flusher;
 use table::LogTable;
 use unopened::Unopened;
 
-pub(crate) use boot::Boot;
-pub(crate) use directories::{Directory, LogDirs, Placer, lock_directories};
-pub(crate) use failure::{DamagedLog, DiskFailures};
+pub(crate) use directories::{Directory, LogDirs, LogPlacement, lock_directories};
+pub(crate) use failure::{CorruptSegment, DiskFailures};
 pub(crate) use open::{Opening, create_files};
+pub(crate) use shutdown_state::ShutdownState;
 
 /// A topic id and a partition index. A topic that is deleted and created again has other keys.
 pub(crate) type PartitionKey = (Uuid, i32);

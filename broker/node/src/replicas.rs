@@ -97,7 +97,7 @@ impl<E: Env> ReplicaManager<E> {
         }
     }
 
-    /// Counts traffic of a partition, or of one that is not here.
+    /// Counts traffic for the node, and for the partition if it is on this broker.
     pub(crate) fn count(&self, partition: Option<&Partition<E>>, kind: Traffic, count: u64) {
         self.node.metrics.traffic.add(kind, count);
         if let Some(partition) = partition {
@@ -105,13 +105,13 @@ impl<E: Env> ReplicaManager<E> {
         }
     }
 
-    /// A partition by its topic's name, or what to answer where it is not here.
+    /// A partition by topic name, or the error code if it is not on this broker.
     pub(crate) fn partition(&self, topic: &str, partition: i32) -> Result<Arc<Partition<E>>, ErrorCode> {
         let found = self.logs.table.by_name(topic, partition);
         found.ok_or_else(|| self.unknown_partition(&TopicKey::Name(topic.into()), partition))
     }
 
-    /// What to answer for a partition that is not here.
+    /// The error code for a partition that is not on this broker.
     pub(crate) fn unknown_partition(&self, topic: &TopicKey, partition: i32) -> ErrorCode {
         let image = self.metadata.image();
         let known = match topic {

@@ -1,9 +1,9 @@
-//! One partition as its leader sees it: how far its followers are, which of them are in sync, and what is committed.
+//! The leader's state for one partition: the progress of its followers, the ISR and the high watermark.
 //!
-//! The rules are Kafka's. A follower says with each fetch how far its log goes. Everything that all in-sync replicas have is
-//! committed, also those that the controller was only asked to take into the ISR; while fewer than `min.insync.replicas` are
-//! in sync, nothing more is. Who has not caught up for `replica.lag.time.max.ms` leaves the ISR, who has all that was
-//! committed and all that was there when the leader's epoch began comes back.
+//! The rules are Kafka's. Each fetch reports the follower's log end offset. A record is committed once the maximal ISR
+//! has it: the ISR, and the replicas that a pending AlterPartition request would add. The high watermark does not advance
+//! while fewer than `min.insync.replicas` are in sync. A follower leaves the ISR if it has not caught up for
+//! `replica.lag.time.max.ms`, and rejoins once it has reached both the high watermark and the start of the leader epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -11,14 +11,14 @@ use std::time::Duration;
 
 use model::{BrokerEpoch, Instant, NodeId, Offset};
 
-/// What the controller has decided about the replicas.
+/// A partition's replicas and ISR, as the controller has committed them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assignment {
-    /// All of them.
+    /// All replicas.
     pub replicas: Vec<NodeId>,
-    /// Those in sync.
+    /// The in-sync replicas.
     pub isr: Vec<NodeId>,
-    /// Counts its decisions.
+    /// Incremented by each change that the controller makes.
     pub partition_epoch: i32,
 }
 
@@ -43,31 +43,32 @@ pub fn follower_high_watermark(log_end: Offset, leader_high_watermark: Offset) -
 pub struct LeaderView {
     own_id: NodeId,
     assignment: Assignment,
-    /// The log's end when the epoch began.
+    /// The log end offset when the leader epoch began.
     epoch_start: Offset,
-    /// Who may be in the ISR by now: the controller was asked to take them, and has not said no.
-    asked: BTreeSet<NodeId>,
-    /// Whether it is being asked.
-    is_asking: bool,
-    /// Whether it was asked for something and nobody knows what became of that.
-    is_uncertain: bool,
+    /// Replicas that the controller may have added to the ISR, or is about to be asked to. With the ISR, they are the
+    /// maximal ISR.
+    pending_isr: BTreeSet<NodeId>,
+    /// Whether an AlterPartition request is in flight.
+    is_request_in_flight: bool,
+    /// Whether the outcome of an earlier AlterPartition request is unknown.
+    has_unknown_outcome: bool,
     followers: BTreeMap<NodeId, Follower>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Follower {
-    /// The process that said so; -1 before it has. What a later one has may be less.
+    /// The broker epoch of the last fetch; -1 before the first. A later incarnation may have fewer records.
     epoch: BrokerEpoch,
     log_start: Offset,
     log_end: Offset,
     fetched_at: Instant,
-    /// The leader's end when it fetched last: who has reached that was up to date then.
+    /// The leader's log end offset at the last fetch. A follower that reaches it was caught up at that time.
     leader_end: Offset,
     caught_up_at: Instant,
 }
 
 impl LeaderView {
-    /// A new leader, whose log ends at `log_end`. Each follower has a whole lag time ahead.
+    /// A new leader whose log ends at `log_end`. Each follower has the full lag time to catch up.
     pub fn new(own_id: NodeId, assignment: Assignment, log_end: Offset, now: Instant) -> Self {
         let follower = Follower {
             epoch: BrokerEpoch(-1),
@@ -83,13 +84,13 @@ impl LeaderView {
             followers: followers.collect(),
             assignment,
             epoch_start: log_end,
-            asked: BTreeSet::new(),
-            is_asking: false,
-            is_uncertain: false,
+            pending_isr: BTreeSet::new(),
+            is_request_in_flight: false,
+            has_unknown_outcome: false,
         }
     }
 
-    /// The controller has decided something in the same epoch.
+    /// Applies a change of the replicas or the ISR within the same leader epoch.
     pub fn reassign(&mut self, assignment: Assignment, log_end: Offset, now: Instant) {
         if assignment.partition_epoch <= self.assignment.partition_epoch {
             return;
@@ -98,36 +99,35 @@ impl LeaderView {
         let known = |id: &NodeId, new: Follower| (*id, self.followers.get(id).copied().unwrap_or(new));
         self.followers = fresh.followers.iter().map(|(id, new)| known(id, *new)).collect();
         self.assignment = fresh.assignment;
-        self.decided();
+        self.on_isr_confirmed();
     }
 
-    /// Whether there is anybody to wait for.
+    /// Whether the partition has followers.
     pub fn is_replicated(&self) -> bool {
         !self.followers.is_empty()
     }
 
-    /// Whether everything is committed again that an earlier leader may have committed: its followers know by how much only
-    /// later.
+    /// Whether the high watermark covers everything that an earlier leader may have committed. Followers learn the high
+    /// watermark late, so a new leader's may be behind.
     pub fn has_caught_up(&self, high_watermark: Offset) -> bool {
         mistakes::inject!(NewLeaderTellsAnOldEnd => return true);
         high_watermark >= self.epoch_start
     }
 
-    /// How many replicas are in sync.
+    /// The size of the ISR.
     pub fn in_sync_count(&self) -> usize {
         self.assignment.isr.len()
     }
 
-    /// Whether enough replicas are in sync for a write that wants all of them. A topic that asks for more than it has is
-    /// content with all.
-    pub fn has_enough(&self, isr_min: usize) -> bool {
+    /// Whether the ISR is large enough for an `acks=all` write. `isr_min` is capped at the number of replicas.
+    pub fn has_min_isr(&self, isr_min: usize) -> bool {
         mistakes::inject!(TooFewReplicasAreEnough => return true);
         self.in_sync_count() >= isr_min.min(self.assignment.replicas.len())
     }
 
-    /// A follower, a process with this `epoch`, has what is in `log`, and asks for more. Whether it begins elsewhere than
-    /// before; `None` when it is no replica, or an earlier process of one.
-    pub fn fetched(
+    /// Records a fetch from a follower whose log covers `log`. Returns whether its log start offset has changed, or
+    /// `None` if it is not a replica or its broker epoch is stale.
+    pub fn on_fetch(
         &mut self,
         (id, epoch): (NodeId, BrokerEpoch),
         log: Range<Offset>,
@@ -136,10 +136,10 @@ impl LeaderView {
     ) -> Option<bool> {
         let follower = self.followers.get_mut(&id)?;
         if epoch < follower.epoch && epoch != BrokerEpoch(-1) {
-            // An earlier process of it.
+            // The fetch is from an earlier incarnation of the broker.
             return None;
         }
-        let has_moved = follower.log_start != log.start;
+        let has_start_changed = follower.log_start != log.start;
         let caught_up_at = match () {
             () if log.end >= leader_end => now,
             () if log.end >= follower.leader_end => follower.fetched_at,
@@ -147,25 +147,31 @@ impl LeaderView {
         };
         let (log_start, log_end) = (log.start, log.end);
         *follower = Follower { epoch, log_start, log_end, fetched_at: now, leader_end, caught_up_at };
-        Some(has_moved)
+        Some(has_start_changed)
     }
 
-    /// Whether a follower outside of the ISR has what it takes to join right now. Then nothing more is committed without it until
-    /// [`LeaderView::next_isr`] has said what becomes of it: a busy leader would be ahead of it again by then, each time.
-    pub fn wait_for(&mut self, id: NodeId, high_watermark: Offset, may_join: impl FnOnce() -> bool) -> bool {
+    /// Adds a follower that has caught up to the maximal ISR, and returns whether it did. The high watermark then waits
+    /// for the follower until [`LeaderView::next_isr`] decides; otherwise a busy leader would always be ahead again by
+    /// then.
+    pub fn add_to_maximal_isr(
+        &mut self,
+        id: NodeId,
+        high_watermark: Offset,
+        may_join: impl FnOnce() -> bool,
+    ) -> bool {
         let has_caught_up =
             self.followers.get(&id).is_some_and(|follower| self.has_caught_up_with(follower, high_watermark));
-        let is_outside = !self.assignment.isr.contains(&id) && !self.is_asking;
-        is_outside && has_caught_up && may_join() && self.asked.insert(id)
+        let is_outside = !self.assignment.isr.contains(&id) && !self.is_request_in_flight;
+        is_outside && has_caught_up && may_join() && self.pending_isr.insert(id)
     }
 
-    /// Whether a follower has all that was committed, and all that was there when the epoch began.
+    /// Whether a follower has reached the high watermark and the start of the leader epoch.
     fn has_caught_up_with(&self, follower: &Follower, high_watermark: Offset) -> bool {
         mistakes::inject!(JoiningIgnoresTheEpochStart => return follower.log_end >= high_watermark);
         follower.log_end >= high_watermark.max(self.epoch_start)
     }
 
-    /// The follower that a consumer may read from `offset` on, of these nodes: in sync, and with most of them (KIP-392).
+    /// The preferred read replica among `nodes`: the in-sync follower with the longest log that has `offset` (KIP-392).
     pub fn readable_follower(&self, offset: Offset, nodes: &[NodeId]) -> Option<NodeId> {
         let has_offset = |follower: &Follower| (follower.log_start..=follower.log_end).contains(&offset);
         let in_sync = self.followers.iter().filter(|(id, follower)| {
@@ -174,27 +180,26 @@ impl LeaderView {
         in_sync.max_by_key(|(_, follower)| follower.log_end).map(|(id, _)| *id)
     }
 
-    /// Where the log begins on the last replica to delete what came before, when the leader's begins at `own_start`. Those
-    /// that do not run are not asked.
-    pub fn low_watermark(&self, own_start: Offset, runs: impl Fn(NodeId) -> bool) -> Offset {
-        let followers = self.followers.iter().filter(|(id, _)| runs(**id));
+    /// The smallest log start offset of the leader (`own_start`) and the live followers.
+    pub fn low_watermark(&self, own_start: Offset, is_live: impl Fn(NodeId) -> bool) -> Offset {
+        let followers = self.followers.iter().filter(|(id, _)| is_live(**id));
         followers.map(|(_, follower)| follower.log_start).fold(own_start, Offset::min)
     }
 
     /// The offset to which the high watermark may advance; `None` while fewer than `isr_min` replicas are in sync. Records
-    /// whose flush is due do not count, so that a power loss takes nothing that a consumer has seen.
+    /// whose flush is due do not count, so that a power loss loses nothing that a consumer has seen.
     pub fn high_watermark(&self, log: LeaderLog, isr_min: usize) -> Option<Offset> {
         let own_end = if log.is_flush_due { log.recovery_point } else { log.end };
         if self.is_replicated() { self.committed_end(own_end, isr_min) } else { Some(own_end) }
     }
 
-    /// Up to where the log is committed when the leader's own goes to `own_end`; `None` when nothing more may be.
+    /// The smallest log end offset in the maximal ISR; `None` if the ISR is too small to commit.
     fn committed_end(&self, own_end: Offset, isr_min: usize) -> Option<Offset> {
         mistakes::inject!(TooSmallIsrCommits => let isr_min = 0);
-        if !self.has_enough(isr_min) {
+        if !self.has_min_isr(isr_min) {
             return None;
         }
-        let joining = &self.asked;
+        let joining = &self.pending_isr;
         mistakes::inject!(JoiningReplicaIsNotAwaited => let joining = const { &BTreeSet::new() });
         let ends = self.assignment.isr.iter().chain(joining).map(|id| {
             let Some(follower) = self.followers.get(id) else { return own_end };
@@ -205,10 +210,10 @@ impl LeaderView {
         ends.min()
     }
 
-    /// What to ask the controller to make of the ISR, each with the process that is meant (-1 where that does not matter),
-    /// if it should be another one. Then it is not asked again before it has decided, [`LeaderView::refused`] or
-    /// [`LeaderView::unanswered`]. The controller takes all or nothing, so nobody is in it who may not join: each follower outside of the ISR
-    /// is asked about with the process that fetched last.
+    /// The ISR to request from the controller and the current partition epoch, if a request is needed. Each replica has
+    /// the broker epoch of its last fetch, or -1 if there is none. Returns `None` until that request has an outcome:
+    /// [`LeaderView::on_isr_confirmed`], [`LeaderView::on_isr_rejected`] or [`LeaderView::on_isr_outcome_unknown`]. The
+    /// controller accepts or rejects the whole ISR, so followers that fail `may_join` are left out.
     pub fn next_isr(
         &mut self,
         high_watermark: Offset,
@@ -217,7 +222,7 @@ impl LeaderView {
         now: Instant,
         may_join: impl Fn(NodeId, BrokerEpoch) -> bool,
     ) -> Option<(Vec<(NodeId, BrokerEpoch)>, i32)> {
-        if self.is_asking {
+        if self.is_request_in_flight {
             return None;
         }
         let belongs = |id: &&NodeId| {
@@ -233,47 +238,48 @@ impl LeaderView {
             }
         };
         let mut isr: Vec<NodeId> = self.assignment.replicas.iter().filter(belongs).copied().collect();
-        // As Apache Kafka's leaders do, so that tools print the same.
+        // Sorted like Apache Kafka's, so that tools print the same.
         isr.sort_unstable();
         let is_same =
             isr.len() == self.assignment.isr.len() && isr.iter().all(|id| self.assignment.isr.contains(id));
-        if !self.is_uncertain {
-            self.asked.clear();
+        if !self.has_unknown_outcome {
+            self.pending_isr.clear();
             if is_same {
                 return None;
             }
         }
-        // What became of an earlier question is known once this one is granted, also when it asks for no change.
-        // Apache Kafka's controllers take another order for one, and begin the partition epoch that ends earlier questions.
+        // Once this request succeeds, even without a change, the outcome of earlier ones is known. Apache Kafka's
+        // controllers treat a different order as a change and bump the partition epoch, which fences the earlier
+        // requests.
         if isr == self.assignment.isr {
             isr.reverse();
         }
-        self.is_asking = true;
-        self.asked.extend(&isr);
+        self.is_request_in_flight = true;
+        self.pending_isr.extend(&isr);
         let epoch = |id: &NodeId| self.followers.get(id).map_or(BrokerEpoch(-1), |follower| follower.epoch);
         Some((isr.iter().map(|id| (*id, epoch(id))).collect(), self.assignment.partition_epoch))
     }
 
-    /// The controller did not do what it was asked for last. An earlier question without an answer may still get to it.
-    pub fn refused(&mut self) {
-        self.is_asking = false;
-        if !self.is_uncertain {
-            self.asked.clear();
+    /// The controller rejected the last request. An earlier one whose outcome is unknown may still reach it.
+    pub fn on_isr_rejected(&mut self) {
+        self.is_request_in_flight = false;
+        if !self.has_unknown_outcome {
+            self.pending_isr.clear();
         }
     }
 
-    /// The controller has decided that the ISR is the one that is known here.
-    pub fn decided(&mut self) {
-        (self.is_asking, self.is_uncertain) = (false, false);
-        self.asked.clear();
+    /// The controller confirmed the ISR that this leader has.
+    pub fn on_isr_confirmed(&mut self) {
+        (self.is_request_in_flight, self.has_unknown_outcome) = (false, false);
+        self.pending_isr.clear();
     }
 
-    /// Nobody knows whether the controller did what it was asked for. Whom it was asked to take counts until it is heard of.
-    pub fn unanswered(&mut self) {
-        mistakes::inject!(UnansweredIsrChangeIsRefused => return self.refused());
-        self.is_uncertain = true;
+    /// The outcome of the last request is unknown. Its replicas stay in the maximal ISR until it is known.
+    pub fn on_isr_outcome_unknown(&mut self) {
+        mistakes::inject!(UnansweredIsrChangeIsRefused => return self.on_isr_rejected());
+        self.has_unknown_outcome = true;
         mistakes::inject!(IsrChangeIsNotAskedAgain => return);
-        self.is_asking = false;
+        self.is_request_in_flight = false;
     }
 }
 

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use model::{LeaderEpoch, Offset};
 
-/// A log's answer to "where does this epoch end?": the largest epoch that is not after it, and that epoch's end offset.
+/// The result of looking up an epoch in a log: the largest epoch that is not after it, and that epoch's end offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EpochEnd {
     /// The epoch that was found.

@@ -27,7 +27,7 @@ pub(crate) struct Groups<E: Env> {
     pub(super) runtime: Arc<CoordinatorRuntime<E, GroupCoordinator>>,
 }
 
-/// Who sent a request, as groups remember it.
+/// The client that sent a request, as recorded for group members.
 pub(crate) struct Caller<'a> {
     pub(crate) version: i16,
     pub(crate) client_id: &'a str,
@@ -201,7 +201,7 @@ fn by_token(replies: Vec<Reply>) -> Vec<(RequestToken, GroupResponse)> {
     replies.into_iter().map(|reply| (reply.token, reply.response)).collect()
 }
 
-/// Topics as the image knows them.
+/// Looks up topics in a metadata image.
 pub(crate) struct ImageTopics<'a>(pub(crate) &'a MetadataImage);
 
 impl TopicLookup for ImageTopics<'_> {

@@ -1,5 +1,5 @@
-//! Transactions: this version coordinates none. It refuses a volume of Apache Kafka that has open ones, and the lead of a
-//! partition that it has copied them to: nobody could end them.
+//! This version has no transaction coordinator, so it could never complete an open transaction. It refuses to start on an
+//! Apache Kafka volume that has any, and to lead a partition to which it has replicated any.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -46,8 +46,8 @@ impl<E: Env> TransactionGuard<E> {
         }
     }
 
-    /// Stops following a partition of [`TRANSACTIONS_TOPIC`], and says whether this node may lead it. One that may not goes on
-    /// with all else: were it to stop, so would each next leader of its kind.
+    /// Stops following a partition of [`TRANSACTIONS_TOPIC`], and returns whether this node may lead it. A node that may
+    /// not keeps running: if it stopped, so would each Ottla broker that is elected next.
     pub(super) async fn may_lead(&self, partition: &Partition<E>) -> bool {
         if partition.at.topic != TRANSACTIONS_TOPIC {
             return true;
@@ -59,19 +59,19 @@ impl<E: Env> TransactionGuard<E> {
                 tracing::error!(
                     partition = %partition.at,
                     transactional_ids,
-                    "refuse to lead open transactions, which this version cannot coordinate: reassign the partition with a \
-                     node of Apache Kafka first, elect that, and end them there before this node restarts"
+                    "refusing to lead a partition with open transactions, which this version cannot coordinate; reassign it with \
+                    an Apache Kafka broker as first replica, elect that broker, and end the transactions before this node restarts"
                 );
                 return false;
             }
-            // Nobody would look again, and the partition would stay without a leader for nothing.
+            // The check is not retried, so refusing would leave the partition without a leader for no known reason.
             Err(error) => self.failures.read_failed(&partition.at, &error),
         }
         true
     }
 }
 
-/// The ids of the open transactions in a partition of [`TRANSACTIONS_TOPIC`], as one text; `None` when there are none.
+/// The ids of the open transactions in a partition of [`TRANSACTIONS_TOPIC`], comma-separated; `None` when there are none.
 async fn open_transactions<E: Env>(partition: &Partition<E>) -> Result<Option<String>, ReadError> {
     let mut open = BTreeSet::new();
     let end = partition.with(|log| log.log_end_offset());

@@ -1,4 +1,4 @@
-//! What may be seen of a running node from outside: ports, health, and what metrics are made of.
+//! Read-only views of a running node: ports, readiness and the data for metrics.
 
 use std::sync::Arc;
 
@@ -13,10 +13,10 @@ use crate::coordinators::Groups;
 use crate::metrics::{Metrics, TrafficCounts};
 use crate::raft::QuorumPlace;
 
-/// One log.
+/// The state of one replica on this node.
 #[derive(Clone, Debug)]
 pub struct PartitionView {
-    /// Which partition.
+    /// The topic and partition.
     pub at: TopicPartition,
     /// Whether this node leads it.
     pub is_leader: bool,
@@ -30,36 +30,36 @@ pub struct PartitionView {
     pub high_watermark: Offset,
     /// How many segments it has.
     pub segment_count: usize,
-    /// Who leads the partition; [`NodeId::NONE`] when nobody does.
+    /// The leader, or [`NodeId::NONE`].
     pub leader: NodeId,
-    /// Who should lead it: its first replica.
+    /// The preferred leader, which is the first replica.
     pub preferred_leader: NodeId,
-    /// Its replicas in the cluster, without those that a reassignment only is about to add.
+    /// The number of replicas, without those that a reassignment is adding.
     pub replica_count: usize,
-    /// Those of them that are in sync.
+    /// The size of the ISR.
     pub in_sync_count: usize,
-    /// `min.insync.replicas` of its topic, or all replicas where there are fewer.
+    /// The topic's `min.insync.replicas`, capped at the number of replicas.
     pub in_sync_count_min: usize,
-    /// Whether its replicas are being moved.
+    /// Whether a reassignment is in progress.
     pub is_reassigning: bool,
-    /// For a follower: how many committed records it lacked when its leader answered last.
+    /// For a follower: how many committed records it lacked at the leader's last response.
     pub fetch_lag: i64,
-    /// Records that came and went here.
+    /// The partition's traffic on this node.
     pub traffic: TrafficCounts,
 }
 
-/// Numbers about the whole node.
+/// The state of the whole node, for metrics.
 #[derive(Clone, Debug)]
 pub struct NodeView {
     /// The logs, in order.
     pub partitions: Vec<PartitionView>,
-    /// The topics of the cluster by name, each with how many partitions it has.
+    /// The name and partition count of each topic in the cluster.
     pub topics: Vec<(Arc<str>, usize)>,
     /// Partitions in the cluster.
     pub global_partition_count: usize,
     /// Partitions in the cluster that have no leader.
     pub offline_partition_count: usize,
-    /// Partitions in the cluster that another than their preferred replica leads, or none.
+    /// Partitions in the cluster whose leader is not the preferred replica, or that have none.
     pub imbalanced_partition_count: usize,
     /// Brokers that are registered and unfenced.
     pub active_broker_count: usize,
@@ -81,27 +81,27 @@ pub struct NodeView {
     pub place: QuorumPlace,
     /// The metadata quorum, while this node leads it.
     pub quorum: Option<quorum::QuorumDescription>,
-    /// Metadata records that did not apply: a healthy log has none.
+    /// Metadata records that could not be applied. A healthy log has none.
     pub unapplied_record_count: u64,
 }
 
-/// What a node takes for true about its cluster: the nodes of one must not contradict each other.
+/// A node's view of its cluster. The views of a cluster's nodes must not contradict each other.
 #[derive(Clone, Debug)]
 pub struct Belief {
-    /// Who leads the metadata quorum in this epoch, if the node knows.
+    /// The quorum's epoch, and its leader if known.
     pub quorum_leader: (LeaderEpoch, Option<NodeId>),
-    /// As which process it is registered; -1 before it is.
+    /// The node's broker epoch; -1 before it is registered.
     pub broker_epoch: BrokerEpoch,
-    /// The offset behind the metadata that is known to be committed.
+    /// The end offset of the metadata that is known to be committed.
     pub metadata_end: Offset,
-    /// That metadata.
+    /// The metadata image at that offset.
     pub metadata: Arc<MetadataImage>,
     /// The partitions that the node leads, by topic id.
     pub led: Vec<(Uuid, PartitionIndex, LeaderEpoch)>,
 }
 
 impl<E: Env> Node<E> {
-    /// What the node takes for true.
+    /// This node's view of the cluster.
     pub fn belief(&self) -> Belief {
         let leader = *self.raft.leader().borrow();
         let (metadata_end, metadata) = self.raft.committed_image();
@@ -123,12 +123,12 @@ impl<E: Env> Node<E> {
         self.membership.listeners.iter().map(|listener| (listener.name.clone(), listener.port)).collect()
     }
 
-    /// What is counted.
+    /// The node's counters and gauges.
     pub fn metrics(&self) -> &Metrics {
         &self.context.metrics
     }
 
-    /// Looks at everything once.
+    /// Takes a snapshot of the node's state.
     pub fn view(&self) -> NodeView {
         let groups = self.broker.as_ref().map(|broker| &broker.coordinators.groups);
         let image = self.metadata.image();
@@ -136,9 +136,9 @@ impl<E: Env> Node<E> {
         let mut isr_min = (Uuid::ZERO, 0);
         let partitions = self.logs.table.all().into_iter().filter_map(|partition| {
             let at = partition.at.clone();
-            // Gone from the cluster, and about to go from here.
+            // Skip a partition that was deleted from the metadata and is about to be removed here.
             let registration = image.partition(partition.topic_id, at.partition)?;
-            // They come by topic.
+            // The partitions of a topic are consecutive.
             if isr_min.0 != partition.topic_id {
                 let value = match configs.topic_value(&at.topic, "min.insync.replicas") {
                     Some(ConfigValue::Int(count)) => usize::try_from(count).unwrap_or(0),
@@ -207,7 +207,7 @@ impl<E: Env> Node<E> {
         let image = self.metadata.image();
         match image.cluster.brokers.get(&self.context.config.node_id) {
             Some(own) if own.is_active() => None,
-            Some(_) => Some("the broker is fenced or stops".to_owned()),
+            Some(_) => Some("the broker is fenced or shutting down".to_owned()),
             None => Some("the broker is not registered".to_owned()),
         }
     }

@@ -8,7 +8,7 @@ use image::{MetadataDelta, MetadataImage, TopicChange};
 
 use crate::context::NodeContext;
 use crate::handlers::{AccessControl, BrokerParts};
-use crate::logs::Boot;
+use crate::logs::ShutdownState;
 use crate::network::{ClientQuotas, ScramCredentials};
 use crate::raft::{MetadataCache, MetadataLog};
 
@@ -23,18 +23,19 @@ pub(super) struct Publisher<E: Env> {
 }
 
 impl<E: Env> Publisher<E> {
-    /// Runs the metadata log, and publishes each committed image. The first one opens the logs that `boot` describes.
-    pub(super) async fn run(self, raft: Arc<MetadataLog<E>>, boot: Boot) {
-        let (publisher, mut boot) = (Arc::new(self), Some(Arc::new(boot)));
+    /// Runs the metadata log, and publishes each committed image. The first one opens the logs that `shutdown_state` describes.
+    pub(super) async fn run(self, raft: Arc<MetadataLog<E>>, shutdown_state: ShutdownState) {
+        let (publisher, mut shutdown_state) = (Arc::new(self), Some(Arc::new(shutdown_state)));
         raft.run(move |image| {
-            let (publisher, boot) = (Arc::clone(&publisher), boot.take().unwrap_or_default());
-            async move { publisher.publish(image, boot).await }
+            let (publisher, shutdown_state) =
+                (Arc::clone(&publisher), shutdown_state.take().unwrap_or_default());
+            async move { publisher.publish(image, shutdown_state).await }
         })
         .await;
     }
 
-    /// When this returns, the node acts on `image`, and clients may be told about it.
-    async fn publish(&self, image: Arc<MetadataImage>, boot: Arc<Boot>) {
+    /// When this returns, the node acts on `image`, and responses may reflect it.
+    async fn publish(&self, image: Arc<MetadataImage>, shutdown_state: Arc<ShutdownState>) {
         let Some(BrokerParts { replicas, coordinators }) = &self.broker else {
             return self.set_image(&image);
         };
@@ -47,7 +48,7 @@ impl<E: Env> Publisher<E> {
         replicas.apply_deletions(&delta, &**coordinators).await;
         // Readers see the new image before its partitions lead, so that an acknowledged append belongs to a known topic.
         self.set_image(&image);
-        replicas.apply_changes(&image, &delta, boot, &**coordinators).await;
+        replicas.apply_changes(&image, &delta, shutdown_state, &**coordinators).await;
         let deleted = delta.topics.iter().filter(|topic| matches!(topic.change, TopicChange::Deleted));
         let deleted: BTreeMap<_, _> =
             deleted.map(|topic| (topic.topic.name.to_string(), topic.topic.id)).collect();

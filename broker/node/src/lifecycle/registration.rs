@@ -1,4 +1,4 @@
-//! Joining the cluster and leaving it, as the active controller records it.
+//! Registration with the active controller, heartbeats and controlled shutdown.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,10 +20,10 @@ use crate::network::BoundListener;
 use crate::raft::{ControllerChannel, MetadataCache, MetadataLog, RecordError};
 use crate::replicas::Logs;
 
-/// What a controller says that has much to do, or no room: it may take the node later. Other errors stay.
-const PASSING: [ErrorCode; 2] = [ErrorCode::RequestTimedOut, ErrorCode::KafkaStorageError];
-/// How long to wait before the controller is asked again.
-const RETRY: Duration = Duration::from_millis(50);
+/// The errors of a controller that is overloaded or out of disk space. All others are permanent.
+const RETRIABLE_ERRORS: [ErrorCode; 2] = [ErrorCode::RequestTimedOut, ErrorCode::KafkaStorageError];
+/// The backoff before a request to the controller is retried.
+const RETRY_BACKOFF: Duration = Duration::from_millis(50);
 
 /// This node's membership in the cluster: its registration, heartbeats and controlled shutdown.
 pub(super) struct Membership<E: Env> {
@@ -38,7 +38,7 @@ pub(super) struct Membership<E: Env> {
 }
 
 impl<E: Env> Membership<E> {
-    /// Where this controller listens, and what it supports.
+    /// This controller's listeners and supported features.
     pub(super) fn controller_registration(&self) -> ControllerRegistrationRequest {
         ControllerRegistrationRequest {
             controller_id: self.node.config.node_id.0,
@@ -60,24 +60,25 @@ impl<E: Env> Membership<E> {
         }
     }
 
-    /// Registers this controller with the active one, which registers itself. Does nothing for a node that is none.
+    /// Registers this controller with the active one. Does nothing on the active controller, which registers itself, or
+    /// on a broker-only node.
     pub(super) async fn register_controller(&self) -> Result<(), StartError> {
         if self.raft.is_active() || !self.node.config.has_role(ListenerRole::Controller) {
             return Ok(());
         }
         let request = self.controller_registration();
         let decide = |context: &controller::Context<'_>| decide_register_controller(context, &request);
-        let response = self.until_answered(&request, decide, |response| response.error_code).await?;
+        let response = self.request_with_retries(&request, decide, |response| response.error_code).await?;
         self.check_registered(response.error_code)
     }
 
-    /// Registers this incarnation, with whoever is the active controller, and waits until it is unfenced.
+    /// Registers this incarnation with the active controller, and waits until it is unfenced.
     pub(super) async fn register_broker(
         &self,
         previous_epoch: Option<BrokerEpoch>,
     ) -> Result<(), StartError> {
         let (image, log_dirs) = (self.metadata.image(), self.logs.dirs.ids());
-        // Records may have gone with a directory, also of replicas that the controller did not know there.
+        // A missing directory makes the shutdown unclean: it may have held replicas that the metadata places elsewhere.
         let mut before =
             image.cluster.brokers.get(&self.node.config.node_id).into_iter().flat_map(|own| &own.log_dirs);
         let previous_epoch = previous_epoch.filter(|_| before.all(|dir| log_dirs.contains(dir)));
@@ -105,12 +106,15 @@ impl<E: Env> Membership<E> {
             )
         };
         let response = loop {
-            let response = self.until_answered(&request, decide, |response| response.error_code).await?;
-            // The controller still waits for the process that was here before.
+            let response =
+                self.request_with_retries(&request, decide, |response| response.error_code).await?;
+            // The session of this broker's previous incarnation has not expired yet.
             if ErrorCode::from_code(response.error_code) != ErrorCode::DuplicateBrokerRegistration {
                 break response;
             }
-            tracing::info!("wait until the controller has given up the last process of this broker");
+            tracing::info!(
+                "waiting for the controller to expire the session of this broker's previous incarnation"
+            );
             self.node.env.sleep(self.node.config.cluster.broker_heartbeat_interval).await;
         };
         self.check_registered(response.error_code)?;
@@ -119,7 +123,7 @@ impl<E: Env> Membership<E> {
             match self.heartbeat().await {
                 Ok(response) => {
                     let code = ErrorCode::from_code(response.error_code);
-                    if !PASSING.contains(&code) {
+                    if !RETRIABLE_ERRORS.contains(&code) {
                         self.check_registered(response.error_code)?;
                     }
                     if code == ErrorCode::None && !response.is_fenced {
@@ -129,36 +133,36 @@ impl<E: Env> Membership<E> {
                 Err(error) if error.is_absence() => tracing::debug!(%error, "no active controller yet"),
                 Err(error) => return Err(error.into()),
             }
-            self.node.env.sleep(RETRY).await;
+            self.node.env.sleep(RETRY_BACKOFF).await;
         }
     }
 
-    /// Asks until there is an active controller that answers, and can.
-    async fn until_answered<R: wire::Request>(
+    /// Retries a request until an active controller responds without a retriable error.
+    async fn request_with_retries<R: wire::Request>(
         &self,
         request: &R,
         decide: impl Fn(&controller::Context<'_>) -> controller::Decision<R::Response> + Copy,
         error_code: impl Fn(&R::Response) -> i16,
     ) -> Result<R::Response, StartError> {
         loop {
-            let answer = self.controller.request(request, decide).await;
-            match answer.and_then(|response| from_active(error_code(&response), response)) {
+            let result = self.controller.request(request, decide).await;
+            match result.and_then(|response| from_active(error_code(&response), response)) {
                 Err(error) if error.is_absence() => {
                     tracing::debug!(%error, "no active controller yet");
-                    self.node.env.sleep(RETRY).await;
+                    self.node.env.sleep(RETRY_BACKOFF).await;
                 }
-                Ok(response) if PASSING.contains(&ErrorCode::from_code(error_code(&response))) => {
+                Ok(response) if RETRIABLE_ERRORS.contains(&ErrorCode::from_code(error_code(&response))) => {
                     let error = ErrorCode::from_code(error_code(&response));
-                    tracing::debug!(%error, "the active controller cannot answer now");
-                    self.node.env.sleep(RETRY).await;
+                    tracing::debug!(%error, "the active controller returned a retriable error; retrying");
+                    self.node.env.sleep(RETRY_BACKOFF).await;
                 }
-                answered => return Ok(answered?),
+                result => return Ok(result?),
             }
         }
     }
 
-    /// Tells the active controller again and again that this broker is there, and the log when that changes. At once when
-    /// another begins to leave, which waits until all know that it leads nothing any more.
+    /// Sends heartbeats, and logs when they start or stop failing. Also sends one immediately when another broker begins
+    /// a controlled shutdown, because that waits until all brokers have seen its leaderships move.
     pub(super) async fn heartbeat_loop(self: Arc<Self>) {
         let interval = self.node.config.cluster.broker_heartbeat_interval;
         let mut commits = self.raft.commits();
@@ -167,36 +171,44 @@ impl<E: Env> Membership<E> {
             image.cluster.brokers.values().filter(|other| other.in_controlled_shutdown).count()
         };
         let mut known_count = leaving_count();
-        let (mut is_heard, mut is_fenced) = (true, false);
+        let (mut is_connected, mut is_fenced) = (true, false);
         loop {
             let another_leaves = commits.wait_for(|_| {
                 let before = std::mem::replace(&mut known_count, leaving_count());
                 known_count > before
             });
             env::timeout(&self.node.env, interval, another_leaves).await;
-            // One that is not answered must not keep the next one from another controller.
-            let answer = env::timeout(&self.node.env, interval, self.heartbeat()).await;
-            let was_heard = std::mem::replace(&mut is_heard, matches!(answer, Some(Ok(_))));
-            match answer {
+            // A heartbeat without a response must not block the next one, which may go to another controller.
+            let result = env::timeout(&self.node.env, interval, self.heartbeat()).await;
+            let was_connected = std::mem::replace(&mut is_connected, matches!(result, Some(Ok(_))));
+            match result {
                 Some(Ok(response)) => {
-                    if !was_heard {
-                        tracing::info!("an active controller answers again");
+                    if !was_connected {
+                        tracing::info!("heartbeats to the active controller succeed again");
                     }
                     let is_leaving = self.is_leaving.load(Ordering::Acquire);
                     let was_fenced = std::mem::replace(&mut is_fenced, response.is_fenced && !is_leaving);
                     if is_fenced && !was_fenced {
-                        tracing::warn!("the controller has fenced this broker");
+                        tracing::warn!(
+                            "the controller has fenced this broker; it leads no partitions until its heartbeats unfence it"
+                        );
                     }
                 }
-                Some(Err(error)) if was_heard => tracing::warn!(%error, "no active controller answers"),
-                None if was_heard => tracing::warn!(waited = ?interval, "no active controller answers"),
+                Some(Err(error)) if was_connected => {
+                    tracing::warn!(%error,
+                        "failed to send a heartbeat to the active controller; retrying. Check the controller quorum")
+                }
+                None if was_connected => {
+                    tracing::warn!(waited = ?interval,
+                        "heartbeat to the active controller timed out; retrying. Check the controller quorum")
+                }
                 _ => {}
             }
         }
     }
 
-    /// Leaves the cluster: after this nobody is told that this node leads anything. Where nobody lets it go, it asks as long
-    /// as a controller would wait for a silent broker.
+    /// Requests a controlled shutdown, after which this broker leads no partitions. Gives up after the broker session
+    /// timeout.
     pub(super) async fn leave(&self) -> Result<(), RecordError> {
         self.is_leaving.store(true, Ordering::Release);
         if !self.node.config.has_role(ListenerRole::Broker) {
@@ -204,24 +216,24 @@ impl<E: Env> Membership<E> {
         }
         let end = self.node.env.now() + self.node.config.cluster.broker_session_timeout;
         loop {
-            let is_over = self.node.env.now() >= end;
+            let has_timed_out = self.node.env.now() >= end;
             match self.heartbeat().await {
-                Ok(response) if response.should_shut_down || is_over => return Ok(()),
-                Err(error) if !error.is_absence() || is_over => return Err(error),
-                _ => self.node.env.sleep(RETRY).await,
+                Ok(response) if response.should_shut_down || has_timed_out => return Ok(()),
+                Err(error) if !error.is_absence() || has_timed_out => return Err(error),
+                _ => self.node.env.sleep(RETRY_BACKOFF).await,
             }
         }
     }
 
-    /// Tells the active controller that this broker is there, or that it wants to leave.
+    /// Sends one heartbeat, which also requests the controlled shutdown once that has begun.
     pub(super) async fn heartbeat(&self) -> Result<wire::BrokerHeartbeatResponse, RecordError> {
         let request = BrokerHeartbeatRequest {
             broker_id: self.node.config.node_id.0,
             broker_epoch: self.node.epoch().0,
-            // What was answered is acted on, and nothing was decided since that this node waits for.
+            // The node has applied all metadata up to its committed offset.
             current_metadata_offset: self.raft.committed_offset().plus(-1).0,
             want_shut_down: self.is_leaving.load(Ordering::Acquire),
-            cordoned_log_dirs: self.untold_cordon(),
+            cordoned_log_dirs: self.unreported_cordoned_dirs(),
             ..BrokerHeartbeatRequest::default()
         };
         let decide = |context: &controller::Context<'_>| {
@@ -231,13 +243,13 @@ impl<E: Env> Membership<E> {
         from_active(response.error_code, response)
     }
 
-    /// The cordoned directories, as long as the registration says otherwise.
-    fn untold_cordon(&self) -> Option<Vec<Uuid>> {
+    /// The cordoned directories, if they differ from the registration.
+    fn unreported_cordoned_dirs(&self) -> Option<Vec<Uuid>> {
         let cordoned = self.logs.dirs.all.iter().filter(|dir| self.logs.is_cordoned(dir));
         let cordoned: Vec<Uuid> = cordoned.map(|dir| dir.log_dir.directory_id()).collect();
         let image = self.metadata.image();
-        let told = image.cluster.brokers.get(&self.node.config.node_id)?.cordoned_log_dirs.as_deref();
-        (told.unwrap_or_default() != cordoned).then_some(cordoned)
+        let reported = image.cluster.brokers.get(&self.node.config.node_id)?.cordoned_log_dirs.as_deref();
+        (reported.unwrap_or_default() != cordoned).then_some(cordoned)
     }
 
     fn check_registered(&self, error_code: i16) -> Result<(), StartError> {
@@ -259,7 +271,7 @@ impl<E: Env> Membership<E> {
     }
 }
 
-/// Whoever was asked may have lost the lead before the request came.
+/// Maps `NOT_CONTROLLER` to an error: the controller may have lost its leadership before the request arrived.
 fn from_active<T>(error_code: i16, response: T) -> Result<T, RecordError> {
     match ErrorCode::from_code(error_code) {
         ErrorCode::NotController => Err(RecordError::NotLeader),

@@ -8,7 +8,7 @@ use env::Env;
 use super::Node;
 
 /// How long a controlled shutdown may take. The metadata log may be waiting for free disk space.
-const LEAVE_LIMIT: Duration = Duration::from_secs(10);
+const CONTROLLED_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl<E: Env> Node<E> {
     /// Hands over the leaderships and closes everything. Returns `false` if something could not be closed; the next start then
@@ -26,7 +26,7 @@ impl<E: Env> Node<E> {
         if let Some(broker) = &self.broker {
             broker.coordinators.stop().await;
         }
-        self.context.end_tasks();
+        self.context.cancel_tasks();
         // Waits for the logs that are being opened, so that they are closed too.
         drop(self.logs.unopened.hold().await);
         if let Some(broker) = &self.broker {
@@ -52,7 +52,7 @@ impl<E: Env> Node<E> {
 
     /// Returns whether the shutdown still counts as clean.
     async fn leave_cluster(&self) -> bool {
-        match env::timeout(&self.context.env, LEAVE_LIMIT, self.membership.leave()).await {
+        match env::timeout(&self.context.env, CONTROLLED_SHUTDOWN_TIMEOUT, self.membership.leave()).await {
             Some(Ok(())) => true,
             Some(Err(error)) if error.is_absence() => {
                 tracing::info!(%error, "stopping without a controlled shutdown: there is no active controller, as when all nodes stop");
@@ -63,7 +63,7 @@ impl<E: Env> Node<E> {
                 false
             }
             None => {
-                tracing::warn!(limit = ?LEAVE_LIMIT,
+                tracing::warn!(limit = ?CONTROLLED_SHUTDOWN_TIMEOUT,
                     "controlled shutdown timed out waiting for the metadata log; stopping anyway, and the next start recovers all logs");
                 false
             }

@@ -1,8 +1,7 @@
-//! The checkpoint files of a log directory: offsets of each partition, by its name.
+//! The checkpoint files of a log directory, which store offsets by topic name and partition.
 //!
-//! A topic that is deleted and created again has the name of the old one, and none of its offsets. So
-//! [`Checkpoints::forget`] goes before a new log: once it has returned, no start of the node finds an offset of an older
-//! log of that name, whatever becomes of this one.
+//! A topic that is deleted and created again must not inherit the old one's offsets. So [`Checkpoints::forget`] runs
+//! before a log is created: once it has returned, no restart finds an offset of an older log with that name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,41 +10,41 @@ use model::{Offset, TopicPartition};
 use storage::{Log, LogCheckpoint, LogDir, OffsetCheckpoint, StorageError};
 use tokio::sync::Mutex;
 
-use super::boot::Checkpointed;
+use super::shutdown_state::Checkpointed;
 use super::{Directory, LogManager, LogOwner};
 
-/// Offsets of partitions, as one file has them.
+/// The contents of one checkpoint file.
 pub(crate) type Offsets = BTreeMap<TopicPartition, Offset>;
 
-/// See the module.
+/// The four checkpoint files of one log directory.
 pub(crate) struct Checkpoints {
-    files: [(OffsetCheckpoint, Mutex<Written>); 4],
+    files: [(OffsetCheckpoint, Mutex<CheckpointFile>); 4],
 }
 
-/// What a file may say.
-struct Written {
+/// The offsets that a file may contain.
+struct CheckpointFile {
     offsets: Offsets,
-    /// Whether it says just that; a write that failed may have happened or not.
+    /// Whether the file contains exactly these. A failed write may or may not have taken effect.
     is_certain: bool,
 }
 
 impl Checkpoints {
     /// The files as the last shutdown left them.
-    pub(crate) fn new(boot: &Checkpointed) -> Self {
+    pub(crate) fn new(shutdown_state: &Checkpointed) -> Self {
         let file = |which, offsets: &Offsets| {
-            (which, Mutex::new(Written { offsets: offsets.clone(), is_certain: false }))
+            (which, Mutex::new(CheckpointFile { offsets: offsets.clone(), is_certain: false }))
         };
         Self {
             files: [
-                file(OffsetCheckpoint::RecoveryPoint, &boot.recovery_points),
-                file(OffsetCheckpoint::LogStart, &boot.log_starts),
-                file(OffsetCheckpoint::HighWatermark, &boot.high_watermarks),
-                file(OffsetCheckpoint::Cleaner, &boot.first_dirty_offsets),
+                file(OffsetCheckpoint::RecoveryPoint, &shutdown_state.recovery_points),
+                file(OffsetCheckpoint::LogStart, &shutdown_state.log_starts),
+                file(OffsetCheckpoint::HighWatermark, &shutdown_state.high_watermarks),
+                file(OffsetCheckpoint::Cleaner, &shutdown_state.first_dirty_offsets),
             ],
         }
     }
 
-    /// Replaces a file by what `offsets` makes of its contents, if that is anything new.
+    /// Replaces a file with the result of `offsets` on its contents, unless nothing changes.
     pub(crate) async fn write<E: Env>(
         &self,
         log_dir: &LogDir<E>,
@@ -53,7 +52,7 @@ impl Checkpoints {
         offsets: impl FnOnce(&Offsets) -> Offsets,
     ) -> Result<(), StorageError> {
         let file = self.files.iter().find(|(kind, _)| *kind == which);
-        let (_, file) = file.expect("all files are kept here");
+        let (_, file) = file.expect("every kind of checkpoint has a file");
         let mut written = file.lock().await;
         let offsets = offsets(&written.offsets);
         if written.is_certain && written.offsets == offsets {
@@ -62,7 +61,7 @@ impl Checkpoints {
         written.replace(log_dir, which, offsets).await
     }
 
-    /// Takes partitions out of all files that say something of them: the offset 0 is as good as none.
+    /// Removes partitions from all files that have a non-zero offset for them.
     pub(crate) async fn forget<E: Env>(
         &self,
         log_dir: &LogDir<E>,
@@ -70,8 +69,8 @@ impl Checkpoints {
     ) -> Result<(), StorageError> {
         for (which, file) in &self.files {
             let mut written = file.lock().await;
-            let says_something = |at| written.offsets.get(at).is_some_and(|offset| *offset > Offset(0));
-            if partitions.iter().any(says_something) {
+            let has_offset = |at| written.offsets.get(at).is_some_and(|offset| *offset > Offset(0));
+            if partitions.iter().any(has_offset) {
                 let mut offsets = written.offsets.clone();
                 offsets.retain(|at, _| !partitions.contains(at));
                 written.replace(log_dir, *which, offsets).await?;
@@ -81,7 +80,7 @@ impl Checkpoints {
     }
 }
 
-impl Written {
+impl CheckpointFile {
     async fn replace<E: Env>(
         &mut self,
         log_dir: &LogDir<E>,
@@ -97,15 +96,15 @@ impl Written {
 }
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// Writes what the logs say now, in all directories.
+    /// Writes the logs' current offsets in all directories.
     pub(super) async fn checkpoint(&self, which: OffsetCheckpoint) {
         for dir in &self.dirs.all {
-            // It is in the log, and the next time may be better.
+            // The error is logged, and the next checkpoint retries.
             let _ = self.try_checkpoint(dir, which).await;
         }
     }
 
-    /// The same in one, for who cannot do without.
+    /// Writes the logs' current offsets in one directory, for callers that depend on the result.
     pub(crate) async fn try_checkpoint(
         &self,
         dir: &Directory<E>,
@@ -129,15 +128,18 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         offsets: impl FnOnce() -> Offsets,
     ) -> Result<(), StorageError> {
         let with_unopened = |written: &Offsets| {
-            // Before the partitions: one that is opened in between is listed there before it is taken out here.
+            // Read before the table: a log that is opened meanwhile enters the table before it leaves this list.
             let unopened = self.unopened.all().into_iter();
-            let mut kept: Offsets =
+            let mut merged: Offsets =
                 unopened.filter_map(|at| written.get(&at).map(|offset| (at, *offset))).collect();
-            kept.extend(offsets());
-            kept
+            merged.extend(offsets());
+            merged
         };
         let written = dir.checkpoints.write(&dir.log_dir, which, with_unopened).await;
-        written.inspect_err(|error| tracing::warn!(file = which.file_name(), %error, "write checkpoint"))
+        written.inspect_err(|error| {
+            tracing::warn!(file = which.file_name(), %error,
+            "failed to write a checkpoint file; it may have outdated offsets until a later write succeeds");
+        })
     }
 }
 

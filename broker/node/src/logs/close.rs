@@ -31,7 +31,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     partition.with(|log| (log_dirs.naming(log).collect::<Vec<_>>(), log.checkpoint()));
                 let at = (partition.at().clone(), dirs);
                 let mut partition = partition;
-                // A request that is being answered may hold it a moment longer.
+                // A request in progress may hold the partition a moment longer.
                 for _ in 0..RELEASE_ATTEMPTS {
                     match Arc::try_unwrap(partition) {
                         Ok(partition) => return (at, checkpoint, Some(partition.into_log().close().await)),
@@ -45,16 +45,18 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let closed: Vec<_> = closing.buffer_unordered(CLOSE_CONCURRENCY).collect().await;
         let mut checkpoints = vec![Vec::new(); self.dirs.all.len()];
         for ((at, dirs), checkpoint, closed) in closed {
-            // One that was not closed keeps what it had: without it, the next start would find deleted records again.
+            // A log that was not closed keeps its offsets. Without them, deleted records would reappear at the next
+            // start.
             let checkpoint = match closed {
                 Some(Ok(checkpoint)) => checkpoint,
                 Some(Err(error)) => {
-                    tracing::error!(partition = %at, %error, "close log");
+                    tracing::error!(partition = %at, %error, "failed to close the log; the next start recovers all logs");
                     is_clean = false;
                     checkpoint
                 }
                 None => {
-                    tracing::warn!(partition = %at, "log is still in use");
+                    tracing::warn!(partition = %at,
+                        "failed to close the log because it is still in use; the next start recovers all logs");
                     is_clean = false;
                     checkpoint
                 }

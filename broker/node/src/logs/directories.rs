@@ -1,6 +1,7 @@
-//! The log directories of a node (`log.dirs`), and which of them a log is in. The first one has the metadata too.
+//! The log directories of a node (`log.dirs`), and the placement of logs in them. The first also has the metadata log.
 //!
-//! A new log goes where it was asked for, else to the directory with the fewest. Logs [move](crate::logs::relocation) when asked to.
+//! A new log is placed in the directory that was requested for it, or else in the one with the fewest logs. Logs
+//! [move](crate::logs::relocation) only on request.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,28 +14,28 @@ use storage::{Log, LogDir, LogDirError, StorageError};
 use tokio::sync::Notify;
 
 use super::checkpoints::Checkpoints;
-use super::{Boot, LogManager, LogOwner, PartitionKey};
+use super::{LogManager, LogOwner, PartitionKey, ShutdownState};
 
-/// One of them.
+/// One log directory.
 pub(crate) struct Directory<E: Env> {
-    /// Which one, in the order of `log.dirs`.
+    /// Its position in `log.dirs`.
     pub(crate) index: usize,
     pub(crate) log_dir: LogDir<E>,
     pub(super) checkpoints: Checkpoints,
 }
 
-/// See the module.
+/// All log directories, and the pending moves between them.
 pub(crate) struct LogDirs<E: Env> {
     pub(crate) all: Vec<Directory<E>>,
-    /// Where logs shall be that are not there yet, by topic id and partition.
+    /// The directories that AlterReplicaLogDirs has requested for logs that are not there yet.
     pub(crate) wanted: Mutex<BTreeMap<PartitionKey, usize>>,
     /// A log may have to move.
     pub(crate) move_due: Notify,
-    /// A log may be elsewhere than the controller believes.
+    /// Notified when a log may be in another directory than the metadata says.
     pub(crate) report_due: Notify,
 }
 
-/// Locks the directories of a node, and ends what a crash has left of a move between them.
+/// Locks the directories of a node, and cleans up after moves between them that a crash interrupted.
 pub(crate) async fn lock_directories<E: Env>(
     env: &E,
     paths: &[PathBuf],
@@ -50,8 +51,8 @@ pub(crate) async fn lock_directories<E: Env>(
 }
 
 impl<E: Env> LogDirs<E> {
-    pub(crate) fn new(all: Vec<LogDir<E>>, boot: &Boot) -> Self {
-        let all = all.into_iter().zip(&boot.checkpointed).enumerate();
+    pub(crate) fn new(all: Vec<LogDir<E>>, shutdown_state: &ShutdownState) -> Self {
+        let all = all.into_iter().zip(&shutdown_state.checkpointed).enumerate();
         let all = all.map(|(index, (log_dir, checkpointed))| Directory {
             index,
             log_dir,
@@ -61,47 +62,47 @@ impl<E: Env> LogDirs<E> {
         Self { all: all.collect(), wanted, move_due, report_due }
     }
 
-    /// The one that a log is in.
+    /// The directory that a log is in.
     pub(crate) fn of(&self, log: &Log<E>) -> &Directory<E> {
         let found = self.all.iter().find(|dir| log.dir().parent() == Some(dir.log_dir.path()));
         found.expect("a log is in a log directory")
     }
 
-    /// The one that a log moves to.
-    pub(crate) fn ahead_of(&self, log: &Log<E>) -> Option<&Directory<E>> {
+    /// The directory that a log is being moved to.
+    pub(crate) fn future_of(&self, log: &Log<E>) -> Option<&Directory<E>> {
         let future = log.future()?;
         self.all.iter().find(|dir| dir.log_dir.path() == future.log_dir)
     }
 
-    /// Those whose checkpoints name a log: a start may find it in either.
+    /// The indexes of the directories whose checkpoints must list a log. During a move, a restart may find it in either.
     pub(crate) fn naming(&self, log: &Log<E>) -> impl Iterator<Item = usize> + use<E> {
-        std::iter::once(self.of(log).index).chain(self.ahead_of(log).map(|dir| dir.index))
+        std::iter::once(self.of(log).index).chain(self.future_of(log).map(|dir| dir.index))
     }
 
-    /// Their ids.
+    /// The directory ids.
     pub(crate) fn ids(&self) -> Vec<Uuid> {
         self.all.iter().map(|dir| dir.log_dir.directory_id()).collect()
     }
 }
 
-/// Finds the directories of logs that are opened together.
-pub(crate) struct Placer {
-    /// How many logs each has; counted when it matters first.
+/// Chooses the directories of logs that are opened together.
+pub(crate) struct LogPlacement {
+    /// The number of logs in each directory, counted on first use.
     counts: Mutex<Option<Vec<usize>>>,
 }
 
-impl Placer {
+impl LogPlacement {
     pub(crate) fn new() -> Self {
         Self { counts: Mutex::new(None) }
     }
 
-    /// The directory that has files of a partition, or else shall have them. `believed` is where the controller thinks it is: a
-    /// log without records has no files to say so.
+    /// The directory that has a partition's files, or else should get them. `assigned` is its directory in the metadata,
+    /// which is needed because an empty log has no files.
     pub(super) async fn place<'a, E: Env, P: LogOwner<E>>(
         &self,
         logs: &'a LogManager<E, P>,
         (at, topic_id): (&TopicPartition, Uuid),
-        believed: Option<Uuid>,
+        assigned: Option<Uuid>,
     ) -> Result<&'a Directory<E>, StorageError> {
         let all = &logs.dirs.all;
         if let [only] = &all[..] {
@@ -124,8 +125,8 @@ impl Placer {
         let dir = found.unwrap_or_else(|| {
             let wanted = logs.dirs.wanted.lock().get(&(topic_id, at.partition.0)).copied();
             let best = all.iter().min_by_key(|dir| {
-                let is_believed = believed == Some(dir.log_dir.directory_id());
-                (logs.is_cordoned(dir), wanted != Some(dir.index), !is_believed, counts[dir.index])
+                let is_assigned = assigned == Some(dir.log_dir.directory_id());
+                (logs.is_cordoned(dir), wanted != Some(dir.index), !is_assigned, counts[dir.index])
             });
             best.expect("a node has a log directory")
         });
@@ -135,13 +136,13 @@ impl Placer {
 }
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// Whether `cordoned.log.dirs` names a directory, and the metadata can say so: then no new partitions are placed in it
-    /// (KIP-1066).
+    /// Whether `cordoned.log.dirs` lists a directory and the metadata version supports it. A cordoned directory gets no
+    /// new partitions (KIP-1066).
     pub(crate) fn is_cordoned(&self, dir: &Directory<E>) -> bool {
         let image = self.metadata.image();
-        let named = self.node.configs(&image).effective_broker("cordoned.log.dirs");
-        let Some(ConfigValue::List(named)) = named else { return false };
-        named.iter().any(|named| named == "*" || Path::new(named) == dir.log_dir.path())
+        let cordoned = self.node.configs(&image).effective_broker("cordoned.log.dirs");
+        let Some(ConfigValue::List(cordoned)) = cordoned else { return false };
+        cordoned.iter().any(|cordoned| cordoned == "*" || Path::new(cordoned) == dir.log_dir.path())
             && image.features.metadata_version().is_some_and(|version| version.has_cordoned_log_dirs())
     }
 }

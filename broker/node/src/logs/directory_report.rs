@@ -1,5 +1,6 @@
-//! Tells the controller where replicas are (AssignReplicasToDirs, KIP-858): it does not know where a broker has several log
-//! directories or came back with another disk, and lets nobody lead from a directory that is gone.
+//! Reports the log directory of each replica to the controller (AssignReplicasToDirs, KIP-858). The controller cannot
+//! know it if a broker has several directories or returns with another disk, and it elects no leader in an offline
+//! directory.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,40 +16,44 @@ use wire::assign_replicas_to_dirs_request::{DirectoryData, PartitionData, TopicD
 use super::{LogManager, LogOwner};
 use crate::raft::ControllerChannel;
 
-/// How often it is looked for replicas that the controller believes elsewhere.
+/// How often to check for replicas whose directory differs from the metadata.
 const INTERVAL: Duration = Duration::from_secs(10);
-/// How many are in one request.
+/// The maximum number of partitions in one request.
 const PARTITION_COUNT_MAX: usize = 2000;
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// Goes on until the node ends.
+    /// Runs until the node stops.
     pub(crate) async fn report_directories(self: Arc<Self>, channel: Arc<ControllerChannel<E>>) {
-        // Whoever is refused keeps nobody else waiting.
-        let mut asked = None;
+        // Each request continues after the previous one, so that rejected partitions do not block the others.
+        let mut cursor = None;
         loop {
-            let misplaced = self.misplaced_replicas(asked.as_ref());
-            asked = (misplaced.len() == PARTITION_COUNT_MAX)
+            let misplaced = self.misplaced_replicas(cursor.as_ref());
+            cursor = (misplaced.len() == PARTITION_COUNT_MAX)
                 .then(|| misplaced[PARTITION_COUNT_MAX - 1].at().clone());
             if !misplaced.is_empty() {
                 let request = self.assign_request(&misplaced);
                 let decide =
                     |context: &controller::Context<'_>| decide_assign_replicas_to_dirs(context, &request);
                 match channel.request(&request, decide).await {
-                    Ok(response) => tracing::debug!(?response, "told the controller where replicas are"),
-                    Err(error) => tracing::debug!(%error, "tell the controller where replicas are"),
+                    Ok(response) => {
+                        tracing::debug!(?response, "reported replica directories to the controller")
+                    }
+                    Err(error) => {
+                        tracing::debug!(%error, "failed to report replica directories to the controller")
+                    }
                 }
             }
-            if asked.is_none() {
+            if cursor.is_none() {
                 env::timeout(&self.node.env, INTERVAL, self.dirs.report_due.notified()).await;
             }
         }
     }
 
-    /// Replicas here that the controller believes in another directory, in order, from behind `after` on.
+    /// The next replicas after `after` whose directory differs from the metadata, in order.
     fn misplaced_replicas(&self, after: Option<&TopicPartition>) -> Vec<Arc<P>> {
         let image = self.metadata.image();
         let versions = image.features.metadata_version().map(MetadataVersion::record_versions);
-        // Before that, directories are in no record.
+        // Older metadata versions do not record directories.
         if versions.is_none_or(|versions| versions.partition_change == 0) {
             return Vec::new();
         }
@@ -61,8 +66,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             known.is_some_and(|known| known != self.directory_of(partition))
         };
         let all = self.table.all().into_iter();
-        let behind = all.skip_while(|partition| after.is_some_and(|after| partition.at() <= after));
-        behind.filter(is_misplaced).take(PARTITION_COUNT_MAX).collect()
+        let remaining = all.skip_while(|partition| after.is_some_and(|after| partition.at() <= after));
+        remaining.filter(is_misplaced).take(PARTITION_COUNT_MAX).collect()
     }
 
     fn directory_of(&self, partition: &P) -> Uuid {

@@ -1,5 +1,5 @@
-//! Disk errors. A failed write or fsync stops the node, even if it has other log directories; a full disk or a lack of file
-//! handles is waited out. A segment that is corrupt or unreadable is queued for repair.
+//! Disk errors. A failed write or fsync stops the node, even if it has other log directories. Operations that fail for
+//! lack of disk space or file descriptors can be retried. A segment that is corrupt or unreadable is queued for repair.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,18 +17,18 @@ use crate::context::NodeContext;
 /// Collects the disk errors of a node, and decides which of them stop it.
 pub(crate) struct DiskFailures<E: Env> {
     node: Arc<NodeContext<E>>,
-    /// How often the disk refused what it may take later.
+    /// The number of transient errors so far.
     transient_count: AtomicU64,
-    damaged: Mutex<BTreeSet<DamagedLog>>,
-    /// There is another damaged log.
-    pub(crate) damage: Notify,
+    corrupt: Mutex<BTreeSet<CorruptSegment>>,
+    /// Notified when a repair is due.
+    pub(crate) repair_due: Notify,
     /// Whether failed repairs are to be retried without waiting for their backoff.
     pub(crate) retries_repairs: AtomicBool,
 }
 
 /// A damaged segment of a partition.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct DamagedLog {
+pub(crate) struct CorruptSegment {
     pub(crate) at: TopicPartition,
     /// The segment's base offset.
     pub(crate) segment: Offset,
@@ -36,11 +36,11 @@ pub(crate) struct DamagedLog {
 
 impl<E: Env> DiskFailures<E> {
     pub(super) fn new(node: Arc<NodeContext<E>>) -> Self {
-        let (transient_count, damaged, damage, retries_repairs) = Default::default();
-        Self { node, transient_count, damaged, damage, retries_repairs }
+        let (transient_count, corrupt, repair_due, retries_repairs) = Default::default();
+        Self { node, transient_count, corrupt, repair_due, retries_repairs }
     }
 
-    /// The one place that turns a failed disk into an offline log directory.
+    /// Handles a storage error. This is the only place that takes a log directory offline.
     pub(crate) fn storage_failed(&self, at: &TopicPartition, error: &StorageError) {
         if let Some(segment) = error.unreadable_segment() {
             return self.segment_failed(at, segment, error);
@@ -50,13 +50,14 @@ impl<E: Env> DiskFailures<E> {
         }
         if error.is_transient() {
             let count = self.transient_count.fetch_add(1, Ordering::Relaxed) + 1;
-            // Clients try again and again; ever fewer lines say so.
+            // Clients keep retrying, so log at exponentially growing intervals.
             if count.is_power_of_two() {
-                tracing::warn!(partition = %at, %error, count, "failed to write to the log directory, which may be full; clients get a retriable error");
+                tracing::warn!(partition = %at, %error, count,
+                    "failed to write to the log directory, which may be full; clients get a retriable error");
             }
             return;
         }
-        tracing::error!(partition = %at, %error, "log directory failed");
+        tracing::error!(partition = %at, %error, "log directory failed; stopping the node. Check the disk");
         self.node.metrics.offline_log_dirs.set(1);
         let dir = self
             .node
@@ -77,14 +78,14 @@ impl<E: Env> DiskFailures<E> {
         }
     }
 
-    /// Takes note of why a log was not flushed; one whose topic is gone failed nobody.
+    /// Reports a failed log operation, if the disk caused it.
     pub(crate) fn log_failed(&self, at: &TopicPartition, error: &LogError) {
         if let LogError::Storage(error) = error {
             self.storage_failed(at, error);
         }
     }
 
-    /// Takes note of why a log could not be read.
+    /// Reports a failed read, if the disk or corruption caused it.
     pub(crate) fn read_failed(&self, at: &TopicPartition, error: &ReadError) {
         match error {
             ReadError::Storage(error) => self.storage_failed(at, error),
@@ -103,32 +104,35 @@ impl<E: Env> DiskFailures<E> {
     }
 
     fn segment_failed(&self, at: &TopicPartition, segment: Offset, error: &dyn std::fmt::Display) {
-        let mut damaged = self.damaged.lock();
+        let mut corrupt = self.corrupt.lock();
         // Clients retry, and one line is enough.
-        if damaged.insert(DamagedLog { at: at.clone(), segment }) {
-            self.node.metrics.corrupt_segments.set(damaged.len() as i64);
+        if corrupt.insert(CorruptSegment { at: at.clone(), segment }) {
+            self.node.metrics.corrupt_segments.set(corrupt.len() as i64);
             tracing::error!(partition = %at, segment = segment.0, %error, "failed to read segment; repairing it");
-            self.damage.notify_one();
+            self.repair_due.notify_one();
         }
     }
 
     /// Makes failed repairs run again at once.
     pub(crate) fn retry_repairs(&self) {
-        if !self.damaged.lock().is_empty() {
+        if !self.corrupt.lock().is_empty() {
             self.retries_repairs.store(true, Ordering::Relaxed);
-            self.damage.notify_one();
+            self.repair_due.notify_one();
         }
     }
 
-    /// Some damaged log that `is_wanted`.
-    pub(crate) fn damaged_log(&self, is_wanted: impl Fn(&DamagedLog) -> bool) -> Option<DamagedLog> {
-        self.damaged.lock().iter().find(|log| is_wanted(log)).cloned()
+    /// The first corrupt segment that matches `filter`.
+    pub(crate) fn next_corrupt_segment(
+        &self,
+        filter: impl Fn(&CorruptSegment) -> bool,
+    ) -> Option<CorruptSegment> {
+        self.corrupt.lock().iter().find(|log| filter(log)).cloned()
     }
 
-    /// A log is not damaged any more, or gone.
-    pub(crate) fn mended(&self, log: &DamagedLog) {
-        let mut damaged = self.damaged.lock();
-        damaged.remove(log);
-        self.node.metrics.corrupt_segments.set(damaged.len() as i64);
+    /// Removes a segment that was repaired or deleted from the queue.
+    pub(crate) fn on_repaired(&self, log: &CorruptSegment) {
+        let mut corrupt = self.corrupt.lock();
+        corrupt.remove(log);
+        self.node.metrics.corrupt_segments.set(corrupt.len() as i64);
     }
 }

@@ -43,7 +43,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
-    /// Removes segments that are too old or too many.
+    /// Deletes the segments that exceed the retention time or size.
     async fn apply_retention(&self) {
         for partition in self.table.all() {
             let now = self.node.env.wall_clock();
@@ -55,11 +55,11 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     self.node.spawn("remove-segments", async move {
                         env.sleep(delay).await;
                         if let Err(error) = removal.purge(env.disk()).await {
-                            tracing::warn!(%error, "remove old segments; tried again at the next start");
+                            tracing::warn!(%error, "failed to delete expired segment files; retrying at the next start");
                         }
                     });
                 }
-                // None, where its topic was deleted a moment ago.
+                // Not reported if the topic has just been deleted.
                 Err(error) => self.failures.read_failed(partition.at(), &error),
             }
         }

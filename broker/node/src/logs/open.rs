@@ -1,4 +1,4 @@
-//! Opening a log: placing it in a directory, recovering it, and what happens when that fails.
+//! Opening a log: choosing its directory, recovering it, and handling failures.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,14 +13,14 @@ use storage::{
     read_partition_metadata, write_partition_metadata,
 };
 
-use super::boot::Checkpointed;
 use super::checkpoints::Offsets;
-use super::{Boot, LogManager, LogOwner, Placer};
+use super::shutdown_state::Checkpointed;
+use super::{LogManager, LogOwner, LogPlacement, ShutdownState};
 use crate::context::spawn_detached;
 
 /// How many logs are created at once.
 const CREATE_CONCURRENCY: usize = 16;
-/// How long a log that could not be read is left alone: each attempt may recover it again.
+/// The backoff for a log that could not be read. Each attempt may repeat its recovery.
 const UNREADABLE_RETRY: Duration = Duration::from_secs(10);
 
 /// A partition to open.
@@ -29,7 +29,7 @@ pub(crate) struct Opening {
     pub(crate) index: PartitionIndex,
     pub(crate) registration: Arc<PartitionRegistration>,
     pub(crate) config: Arc<LogConfig>,
-    pub(crate) boot: Arc<Boot>,
+    pub(crate) shutdown_state: Arc<ShutdownState>,
 }
 
 /// Why a log could not be opened.
@@ -48,7 +48,7 @@ impl From<StorageError> for OpenFailure {
 }
 
 impl OpenFailure {
-    /// Whether the same may succeed later.
+    /// Whether a retry may succeed.
     fn is_transient(&self) -> bool {
         match self {
             OpenFailure::Log(OpenError::Storage(error)) | OpenFailure::File(FileError::Storage(error)) => {
@@ -63,12 +63,12 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Opens a log and adds its new owner to the table. After a failure the log is listed as unopened, or the node stops.
     pub(crate) async fn open(
         &self,
-        placer: &Placer,
+        placement: &LogPlacement,
         opening: &Opening,
         new_owner: impl FnOnce(TopicPartition, Log<E>) -> P,
     ) -> Option<Arc<P>> {
         let at = TopicPartition::new(&*opening.topic.name, opening.index);
-        match self.open_log(placer, &at, opening).await {
+        match self.open_log(placement, &at, opening).await {
             Ok(log) => {
                 let partition = Arc::new(new_owner(at.clone(), log));
                 self.table.insert(at, opening.topic.id, Arc::clone(&partition));
@@ -84,27 +84,29 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
     async fn open_log(
         &self,
-        placer: &Placer,
+        placement: &LogPlacement,
         at: &TopicPartition,
         opening: &Opening,
     ) -> Result<Log<E>, OpenFailure> {
-        let believed = opening.registration.directory_of(self.node.config.node_id);
-        let home = placer.place(self, (at, opening.topic.id), believed).await?;
+        let assigned = opening.registration.directory_of(self.node.config.node_id);
+        let home = placement.place(self, (at, opening.topic.id), assigned).await?;
         let dir = home.log_dir.partition_path(at);
         let on_disk = read_partition_metadata(&self.node.env, &dir).await?;
-        let is_of_another = on_disk.is_some_and(|id| id != opening.topic.id);
-        mistakes::inject!(NewTopicTakesAnOldLog => let is_of_another = false);
-        if is_of_another {
-            // A topic of that name that was deleted and created again while this node was down.
+        let is_other_topic = on_disk.is_some_and(|id| id != opening.topic.id);
+        mistakes::inject!(NewTopicTakesAnOldLog => let is_other_topic = false);
+        if is_other_topic {
+            // The topic was deleted and created again while this node was down.
             let retired =
                 home.log_dir.retire(at, PartitionDirState::Stray).await.map_err(|error| error.source)?;
-            tracing::warn!(partition = %at, dir = %retired.name, "set aside the log of another topic of this name");
+            tracing::warn!(partition = %at, dir = %retired.name,
+                "found the log of an earlier topic with the same name; renamed it as a stray and starting an empty log. \
+                Delete the stray directory if it is not needed");
         }
         let is_known = on_disk == Some(opening.topic.id);
         if !is_known {
             home.checkpoints.forget(&home.log_dir, &BTreeSet::from([at.clone()])).await?;
         }
-        let checkpointed = opening.boot.checkpointed.get(home.index).filter(|_| is_known);
+        let checkpointed = opening.shutdown_state.checkpointed.get(home.index).filter(|_| is_known);
         let offset = |of: fn(&Checkpointed) -> &Offsets| {
             checkpointed.and_then(|checkpointed| of(checkpointed).get(at)).copied().unwrap_or_default()
         };
@@ -113,7 +115,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             files: Arc::clone(&self.files),
             dir: dir.clone(),
             config: Arc::clone(&opening.config),
-            is_clean: opening.boot.is_clean,
+            is_clean: opening.shutdown_state.is_clean,
             recovery_point: offset(|of| &of.recovery_points),
             log_start_offset: offset(|of| &of.log_starts),
             high_watermark: offset(|of| &of.high_watermarks),
@@ -131,25 +133,27 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     async fn open_failed(&self, at: &TopicPartition, opening: &Opening, failure: OpenFailure) {
         match failure {
             reason if reason.is_transient() => {
-                if !self.unopened.insert(at, opening.topic.id, &opening.boot) {
-                    tracing::warn!(partition = %at, %reason, "the log is opened once there is room, or a file handle");
+                if !self.unopened.insert(at, opening.topic.id, &opening.shutdown_state) {
+                    tracing::warn!(partition = %at, %reason,
+                        "failed to open the log for lack of disk space or file descriptors; this replica is offline until \
+                        a retry succeeds");
                 }
             }
             OpenFailure::Log(OpenError::Storage(error)) | OpenFailure::File(FileError::Storage(error))
                 if error.is_unreadable() =>
             {
-                let is_retry = self.unopened.insert(at, opening.topic.id, &opening.boot);
+                let is_retry = self.unopened.insert(at, opening.topic.id, &opening.shutdown_state);
                 if is_retry && self.is_redundant(&opening.registration) {
                     return self.set_unreadable_aside(at, &error).await;
                 }
                 self.unopened.delay_retry(at, self.node.env.now() + UNREADABLE_RETRY);
                 tracing::error!(partition = %at, %error,
-                "failed to open the log; this replica is offline and retries. It is replicated anew once another broker \
+                "failed to open the log; this replica is offline until a retry succeeds. It is rebuilt once another broker \
                  leads the partition. If there is none, restore the file or move it out of the directory; see \
                  docs/operations/repair-corrupt-records.md");
             }
             reason => {
-                tracing::error!(partition = %at, %reason, "open log");
+                tracing::error!(partition = %at, %reason, "failed to open the log; stopping the node");
                 self.node.fail(format!("log of {at} cannot be opened: {reason}"));
             }
         }
@@ -176,8 +180,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
-    /// Creates the files of logs that have none, several at once: each waits for the disk. What fails here fails again for
-    /// who appends.
+    /// Creates the files of logs that have none, concurrently because each waits for the disk. Errors are ignored here:
+    /// the next append gets them again.
     pub(crate) async fn create_logs(&self, mut partitions: Vec<Arc<P>>) {
         partitions.retain(|partition| !partition.with(|log| log.has_files()));
         let creating = partitions.into_iter().map(|partition| {

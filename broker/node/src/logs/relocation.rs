@@ -1,7 +1,8 @@
 //! The task that moves logs between the node's directories, one at a time (KIP-113).
 //!
-//! It copies `replica.alter.log.dirs.io.max.bytes.per.second` at most, and twice as much in each further round that it needs
-//! for what was written meanwhile: a move ends however busy its partition is. One that fails for want of room is given up.
+//! The copy is throttled to `replica.alter.log.dirs.io.max.bytes.per.second`. The rate doubles with each further round
+//! that catches up with new appends, so that a move finishes however busy its partition is. A move is aborted if the disk
+//! is full.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,11 +15,11 @@ use super::{LogManager, LogOwner, create_files};
 use crate::context::spawn_detached;
 
 const RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
-/// How often a move that waits looks whether it is still wanted, and how fast.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a throttled move checks whether it was cancelled or the rate has changed.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// Goes on until the node ends.
+    /// Runs until the node stops.
     pub(super) async fn move_logs(self: Arc<Self>) {
         loop {
             let Some((partition, to)) = self.next_move() else {
@@ -28,7 +29,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             match self.move_log(&partition, to).await {
                 Ok(()) | Err(LogError::NotLeader) => {}
                 Err(LogError::Storage(error)) => {
-                    tracing::warn!(partition = %partition.at(), %error, "the log stays in its directory");
+                    tracing::warn!(partition = %partition.at(), %error,
+                        "failed to move the log to another log directory; the move is cancelled");
                     self.failures.storage_failed(partition.at(), &error);
                     self.dirs.wanted.lock().remove(&partition.key());
                 }
@@ -36,12 +38,12 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
-    /// A log that shall be in another directory, and that one. What is asked for in vain, or no longer, is forgotten.
+    /// The next log to move, and its destination. Drops the requests that are fulfilled or whose topic was deleted.
     fn next_move(&self) -> Option<(Arc<P>, usize)> {
         let (image, mut next) = (self.metadata.image(), None);
         self.dirs.wanted.lock().retain(|(topic_id, index), to| {
             let Some(partition) = self.table.by_id(*topic_id, *index) else {
-                // A replica may come.
+                // The replica may be assigned to this broker later.
                 return image.topic_by_id(*topic_id).is_some();
             };
             let is_elsewhere = partition.with(|log| self.dirs.of(log).index) != *to;
@@ -53,7 +55,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         next
     }
 
-    /// Moves a log, as long as that is wanted.
+    /// Moves a log, unless the move is cancelled meanwhile.
     async fn move_log(self: &Arc<Self>, partition: &Arc<P>, to: usize) -> Result<(), LogError> {
         let (from, dir) = (partition.with(|log| self.dirs.of(log).index), &self.dirs.all[to]);
         create_files(&self.node.env, partition).await?;
@@ -62,26 +64,27 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             for which in OffsetCheckpoint::ALL {
                 self.try_checkpoint(dir, which).await?;
             }
-            let goes_on = |size_bytes, round_count| self.pace(partition, to, size_bytes, round_count);
-            relocation.catch_up(&**partition, goes_on).await
+            let throttle = |size_bytes, round_count| self.pace(partition, to, size_bytes, round_count);
+            relocation.catch_up(&**partition, throttle).await
         };
         let caught_up = caught_up.await;
         let (logs, partition) = (Arc::clone(self), Arc::clone(partition));
         spawn_detached(&self.node.env, "move-log", async move {
             let dirs = (&logs.dirs.all[from].log_dir, &logs.dirs.all[to].log_dir);
-            let may = || logs.is_wanted_in(&partition, to) && !logs.node.is_stopping();
+            let may_finish = || logs.is_requested_in(&partition, to) && !logs.node.is_stopping();
             let finished = match caught_up {
-                Ok(true) => relocation.finish(&*partition, dirs, may).await,
+                Ok(true) => relocation.finish(&*partition, dirs, may_finish).await,
                 other => other.map(|_| None),
             };
             match &finished {
                 Ok(Some(old)) => {
-                    tracing::info!(partition = %partition.at(), dir = %dirs.1.path().display(), "moved log");
+                    tracing::info!(partition = %partition.at(), dir = %dirs.1.path().display(),
+                        "moved log to another log directory");
                     logs.dirs.report_due.notify_one();
-                    // Who still reads it has its files open.
+                    // Reads in progress have its files open.
                     logs.remove_later(from, old.clone(), Duration::ZERO);
                 }
-                // Whatever is there, the next start sorts out.
+                // The next start cleans up.
                 Err(LogError::Storage(error)) if !error.is_log_usable => {}
                 _ => logs.remove_later(to, relocation.give_up(&*partition), Duration::ZERO),
             }
@@ -90,24 +93,24 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         .await
     }
 
-    fn is_wanted_in(&self, partition: &P, dir: usize) -> bool {
+    fn is_requested_in(&self, partition: &P, dir: usize) -> bool {
         self.dirs.wanted.lock().get(&partition.key()) == Some(&dir)
     }
 
-    /// Waits as long as it may take to copy so much; whether the log shall still go there.
+    /// Waits as long as the throttle requires for `size_bytes`. Returns whether the move is still requested.
     async fn pace(&self, partition: &P, to: usize, size_bytes: u64, round_count: u32) -> bool {
         let mut left_bytes = size_bytes as f64;
-        while self.is_wanted_in(partition, to) {
+        while self.is_requested_in(partition, to) {
             let bytes_per_second = match self.node.configs(&self.metadata.image()).effective_broker(RATE) {
                 Some(ConfigValue::Long(rate)) => rate.max(1) as f64 * f64::from(round_count).exp2(),
                 _ => f64::MAX,
             };
             let seconds = left_bytes / bytes_per_second;
-            let wait = Duration::from_secs_f64(seconds.min(LOOK_INTERVAL.as_secs_f64()));
+            let wait = Duration::from_secs_f64(seconds.min(CHECK_INTERVAL.as_secs_f64()));
             if !wait.is_zero() {
                 self.node.env.sleep(wait).await;
             }
-            if wait < LOOK_INTERVAL {
+            if wait < CHECK_INTERVAL {
                 return true;
             }
             left_bytes = (left_bytes - bytes_per_second * wait.as_secs_f64()).max(0.0);

@@ -1,4 +1,4 @@
-//! Removing logs: those of deleted topics and reassigned replicas, and strays that a start finds.
+//! Removing logs: those of deleted topics and reassigned replicas, and strays found at startup.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -28,7 +28,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         for (at, home, delay_ms) in &retiring {
             let renamed = match home.log_dir.retire(at, PartitionDirState::Deleted).await {
                 Ok(retired) => Some(retired),
-                // One that was never opened, or never had a record.
+                // The log was never opened, or never had a record.
                 Err(RetireError { source, .. }) if source.source.kind() == io::ErrorKind::NotFound => None,
                 Err(RetireError { source, renamed }) => {
                     self.failures.storage_failed(at, &source);
@@ -39,10 +39,12 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 self.remove_later(home.index, dir, Duration::from_millis(*delay_ms.max(&0) as u64));
             }
         }
-        let gone: BTreeSet<TopicPartition> = retiring.into_iter().map(|(at, ..)| at).collect();
+        let removed: BTreeSet<TopicPartition> = retiring.into_iter().map(|(at, ..)| at).collect();
         for dir in &self.dirs.all {
-            if let Err(error) = dir.checkpoints.forget(&dir.log_dir, &gone).await {
-                tracing::warn!(%error, "take deleted partitions out of the checkpoints; tried again before their names are used");
+            if let Err(error) = dir.checkpoints.forget(&dir.log_dir, &removed).await {
+                tracing::warn!(%error,
+                    "failed to remove deleted partitions from the checkpoint files; retrying before their names are \
+                    reused");
             }
         }
     }
@@ -58,17 +60,22 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         });
     }
 
-    /// Sets aside the logs that the cluster does not assign to this node, and removes those of deleted topics. Moves to this
-    /// directory begin again.
+    /// Renames the logs that are not assigned to this node as strays, and removes those of deleted topics. Restarts
+    /// interrupted moves into this directory.
     pub(crate) async fn set_strays_aside(self: &Arc<Self>, Directory { index, log_dir, .. }: &Directory<E>) {
-        // A log that is being opened has a directory, and nobody knows it yet.
-        let _turn = self.unopened.hold().await;
+        // A log that is being opened has a directory but is not in the table yet.
+        let _exclusive = self.unopened.hold().await;
         let contents = match log_dir.list().await {
             Ok(contents) => contents,
-            Err(error) => return tracing::warn!(%error, "list log directory"),
+            Err(error) => {
+                return tracing::warn!(%error,
+                    "failed to list a log directory; skipping the cleanup of stray and deleted logs until the next \
+                    start");
+            }
         };
         for name in contents.unknown {
-            tracing::warn!(%name, "directory in the log directory that is nobody's");
+            tracing::warn!(log_dir = %log_dir.path().display(), %name,
+                "ignoring a directory whose name is not that of a partition");
         }
         for dir in contents.partitions {
             match dir.state {
@@ -79,17 +86,25 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                         self.remove_later(*index, dir, Duration::ZERO);
                     }
                     // It may be all that is left of a partition.
-                    _ => tracing::warn!(dir = %dir.name, "part of a copy of a log that is not here"),
+                    _ => {
+                        tracing::warn!(dir = %dir.name,
+                            "found an incomplete copy from a move between log directories, but not its source log; keeping \
+                            it because it may have the only remaining records")
+                    }
                 },
                 PartitionDirState::Current
                     if self.table.at(&dir.partition).is_none() && !self.unopened.contains(&dir.partition) =>
                 {
                     match log_dir.retire(&dir.partition, PartitionDirState::Stray).await {
                         Ok(stray) => {
-                            tracing::warn!(partition = %dir.partition, dir = %stray.name, "set aside stray log");
+                            tracing::warn!(partition = %dir.partition, dir = %stray.name,
+                                "found a log that is not assigned to this broker; renamed it as a stray. Delete the \
+                                directory if it is not needed");
                         }
                         Err(error) => {
-                            tracing::warn!(partition = %dir.partition, %error, "set aside stray log")
+                            tracing::warn!(partition = %dir.partition, %error,
+                                "failed to rename a log that is not assigned to this broker as a stray; retrying at the \
+                                next start")
                         }
                     }
                 }

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use model::{PartitionIndex, TopicPartition, Uuid};
 use parking_lot::RwLock;
 
-/// The partitions of one topic that are on this node, by their numbers.
+/// The partitions of one topic on this node, by index.
 struct Topic<P> {
     name: String,
     partitions: BTreeMap<i32, Arc<P>>,
 }
 
-/// See the module. Lookups only: nothing depends on the order of the maps.
+/// The open logs. It is deterministic: nothing depends on the order of the hash maps.
 pub(crate) struct LogTable<P> {
     table: RwLock<Table<P>>,
 }
@@ -41,7 +41,7 @@ impl<P> LogTable<P> {
         self.table.read().by_id.get(&topic)?.partitions.get(&partition).cloned()
     }
 
-    /// A partition by its place.
+    /// A partition by topic name and index.
     pub(crate) fn at(&self, at: &TopicPartition) -> Option<Arc<P>> {
         self.by_name(&at.topic, at.partition.0)
     }
@@ -72,23 +72,23 @@ impl<P> LogTable<P> {
             .insert(number, partition);
     }
 
-    /// Takes out one partition.
+    /// Removes one partition.
     pub(crate) fn remove(&self, topic: Uuid, partition: i32) -> Option<Arc<P>> {
         self.table.write().by_id.get_mut(&topic)?.partitions.remove(&partition)
     }
 
-    /// Takes out a topic with all its partitions.
+    /// Removes a topic with all its partitions.
     pub(crate) fn remove_topic(&self, topic: Uuid) -> Vec<Arc<P>> {
         let mut table = self.table.write();
         let Some(removed) = table.by_id.remove(&topic) else { return Vec::new() };
-        // A topic that was created again under the name has the name now.
+        // The name may belong to a newer topic by now.
         if table.ids.get(&removed.name) == Some(&topic) {
             table.ids.remove(&removed.name);
         }
         removed.partitions.into_values().collect()
     }
 
-    /// Takes out all partitions.
+    /// Removes all partitions.
     pub(crate) fn clear(&self) {
         let mut table = self.table.write();
         table.by_id.clear();

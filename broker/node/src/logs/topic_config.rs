@@ -1,4 +1,4 @@
-//! A log's settings, from the configuration that counts for its topic.
+//! Builds a log's config from the effective config of its topic.
 
 use std::sync::Arc;
 

@@ -7,19 +7,19 @@ use image::TopicImage;
 use model::{Instant, PartitionIndex, TopicPartition, Uuid};
 use parking_lot::Mutex;
 
-use super::Boot;
+use super::ShutdownState;
 
-/// The partitions whose logs there was no room to open, on a full disk or for want of file handles, or that have an unreadable
-/// file. They are not served until they can be opened. Others are, but a change of topics, and a stop, wait while one of these is being opened again, which
-/// for a log that needs recovery takes as long as that.
+/// The partitions whose logs failed to open for lack of disk space or file descriptors, or because a file is unreadable.
+/// They are offline until a retry succeeds. Other partitions are served meanwhile, but metadata updates and shutdown wait
+/// for a retry in progress, including its log recovery.
 #[derive(Default)]
 pub(crate) struct Unopened {
-    /// With what the last shutdown left of them.
-    partitions: Mutex<BTreeMap<TopicPartition, (Uuid, Arc<Boot>)>>,
+    /// The topic id and shutdown state of each.
+    partitions: Mutex<BTreeMap<TopicPartition, (Uuid, Arc<ShutdownState>)>>,
     /// When those with an unreadable file are tried again.
     retry_at: Mutex<BTreeMap<TopicPartition, Instant>>,
-    /// Held while partitions come and go.
-    turn: tokio::sync::Mutex<()>,
+    /// Held while partitions are added or removed.
+    changes: tokio::sync::Mutex<()>,
 }
 
 impl Unopened {
@@ -28,7 +28,7 @@ impl Unopened {
         self.partitions.lock().contains_key(at)
     }
 
-    /// All of them.
+    /// All unopened logs.
     pub(crate) fn all(&self) -> Vec<TopicPartition> {
         self.partitions.lock().keys().cloned().collect()
     }
@@ -41,33 +41,42 @@ impl Unopened {
     }
 
     /// Adds a log whose opening has failed. Returns whether it had failed before.
-    pub(super) fn insert(&self, at: &TopicPartition, topic_id: Uuid, boot: &Arc<Boot>) -> bool {
-        self.partitions.lock().insert(at.clone(), (topic_id, Arc::clone(boot))).is_some()
+    pub(super) fn insert(
+        &self,
+        at: &TopicPartition,
+        topic_id: Uuid,
+        shutdown_state: &Arc<ShutdownState>,
+    ) -> bool {
+        self.partitions.lock().insert(at.clone(), (topic_id, Arc::clone(shutdown_state))).is_some()
     }
 
     pub(super) fn delay_retry(&self, at: &TopicPartition, until: Instant) {
         self.retry_at.lock().insert(at.clone(), until);
     }
 
-    /// Keeps partitions from coming and going until it is dropped.
+    /// Blocks adding and removing partitions until the guard is dropped.
     pub(crate) async fn hold(&self) -> impl Drop {
-        self.turn.lock().await
+        self.changes.lock().await
     }
 
-    /// What the last shutdown left of a log that is still to be opened.
-    pub(crate) fn boot_of(&self, topic: &TopicImage, index: PartitionIndex) -> Option<Arc<Boot>> {
+    /// The shutdown state of a log that is still to be opened.
+    pub(crate) fn shutdown_state_of(
+        &self,
+        topic: &TopicImage,
+        index: PartitionIndex,
+    ) -> Option<Arc<ShutdownState>> {
         let partitions = self.partitions.lock();
-        let (id, boot) = partitions.get(&TopicPartition::new(&*topic.name, index))?;
-        (*id == topic.id).then(|| Arc::clone(boot))
+        let (id, shutdown_state) = partitions.get(&TopicPartition::new(&*topic.name, index))?;
+        (*id == topic.id).then(|| Arc::clone(shutdown_state))
     }
 
-    /// Takes out one partition.
+    /// Removes one partition.
     pub(crate) fn remove(&self, topic: &TopicImage, index: PartitionIndex) -> Option<TopicPartition> {
         let at = TopicPartition::new(&*topic.name, index);
         self.partitions.lock().remove(&at).map(|_| at)
     }
 
-    /// Takes out the partitions of a topic.
+    /// Removes the partitions of a topic.
     pub(crate) fn remove_topic(&self, topic: Uuid) -> Vec<TopicPartition> {
         self.partitions.lock().extract_if(.., |_, (id, _)| *id == topic).map(|(at, _)| at).collect()
     }

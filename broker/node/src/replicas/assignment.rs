@@ -12,11 +12,11 @@ use model::{NodeId, PartitionIndex, TopicPartition, Uuid};
 use storage::{LogAccess, LogConfig};
 
 use super::changes::log_changes;
-use super::truncation::Cut;
+use super::truncation::Truncation;
 use super::{Partition, ReplicaManager};
-use crate::logs::{Boot, Opening, Placer};
+use crate::logs::{LogPlacement, Opening, ShutdownState};
 
-/// Is told about every partition's changes of role, so that it can keep state in the partitions that this broker leads.
+/// Receives each partition's role changes, so that it can keep state in the partitions that this broker leads.
 pub(crate) trait LeadershipListener<E: Env>: Sync {
     /// The log was opened, and the partition has no role yet.
     fn on_opened(&self, partition: &Partition<E>) -> impl Future<Output = ()> + Send;
@@ -55,12 +55,12 @@ impl<E: Env> ReplicaManager<E> {
         self.remove(removed, listener).await;
     }
 
-    /// The second step: everything else. `boot` is what the last shutdown left of the logs that existed then.
+    /// The second step: all other changes. `shutdown_state` describes the logs that existed at the last shutdown.
     pub(crate) async fn apply_changes(
         &self,
         image: &MetadataImage,
         delta: &MetadataDelta,
-        boot: Arc<Boot>,
+        shutdown_state: Arc<ShutdownState>,
         listener: &impl LeadershipListener<E>,
     ) {
         let mut changed = Vec::new();
@@ -82,7 +82,7 @@ impl<E: Env> ReplicaManager<E> {
                 }
             }
         }
-        self.open_and_assign(image, changed, boot, listener).await;
+        self.open_and_assign(image, changed, shutdown_state, listener).await;
         // Only after former leaders have resigned: a smaller `min.insync.replicas` would let one of them commit alone.
         self.reconfigure(image, delta);
         if !delta.configs.is_empty() {
@@ -118,13 +118,13 @@ impl<E: Env> ReplicaManager<E> {
         }
         let one = others.swap_remove((env.random_u64() % others.len() as u64) as usize);
         let image = self.metadata.image();
-        for some in [vec![one], others] {
-            let partitions = some
+        for batch in [vec![one], others] {
+            let partitions = batch
                 .iter()
                 .filter_map(|at| Some((Arc::clone(image.topic(&at.topic)?), at.partition)))
                 .collect();
             self.open_and_assign(&image, partitions, Arc::default(), listener).await;
-            if some.iter().any(|at| unopened.contains(at)) {
+            if batch.iter().any(|at| unopened.contains(at)) {
                 return;
             }
         }
@@ -134,7 +134,7 @@ impl<E: Env> ReplicaManager<E> {
         &self,
         image: &MetadataImage,
         changed: Vec<(Arc<TopicImage>, PartitionIndex)>,
-        boot: Arc<Boot>,
+        shutdown_state: Arc<ShutdownState>,
         listener: &impl LeadershipListener<E>,
     ) {
         let logs = &self.logs;
@@ -157,12 +157,13 @@ impl<E: Env> ReplicaManager<E> {
                 _ => logs.topic_log_config(image, &topic.name),
             };
             configs = Some((topic.id, Arc::clone(&config)));
-            let boot = logs.unopened.boot_of(&topic, index).unwrap_or_else(|| Arc::clone(&boot));
-            openings.push(Opening { topic, index, registration, config, boot });
+            let shutdown_state =
+                logs.unopened.shutdown_state_of(&topic, index).unwrap_or_else(|| Arc::clone(&shutdown_state));
+            openings.push(Opening { topic, index, registration, config, shutdown_state });
         }
-        let (placer, opens_any) = (Placer::new(), !openings.is_empty());
+        let (placement, opens_any) = (LogPlacement::new(), !openings.is_empty());
         let opened = futures::stream::iter(openings)
-            .map(|opening| self.open(&placer, opening, listener))
+            .map(|opening| self.open(&placement, opening, listener))
             .buffer_unordered(self.node.config.recovery_concurrency.max(1));
         opened.for_each(|()| std::future::ready(())).await;
         if opens_any && logs.dirs.all.len() > 1 {
@@ -172,15 +173,15 @@ impl<E: Env> ReplicaManager<E> {
         self.remove(removed, listener).await;
     }
 
-    async fn open(&self, placer: &Placer, opening: Opening, listener: &impl LeadershipListener<E>) {
+    async fn open(&self, placement: &LogPlacement, opening: Opening, listener: &impl LeadershipListener<E>) {
         let new_partition = |at, log| Partition::new(at, opening.topic.id, log);
-        let Some(partition) = self.logs.open(placer, &opening, new_partition).await else { return };
+        let Some(partition) = self.logs.open(placement, &opening, new_partition).await else { return };
         listener.on_opened(&partition).await;
         // Only once it is in the table: a checkpoint must find it in one of the two.
         let is_late = self.logs.unopened.remove(&opening.topic, opening.index).is_some();
-        if is_late && !opening.boot.is_clean {
-            // The start has checkpointed the recovery of the other logs.
-            self.truncations.defer(Cut::begin(&partition));
+        if is_late && !opening.shutdown_state.is_clean {
+            // Startup has already checkpointed the recovery of the other logs.
+            self.truncations.defer(Truncation::begin(&partition));
         }
         self.lead_or_follow(&self.metadata.image(), &partition, &opening.registration, listener).await;
     }
@@ -236,7 +237,7 @@ impl<E: Env> ReplicaManager<E> {
         self.logs.remove(removed.opened, removed.unopened).await;
     }
 
-    /// Gives logs their new settings.
+    /// Applies changed configs to the logs.
     fn reconfigure(&self, image: &MetadataImage, delta: &MetadataDelta) {
         let all_changed = delta.configs.iter().any(|resource| resource.kind == ConfigResourceType::Broker);
         if all_changed {

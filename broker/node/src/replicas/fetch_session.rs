@@ -1,10 +1,10 @@
 //! Incremental fetch sessions (KIP-227): the broker remembers which partitions a client fetches, so that requests and
 //! responses name only what changed.
 //!
-//! A session keeps its partitions in the order in which they are read; a partition that gave data moves to the end,
-//! so that none starves when a response is full. The cache has a fixed number of slots: a full one gives up its
-//! least recently used session if that has been idle for [`EVICTION_IDLE`], or if a follower wants the slot of a
-//! consumer; else the new client simply gets no session.
+//! A session keeps its partitions in read order. A partition that returned records moves to the end, so that none starves
+//! when responses are full. The cache has a fixed number of slots. When it is full, it evicts the least recently used
+//! session that has been idle for [`EVICTION_IDLE`], or a consumer's session in favour of a follower; otherwise the new
+//! client gets no session.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -15,9 +15,9 @@ use parking_lot::Mutex;
 
 /// How long a session must have been idle before another client may take its slot.
 const EVICTION_IDLE: Duration = Duration::from_secs(120);
-/// What all sessions may hold together, for some 200,000 partitions.
+/// The memory limit for all sessions together, about 200,000 partitions.
 const SIZE_BYTES_MAX: usize = 64 << 20;
-/// What a session holds of a partition beside its topic's name, about.
+/// The approximate memory for one partition in a session, without its topic name.
 const PARTITION_BYTES: usize = 256;
 
 /// The session epoch of a request that wants no session, or closes one.
@@ -34,7 +34,7 @@ pub(crate) enum TopicKey {
     Id(Uuid),
 }
 
-/// What a client asks of one partition.
+/// The fetch parameters of one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PartitionFetch {
     pub(crate) topic: TopicKey,
@@ -42,26 +42,26 @@ pub(crate) struct PartitionFetch {
     pub(crate) current_leader_epoch: i32,
     pub(crate) fetch_offset: i64,
     pub(crate) last_fetched_epoch: i32,
-    /// Where a follower's log begins.
+    /// A follower's log start offset.
     pub(crate) log_start_offset: i64,
     pub(crate) max_bytes: i32,
 }
 
-/// What the client was last told of a partition.
+/// The offsets that were last sent to the client for a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Told {
+struct CachedPartition {
     high_watermark: i64,
     log_start_offset: i64,
 }
 
-/// What an answer says of a partition, as far as it decides whether to say it at all.
+/// The fields of a partition's response that decide whether an incremental response includes it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PartitionAnswer {
     pub(crate) error: ErrorCode,
     pub(crate) high_watermark: i64,
     pub(crate) log_start_offset: i64,
     pub(crate) has_records: bool,
-    /// Whether the client has to go on elsewhere: behind another offset, or with another replica.
+    /// Whether the response has a diverging epoch or a preferred read replica.
     pub(crate) redirects: bool,
 }
 
@@ -71,20 +71,20 @@ struct Session {
     uses_topic_ids: bool,
     is_follower: bool,
     last_used: Instant,
-    /// Reading order: a partition's place is its key here.
-    order: BTreeMap<u64, (PartitionFetch, Option<Told>)>,
-    places: BTreeMap<(TopicKey, i32), u64>,
-    next_place: u64,
-    /// Of all its partitions, see [`PartitionFetch::size_bytes`].
+    /// The partitions in read order, keyed by position.
+    order: BTreeMap<u64, (PartitionFetch, Option<CachedPartition>)>,
+    positions: BTreeMap<(TopicKey, i32), u64>,
+    next_position: u64,
+    /// The sum of [`PartitionFetch::size_bytes`].
     size_bytes: usize,
 }
 
 /// How a fetch request relates to sessions.
 #[derive(Debug)]
 pub(crate) enum FetchContext {
-    /// Everything is in the request, and nothing is remembered.
+    /// A full fetch without a session.
     Sessionless(Vec<PartitionFetch>),
-    /// Everything is in the request; a session is opened with the answer.
+    /// A full fetch whose response opens a session.
     Full(Vec<PartitionFetch>),
     /// The session's partitions, already updated by the request.
     Incremental {
@@ -139,12 +139,12 @@ impl FetchSessions {
         self.state.lock().sessions.len()
     }
 
-    /// Forgets a session, if there is one of that id.
+    /// Removes a session, if it exists.
     pub(crate) fn forget(&self, id: i32) {
         self.state.lock().remove(id);
     }
 
-    /// Finds or prepares the session of a request. The error is the whole answer's.
+    /// Finds or prepares the session of a request. An error is the response's top-level error.
     pub(crate) fn begin(&self, request: SessionRequest, now: Instant) -> Result<FetchContext, ErrorCode> {
         if request.epoch == FINAL_EPOCH || request.epoch == INITIAL_EPOCH {
             if request.id != 0 {
@@ -184,13 +184,13 @@ impl FetchSessions {
         Ok(FetchContext::Incremental { id: request.id, partitions })
     }
 
-    /// The session id of the answer and, for each of the context's partitions, whether the answer names it.
+    /// Returns the response's session id and, for each of the context's partitions, whether the response includes it.
     pub(crate) fn finish(
         &self,
         context: &FetchContext,
         uses_topic_ids: bool,
         is_follower: bool,
-        answers: &[PartitionAnswer],
+        results: &[PartitionAnswer],
         now: Instant,
         random_u64: impl FnMut() -> u64,
     ) -> (i32, Vec<bool>) {
@@ -198,9 +198,9 @@ impl FetchSessions {
             FetchContext::Sessionless(partitions) => (0, vec![true; partitions.len()]),
             FetchContext::Full(partitions) => {
                 let mut session = Session::new(uses_topic_ids, is_follower, now);
-                for (partition, answer) in partitions.iter().zip(answers) {
+                for (partition, result) in partitions.iter().zip(results) {
                     session.put(partition.clone());
-                    session.tell(&partition.key(), answer);
+                    session.update_cached(&partition.key(), result);
                 }
                 let id = self.state.lock().open(session, self.slot_count_max, now, random_u64);
                 (id, vec![true; partitions.len()])
@@ -208,11 +208,16 @@ impl FetchSessions {
             FetchContext::Incremental { id, partitions } => {
                 let mut state = self.state.lock();
                 let Some(session) = state.sessions.get_mut(id) else {
-                    // Evicted while the fetch waited: the client hears of it at its next request.
+                    // Evicted while the fetch waited. The client's next request gets the error.
                     return (*id, vec![true; partitions.len()]);
                 };
-                let named = partitions.iter().zip(answers);
-                (*id, named.map(|(partition, answer)| session.tell(&partition.key(), answer)).collect())
+                let included = partitions.iter().zip(results);
+                (
+                    *id,
+                    included
+                        .map(|(partition, result)| session.update_cached(&partition.key(), result))
+                        .collect(),
+                )
             }
         }
     }
@@ -223,7 +228,7 @@ impl PartitionFetch {
         (self.topic.clone(), self.partition)
     }
 
-    /// What a session holds of it, about. Names count in full, be they of topics that exist or not.
+    /// Its approximate memory in a session. The topic name counts in full, even if the topic does not exist.
     fn size_bytes(&self) -> usize {
         match &self.topic {
             TopicKey::Name(name) => PARTITION_BYTES + name.len(),
@@ -240,48 +245,51 @@ impl Session {
             is_follower,
             last_used: now,
             order: BTreeMap::new(),
-            places: BTreeMap::new(),
-            next_place: 0,
+            positions: BTreeMap::new(),
+            next_position: 0,
             size_bytes: 0,
         }
     }
 
-    /// Adds a partition at the end, or replaces what is asked of it where it stands.
+    /// Adds a partition at the end, or updates it in place.
     fn put(&mut self, fetch: PartitionFetch) {
-        let next_place = self.next_place;
-        let place = *self.places.entry(fetch.key()).or_insert(next_place);
-        self.next_place += u64::from(place == next_place);
+        let next_position = self.next_position;
+        let position = *self.positions.entry(fetch.key()).or_insert(next_position);
+        self.next_position += u64::from(position == next_position);
         self.size_bytes += fetch.size_bytes();
-        let replaced = self.order.remove(&place);
-        let told = replaced.as_ref().and_then(|(_, told)| *told);
+        let replaced = self.order.remove(&position);
+        let cached = replaced.as_ref().and_then(|(_, cached)| *cached);
         self.size_bytes -= replaced.map_or(0, |(fetch, _)| fetch.size_bytes());
-        self.order.insert(place, (fetch, told));
+        self.order.insert(position, (fetch, cached));
     }
 
     fn forget(&mut self, key: &(TopicKey, i32)) {
-        if let Some((fetch, _)) = self.places.remove(key).and_then(|place| self.order.remove(&place)) {
+        if let Some((fetch, _)) = self.positions.remove(key).and_then(|position| self.order.remove(&position))
+        {
             self.size_bytes -= fetch.size_bytes();
         }
     }
 
-    /// Whether the answer has news for the client, which then counts as told.
-    fn tell(&mut self, key: &(TopicKey, i32), answer: &PartitionAnswer) -> bool {
-        let Some(place) = self.places.get_mut(key) else { return true };
-        let Some((_, told)) = self.order.get_mut(place) else { return true };
-        let now_told =
-            Told { high_watermark: answer.high_watermark, log_start_offset: answer.log_start_offset };
-        let failed = !answer.error.is_none();
-        let news = answer.has_records || answer.redirects || failed || *told != Some(now_told);
-        // After an error the client must hear when the partition works again.
-        *told = (!failed).then_some(now_told);
-        if answer.has_records
-            && let Some(entry) = self.order.remove(place)
+    /// Updates the cached offsets, and returns whether the response must include the partition.
+    fn update_cached(&mut self, key: &(TopicKey, i32), result: &PartitionAnswer) -> bool {
+        let Some(position) = self.positions.get_mut(key) else { return true };
+        let Some((_, cached)) = self.order.get_mut(position) else { return true };
+        let current = CachedPartition {
+            high_watermark: result.high_watermark,
+            log_start_offset: result.log_start_offset,
+        };
+        let failed = !result.error.is_none();
+        let must_respond = result.has_records || result.redirects || failed || *cached != Some(current);
+        // After an error, the next successful response must include the partition.
+        *cached = (!failed).then_some(current);
+        if result.has_records
+            && let Some(entry) = self.order.remove(position)
         {
-            *place = self.next_place;
-            self.order.insert(self.next_place, entry);
-            self.next_place += 1;
+            *position = self.next_position;
+            self.order.insert(self.next_position, entry);
+            self.next_position += 1;
         }
-        news
+        must_respond
     }
 }
 
@@ -292,7 +300,7 @@ impl State {
         }
     }
 
-    /// Opens a session if there is room, and returns its id; 0 when there is none.
+    /// Opens a session and returns its id, or 0 if the cache is full.
     fn open(
         &mut self,
         session: Session,
@@ -308,7 +316,7 @@ impl State {
                 now.saturating_since(held.last_used) > EVICTION_IDLE
                     || session.is_follower && !held.is_follower
             });
-            // Ties are broken by the id, so that the choice does not hang on the map's order.
+            // Ties are broken by the id, so that the choice does not depend on the map's order.
             let Some((&oldest, _)) = evictable.min_by_key(|(id, held)| (held.last_used, **id)) else {
                 return 0;
             };
@@ -350,7 +358,7 @@ mod tests {
         SessionRequest { id, epoch, uses_topic_ids: false, partitions, forgotten: vec![] }
     }
 
-    fn answer(high_watermark: i64, has_records: bool) -> PartitionAnswer {
+    fn result(high_watermark: i64, has_records: bool) -> PartitionAnswer {
         PartitionAnswer {
             error: ErrorCode::None,
             high_watermark,
@@ -363,20 +371,20 @@ mod tests {
     fn open(sessions: &FetchSessions, count: i32, now: Instant, id: u64) -> i32 {
         let partitions = (0..count).map(|partition| fetch(partition, 0)).collect();
         let context = sessions.begin(request(0, 0, partitions), now).unwrap();
-        let answers = vec![answer(0, false); count as usize];
-        sessions.finish(&context, false, false, &answers, now, || id).0
+        let results = vec![result(0, false); count as usize];
+        sessions.finish(&context, false, false, &results, now, || id).0
     }
 
     #[test]
-    fn an_incremental_answer_names_only_what_changed_and_rotates_what_gave_data() {
+    fn an_incremental_response_has_only_changes_and_rotates_partitions_with_records() {
         let sessions = FetchSessions::new(10);
         let now = Instant::default();
         let id = open(&sessions, 3, now, 7);
         assert_eq!(id, 7);
         let context = sessions.begin(request(id, 1, vec![]), now).unwrap();
-        let answers = [answer(5, true), answer(0, false), answer(0, false)];
-        let (_, named) = sessions.finish(&context, false, false, &answers, now, || 1);
-        assert_eq!(named, [true, false, false]);
+        let results = [result(5, true), result(0, false), result(0, false)];
+        let (_, included) = sessions.finish(&context, false, false, &results, now, || 1);
+        assert_eq!(included, [true, false, false]);
         let context = sessions.begin(request(id, 2, vec![fetch(0, 5)]), now).unwrap();
         let order: Vec<_> = context.partitions().iter().map(|p| (p.partition, p.fetch_offset)).collect();
         assert_eq!(order, [(1, 0), (2, 0), (0, 5)]);
@@ -408,7 +416,7 @@ mod tests {
         assert_eq!(sessions.state.lock().size_bytes, 0);
     }
 
-    /// Topics that nobody has, with names as long as a request allows: sessions do not remember them without end.
+    /// Unknown topics with the longest possible names must not make sessions grow without bound.
     #[test]
     fn sessions_hold_a_bounded_count_of_bytes() {
         let sessions = FetchSessions::new(1000);
@@ -421,16 +429,16 @@ mod tests {
         for id in 1..=10 {
             let partitions: Vec<_> = (0..400).map(long).collect();
             let context = sessions.begin(request(0, 0, partitions), now).unwrap();
-            let answers = vec![answer(0, false); 400];
-            opened.push(sessions.finish(&context, false, false, &answers, now, || id).0);
+            let results = vec![result(0, false); 400];
+            opened.push(sessions.finish(&context, false, false, &results, now, || id).0);
             assert!(sessions.state.lock().size_bytes <= SIZE_BYTES_MAX);
         }
         assert_eq!(opened, [1, 2, 3, 4, 5, 0, 0, 0, 0, 0]);
-        // One that grows beyond is closed, and what it held is free again.
+        // A session that grows beyond the limit is closed, and its memory is freed.
         let more: Vec<_> = (400..800).map(long).collect();
         assert!(matches!(sessions.begin(request(1, 1, more), now), Ok(FetchContext::Sessionless(_))));
         assert_eq!(sessions.len(), 4);
-        // The same partitions again, and forgetting them, is accounted for.
+        // Updating and forgetting partitions keeps the accounting right.
         let again = sessions.begin(request(2, 1, (0..400).map(long).collect()), now);
         assert!(matches!(again, Ok(FetchContext::Incremental { .. })));
         let mut forget = request(2, 2, vec![]);
@@ -443,7 +451,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_cache_gives_up_only_idle_sessions() {
+    fn a_full_cache_evicts_only_idle_sessions() {
         let sessions = FetchSessions::new(2);
         let now = Instant::default();
         assert_eq!(open(&sessions, 1, now, 1), 1);
@@ -455,19 +463,19 @@ mod tests {
     }
 
     #[test]
-    fn an_error_is_told_and_so_is_its_end() {
+    fn an_error_and_the_recovery_from_it_are_both_sent() {
         let sessions = FetchSessions::new(2);
         let now = Instant::default();
         let id = open(&sessions, 1, now, 1);
         let mut epoch = 0;
-        let mut round = |answer: PartitionAnswer| {
+        let mut round = |result: PartitionAnswer| {
             epoch += 1;
             let context = sessions.begin(request(id, epoch, vec![]), now).unwrap();
-            sessions.finish(&context, false, false, &[answer], now, || 1).1[0]
+            sessions.finish(&context, false, false, &[result], now, || 1).1[0]
         };
-        assert!(!round(answer(0, false)));
-        assert!(round(PartitionAnswer { error: ErrorCode::KafkaStorageError, ..answer(0, false) }));
-        assert!(round(answer(0, false)));
-        assert!(!round(answer(0, false)));
+        assert!(!round(result(0, false)));
+        assert!(round(PartitionAnswer { error: ErrorCode::KafkaStorageError, ..result(0, false) }));
+        assert!(round(result(0, false)));
+        assert!(!round(result(0, false)));
     }
 }

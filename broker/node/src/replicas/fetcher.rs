@@ -1,7 +1,8 @@
-//! Followers: one task for each broker that leads partitions which are kept here too.
+//! Replica fetchers: one task for each broker that leads partitions which this broker follows.
 //!
-//! A round asks the leader for everything behind each log's end, which also says how far this node is, appends what comes,
-//! and cuts off what the leader never had (KIP-101, by epochs alone). A partition that fails waits a while; the others go on.
+//! Each fetch starts at the log end offset, which also reports the follower's progress. The fetcher appends the records,
+//! and truncates those that diverge from the leader's epochs (KIP-101). A partition that fails backs off; the others
+//! continue.
 
 mod epochs;
 mod session;
@@ -26,40 +27,40 @@ use wire::fetch_response::PartitionData;
 use wire::{FetchRequest, Records};
 
 use super::Logs;
-use super::partition::{Following, Partition};
+use super::partition::{FollowedLeader, Partition};
 use super::peers::connect;
 use super::throttle::ReplicationThrottle;
-use super::truncation::{Cut, Truncations};
+use super::truncation::{Truncation, Truncations};
 use crate::context::NodeContext;
 use crate::logs::{LogOwner, PartitionKey};
 use crate::raft::MetadataCache;
-use epochs::{epochs_in_holes, log_of_leader};
+use epochs::{epochs_in_gaps, leader_log_range};
 use session::FollowerSession;
 
 /// How long a follower waits after a failure (`replica.fetch.backoff.ms`).
 const BACKOFF: Duration = Duration::from_secs(1);
-/// How long a partition rests after its first one, and twice as long each time up to that. Mostly its leader has only not
-/// heard yet that it leads, and writes wait meanwhile.
-const REST_MIN: Duration = Duration::from_millis(20);
-/// How long a leader may wait for news (`replica.fetch.wait.max.ms`).
+/// A partition's first backoff, which doubles up to [`BACKOFF`]. It is short because the new leader usually just lacks
+/// the latest metadata, and writes wait meanwhile.
+const BACKOFF_MIN: Duration = Duration::from_millis(20);
+/// How long the leader may wait for new records (`replica.fetch.wait.max.ms`).
 const WAIT_MAX: Duration = Duration::from_millis(500);
-/// How much is fetched of one partition, and in all (`replica.fetch.max.bytes`, `replica.fetch.response.max.bytes`).
+/// The size limits for a partition and a response (`replica.fetch.max.bytes`, `replica.fetch.response.max.bytes`).
 const PARTITION_BYTES_MAX: i32 = 1 << 20;
 const RESPONSE_BYTES_MAX: i32 = 10 << 20;
 
-/// What a leader says that has forgotten a session, or remembers it otherwise: it is told all again.
+/// The errors of a leader whose fetch session is lost or out of step. The next request is a full fetch.
 const SESSION_ERRORS: [ErrorCode; 2] =
     [ErrorCode::FetchSessionIdNotFound, ErrorCode::InvalidFetchSessionEpoch];
 
-/// One broker, and what is fetched from it.
-struct Source<E: Env> {
+/// Fetches partitions from one leader.
+struct ReplicaFetcher<E: Env> {
     leader: NodeId,
     partitions: Mutex<BTreeMap<PartitionKey, Arc<Partition<E>>>>,
     changed: Notify,
-    /// The leader's process that is fetched from.
-    process: AtomicI64,
-    /// There is another one: who waits for an answer of the last may wait for long, as a host that lost its power says
-    /// nothing.
+    /// The broker epoch of the leader.
+    broker_epoch: AtomicI64,
+    /// Notified when the leader's broker epoch changes. A host that lost power does not close its connections, so a
+    /// pending fetch would otherwise wait for its timeout.
     restarted: Notify,
 }
 
@@ -70,7 +71,7 @@ pub(super) struct FetcherManager<E: Env> {
     logs: Arc<Logs<E>>,
     truncations: Arc<Truncations<E>>,
     throttle: ReplicationThrottle<E>,
-    sources: Mutex<BTreeMap<NodeId, Arc<Source<E>>>>,
+    fetchers: Mutex<BTreeMap<NodeId, Arc<ReplicaFetcher<E>>>>,
 }
 
 impl<E: Env> FetcherManager<E> {
@@ -86,69 +87,71 @@ impl<E: Env> FetcherManager<E> {
             logs: Arc::clone(logs),
             truncations: Arc::clone(truncations),
             throttle: ReplicationThrottle::of_follower(node, metadata),
-            sources: Mutex::default(),
+            fetchers: Mutex::default(),
         }
     }
 
-    /// Fetches a partition from the leader that it [follows](Partition::follow) now. Whom it followed before finds out by
-    /// itself.
+    /// Starts fetching a partition from the leader that it now [follows](Partition::follow). The previous fetcher drops
+    /// it by itself.
     pub(crate) fn fetch(self: &Arc<Self>, partition: &Arc<Partition<E>>, leader: NodeId) {
-        let mut sources = self.sources.lock();
-        let source = sources.entry(leader).or_insert_with(|| {
-            let source = Arc::new(Source {
+        let mut fetchers = self.fetchers.lock();
+        let fetcher = fetchers.entry(leader).or_insert_with(|| {
+            let fetcher = Arc::new(ReplicaFetcher {
                 leader,
                 partitions: Mutex::default(),
                 changed: Notify::new(),
-                process: AtomicI64::new(-1),
+                broker_epoch: AtomicI64::new(-1),
                 restarted: Notify::new(),
             });
-            self.node.spawn("follow", Arc::clone(&source).run(Arc::clone(self)));
-            source
+            self.node.spawn("follow", Arc::clone(&fetcher).run(Arc::clone(self)));
+            fetcher
         });
-        let process = self.metadata.image().cluster.brokers.get(&leader).map_or(-1, |leader| leader.epoch.0);
-        if source.process.swap(process, Ordering::Relaxed) != process {
-            source.restarted.notify_one();
+        let broker_epoch =
+            self.metadata.image().cluster.brokers.get(&leader).map_or(-1, |leader| leader.epoch.0);
+        if fetcher.broker_epoch.swap(broker_epoch, Ordering::Relaxed) != broker_epoch {
+            fetcher.restarted.notify_one();
         }
-        source.partitions.lock().insert(partition.key(), Arc::clone(partition));
-        source.changed.notify_one();
+        fetcher.partitions.lock().insert(partition.key(), Arc::clone(partition));
+        fetcher.changed.notify_one();
     }
 
-    /// Lets go of all partitions.
+    /// Removes all partitions from all fetchers.
     pub(crate) fn clear(&self) {
-        for source in self.sources.lock().values() {
-            source.partitions.lock().clear();
+        for fetcher in self.fetchers.lock().values() {
+            fetcher.partitions.lock().clear();
         }
     }
 }
 
-/// A partition as it was asked for.
-struct Asked<E: Env> {
+/// A partition in a fetch request, and the leader epoch in which it was requested.
+struct RequestedPartition<E: Env> {
     partition: Arc<Partition<E>>,
-    following: Following,
+    following: FollowedLeader,
 }
 
-impl<E: Env> Source<E> {
+impl<E: Env> ReplicaFetcher<E> {
     async fn run(self: Arc<Self>, manager: Arc<FetcherManager<E>>) {
-        // The partitions that have failed lately: until when each rests, and for how long.
-        let mut resting: HashMap<PartitionKey, (Instant, Duration)> = HashMap::new();
+        // The end and the length of the backoff of each partition that failed recently.
+        let mut backoff: HashMap<PartitionKey, (Instant, Duration)> = HashMap::new();
         let mut connection = None;
         let (throttle, own_id) = (&manager.throttle, manager.node.config.node_id);
-        // Who got records last. The next round begins behind it, so that none starves when a response is full.
+        // The partition that last got records. The next fetch starts after it, so that none starves when responses are
+        // full.
         let mut last = None;
-        // A leader has to know whose records it counts: a process that ended may have lost some.
+        // Fetches must carry the broker epoch, because a restarted follower may have lost records.
         manager.node.registered().await;
         loop {
             let now = manager.node.env.now();
-            resting.retain(|_, (until, _)| *until + BACKOFF > now);
-            let rested_at = resting.values().map(|(until, _)| *until).filter(|until| *until > now).min();
-            let spent_until = throttle.spent_until();
-            let rests = |key: &PartitionKey, partition: &Partition<E>| {
-                resting.get(key).is_some_and(|(until, _)| *until > now)
-                    || spent_until.is_some() && throttle.holds_for(partition, own_id)
+            backoff.retain(|_, (until, _)| *until + BACKOFF > now);
+            let backoff_end = backoff.values().map(|(until, _)| *until).filter(|until| *until > now).min();
+            let throttled_until = throttle.throttled_until();
+            let is_paused = |key: &PartitionKey, partition: &Partition<E>| {
+                backoff.get(key).is_some_and(|(until, _)| *until > now)
+                    || throttled_until.is_some() && throttle.applies_to(partition, own_id)
             };
-            let asked = self.asked(rests);
-            if asked.is_empty() {
-                let next = rested_at.into_iter().chain(spent_until).min();
+            let requested = self.fetchable(is_paused);
+            if requested.is_empty() {
+                let next = backoff_end.into_iter().chain(throttled_until).min();
                 let wait = async {
                     match next {
                         Some(until) => manager.node.env.sleep_until(until).await,
@@ -163,18 +166,19 @@ impl<E: Env> Source<E> {
                 continue;
             }
             let wait_max =
-                rested_at.map_or(WAIT_MAX, |at| at.saturating_since(now).clamp(REST_MIN, WAIT_MAX));
-            match self.round(&manager, &mut connection, &asked, wait_max, &mut last).await {
+                backoff_end.map_or(WAIT_MAX, |at| at.saturating_since(now).clamp(BACKOFF_MIN, WAIT_MAX));
+            match self.fetch_once(&manager, &mut connection, &requested, wait_max, &mut last).await {
                 Ok(_) if manager.node.env.buggify(200) => connection = None,
                 Ok(_) if manager.node.env.buggify(50) => manager.node.env.sleep(BACKOFF / 8).await,
                 Ok(failed) => {
                     for key in failed {
-                        let rest = resting.get(&key).map_or(REST_MIN, |(_, rest)| BACKOFF.min(*rest * 2));
-                        resting.insert(key, (manager.node.env.now() + rest, rest));
+                        let delay =
+                            backoff.get(&key).map_or(BACKOFF_MIN, |(_, delay)| BACKOFF.min(*delay * 2));
+                        backoff.insert(key, (manager.node.env.now() + delay, delay));
                     }
                 }
                 Err(error) => {
-                    tracing::debug!(leader = self.leader.0, %error, "fetch from a leader");
+                    tracing::debug!(leader = self.leader.0, %error, "failed to fetch from the leader; retrying");
                     connection = None;
                     manager.node.env.sleep(BACKOFF).await;
                 }
@@ -182,39 +186,39 @@ impl<E: Env> Source<E> {
         }
     }
 
-    /// The partitions that still follow this leader, but for those that rest.
-    fn asked(
+    /// The partitions that still follow this leader and are not paused.
+    fn fetchable(
         &self,
-        rests: impl Fn(&PartitionKey, &Partition<E>) -> bool,
-    ) -> BTreeMap<PartitionKey, Asked<E>> {
-        let mut asked = BTreeMap::new();
+        is_paused: impl Fn(&PartitionKey, &Partition<E>) -> bool,
+    ) -> BTreeMap<PartitionKey, RequestedPartition<E>> {
+        let mut requested = BTreeMap::new();
         self.partitions.lock().retain(|key, partition| {
             let following = partition.following().filter(|following| following.leader == self.leader);
-            if let Some(following) = following.filter(|_| !rests(key, partition)) {
-                asked.insert(*key, Asked { partition: Arc::clone(partition), following });
+            if let Some(following) = following.filter(|_| !is_paused(key, partition)) {
+                requested.insert(*key, RequestedPartition { partition: Arc::clone(partition), following });
             }
             following.is_some()
         });
-        asked
+        requested
     }
 
     /// Fetches once. Returns the partitions that have failed.
-    async fn round(
+    async fn fetch_once(
         &self,
         manager: &Arc<FetcherManager<E>>,
         connection: &mut Option<(Connection<E>, FollowerSession)>,
-        asked: &BTreeMap<PartitionKey, Asked<E>>,
+        requested: &BTreeMap<PartitionKey, RequestedPartition<E>>,
         wait_max: Duration,
         last: &mut Option<PartitionKey>,
     ) -> Result<Vec<PartitionKey>, ClientError> {
-        let unflushed = flush_due(manager, asked).await;
+        let unflushed = flush_due(manager, requested).await;
         if !unflushed.is_empty() {
             return Ok(unflushed);
         }
         let (connection, session) = match connection {
             Some(connected) if !connected.0.is_closed() => connected,
             connection => {
-                // What was restarted before is what is connected to now.
+                // Earlier restarts do not affect the new connection.
                 self.restarted.notified().now_or_never();
                 connection.insert((
                     connect(&manager.node, &manager.metadata, self.leader).await?,
@@ -222,13 +226,13 @@ impl<E: Env> Source<E> {
                 ))
             }
         };
-        let behind = |key: &PartitionKey| last.is_some_and(|last| *key > last);
-        let turns = asked.iter().filter(|(key, _)| behind(key));
-        let turns = turns.chain(asked.iter().filter(|(key, _)| !behind(key)));
-        let wanted = turns.map(|(key, Asked { partition, following })| {
+        let is_after_last = |key: &PartitionKey| last.is_some_and(|last| *key > last);
+        let rotated = requested.iter().filter(|(key, _)| is_after_last(key));
+        let rotated = rotated.chain(requested.iter().filter(|(key, _)| !is_after_last(key)));
+        let fetch = rotated.map(|(key, RequestedPartition { partition, following })| {
             let (fetch_offset, epoch, log_start) = partition
                 .with(|log| (log.log_end_offset(), log.leader_epochs().latest(), log.log_start_offset()));
-            let wanted = FetchPartition {
+            let fetch = FetchPartition {
                 partition: key.1,
                 current_leader_epoch: following.epoch.0,
                 fetch_offset: fetch_offset.0,
@@ -237,7 +241,7 @@ impl<E: Env> Source<E> {
                 partition_max_bytes: PARTITION_BYTES_MAX,
                 ..FetchPartition::default()
             };
-            (*key, wanted)
+            (*key, fetch)
         });
         let request = FetchRequest {
             replica_state: ReplicaState {
@@ -249,7 +253,7 @@ impl<E: Env> Source<E> {
             max_bytes: RESPONSE_BYTES_MAX,
             ..FetchRequest::default()
         };
-        let request = session.ask(request, wanted, |key| asked.contains_key(key));
+        let request = session.build_request(request, fetch, |key| requested.contains_key(key));
         let response = tokio::select! {
             biased;
             () = self.restarted.notified() => {
@@ -257,7 +261,7 @@ impl<E: Env> Source<E> {
             }
             response = connection.request(&request, manager.node.config.request_timeout) => response?,
         };
-        session.answered(&response);
+        session.on_response(&response);
         if SESSION_ERRORS.contains(&ErrorCode::from_code(response.error_code)) {
             return Ok(Vec::new());
         }
@@ -266,38 +270,39 @@ impl<E: Env> Source<E> {
         for topic in &response.responses {
             let with_records =
                 topic.partitions.iter().filter(|data| data.records.as_ref().is_some_and(has_bytes));
-            let asked = with_records.filter_map(|data| asked.get(&(topic.topic_id, data.partition_index)));
-            appended_to.extend(asked.map(|asked| Arc::clone(&asked.partition)));
+            let requested =
+                with_records.filter_map(|data| requested.get(&(topic.topic_id, data.partition_index)));
+            appended_to.extend(requested.map(|requested| Arc::clone(&requested.partition)));
         }
         manager.logs.create_logs(appended_to).await;
-        let answers = response.responses.into_iter().flat_map(|topic| {
+        let responses = response.responses.into_iter().flat_map(|topic| {
             topic.partitions.into_iter().map(move |data| ((topic.topic_id, data.partition_index), data))
         });
-        // What is to be cut comes first: those logs wait for one checkpoint, and the others may take long.
+        // Truncations come first: those logs wait for a shared checkpoint, and the appends may take long.
         let (diverged, others): (Vec<_>, Vec<_>) =
-            answers.partition(|(_, data)| data.error_code == 0 && data.diverging_epoch.epoch >= 0);
-        let (mut cuts, mut failed) = (Vec::new(), Vec::new());
+            responses.partition(|(_, data)| data.error_code == 0 && data.diverging_epoch.epoch >= 0);
+        let (mut truncations, mut failed) = (Vec::new(), Vec::new());
         let mut fail = |key, partition: &Partition<E>, following, reason: String| {
-            // Of an epoch that is over by now it says nothing that counts.
+            // Ignore failures from an epoch that is over.
             if partition.follows(following) {
-                tracing::debug!(partition = %partition.at, reason, "follow");
+                tracing::debug!(partition = %partition.at, reason, "failed to replicate a partition; backing off");
                 failed.push(key);
             }
         };
         for (key, data) in diverged {
-            let Some(Asked { partition, following }) = asked.get(&key) else { continue };
-            let Some(cut) = Cut::begin_as_follower(partition, *following) else { continue };
+            let Some(RequestedPartition { partition, following }) = requested.get(&key) else { continue };
+            let Some(truncation) = Truncation::begin_as_follower(partition, *following) else { continue };
             let end = common_end(partition, &data);
-            if let Err(error) = cut.truncate_to(&manager.node.env, *following, end).await {
+            if let Err(error) = truncation.truncate_to(&manager.node.env, *following, end).await {
                 manager.logs.failures.log_failed(&partition.at, &error);
                 fail(key, partition, *following, error.to_string());
             }
             manager.logs.failures.queue_corrupt_segments(&**partition);
-            cuts.push(cut);
+            truncations.push(truncation);
         }
-        manager.truncations.checkpoint(cuts).await;
+        manager.truncations.checkpoint(truncations).await;
         for (key, data) in others {
-            let Some(Asked { partition, following }) = asked.get(&key) else { continue };
+            let Some(RequestedPartition { partition, following }) = requested.get(&key) else { continue };
             if let Some(bytes) =
                 data.records.as_ref().filter(|records| has_bytes(records)).and_then(Records::as_bytes)
             {
@@ -305,7 +310,7 @@ impl<E: Env> Source<E> {
                 let (own_id, size_bytes) = (manager.node.config.node_id, bytes.len() as u64);
                 manager.throttle.copied(partition, own_id, size_bytes);
             }
-            if let Err(reason) = take(manager, connection, partition, *following, data).await {
+            if let Err(reason) = process_partition(manager, connection, partition, *following, data).await {
                 fail(key, partition, *following, reason);
             }
         }
@@ -313,14 +318,14 @@ impl<E: Env> Source<E> {
     }
 }
 
-/// Flushes where `flush.messages` asks for it and nobody has, as after this node has led: a leader takes all that a follower
-/// tells of for flushed. Returns the partitions that have failed.
+/// Flushes the logs that `flush.messages` requires to be flushed, for example after this node was their leader. The
+/// leader treats everything before a follower's fetch offset as flushed. Returns the partitions that have failed.
 async fn flush_due<E: Env>(
     manager: &FetcherManager<E>,
-    asked: &BTreeMap<PartitionKey, Asked<E>>,
+    requested: &BTreeMap<PartitionKey, RequestedPartition<E>>,
 ) -> Vec<PartitionKey> {
     let mut failed = Vec::new();
-    for (key, Asked { partition, .. }) in asked {
+    for (key, RequestedPartition { partition, .. }) in requested {
         if partition.with(|log| log.unflushed_count() >= log.config().flush_messages)
             && manager.logs.flush_all(partition).await.is_err()
         {
@@ -334,7 +339,7 @@ fn has_bytes(records: &Records) -> bool {
     records.as_bytes().is_some_and(|bytes| !bytes.is_empty())
 }
 
-/// Up to where this log may be the same as the leader's, which has answered with a diverging epoch.
+/// The offset to truncate to, for a response with a diverging epoch.
 fn common_end<E: Env>(partition: &Partition<E>, data: &PartitionData) -> Offset {
     let diverging = &data.diverging_epoch;
     let leader = EpochEnd { epoch: LeaderEpoch(diverging.epoch), end: Offset(diverging.end_offset) };
@@ -346,11 +351,11 @@ fn common_end<E: Env>(partition: &Partition<E>, data: &PartitionData) -> Offset 
     })
 }
 
-/// Refuses leader epochs that decrease or exceed the leader's. The CRC does not cover them, and a log that ends in an epoch that
+/// Rejects leader epochs that decrease or exceed the leader's. The CRC does not cover them, and a log that ends in an epoch that
 /// the leader does not know can never fetch again.
 fn check_epochs<E: Env>(
     partition: &Partition<E>,
-    following: Following,
+    following: FollowedLeader,
     records: &Bytes,
 ) -> Result<(), String> {
     if records.is_empty() {
@@ -371,8 +376,8 @@ fn check_epochs<E: Env>(
     Ok(())
 }
 
-/// Warns, ever more rarely, that the leader sends corrupt batches or cannot read its log.
-fn report_stall<E: Env>(partition: &Partition<E>, following: Following, error: &dyn std::fmt::Display) {
+/// Warns, at exponentially growing intervals, that the leader sends corrupt batches or cannot read its log.
+fn report_stall<E: Env>(partition: &Partition<E>, following: FollowedLeader, error: &dyn std::fmt::Display) {
     let attempts = partition.stalled_fetch_count.fetch_add(1, Ordering::Relaxed).wrapping_add(1);
     if attempts.is_power_of_two() {
         let offset = partition.with(|log| log.log_end_offset());
@@ -381,12 +386,12 @@ fn report_stall<E: Env>(partition: &Partition<E>, following: Following, error: &
     }
 }
 
-/// What the leader has answered about one partition whose epochs do not diverge.
-async fn take<E: Env>(
+/// Processes the response for one partition that has no diverging epoch.
+async fn process_partition<E: Env>(
     manager: &FetcherManager<E>,
     connection: &Connection<E>,
     partition: &Arc<Partition<E>>,
-    following: Following,
+    following: FollowedLeader,
     data: PartitionData,
 ) -> Result<(), String> {
     let storage_failed = |error: LogError| {
@@ -400,25 +405,27 @@ async fn take<E: Env>(
                 _ => Bytes::new(),
             };
             let (high_watermark, log_start) = (Offset(data.high_watermark), Offset(data.log_start_offset));
-            // The leader's log may start within a batch. Where that is also how far this log was cut, since the leader knows no
-            // earlier end of its old epoch, all that is left of it is deleted at the leader.
+            // The leader's log may start within a batch. If this log was truncated to that offset, because the leader
+            // knows no earlier end of its old epoch, the leader has deleted all records that remain here.
             let (start, end) = partition.with(|log| (log.log_start_offset(), log.log_end_offset()));
             if (start == end || end <= log_start)
                 && let Some(Ok(first)) = Batches::new(&records).next()
                 && first.header.base_offset < end
             {
-                let Some(cut) = Cut::begin_as_follower(partition, following) else { return Ok(()) };
-                let truncated = cut
+                let Some(truncation) = Truncation::begin_as_follower(partition, following) else {
+                    return Ok(());
+                };
+                let truncated = truncation
                     .truncate_fully_and_start_at(&manager.node.env, following, first.header.base_offset)
                     .await;
-                manager.truncations.checkpoint(vec![cut]).await;
+                manager.truncations.checkpoint(vec![truncation]).await;
                 truncated.map_err(storage_failed)?;
             }
             if let Err(reason) = check_epochs(partition, following, &records) {
                 report_stall(partition, following, &reason);
                 return Err(reason);
             }
-            let epochs = epochs_in_holes(&manager.node, connection, partition, following, &records).await;
+            let epochs = epochs_in_gaps(&manager.node, connection, partition, following, &records).await;
             let epochs = epochs.map_err(|error| error.to_string())?;
             let replicated =
                 partition.replicate(following, &records, &epochs, high_watermark, log_start).await;
@@ -434,7 +441,7 @@ async fn take<E: Env>(
             if info.has_rolled {
                 manager.logs.flush_soon(partition);
             }
-            // The batches do not say again what the leader has said of epochs.
+            // Epoch starts in offset gaps cannot be recovered from the batches, so they need a flush.
             match info.is_flush_due || epochs.latest().is_some() {
                 true => manager
                     .logs
@@ -445,26 +452,28 @@ async fn take<E: Env>(
             }
         }
         ErrorCode::OffsetOutOfRange => {
-            let leaders = log_of_leader(&manager.node, connection, partition, following).await;
-            let leaders = leaders.map_err(|error| error.to_string())?;
+            let leader_range = leader_log_range(&manager.node, connection, partition, following).await;
+            let leader_range = leader_range.map_err(|error| error.to_string())?;
             let end = partition.with(|log| log.log_end_offset());
-            let Some(cut) = Cut::begin_as_follower(partition, following) else { return Ok(()) };
-            let truncated = match replication::out_of_range(end, leaders) {
-                OutOfRange::TruncateTo(offset) => cut.truncate_to(&manager.node.env, following, offset).await,
+            let Some(truncation) = Truncation::begin_as_follower(partition, following) else { return Ok(()) };
+            let truncated = match replication::out_of_range(end, leader_range) {
+                OutOfRange::TruncateTo(offset) => {
+                    truncation.truncate_to(&manager.node.env, following, offset).await
+                }
                 OutOfRange::RestartAt(offset) => {
-                    cut.truncate_fully_and_start_at(&manager.node.env, following, offset).await
+                    truncation.truncate_fully_and_start_at(&manager.node.env, following, offset).await
                 }
                 OutOfRange::Retry => return Ok(()),
             };
             manager.logs.failures.queue_corrupt_segments(&**partition);
-            manager.truncations.checkpoint(vec![cut]).await;
+            manager.truncations.checkpoint(vec![truncation]).await;
             truncated.map_err(storage_failed)
         }
         error @ (ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) => {
             report_stall(partition, following, &error);
             Err(error.to_string())
         }
-        // Metadata of a new leader is on its way.
+        // Usually the metadata of a new leader has not arrived yet.
         error => Err(error.to_string()),
     }
 }

@@ -1,4 +1,4 @@
-//! Keeps the ISRs of the partitions that this node leads as they should be: it asks the controller (AlterPartition).
+//! Shrinks and expands the ISRs of the partitions that this broker leads, with AlterPartition requests.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,8 +17,8 @@ use super::{Logs, Partition};
 use crate::context::NodeContext;
 use crate::raft::{ControllerChannel, MetadataCache, RecordError};
 
-/// How often ISRs are looked at.
-const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+/// How often the ISRs are checked.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Sends the ISR changes of all partitions that this broker leads.
 pub(super) struct IsrUpdater<E: Env> {
@@ -46,42 +46,42 @@ impl<E: Env> IsrUpdater<E> {
         }
     }
 
-    /// Goes on until the node ends.
+    /// Runs until the node stops.
     pub(super) async fn run(self: Arc<Self>) {
         loop {
-            env::timeout(&self.node.env, LOOK_INTERVAL, self.due.notified()).await;
+            env::timeout(&self.node.env, CHECK_INTERVAL, self.due.notified()).await;
             let changes = self.isr_changes();
             if changes.is_empty() {
                 continue;
             }
-            let answered = self.alter_partition(self.alter_partition_request(&changes)).await;
-            // What was changed comes with the metadata; for the rest a new request is made.
-            let answers = answered.iter().filter(|response| response.error_code == 0);
-            let answers = answers.flat_map(|response| &response.topics).flat_map(|topic| {
-                let of_partition = |answer: &alter_partition_response::PartitionData| {
-                    let key = (topic.topic_id, answer.partition_index);
-                    (key, (ErrorCode::from_code(answer.error_code), answer.partition_epoch))
+            let response = self.alter_partition(self.alter_partition_request(&changes)).await;
+            // Accepted changes arrive with the metadata. The others are requested again.
+            let results = response.iter().filter(|response| response.error_code == 0);
+            let results = results.flat_map(|response| &response.topics).flat_map(|topic| {
+                let of_partition = |result: &alter_partition_response::PartitionData| {
+                    let key = (topic.topic_id, result.partition_index);
+                    (key, (ErrorCode::from_code(result.error_code), result.partition_epoch))
                 };
                 topic.partitions.iter().map(of_partition)
             });
-            let answers: HashMap<(Uuid, i32), (ErrorCode, i32)> = answers.collect();
-            for Change { partition, partition_epoch, .. } in &changes {
-                let answer = answers.get(&(partition.topic_id, partition.at.partition.0)).copied();
-                let answer = match answer {
-                    // Apache Kafka's controllers write nothing where the leader was alone and stays so.
+            let results: HashMap<(Uuid, i32), (ErrorCode, i32)> = results.collect();
+            for IsrChange { partition, partition_epoch, .. } in &changes {
+                let result = results.get(&(partition.topic_id, partition.at.partition.0)).copied();
+                let result = match result {
+                    // Apache Kafka's controllers write no record if the ISR was and remains only the leader.
                     Some((ErrorCode::None, epoch)) if epoch == *partition_epoch => {
-                        partition.isr_not_changed(LeaderView::decided);
+                        partition.isr_not_changed(LeaderView::on_isr_confirmed);
                         continue;
                     }
                     Some((ErrorCode::None, _)) => continue,
-                    answer => answer.map(|(error, _)| error),
+                    result => result.map(|(error, _)| error),
                 };
                 self.node.metrics.isr_updates_failed.add(1);
-                tracing::debug!(partition = %partition.at, ?answer, "the controller did not change the ISR");
-                // Other errors come from a controller that knows more, or less, than this leader.
-                partition.isr_not_changed(match answer {
-                    Some(ErrorCode::IneligibleReplica) => LeaderView::refused,
-                    _ => LeaderView::unanswered,
+                tracing::debug!(partition = %partition.at, ?result, "the controller did not change the ISR");
+                // Other errors mean that the controller's metadata is newer or older than this leader's.
+                partition.isr_not_changed(match result {
+                    Some(ErrorCode::IneligibleReplica) => LeaderView::on_isr_rejected,
+                    _ => LeaderView::on_isr_outcome_unknown,
                 });
             }
         }
@@ -92,18 +92,18 @@ impl<E: Env> IsrUpdater<E> {
         request: AlterPartitionRequest,
     ) -> Result<AlterPartitionResponse, RecordError> {
         if self.node.env.buggify(8) {
-            // It is given up, and arrives all the same: at once, or behind later ones.
+            // Simulates a request that times out but still arrives, immediately or after later ones.
             self.alter_partition_late(request, 1 << (self.node.env.random_u64() % 12));
             return Err(RecordError::NotLeader);
         }
         let response =
             self.controller.request(&request, |context| decide_alter_partition(context, &request)).await?;
-        let mut answers = response.topics.iter().flat_map(|topic| &topic.partitions);
+        let mut results = response.topics.iter().flat_map(|topic| &topic.partitions);
         if self.node.env.buggify(2)
             && response.error_code == 0
-            && answers.all(|answer| answer.error_code == 0)
+            && results.all(|result| result.error_code == 0)
         {
-            // What was granted arrives once more.
+            // Simulates a duplicate of a successful request.
             self.alter_partition_late(request, self.node.env.random_u64() % 16_000);
         }
         Ok(response)
@@ -118,7 +118,7 @@ impl<E: Env> IsrUpdater<E> {
         });
     }
 
-    fn isr_changes(&self) -> Vec<Change<E>> {
+    fn isr_changes(&self) -> Vec<IsrChange<E>> {
         let (lag_max, now) = (self.node.config.cluster.replica_lag_max, self.node.env.now());
         let image = self.metadata.image();
         let all = self.logs.table.all().into_iter();
@@ -126,12 +126,12 @@ impl<E: Env> IsrUpdater<E> {
             let epoch = partition.leader_epoch()?;
             let (isr, partition_epoch) =
                 partition.next_isr(lag_max, now, |node, epoch| may_join(&image, node, epoch))?;
-            Some(Change { partition, leader_epoch: epoch.0, isr, partition_epoch })
+            Some(IsrChange { partition, leader_epoch: epoch.0, isr, partition_epoch })
         });
         changes.collect()
     }
 
-    fn alter_partition_request(&self, changes: &[Change<E>]) -> AlterPartitionRequest {
+    fn alter_partition_request(&self, changes: &[IsrChange<E>]) -> AlterPartitionRequest {
         let state =
             |(id, epoch): &(NodeId, BrokerEpoch)| BrokerState { broker_id: id.0, broker_epoch: epoch.0 };
         let mut topics: Vec<TopicData> = Vec::new();
@@ -144,7 +144,7 @@ impl<E: Env> IsrUpdater<E> {
                 ..PartitionData::default()
             };
             let topic_id: Uuid = change.partition.topic_id;
-            // Those of a topic come one after the other.
+            // The partitions of a topic are consecutive.
             match topics.last_mut() {
                 Some(topic) if topic.topic_id == topic_id => topic.partitions.push(data),
                 _ => topics.push(TopicData { topic_id, partitions: vec![data] }),
@@ -158,14 +158,14 @@ impl<E: Env> IsrUpdater<E> {
     }
 }
 
-/// Whether the controller would take a broker's process into an ISR.
+/// Whether the controller would accept this incarnation of a broker into an ISR.
 pub(super) fn may_join(image: &MetadataImage, node: NodeId, epoch: BrokerEpoch) -> bool {
     let broker = image.cluster.brokers.get(&node);
     broker.is_some_and(|broker| broker.is_active() && [broker.epoch, BrokerEpoch(-1)].contains(&epoch))
 }
 
-/// What an ISR should become.
-struct Change<E: Env> {
+/// A proposed ISR for one partition.
+struct IsrChange<E: Env> {
     partition: Arc<Partition<E>>,
     leader_epoch: i32,
     isr: Vec<(NodeId, BrokerEpoch)>,

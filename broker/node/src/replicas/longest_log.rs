@@ -1,5 +1,6 @@
-//! All replicas that had every committed record of a partition have crashed, and some may have lost the last ones. Whom the
-//! controller has chosen of them serves nobody before it has asked the others where their logs end; the longest one leads
+//! Log comparison, after all replicas that had every committed record have crashed and may have lost their last records.
+//! The replica that the controller elects serves no requests until it has the others' log end offsets; the longest log
+//! leads
 //! (`docs/decisions/0013-the-longest-log-leads.md`).
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,14 +24,14 @@ use super::{ANY_REPLICA, LATEST, Logs};
 use crate::context::NodeContext;
 use crate::raft::{ControllerChannel, MetadataCache};
 
-/// How long another broker may take to say where its logs end, and the pause before it is asked again.
-const ANSWER_LIMIT: Duration = Duration::from_secs(2);
-const RETRY: Duration = Duration::from_millis(100);
-/// How often it is said that partitions wait.
+/// The timeout of a request for another broker's log end offsets, and the backoff before a retry.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+const RETRY_BACKOFF: Duration = Duration::from_millis(100);
+/// How often to warn about partitions that are still waiting.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Where the logs of one broker end.
-type Ends = BTreeMap<TopicPartition, Offset>;
+/// The log end offsets of one broker.
+type LogEnds = BTreeMap<TopicPartition, Offset>;
 
 /// Compares the log ends of the partitions for which the controller has chosen this broker.
 pub(super) struct LogComparison<E: Env> {
@@ -58,7 +59,7 @@ impl<E: Env> LogComparison<E> {
         }
     }
 
-    /// Goes on until the node ends.
+    /// Runs until the node stops.
     pub(super) async fn run(self: Arc<Self>) {
         loop {
             self.due.notified().await;
@@ -71,97 +72,101 @@ impl<E: Env> LogComparison<E> {
                 if self.node.env.now() >= warn_at {
                     warn_at = self.node.env.now() + WARNING_INTERVAL;
                     tracing::warn!(brokers = ?others,
-                        "partitions whose replicas have all crashed wait for these brokers to say where their logs end, or \
-                         for the controller. An unclean election ends that, and may lose records");
+                        "partitions are offline after all their replicas crashed; waiting for these brokers to report their log end \
+                        offsets, or for the controller. Start the brokers, or run an unclean leader election, which may lose records");
                 }
-                self.node.env.sleep(RETRY).await;
+                self.node.env.sleep(RETRY_BACKOFF).await;
             }
         }
     }
 
-    /// Tells the controller who has the longest log, of each partition where all have answered; what becomes of it comes with
-    /// the metadata. Returns who was asked.
+    /// Reports the longest log to the controller, for each partition whose replicas have all responded. The result
+    /// arrives with the metadata. Returns the brokers that were queried.
     async fn compare_logs(self: &Arc<Self>) -> BTreeSet<NodeId> {
         let (image, own_id) = (self.metadata.image(), self.node.config.node_id);
         let others: BTreeSet<NodeId> = (image.topics.partitions())
-            .filter(|(.., partition)| self.compares(partition))
+            .filter(|(.., partition)| self.must_compare(partition))
             .flat_map(|(.., partition)| partition.last_known_elr.iter().copied())
             .collect();
-        let answers = join_all(others.iter().map(|other| self.log_ends(&image, *other))).await;
-        let mut ends: BTreeMap<NodeId, Ends> = BTreeMap::new();
-        for (other, answer) in others.iter().zip(answers) {
-            match answer {
-                Ok(answer) => drop(ends.insert(*other, answer)),
-                Err(error) => tracing::debug!(broker = other.0, %error, "ask where logs end"),
+        let results = join_all(others.iter().map(|other| self.log_ends(&image, *other))).await;
+        let mut ends: BTreeMap<NodeId, LogEnds> = BTreeMap::new();
+        for (other, result) in others.iter().zip(results) {
+            match result {
+                Ok(result) => drop(ends.insert(*other, result)),
+                Err(error) => {
+                    tracing::debug!(broker = other.0, %error, "failed to get a broker's log end offsets")
+                }
             }
         }
-        let verdict = |topic: &TopicImage, index: PartitionIndex, partition: &PartitionRegistration| {
+        let elect_longest = |topic: &TopicImage, index: PartitionIndex, partition: &PartitionRegistration| {
             let own = self.logs.table.by_id(topic.id, index.0)?;
             let end_of =
                 |other: &NodeId| (*other, ends.get(other).and_then(|ends| ends.get(&own.at)).copied());
             let own_end = own.with(|log| log.log_end_offset());
             let (leader, end) =
                 replication::longest_log((own_id, own_end), partition.last_known_elr.iter().map(end_of))?;
-            tracing::info!(partition = %own.at, broker = leader.0, %end, "the longest log after a crash of all");
+            tracing::info!(partition = %own.at, broker = leader.0, %end, "found the longest log after all replicas crashed");
             let broker_epoch = image.cluster.brokers.get(&leader)?.epoch.0;
             Some(PartitionData {
                 partition_index: index.0,
                 leader_epoch: partition.leader_epoch.0,
                 new_isr_with_epochs: vec![BrokerState { broker_id: leader.0, broker_epoch }],
-                // Another one looks for itself: it may have crashed again by then.
+                // Another broker repeats the comparison, because it may have crashed again by then.
                 leader_recovery_state: if leader == own_id { LEADER_RECOVERED } else { LEADER_RECOVERING },
                 partition_epoch: partition.partition_epoch,
                 ..PartitionData::default()
             })
         };
         let topics = image.topics.by_id.values().map(|topic| {
-            let waiting = topic.partitions.iter().filter(|(_, partition)| self.compares(partition));
-            let partitions = waiting.filter_map(|(index, partition)| verdict(topic, *index, partition));
+            let waiting = topic.partitions.iter().filter(|(_, partition)| self.must_compare(partition));
+            let partitions = waiting.filter_map(|(index, partition)| elect_longest(topic, *index, partition));
             TopicData { topic_id: topic.id, partitions: partitions.collect() }
         });
         let topics: Vec<TopicData> = topics.filter(|topic| !topic.partitions.is_empty()).collect();
         if !topics.is_empty() {
             let request =
                 AlterPartitionRequest { broker_id: own_id.0, broker_epoch: self.node.epoch().0, topics };
-            let asked =
+            let requested =
                 self.controller.request(&request, |context| decide_alter_partition(context, &request));
-            if let Err(error) = asked.await {
-                tracing::debug!(%error, "tell the controller of the longest logs");
+            if let Err(error) = requested.await {
+                tracing::debug!(%error, "failed to report the longest logs to the controller");
             }
         }
         others
     }
 
-    fn compares(&self, partition: &PartitionRegistration) -> bool {
+    fn must_compare(&self, partition: &PartitionRegistration) -> bool {
         partition.leader == self.node.config.node_id && partition.is_comparing_logs()
     }
 
-    /// Those that are to be compared, as far as another broker has them open.
-    async fn log_ends(&self, image: &MetadataImage, other: NodeId) -> Result<Ends, ClientError> {
+    /// Another broker's log end offsets for the partitions under comparison that it has open.
+    async fn log_ends(&self, image: &MetadataImage, other: NodeId) -> Result<LogEnds, ClientError> {
         let topics = image.topics.by_id.values().map(|topic| {
-            let asked = (topic.partitions.iter())
+            let requested = (topic.partitions.iter())
                 .filter(|(_, partition)| {
-                    self.compares(partition) && partition.last_known_elr.contains(&other)
+                    self.must_compare(partition) && partition.last_known_elr.contains(&other)
                 })
                 .map(|(index, _)| ListOffsetsPartition {
                     partition_index: index.0,
                     timestamp: LATEST,
                     ..ListOffsetsPartition::default()
                 });
-            ListOffsetsTopic { name: topic.name.to_string(), partitions: asked.collect() }
+            ListOffsetsTopic { name: topic.name.to_string(), partitions: requested.collect() }
         });
         let topics = topics.filter(|topic| !topic.partitions.is_empty()).collect();
         let request = ListOffsetsRequest { replica_id: ANY_REPLICA, topics, ..ListOffsetsRequest::default() };
-        let ask =
-            async { connect(&self.node, &self.metadata, other).await?.request(&request, ANSWER_LIMIT).await };
-        let response = env::timeout(&self.node.env, ANSWER_LIMIT, ask).await;
-        let response = response.ok_or_else(|| ClientError::NotAvailable("no answer".to_owned()))??;
+        let send = async {
+            connect(&self.node, &self.metadata, other).await?.request(&request, REQUEST_TIMEOUT).await
+        };
+        let response = env::timeout(&self.node.env, REQUEST_TIMEOUT, send).await;
+        let response =
+            response.ok_or_else(|| ClientError::NotAvailable("the request timed out".to_owned()))??;
         let ends = response.topics.iter().flat_map(|topic| {
-            let answers = topic.partitions.iter().filter(|answer| answer.error_code == 0);
-            answers.map(|answer| {
+            let results = topic.partitions.iter().filter(|result| result.error_code == 0);
+            results.map(|result| {
                 (
-                    TopicPartition::new(&*topic.name, PartitionIndex(answer.partition_index)),
-                    Offset(answer.offset),
+                    TopicPartition::new(&*topic.name, PartitionIndex(result.partition_index)),
+                    Offset(result.offset),
                 )
             })
         });

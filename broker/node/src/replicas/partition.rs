@@ -25,62 +25,62 @@ use crate::logs::{LogOwner, PartitionKey, create_files};
 use crate::metrics::{Gauge, TrafficCounters};
 use crate::raft::read_parts;
 
-/// How much of a log is read at once when all of it is.
+/// The read size of a scan of the whole log.
 const VISIT_BYTES: u64 = 1 << 20;
 
 /// The leader epoch of a partition that this node does not lead.
 const NOT_LEADING: i32 = -1;
 
-/// See the module.
+/// A replica on this broker, shared by requests, fetchers and background tasks.
 pub(crate) struct Partition<E: Env> {
     pub(crate) at: TopicPartition,
     pub(crate) topic_id: Uuid,
-    kept: Mutex<Kept<E>>,
+    state: Mutex<PartitionState<E>>,
     leader_epoch: AtomicI32,
-    /// The first epoch since which this node has led without a break, if it leads: nothing was cut off since.
+    /// The first epoch of this node's uninterrupted leadership, if it leads. The log has not been truncated since.
     led_since: AtomicI32,
     /// The epoch of the leader that this node follows, or [`NOT_LEADING`]. Both change under the lock.
     followed_epoch: AtomicI32,
-    /// How many [`Cut`](crate::replicas::truncation::Cut)s keep it from taking appends.
-    pub(crate) cut_count: AtomicU32,
-    /// Who waits for what is committed.
+    /// The number of [`Truncation`](crate::replicas::truncation::Truncation)s that block appends.
+    pub(crate) truncation_count: AtomicU32,
+    /// Requests that wait for the high watermark to advance.
     pub(crate) waiters: WaiterList,
-    /// Followers that wait for what is appended.
+    /// Follower fetches that wait for an append.
     pub(crate) followers: WaiterList,
     pub(crate) traffic: TrafficCounters,
-    /// How many committed records this follower lacked when its leader answered last.
+    /// How many committed records this follower lacked at the leader's last response.
     pub(crate) fetch_lag: Gauge,
     /// How many fetches of this follower in a row have failed because of the leader's log.
     pub(crate) stalled_fetch_count: AtomicU32,
     pub(crate) read_positions: Mutex<ReadPositions>,
 }
 
-/// What is behind the partition's short lock.
-struct Kept<E: Env> {
+/// The state under the partition's lock, which is held only briefly.
+struct PartitionState<E: Env> {
     log: Log<E>,
     role: Role,
     /// `min.insync.replicas`.
     isr_min: usize,
 }
 
-/// What this node is to the partition.
+/// This node's role for the partition.
 enum Role {
-    /// Nobody leads, or it is about to go.
+    /// There is no leader, or the replica is being removed.
     Idle,
     Leader(LeaderView),
-    Follower(Following),
+    Follower(FollowedLeader),
 }
 
-/// Whom a follower fetches from.
+/// The leader that a follower fetches from, and its epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Following {
+pub(crate) struct FollowedLeader {
     pub(crate) leader: NodeId,
     pub(crate) epoch: LeaderEpoch,
 }
 
 impl<E: Env> LogAccess<E> for Partition<E> {
     fn with<R>(&self, operation: impl FnOnce(&mut Log<E>) -> R) -> R {
-        operation(&mut self.kept.lock().log)
+        operation(&mut self.state.lock().log)
     }
 }
 
@@ -94,11 +94,11 @@ impl<E: Env> LogOwner<E> for Partition<E> {
     }
 
     fn on_flushed(&self) {
-        self.commit(self.kept.lock());
+        self.commit(self.state.lock());
     }
 
     fn into_log(self) -> Log<E> {
-        self.kept.into_inner().log
+        self.state.into_inner().log
     }
 }
 
@@ -107,11 +107,11 @@ impl<E: Env> Partition<E> {
         Self {
             at,
             topic_id,
-            kept: Mutex::new(Kept { log, role: Role::Idle, isr_min: 1 }),
+            state: Mutex::new(PartitionState { log, role: Role::Idle, isr_min: 1 }),
             leader_epoch: AtomicI32::new(NOT_LEADING),
             led_since: AtomicI32::new(NOT_LEADING),
             followed_epoch: AtomicI32::new(NOT_LEADING),
-            cut_count: AtomicU32::new(0),
+            truncation_count: AtomicU32::new(0),
             waiters: WaiterList::default(),
             followers: WaiterList::default(),
             traffic: TrafficCounters::default(),
@@ -121,7 +121,7 @@ impl<E: Env> Partition<E> {
         }
     }
 
-    /// Leads from now on, or goes on to with other replicas.
+    /// Becomes the leader, or updates the replicas and the ISR if this node already leads.
     pub(crate) fn lead(
         &self,
         own_id: NodeId,
@@ -135,143 +135,143 @@ impl<E: Env> Partition<E> {
             partition_epoch: registration.partition_epoch,
         };
         let epoch = registration.leader_epoch;
-        let mut kept = self.kept.lock();
-        let log_end = kept.log.log_end_offset();
-        if !matches!(kept.role, Role::Leader(_)) {
+        let mut state = self.state.lock();
+        let log_end = state.log.log_end_offset();
+        if !matches!(state.role, Role::Leader(_)) {
             self.led_since.store(epoch.0, Ordering::Release);
         }
-        match &mut kept.role {
+        match &mut state.role {
             Role::Leader(view) if self.leader_epoch() == Some(epoch) => {
                 view.reassign(assignment, log_end, now)
             }
             role => *role = Role::Leader(LeaderView::new(own_id, assignment, log_end, now)),
         }
-        kept.isr_min = isr_min;
-        kept.log.assign_leader_epoch(epoch);
+        state.isr_min = isr_min;
+        state.log.assign_leader_epoch(epoch);
         self.followed_epoch.store(NOT_LEADING, Ordering::Release);
         self.leader_epoch.store(epoch.0, Ordering::Release);
-        self.commit(kept);
+        self.commit(state);
     }
 
-    /// Follows a leader from now on.
+    /// Becomes a follower of `leader`.
     pub(crate) fn follow(&self, leader: NodeId, epoch: LeaderEpoch) {
-        let mut kept = self.kept.lock();
-        kept.role = Role::Follower(Following { leader, epoch });
+        let mut state = self.state.lock();
+        state.role = Role::Follower(FollowedLeader { leader, epoch });
         self.leader_epoch.store(NOT_LEADING, Ordering::Release);
         self.followed_epoch.store(epoch.0, Ordering::Release);
-        drop(kept);
+        drop(state);
         self.wake_all();
     }
 
-    /// Whom this node follows, if it does.
-    pub(crate) fn following(&self) -> Option<Following> {
-        match self.kept.lock().role {
+    /// The leader that this node follows, if any.
+    pub(crate) fn following(&self) -> Option<FollowedLeader> {
+        match self.state.lock().role {
             Role::Follower(following) => Some(following),
             _ => None,
         }
     }
 
-    /// Whether this node still follows in the same epoch; also to be asked under the lock.
-    pub(crate) fn follows(&self, following: Following) -> bool {
+    /// Whether this node still follows in the same epoch. May be called under the lock.
+    pub(crate) fn follows(&self, following: FollowedLeader) -> bool {
         self.followed_epoch.load(Ordering::Acquire) == following.epoch.0
     }
 
-    /// Takes over new settings of the topic.
+    /// Applies a new topic config.
     pub(crate) fn reconfigure(&self, config: Arc<LogConfig>, isr_min: usize) {
-        let mut kept = self.kept.lock();
-        kept.log.set_config(config);
-        kept.isr_min = isr_min;
-        self.commit(kept);
+        let mut state = self.state.lock();
+        state.log.set_config(config);
+        state.isr_min = isr_min;
+        self.commit(state);
     }
 
-    /// A follower has what is in `log`. Whether this leader waits now for what becomes of the ISR, which the follower may join;
-    /// `None` when it is no replica, or an earlier process of one.
-    pub(crate) fn fetched(
+    /// Records a fetch from a follower whose log covers `log`. Returns whether that added it to the maximal ISR, or
+    /// `None` if it is not a replica or its broker epoch is stale.
+    pub(crate) fn on_follower_fetch(
         &self,
         follower: (NodeId, BrokerEpoch),
         log: Range<Offset>,
         now: Instant,
         may_join: impl FnOnce() -> bool,
     ) -> Option<bool> {
-        let mut kept = self.kept.lock();
-        let (high_watermark, leader_end) = (kept.log.high_watermark(), kept.log.log_end_offset());
-        let Role::Leader(view) = &mut kept.role else { return None };
-        let has_moved = view.fetched(follower, log, leader_end, now)?;
-        let joins = view.wait_for(follower.0, high_watermark, may_join);
-        self.commit(kept);
-        if has_moved {
-            // Who has records deleted waits for it.
+        let mut state = self.state.lock();
+        let (high_watermark, leader_end) = (state.log.high_watermark(), state.log.log_end_offset());
+        let Role::Leader(view) = &mut state.role else { return None };
+        let has_start_changed = view.on_fetch(follower, log, leader_end, now)?;
+        let joins = view.add_to_maximal_isr(follower.0, high_watermark, may_join);
+        self.commit(state);
+        if has_start_changed {
+            // DeleteRecords requests wait for the follower's log start offset.
             self.waiters.wake_all();
         }
         Some(joins)
     }
 
-    /// The follower that a consumer may read from `offset` on instead of this leader, of these nodes.
+    /// The follower among `nodes` that a consumer should read `offset` from, instead of this leader.
     pub(crate) fn readable_follower(&self, offset: Offset, nodes: &[NodeId]) -> Option<NodeId> {
-        match &self.kept.lock().role {
+        match &self.state.lock().role {
             Role::Leader(view) => view.readable_follower(offset, nodes),
             _ => None,
         }
     }
 
-    /// Waits until all replicas that run have deleted what is before `start`. Where the last of them begins then.
+    /// Waits until all live replicas have deleted the records before `start`, and returns the low watermark.
     pub(crate) async fn deleted(
         &self,
         env: &E,
         start: Offset,
         deadline: Instant,
-        runs: impl Fn(NodeId) -> bool + Sync,
+        is_live: impl Fn(NodeId) -> bool + Sync,
     ) -> Result<Offset, ErrorCode> {
         let low_watermark = || {
-            let kept = self.kept.lock();
-            let Role::Leader(view) = &kept.role else { return Some(Err(ErrorCode::NotLeaderOrFollower)) };
-            let all_begin_at = view.low_watermark(kept.log.log_start_offset(), &runs);
-            (all_begin_at >= start).then_some(Ok(all_begin_at))
+            let state = self.state.lock();
+            let Role::Leader(view) = &state.role else { return Some(Err(ErrorCode::NotLeaderOrFollower)) };
+            let low_watermark = view.low_watermark(state.log.log_start_offset(), &is_live);
+            (low_watermark >= start).then_some(Ok(low_watermark))
         };
-        self.once(env, deadline, low_watermark).await.unwrap_or(Err(ErrorCode::RequestTimedOut))
+        self.wait_until(env, deadline, low_watermark).await.unwrap_or(Err(ErrorCode::RequestTimedOut))
     }
 
-    /// What to ask the controller to make of the ISR, if it should be another one.
+    /// The ISR to request from the controller and the partition epoch, if a request is needed.
     pub(crate) fn next_isr(
         &self,
         lag_max: Duration,
         now: Instant,
         may_join: impl Fn(NodeId, BrokerEpoch) -> bool,
     ) -> Option<(Vec<(NodeId, BrokerEpoch)>, i32)> {
-        let mut kept = self.kept.lock();
-        let (high_watermark, log_end) = (kept.log.high_watermark(), kept.log.log_end_offset());
-        let Role::Leader(view) = &mut kept.role else { return None };
+        let mut state = self.state.lock();
+        let (high_watermark, log_end) = (state.log.high_watermark(), state.log.log_end_offset());
+        let Role::Leader(view) = &mut state.role else { return None };
         let next = view.next_isr(high_watermark, log_end, lag_max, now, may_join);
-        // Somebody may not be waited for any more.
-        self.commit(kept);
+        // The maximal ISR may have shrunk.
+        self.commit(state);
         next
     }
 
-    /// A question to the controller has ended so, and no other ISR is known to follow from it.
+    /// Records the outcome of an AlterPartition request that is not known to have changed the ISR.
     pub(crate) fn isr_not_changed(&self, outcome: fn(&mut LeaderView)) {
-        let mut kept = self.kept.lock();
-        if let Role::Leader(view) = &mut kept.role {
+        let mut state = self.state.lock();
+        if let Role::Leader(view) = &mut state.role {
             outcome(view);
         }
-        self.commit(kept);
+        self.commit(state);
     }
 
-    /// Whether consumers see all that an earlier leader may have shown them.
+    /// Whether the high watermark covers everything that an earlier leader may have exposed to consumers.
     pub(crate) fn has_caught_up(&self) -> bool {
-        let kept = self.kept.lock();
-        match &kept.role {
-            Role::Leader(view) => view.has_caught_up(kept.log.high_watermark()),
+        let state = self.state.lock();
+        match &state.role {
+            Role::Leader(view) => view.has_caught_up(state.log.high_watermark()),
             _ => false,
         }
     }
 
-    /// Whether nobody has to be waited for before what is before `end` is committed.
+    /// Whether the records before `end` need no further replication to be committed.
     pub(crate) fn is_committed(&self, end: Offset) -> bool {
-        let kept = self.kept.lock();
-        !kept.is_replicated() || kept.log.high_watermark() >= end
+        let state = self.state.lock();
+        !state.is_replicated() || state.log.high_watermark() >= end
     }
 
-    /// Waits until what was appended before `end` in `epoch` is committed, with enough replicas in sync.
+    /// Waits until the records appended before `end` in `epoch` are committed, with enough replicas in sync.
     pub(crate) async fn committed(
         &self,
         env: &E,
@@ -284,18 +284,18 @@ impl<E: Env> Partition<E> {
             if self.leader_epoch().is_none() || epoch.0 < self.led_since.load(Ordering::Acquire) {
                 return Some(Err(ErrorCode::NotLeaderOrFollower));
             }
-            let (is_committed, has_enough) = self.kept.lock().committed(end);
-            is_committed.then(|| has_enough.then_some(()).ok_or(ErrorCode::NotEnoughReplicasAfterAppend))
+            let (is_committed, has_min_isr) = self.state.lock().committed(end);
+            is_committed.then(|| has_min_isr.then_some(()).ok_or(ErrorCode::NotEnoughReplicasAfterAppend))
         };
-        self.once(env, deadline, committed).await.unwrap_or(Err(ErrorCode::RequestTimedOut))
+        self.wait_until(env, deadline, committed).await.unwrap_or(Err(ErrorCode::RequestTimedOut))
     }
 
-    /// Looks again each time that something has changed, until there is an answer; `None` when it comes too late.
-    async fn once<T>(&self, env: &E, deadline: Instant, look: impl Fn() -> Option<T>) -> Option<T> {
+    /// Calls `check` after each change until it returns a value. Returns `None` at the deadline.
+    async fn wait_until<T>(&self, env: &E, deadline: Instant, check: impl Fn() -> Option<T>) -> Option<T> {
         loop {
             let waiter = FetchWaiter::new(i64::MAX);
             self.waiters.add(&waiter);
-            let found = look();
+            let found = check();
             let left = deadline.saturating_since(env.now());
             if found.is_some() || left.is_zero() {
                 return found;
@@ -304,8 +304,8 @@ impl<E: Env> Partition<E> {
         }
     }
 
-    fn is_being_cut(&self) -> bool {
-        self.cut_count.load(Ordering::Acquire) > 0
+    fn is_truncating(&self) -> bool {
+        self.truncation_count.load(Ordering::Acquire) > 0
     }
 
     /// The epoch in which this node may append as leader.
@@ -317,29 +317,29 @@ impl<E: Env> Partition<E> {
             let corrupt = ReadError::Corrupt { path, segment, position: 0, reason };
             return Err(AppendError::from(corrupt).into());
         }
-        match self.is_being_cut() {
+        match self.is_truncating() {
             true => Err(AppendError::Truncating.into()),
             false => Ok(epoch),
         }
     }
 
-    /// Shows consumers what is committed by now.
-    fn commit(&self, mut kept: MutexGuard<'_, Kept<E>>) {
-        let shown_from = kept.commit();
-        drop(kept);
-        if shown_from.is_some() {
+    /// Advances the high watermark, and wakes the requests that wait for it.
+    fn commit(&self, mut state: MutexGuard<'_, PartitionState<E>>) {
+        let visible_from = state.commit();
+        drop(state);
+        if visible_from.is_some() {
             self.waiters.wake_all();
         }
     }
 
-    /// Stops to lead or follow: the partition goes, or the node does. What waits is ended.
+    /// Stops leading or following, and wakes all waiting requests.
     pub(crate) fn resign(&self) {
-        // Under the lock, so that no append that saw the leadership is still on its way.
-        let mut kept = self.kept.lock();
-        kept.role = Role::Idle;
+        // Under the lock, so that no append that saw the leadership is still in progress.
+        let mut state = self.state.lock();
+        state.role = Role::Idle;
         self.leader_epoch.store(NOT_LEADING, Ordering::Release);
         self.followed_epoch.store(NOT_LEADING, Ordering::Release);
-        drop(kept);
+        drop(state);
         self.wake_all();
     }
 
@@ -353,34 +353,34 @@ impl<E: Env> Partition<E> {
         Some(self.leader_epoch.load(Ordering::Acquire)).filter(|epoch| *epoch >= 0).map(LeaderEpoch)
     }
 
-    /// Checks that this node leads, in the epoch that the client knows if it knows one.
+    /// Checks that this node leads, and that the client's leader epoch matches unless it is -1.
     pub(crate) fn check_leader(&self, client_epoch: i32) -> Result<LeaderEpoch, ErrorCode> {
         check_epoch(self.leader_epoch(), client_epoch)
     }
 
-    /// Checks that this node leads or follows, in the epoch that the client knows if it knows one.
+    /// Checks that this node leads or follows, and that the client's leader epoch matches unless it is -1.
     pub(crate) fn check_replica(&self, client_epoch: i32) -> Result<LeaderEpoch, ErrorCode> {
         let followed = || Some(self.followed_epoch.load(Ordering::Acquire)).filter(|epoch| *epoch >= 0);
         check_epoch(self.leader_epoch().or_else(|| followed().map(LeaderEpoch)), client_epoch)
     }
 
-    /// Appends as leader, inline. `AppendError::Missing` asks for [`Partition::append_waiting`]. A batch that `needs_all`
-    /// in-sync replicas is refused while there are too few.
+    /// Appends as leader without waiting. After `AppendError::Missing`, use [`Partition::append_waiting`]. With
+    /// `needs_all` (`acks=all`), the batch is rejected while the ISR is too small.
     pub(crate) fn append_inline(
         &self,
         batch: &ProducedBatch,
         needs_all: bool,
     ) -> Result<Written, PartitionError> {
-        let mut kept = self.kept.lock();
-        let epoch = self.appending_epoch(&kept.log)?;
-        if needs_all && !kept.has_enough_in_sync() {
+        let mut state = self.state.lock();
+        let epoch = self.appending_epoch(&state.log)?;
+        if needs_all && !state.has_enough_in_sync() {
             return Err(PartitionError::NotEnoughReplicas);
         }
-        let info = kept.log.append_as_leader(batch, epoch, &Pages::default())?;
-        Ok(self.appended(kept, batch, info, epoch))
+        let info = state.log.append_as_leader(batch, epoch, &Pages::default())?;
+        Ok(self.appended(state, batch, info, epoch))
     }
 
-    /// Appends as leader, waiting for what is not in memory.
+    /// Appends as leader, waiting for disk I/O if necessary.
     pub(crate) async fn append_waiting(
         self: &Arc<Self>,
         env: &E,
@@ -388,49 +388,49 @@ impl<E: Env> Partition<E> {
         needs_all: bool,
     ) -> Result<Written, PartitionError> {
         let epoch = self.with(|log| self.appending_epoch(log))?;
-        if needs_all && !self.kept.lock().has_enough_in_sync() {
+        if needs_all && !self.state.lock().has_enough_in_sync() {
             return Err(PartitionError::NotEnoughReplicas);
         }
         create_files(env, self).await.map_err(AppendError::from)?;
         let same_epoch = || self.leader_epoch().filter(|now| *now == epoch);
         let info = storage::append_as_leader(&**self, batch, same_epoch).await?;
-        Ok(self.appended(self.kept.lock(), batch, info, epoch))
+        Ok(self.appended(self.state.lock(), batch, info, epoch))
     }
 
-    /// Commits what an append has brought, and tells who waits.
+    /// Advances the high watermark after an append, and wakes the waiting requests.
     fn appended(
         &self,
-        mut kept: MutexGuard<'_, Kept<E>>,
+        mut state: MutexGuard<'_, PartitionState<E>>,
         batch: &ProducedBatch,
         info: AppendInfo,
         epoch: LeaderEpoch,
     ) -> Written {
-        let shown_from = kept.commit();
-        let is_replicated = kept.is_replicated();
-        // The lock may have been let go since the append.
-        let is_over = self.leader_epoch() != Some(epoch);
-        let awaits_followers = is_over || is_replicated && kept.log.high_watermark() <= info.last_offset;
+        let visible_from = state.commit();
+        let is_replicated = state.is_replicated();
+        // The lock may have been released since the append.
+        let is_deposed = self.leader_epoch() != Some(epoch);
+        let awaits_followers = is_deposed || is_replicated && state.log.high_watermark() <= info.last_offset;
         mistakes::inject!(RepeatedBatchIsAnsweredAtOnce if info.is_duplicate => let awaits_followers = false);
         mistakes::inject!(AppendIsAnsweredBeforeItsCommit => let awaits_followers = false);
-        drop(kept);
+        drop(state);
         if is_replicated {
             self.followers.wake_all();
         }
-        match shown_from {
+        match visible_from {
             Some(from) if from == info.first_offset && !info.is_duplicate && !is_replicated => {
                 self.waiters.bytes_arrived(batch.size_bytes() as i64);
             }
-            // More than this batch, or others, whose flush has just ended.
+            // Other batches became visible too, or instead, because their flush has just completed.
             Some(_) => self.waiters.wake_all(),
             None => {}
         }
         Written { info, epoch, awaits_followers }
     }
 
-    /// Appends what the leader of this epoch has sent, with what it says of [epochs](storage::append_as_follower), and takes over what it says is committed.
+    /// Appends fetched records with their [epochs](storage::append_as_follower), and applies the leader's high watermark.
     pub(crate) async fn replicate(
         &self,
-        following: Following,
+        following: FollowedLeader,
         records: &Bytes,
         epochs: &LeaderEpochs,
         high_watermark: Offset,
@@ -438,35 +438,35 @@ impl<E: Env> Partition<E> {
     ) -> Result<Option<AppendInfo>, AppendError> {
         let mut info = None;
         if !records.is_empty() {
-            let may = || self.follows(following) && !self.is_being_cut();
-            info = Some(storage::append_as_follower(self, records, epochs, may).await?);
+            let may_append = || self.follows(following) && !self.is_truncating();
+            info = Some(storage::append_as_follower(self, records, epochs, may_append).await?);
         }
-        let mut kept = self.kept.lock();
+        let mut state = self.state.lock();
         if !self.follows(following) {
             return Err(AppendError::NotLeader);
         }
-        self.fetch_lag.set((high_watermark.0 - kept.log.log_end_offset().0).max(0));
-        let end = replication::follower_high_watermark(kept.log.log_end_offset(), high_watermark);
-        if kept.log.update_high_watermark(end) {
-            drop(kept);
+        self.fetch_lag.set((high_watermark.0 - state.log.log_end_offset().0).max(0));
+        let end = replication::follower_high_watermark(state.log.log_end_offset(), high_watermark);
+        if state.log.update_high_watermark(end) {
+            drop(state);
             self.waiters.wake_all();
-            kept = self.kept.lock();
+            state = self.state.lock();
         }
         mistakes::inject!(DeletedRecordsStayAtFollowers => return Ok(info));
-        // What the leader has deleted goes here too, as far as it is committed.
-        let start = log_start.min(kept.log.high_watermark());
-        if start > kept.log.log_start_offset() {
-            let _ = kept.log.delete_records(Some(start));
+        // Follow the leader's log start offset, up to the high watermark.
+        let start = log_start.min(state.log.high_watermark());
+        if start > state.log.log_start_offset() {
+            let _ = state.log.delete_records(Some(start));
         }
         Ok(info)
     }
 
-    /// Reads what consumers may see; waits when it is not in memory.
+    /// Reads records, waiting for disk I/O if necessary.
     pub(crate) async fn read(&self, request: &ReadRequest) -> Result<ReadSlice<FileOf<E>>, ReadError> {
         storage::read(self, request).await
     }
 
-    /// Shows all batches that there are before `end` now, in order.
+    /// Calls `on_batch` for each batch before `end`, in order.
     pub(crate) async fn visit(
         &self,
         end: Offset,
@@ -518,22 +518,22 @@ fn check_epoch(epoch: Option<LeaderEpoch>, client_epoch: i32) -> Result<LeaderEp
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Written {
     pub(crate) info: AppendInfo,
-    /// The leader's epoch in which it was.
+    /// The leader epoch of the append.
     pub(crate) epoch: LeaderEpoch,
     /// Whether in-sync followers still have to fetch it.
     pub(crate) awaits_followers: bool,
 }
 
-impl<E: Env> Kept<E> {
+impl<E: Env> PartitionState<E> {
     fn has_enough_in_sync(&self) -> bool {
-        matches!(&self.role, Role::Leader(view) if view.has_enough(self.isr_min))
+        matches!(&self.role, Role::Leader(view) if view.has_min_isr(self.isr_min))
     }
 
     fn is_replicated(&self) -> bool {
         matches!(&self.role, Role::Leader(view) if view.is_replicated())
     }
 
-    /// Whether all in-sync replicas have what is before `end`, and whether they are enough.
+    /// Whether the records before `end` are committed, and whether the ISR is large enough.
     fn committed(&self, end: Offset) -> (bool, bool) {
         (self.log.high_watermark() >= end, self.has_enough_in_sync())
     }
@@ -558,14 +558,14 @@ impl<E: Env> Kept<E> {
 pub(crate) enum PartitionError {
     #[error("this node does not lead the partition")]
     NotLeader,
-    #[error("fewer replicas are in sync than min.insync.replicas asks for")]
+    #[error("fewer replicas are in sync than min.insync.replicas requires")]
     NotEnoughReplicas,
     #[error(transparent)]
     Append(#[from] AppendError),
 }
 
 impl PartitionError {
-    /// What the client is answered.
+    /// The error code for the client.
     pub(crate) fn code(&self) -> ErrorCode {
         match self {
             PartitionError::NotLeader => ErrorCode::NotLeaderOrFollower,

@@ -24,8 +24,9 @@ pub(super) async fn connect<E: Env>(
     let image = metadata.image();
     let registration = image.cluster.brokers.get(&other);
     let endpoint = registration.and_then(|other| other.endpoint(&node.config.inter_broker_listener));
-    let endpoint = endpoint
-        .ok_or_else(|| ClientError::Invalid(format!("broker {other} has no listener for other brokers")))?;
+    let endpoint = endpoint.ok_or_else(|| {
+        ClientError::Invalid(format!("broker {other} has no inter-broker listener registered"))
+    })?;
     let config = ConnectionConfig {
         client_id: format!("broker-{}-fetcher-0", node.config.node_id),
         sasl: node.config.security.broker_login.clone(),
@@ -44,6 +45,6 @@ pub(super) fn others_in_sync<E: Env>(
     let topic = image.topic_by_id(partition.topic_id);
     let registration = topic.and_then(|topic| topic.partitions.get(&partition.at.partition));
     let in_sync = registration.into_iter().flat_map(|registration| &registration.isr);
-    let runs = |id: &&NodeId| image.cluster.brokers.get(*id).is_some_and(|broker| broker.is_active());
-    in_sync.filter(|id| **id != node.config.node_id).filter(runs).copied().collect()
+    let is_live = |id: &&NodeId| image.cluster.brokers.get(*id).is_some_and(|broker| broker.is_active());
+    in_sync.filter(|id| **id != node.config.node_id).filter(is_live).copied().collect()
 }

@@ -1,8 +1,8 @@
 //! Fetches that wait for data: the purgatory.
 //!
-//! A waiting fetch is one [`FetchWaiter`], listed at each partition it reads. Whoever appends tells the partition's
-//! [`WaiterList`] how many bytes came; the waiter wakes its fetch once it has the bytes it asked for, or at once when
-//! the partition changed in a way that the fetch must see. Deadlines are the environment's timers.
+//! A waiting fetch is one [`FetchWaiter`], registered with each partition that it reads. An append reports its size to
+//! the partition's [`WaiterList`]. The waiter wakes its fetch once it has `min_bytes`, or immediately when the partition
+//! changes in a way that the fetch must see. Deadlines use the environment's timers.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Weak};
@@ -18,7 +18,7 @@ pub(crate) struct FetchWaiter {
 }
 
 impl FetchWaiter {
-    /// A fetch that wants `missing_bytes` before it is answered.
+    /// A fetch that waits for `missing_bytes`.
     pub(crate) fn new(missing_bytes: i64) -> Arc<Self> {
         Arc::new(Self { missing_bytes: AtomicI64::new(missing_bytes), woken: Notify::new() })
     }
@@ -30,12 +30,12 @@ impl FetchWaiter {
         }
     }
 
-    /// Ends the wait whatever is missing.
+    /// Ends the wait, even if bytes are missing.
     pub(crate) fn wake(&self) {
         self.woken.notify_one();
     }
 
-    /// Ends once the bytes are there or [`FetchWaiter::wake`] was called, also when that was before this call.
+    /// Completes once the bytes are readable or [`FetchWaiter::wake`] was called, even if that happened before this call.
     pub(crate) async fn woken(&self) {
         self.woken.notified().await;
     }
@@ -48,17 +48,17 @@ pub(crate) struct WaiterList {
 }
 
 impl WaiterList {
-    /// Lists a fetch until it is dropped.
+    /// Registers a fetch until it is dropped.
     pub(crate) fn add(&self, waiter: &Arc<FetchWaiter>) {
         let mut waiters = self.waiters.lock();
-        // Fetches that ended are forgotten here too, so that a partition nobody writes to keeps none.
+        // Remove completed fetches here too, so that they do not accumulate on an idle partition.
         if waiters.len() == waiters.capacity() {
             waiters.retain(|waiter| waiter.strong_count() > 0);
         }
         waiters.push(Arc::downgrade(waiter));
     }
 
-    /// Tells all waiting fetches of `bytes` that became readable.
+    /// Notifies all waiting fetches that `bytes` became readable.
     pub(crate) fn bytes_arrived(&self, bytes: i64) {
         self.waiters.lock().retain(|waiter| {
             waiter.upgrade().is_some_and(|waiter| {
@@ -77,7 +77,7 @@ impl WaiterList {
         }
     }
 
-    /// How many fetches are listed, for the purgatory's metric.
+    /// The number of waiting fetches.
     #[cfg(test)]
     pub(crate) fn len(&self) -> usize {
         self.waiters.lock().iter().filter(|waiter| waiter.strong_count() > 0).count()
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn ended_fetches_are_forgotten() {
+    fn completed_fetches_are_removed() {
         let list = WaiterList::default();
         for _ in 0..1000 {
             list.add(&FetchWaiter::new(1));

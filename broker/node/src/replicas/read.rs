@@ -1,4 +1,4 @@
-//! What a fetch reads of each partition, and how long it waits for more.
+//! Reads the partitions of a fetch request, and waits for `min_bytes`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,39 +14,39 @@ use super::purgatory::FetchWaiter;
 use super::{Partition, PartitionFetch, ReplicaManager};
 use crate::metrics::Metrics;
 
-/// How much a fetch wants, and how long it waits for it.
+/// The size limits, wait time and isolation of a fetch.
 pub(crate) struct Limits {
     pub(crate) bytes_max: u64,
     pub(crate) bytes_min: i64,
     pub(crate) wait_max: Duration,
     pub(crate) reads_committed: bool,
-    /// The replica that fetches, if it is none of a client. It may read what is not committed.
+    /// The fetching replica, or `None` for a consumer. A replica may read beyond the high watermark.
     pub(crate) follower: Option<(NodeId, BrokerEpoch)>,
-    /// Whether a replica will do that follows.
+    /// Whether a follower may serve the fetch.
     pub(crate) reads_followers: bool,
-    /// Whom the client would rather read from, where they have what it wants (KIP-392).
+    /// The brokers that the client prefers to read from, if they have its offset (KIP-392).
     pub(crate) nearer_brokers: Vec<NodeId>,
 }
 
-/// What was read of one partition.
+/// The result of reading one partition.
 pub(crate) struct PartitionRead<E: Env> {
-    /// `None` when it is not here.
+    /// `None` if the partition is not on this broker.
     pub(crate) partition: Option<Arc<Partition<E>>>,
     pub(crate) error: ErrorCode,
     pub(crate) high_watermark: i64,
     pub(crate) last_stable_offset: i64,
     pub(crate) log_start_offset: i64,
-    /// The epoch at which the client's log and ours part, and where it ends (KIP-320).
+    /// The epoch at which the client's log diverges from this one, and its end offset (KIP-320).
     pub(crate) diverging: Option<EpochEnd>,
-    /// Whom the client is to read from instead, if it is told.
+    /// The replica that the client should read from instead, or [`NodeId::NONE`].
     pub(crate) preferred_replica: NodeId,
-    /// The aborted transactions among the records: for who reads what is committed, and, as in Kafka, none of a partition
-    /// that is not here.
+    /// The aborted transactions among the records, for `read_committed`. As in Kafka, it is an empty list for a partition
+    /// that is not on this broker.
     pub(crate) aborted: Option<Vec<AbortedTransaction>>,
     pub(crate) parts: Vec<Part<FileOf<E>>>,
     pub(crate) size_bytes: u64,
-    /// How much it counts when it is asked whether there is enough. What ends early at a limit, since batches are whole here,
-    /// counts as Apache Kafka's answer that cuts the last batch.
+    /// The bytes that count towards `min_bytes`. A read that stops early at a limit, because only whole batches are
+    /// returned, counts as much as Apache Kafka's response with a partial last batch.
     pub(crate) filled_bytes: u64,
     pub(crate) ends_wait: bool,
     /// Where the next fetch continues; `None` if the log had nothing for this one.
@@ -116,8 +116,8 @@ async fn read_enough<E: Env, F: Future<Output = ()>>(
     reads
 }
 
-/// Reads all partitions, again and again until there is enough, an error, or no time left. A fetch that holds memory
-/// has no time left when others wait for it: how long it waits is its client's choice, and what they wait is not.
+/// Reads all partitions repeatedly until there are enough bytes, an error, or the deadline passes. A fetch that holds
+/// request memory stops waiting when other requests need it, so that one client's `max_wait_ms` cannot block them.
 async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
     replicas: &ReplicaManager<E>,
     memory_wanted: &impl Fn() -> F,
@@ -132,7 +132,7 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
     let mut deadline = replicas.node.env.now() + limits.wait_max;
     let _waiting = WaitingFetch::count(&replicas.node.metrics);
     loop {
-        // Listed before the next look, so that nothing that comes after it is missed.
+        // Register before the next read, so that no later append is missed.
         let waiter = FetchWaiter::new(limits.bytes_min);
         for partition in partitions {
             if let Some(partition) = replicas.partition_by_key(&partition.topic, partition.partition) {
@@ -147,7 +147,7 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
         if replicas.node.env.now() >= deadline || is_enough(&reads, limits) {
             return reads;
         }
-        // What came between listing and reading counts twice: better one look too many than bytes that wait.
+        // Bytes appended between registering and reading count twice. An extra read is better than a delayed response.
         waiter.add(size_of_all(&reads));
         drop(reads);
         let left = deadline.saturating_since(replicas.node.env.now());
@@ -250,19 +250,19 @@ async fn read_partition<E: Env>(
     if let Some(diverging) = diverging {
         return PartitionRead { diverging: Some(diverging), ..nothing() };
     }
-    // One that asks for what this log does not have is told so, and has nothing that counts.
+    // A fetch offset outside this log gets an error below, and does not count as progress.
     if let Some(follower) = limits.follower
         && (log_start_offset..=upper_bound).contains(&Offset(fetch.fetch_offset))
     {
         let log = Offset(fetch.log_start_offset)..Offset(fetch.fetch_offset);
         let may_join = || may_join(&replicas.metadata.image(), follower.0, follower.1);
-        match partition.fetched(follower, log, replicas.node.env.now(), may_join) {
+        match partition.on_follower_fetch(follower, log, replicas.node.env.now(), may_join) {
             Some(true) => replicas.isr.due.notify_one(),
             Some(false) => {}
             None => return PartitionRead::failed(ErrorCode::NotLeaderOrFollower),
         }
         let throttle = &replicas.leader_throttle;
-        if throttle.spent_until().is_some() && throttle.holds_for(partition, follower.0) {
+        if throttle.throttled_until().is_some() && throttle.applies_to(partition, follower.0) {
             return PartitionRead { ends_wait: false, ..nothing() };
         }
     }
@@ -277,7 +277,7 @@ async fn read_partition<E: Env>(
         false => partition.read(&request).await.map(|slice| (slice, None)),
     };
     match read {
-        // Empty where the client waits for records that are not committed, or not flushed again after a crash.
+        // Empty if the next records are not committed, or not flushed again after a crash.
         Ok((slice, aborted)) => PartitionRead {
             partition: None,
             error: ErrorCode::None,

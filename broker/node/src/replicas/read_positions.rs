@@ -11,9 +11,9 @@ use model::{Instant, Offset};
 
 /// How many readers of one partition are remembered.
 const READER_COUNT_MAX: usize = 32;
-/// Bounds the cost for one partition whose clients seek often or are more than that.
+/// Bounds the cost for a partition whose clients seek often, or outnumber [`READER_COUNT_MAX`].
 const VERIFIED_BYTES_PER_SECOND_MAX: f64 = (32 << 20) as f64;
-/// What a verification costs at least.
+/// The minimum cost of one verification.
 const VERIFIED_BYTES_MIN: u64 = 64 << 10;
 
 /// The offsets at which the sequential readers of a partition will continue.

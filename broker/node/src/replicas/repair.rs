@@ -20,16 +20,16 @@ use wire::{FetchRequest, Records};
 use super::peers::{connect, others_in_sync};
 use super::{Logs, Partition};
 use crate::context::NodeContext;
-use crate::logs::DamagedLog;
+use crate::logs::CorruptSegment;
 use crate::raft::MetadataCache;
 
-/// How long a log is left alone that could not be mended, twice as long each time, since each attempt reads a segment: who
-/// comes back with the records is asked before long.
+/// The backoff after a failed repair. It doubles, because each attempt reads a segment, and is capped so that a replica
+/// that returns with the records is used soon.
 const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(60);
 /// The topic setting with which an operator accepts the loss of records.
 const ACCEPTS_DATA_LOSS: &str = "unclean.leader.election.enable";
-/// How much is copied at once, and how long another replica may take to commit it.
+/// The size of one fetch, and how long it waits for the other replica to commit the records.
 const COPY_BYTES_MAX: i32 = 1 << 20;
 const COPY_WAIT_MAX: Duration = Duration::from_millis(500);
 const COPY_COUNT_MAX: usize = 10;
@@ -50,44 +50,46 @@ impl<E: Env> Repairer<E> {
         Self { node: Arc::clone(node), metadata: Arc::clone(metadata), logs: Arc::clone(logs) }
     }
 
-    /// Mends the logs that turn out to be damaged, one after the other.
+    /// Repairs corrupt segments, one at a time.
     pub(super) async fn run(self) {
-        // Until when, and for how long.
-        let mut resting: BTreeMap<DamagedLog, (Instant, Duration)> = BTreeMap::new();
+        // The end and the length of each segment's backoff.
+        let mut backoff: BTreeMap<CorruptSegment, (Instant, Duration)> = BTreeMap::new();
         loop {
             let now = self.node.env.now();
             if self.logs.failures.retries_repairs.swap(false, Ordering::Relaxed) {
-                resting.values_mut().for_each(|(until, _)| *until = now);
+                backoff.values_mut().for_each(|(until, _)| *until = now);
             }
-            let is_due = |log: &DamagedLog| resting.get(log).is_none_or(|(until, _)| *until <= now);
-            if let Some(damaged) = self.logs.failures.damaged_log(is_due) {
-                let has_waited = resting.get(&damaged).is_some_and(|(_, rest)| *rest == RETRY_MAX);
-                if self.mend(&damaged, has_waited).await {
-                    self.logs.failures.mended(&damaged);
-                    resting.remove(&damaged);
+            let is_due = |log: &CorruptSegment| backoff.get(log).is_none_or(|(until, _)| *until <= now);
+            if let Some(corrupt) = self.logs.failures.next_corrupt_segment(is_due) {
+                let has_waited = backoff.get(&corrupt).is_some_and(|(_, delay)| *delay == RETRY_MAX);
+                if self.repair(&corrupt, has_waited).await {
+                    self.logs.failures.on_repaired(&corrupt);
+                    backoff.remove(&corrupt);
                 } else {
-                    let rest = resting.get(&damaged).map_or(RETRY_MIN, |(_, rest)| RETRY_MAX.min(*rest * 2));
-                    resting.insert(damaged, (self.node.env.now() + rest, rest));
+                    let delay =
+                        backoff.get(&corrupt).map_or(RETRY_MIN, |(_, delay)| RETRY_MAX.min(*delay * 2));
+                    backoff.insert(corrupt, (self.node.env.now() + delay, delay));
                 }
                 continue;
             }
-            let rested = async {
-                match resting.values().map(|(until, _)| until).filter(|until| **until > now).min() {
+            let backoff_elapsed = async {
+                match backoff.values().map(|(until, _)| until).filter(|until| **until > now).min() {
                     Some(until) => self.node.env.sleep_until(*until).await,
                     None => std::future::pending().await,
                 }
             };
             tokio::select! {
                 biased;
-                () = self.logs.failures.damage.notified() => {}
-                () = rested => {}
+                () = self.logs.failures.repair_due.notified() => {}
+                () = backoff_elapsed => {}
             }
         }
     }
 
-    /// Returns whether there is nothing more to do. `has_waited` says that other replicas have had time to provide the records.
-    async fn mend(&self, DamagedLog { at, segment }: &DamagedLog, has_waited: bool) -> bool {
-        // It may have been deleted, or moved away.
+    /// Returns whether the repair is finished. `has_waited` means that other replicas have had time to provide the
+    /// records.
+    async fn repair(&self, CorruptSegment { at, segment }: &CorruptSegment, has_waited: bool) -> bool {
+        // The partition may have been deleted or reassigned.
         let Some(partition) = self.logs.table.at(at) else { return true };
         if partition.with(|log| log.future().is_some()) {
             return false;
@@ -125,7 +127,7 @@ impl<E: Env> Repairer<E> {
         }
     }
 
-    /// All other replicas, whether their brokers run or not.
+    /// All other replicas, including those on offline brokers.
     fn other_replicas(&self, partition: &Partition<E>) -> Vec<NodeId> {
         let image = self.metadata.image();
         let topic = image.topic_by_id(partition.topic_id);
@@ -152,14 +154,14 @@ impl<E: Env> Repairer<E> {
         Err(reason)
     }
 
-    /// Fetches as consumers do, of whom followers take requests, too.
+    /// Fetches as a consumer, because followers also serve consumer fetches.
     async fn copy_from(
         &self,
         source: NodeId,
         partition: &Partition<E>,
         offset: Offset,
     ) -> Result<Bytes, ClientError> {
-        let wanted = FetchPartition {
+        let fetch = FetchPartition {
             partition: partition.at.partition.0,
             fetch_offset: offset.0,
             partition_max_bytes: COPY_BYTES_MAX,
@@ -168,7 +170,7 @@ impl<E: Env> Repairer<E> {
         let topic = FetchTopic {
             topic: partition.at.topic.clone(),
             topic_id: partition.topic_id,
-            partitions: vec![wanted],
+            partitions: vec![fetch],
         };
         let request = FetchRequest {
             max_wait_ms: COPY_WAIT_MAX.as_millis() as i32,
@@ -179,15 +181,15 @@ impl<E: Env> Repairer<E> {
         let connection = connect(&self.node, &self.metadata, source).await?;
         for _ in 0..COPY_COUNT_MAX {
             let response = connection.request(&request, self.node.config.request_timeout).await?;
-            for answer in response.responses.into_iter().flat_map(|topic| topic.partitions) {
-                ClientError::check(|| format!("fetch {}", partition.at), answer.error_code, None)?;
-                if let Some(Records::Bytes(bytes)) = answer.records
+            for data in response.responses.into_iter().flat_map(|topic| topic.partitions) {
+                ClientError::check(|| format!("fetch {}", partition.at), data.error_code, None)?;
+                if let Some(Records::Bytes(bytes)) = data.records
                     && !bytes.is_empty()
                 {
                     return Ok(bytes);
                 }
             }
         }
-        Err(ClientError::NotAvailable(format!("nothing is committed at offset {offset}")))
+        Err(ClientError::NotAvailable(format!("no committed records at offset {offset}")))
     }
 }

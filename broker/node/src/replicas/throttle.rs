@@ -1,5 +1,4 @@
-//! How fast this node gives or takes copies for replicas that are not in sync yet, so that a reassignment leaves room for
-//! clients (KIP-73).
+//! Throttles replication to replicas outside the ISR, so that a reassignment leaves bandwidth for clients (KIP-73).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,23 +12,23 @@ use super::Partition;
 use crate::context::NodeContext;
 use crate::raft::MetadataCache;
 
-/// How often it is looked whether the rate has changed.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a throttled replica checks whether the rate has changed.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// One direction.
+/// The throttle for one direction: leader or follower.
 pub(crate) struct ReplicationThrottle<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,
-    /// The broker's key with the bytes a second.
+    /// The broker config with the rate in bytes per second.
     rate: &'static str,
-    /// The topic's key that names replicas of this node for which the rate holds, as `partition:node`.
+    /// The topic config that lists the throttled replicas as `partition:node`.
     replicas: &'static str,
-    /// How much was copied that the rate does not allow yet, as of some time.
+    /// The bytes that were replicated in excess of the rate, and when that was computed.
     debt: Mutex<(Instant, f64)>,
 }
 
 impl<E: Env> ReplicationThrottle<E> {
-    /// For what this node's followers are sent.
+    /// The throttle for records that this node sends to followers.
     pub(super) fn of_leader(node: &Arc<NodeContext<E>>, metadata: &Arc<MetadataCache>) -> Self {
         Self::new(
             node,
@@ -39,7 +38,7 @@ impl<E: Env> ReplicationThrottle<E> {
         )
     }
 
-    /// For what this node fetches.
+    /// The throttle for records that this node fetches.
     pub(super) fn of_follower(node: &Arc<NodeContext<E>>, metadata: &Arc<MetadataCache>) -> Self {
         Self::new(
             node,
@@ -59,37 +58,37 @@ impl<E: Env> ReplicationThrottle<E> {
         Self { node: Arc::clone(node), metadata: Arc::clone(metadata), rate, replicas, debt }
     }
 
-    /// Until when nothing of throttled replicas may be copied, at least; `None` when something may.
-    pub(crate) fn spent_until(&self) -> Option<Instant> {
+    /// The earliest time at which throttled replication may resume; `None` if it is within the rate.
+    pub(crate) fn throttled_until(&self) -> Option<Instant> {
         let mut debt = self.debt.lock();
         if debt.1 == 0.0 {
             return None;
         }
         let rate = self.bytes_per_second_max();
-        *debt = left(*debt, rate, self.node.env.now());
+        *debt = remaining_debt(*debt, rate, self.node.env.now());
         wait(debt.1, rate).map(|wait| debt.0 + wait)
     }
 
-    /// `size_bytes` were copied to the replica on node `to`, whether it is throttled or not.
+    /// Records that `size_bytes` were replicated to node `to`. Does nothing if that replica is not throttled.
     pub(crate) fn copied(&self, partition: &Partition<E>, to: NodeId, size_bytes: u64) {
-        if self.holds_for(partition, to) {
+        if self.applies_to(partition, to) {
             let mut debt = self.debt.lock();
-            let (now, bytes) = left(*debt, self.bytes_per_second_max(), self.node.env.now());
+            let (now, bytes) = remaining_debt(*debt, self.bytes_per_second_max(), self.node.env.now());
             *debt = (now, bytes + size_bytes as f64);
         }
     }
 
-    /// Whether the rate holds for copies to the replica on node `to`.
-    pub(crate) fn holds_for(&self, partition: &Partition<E>, to: NodeId) -> bool {
+    /// Whether replication to node `to` is throttled.
+    pub(crate) fn applies_to(&self, partition: &Partition<E>, to: NodeId) -> bool {
         let (image, at) = (self.metadata.image(), &partition.at);
         let registration = image.partition(partition.topic_id, at.partition);
         if registration.is_none_or(|registration| registration.isr.contains(&to)) {
             return false;
         }
-        let named = self.node.configs(&image).topic_value(&at.topic, self.replicas);
-        let Some(ConfigValue::List(named)) = named else { return false };
+        let throttled = self.node.configs(&image).topic_value(&at.topic, self.replicas);
+        let Some(ConfigValue::List(throttled)) = throttled else { return false };
         let own = format!("{}:{}", at.partition, self.node.config.node_id);
-        named.iter().any(|replica| *replica == own || replica == "*")
+        throttled.iter().any(|replica| *replica == own || replica == "*")
     }
 
     fn bytes_per_second_max(&self) -> f64 {
@@ -101,13 +100,13 @@ impl<E: Env> ReplicationThrottle<E> {
     }
 }
 
-fn left((since, bytes): (Instant, f64), bytes_per_second: f64, now: Instant) -> (Instant, f64) {
+fn remaining_debt((since, bytes): (Instant, f64), bytes_per_second: f64, now: Instant) -> (Instant, f64) {
     (now, (bytes - now.saturating_since(since).as_secs_f64() * bytes_per_second).max(0.0))
 }
 
-/// How long so many bytes take, until the rate is looked at again; `None` when no clock would show it.
+/// How long `bytes` take at the rate, at most [`CHECK_INTERVAL`]; `None` if that rounds to zero.
 fn wait(bytes: f64, bytes_per_second: f64) -> Option<Duration> {
-    let seconds = (bytes / bytes_per_second).min(LOOK_INTERVAL.as_secs_f64());
+    let seconds = (bytes / bytes_per_second).min(CHECK_INTERVAL.as_secs_f64());
     Some(Duration::from_secs_f64(seconds)).filter(|wait| !wait.is_zero())
 }
 
@@ -115,12 +114,12 @@ fn wait(bytes: f64, bytes_per_second: f64) -> Option<Duration> {
 mod tests {
     use super::*;
 
-    /// What rounding left of a debt was waited for until now, again and again: no time passed to pay it off.
+    /// A zero wait for a rounding remainder would loop for ever, because no time passes to pay off the debt.
     #[test]
-    fn nobody_waits_for_less_than_a_nanosecond() {
+    fn a_wait_below_one_nanosecond_is_skipped() {
         assert_eq!(wait(1e-4, 1e6), None);
         assert_eq!(wait(1e6, f64::MAX), None);
         assert_eq!(wait(1.0, 1e6), Some(Duration::from_micros(1)));
-        assert_eq!(wait(1e9, 1e6), Some(LOOK_INTERVAL));
+        assert_eq!(wait(1e9, 1e6), Some(CHECK_INTERVAL));
     }
 }

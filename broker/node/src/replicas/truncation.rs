@@ -1,7 +1,8 @@
-//! A log is cut, by a follower or by recovery, and that is written down.
+//! Log truncation by a follower or by recovery, and the checkpoints that must follow it.
 //!
-//! A cut lowers the log's recovery point, how far it is clean, and perhaps its start. Until the checkpoints say so, a crash would
-//! leave unlooked at what came in the place of what was cut off. So appends are refused until then, whoever leads by that time.
+//! A truncation lowers the recovery point, the first dirty offset and possibly the log start offset. Until the
+//! checkpoints record that, recovery after a crash would skip the records that replace the truncated ones. So appends are
+//! rejected until then, even if the leader changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,31 +13,34 @@ use model::Offset;
 use parking_lot::Mutex;
 use storage::{LogAccess, LogError, OffsetCheckpoint};
 
-use super::partition::Following;
+use super::partition::FollowedLeader;
 use super::{Logs, Partition};
 use crate::context::spawn_detached;
 
-/// The right to cut a partition's log, which refuses appends while this is there. Who has used it gives it to
+/// A guard that permits truncating a partition's log, and blocks appends while it exists. After truncating, pass it to
 /// [`Truncations::checkpoint`].
 #[must_use]
-pub(crate) struct Cut<E: Env>(Arc<Partition<E>>);
+pub(crate) struct Truncation<E: Env>(Arc<Partition<E>>);
 
-impl<E: Env> Cut<E> {
+impl<E: Env> Truncation<E> {
     pub(crate) fn begin(partition: &Arc<Partition<E>>) -> Self {
-        partition.cut_count.fetch_add(1, Ordering::AcqRel);
+        partition.truncation_count.fetch_add(1, Ordering::AcqRel);
         Self(Arc::clone(partition))
     }
 
-    /// `None` when that epoch is over: what its leader has said late is not to keep the next one from appending.
-    pub(crate) fn begin_as_follower(partition: &Arc<Partition<E>>, following: Following) -> Option<Self> {
+    /// `None` if that epoch is over: a late response from the old leader must not block appends in the new epoch.
+    pub(crate) fn begin_as_follower(
+        partition: &Arc<Partition<E>>,
+        following: FollowedLeader,
+    ) -> Option<Self> {
         partition.follows(following).then(|| Self::begin(partition))
     }
 
-    /// Cuts off everything from `offset` on, if this node still follows in that epoch.
+    /// Removes the records from `offset` on, if this node still follows in that epoch.
     pub(crate) async fn truncate_to(
         &self,
         env: &E,
-        following: Following,
+        following: FollowedLeader,
         offset: Offset,
     ) -> Result<(), LogError> {
         let partition = self.announce(following, offset, "truncating the log to match the leader's");
@@ -46,11 +50,11 @@ impl<E: Env> Cut<E> {
         .await
     }
 
-    /// Cuts off everything and starts anew at `offset`, if this node still follows in that epoch.
+    /// Removes all records and restarts the log at `offset`, if this node still follows in that epoch.
     pub(crate) async fn truncate_fully_and_start_at(
         &self,
         env: &E,
-        following: Following,
+        following: FollowedLeader,
         offset: Offset,
     ) -> Result<(), LogError> {
         let partition = self.announce(
@@ -65,16 +69,16 @@ impl<E: Env> Cut<E> {
     }
 
     /// Logs a truncation, and returns its partition.
-    fn announce(&self, following: Following, offset: Offset, message: &str) -> Arc<Partition<E>> {
+    fn announce(&self, following: FollowedLeader, offset: Offset, message: &str) -> Arc<Partition<E>> {
         let (from, to) = (self.0.with(|log| log.log_end_offset()).0, offset.0);
         tracing::info!(partition = %self.0.at, leader = following.leader.0, from, to, "{message}");
         Arc::clone(&self.0)
     }
 }
 
-impl<E: Env> Drop for Cut<E> {
+impl<E: Env> Drop for Truncation<E> {
     fn drop(&mut self) {
-        self.0.cut_count.fetch_sub(1, Ordering::AcqRel);
+        self.0.truncation_count.fetch_sub(1, Ordering::AcqRel);
     }
 }
 
@@ -82,7 +86,7 @@ impl<E: Env> Drop for Cut<E> {
 pub(crate) struct Truncations<E: Env> {
     logs: Arc<Logs<E>>,
     /// One for each log, by the address of its partition.
-    waiting: Mutex<BTreeMap<usize, Cut<E>>>,
+    waiting: Mutex<BTreeMap<usize, Truncation<E>>>,
 }
 
 impl<E: Env> Truncations<E> {
@@ -91,8 +95,8 @@ impl<E: Env> Truncations<E> {
     }
 
     /// Leaves the checkpoint to [`Truncations::retry`].
-    pub(super) fn defer(&self, cut: Cut<E>) {
-        self.waiting.lock().insert(Arc::as_ptr(&cut.0).addr(), cut);
+    pub(super) fn defer(&self, truncation: Truncation<E>) {
+        self.waiting.lock().insert(Arc::as_ptr(&truncation.0).addr(), truncation);
     }
 
     pub(super) fn clear(&self) {
@@ -101,17 +105,21 @@ impl<E: Env> Truncations<E> {
 
     /// Checkpoints all logs after an unclean shutdown: recovery or the previous process may have truncated any of them.
     pub(crate) async fn checkpoint_recovered(&self) {
-        self.checkpoint(self.logs.table.all().iter().map(Cut::begin).collect()).await;
+        self.checkpoint(self.logs.table.all().iter().map(Truncation::begin).collect()).await;
     }
 
-    /// Writes down that logs were cut, and lets them take appends again. On a full disk they wait for a later attempt, and the
-    /// caller goes on; a disk that does not work fails the node.
-    pub(super) async fn checkpoint(&self, cuts: Vec<Cut<E>>) {
+    /// Checkpoints truncated logs and unblocks their appends. If the disk is full, they are deferred and this returns. A
+    /// failed disk stops the node.
+    pub(super) async fn checkpoint(&self, truncations: Vec<Truncation<E>>) {
         let mut failed = BTreeSet::new();
-        let dirs_of = |Cut(partition): &Cut<E>| partition.with(|log| self.logs.dirs.naming(log));
-        let dirs: BTreeMap<usize, &Cut<E>> =
-            cuts.iter().rev().flat_map(|cut| dirs_of(cut).map(move |dir| (dir, cut))).collect();
-        for (dir, Cut(first)) in dirs {
+        let dirs_of =
+            |Truncation(partition): &Truncation<E>| partition.with(|log| self.logs.dirs.naming(log));
+        let dirs: BTreeMap<usize, &Truncation<E>> = truncations
+            .iter()
+            .rev()
+            .flat_map(|truncation| dirs_of(truncation).map(move |dir| (dir, truncation)))
+            .collect();
+        for (dir, Truncation(first)) in dirs {
             for which in
                 [OffsetCheckpoint::RecoveryPoint, OffsetCheckpoint::Cleaner, OffsetCheckpoint::LogStart]
             {
@@ -122,8 +130,10 @@ impl<E: Env> Truncations<E> {
                 }
             }
         }
-        for cut in cuts.into_iter().filter(|cut| dirs_of(cut).any(|dir| failed.contains(&dir))) {
-            self.defer(cut);
+        for truncation in
+            truncations.into_iter().filter(|truncation| dirs_of(truncation).any(|dir| failed.contains(&dir)))
+        {
+            self.defer(truncation);
         }
     }
 

@@ -12,7 +12,7 @@ use storage::{LogAccess, ReadError};
 use super::{CoordinatorRuntime, Shard, StateMachine};
 use crate::replicas::Partition;
 
-/// How long to wait before reading the log again when there was no file handle for it, or it is damaged.
+/// The backoff before reading the log again, after a lack of file descriptors or corruption.
 const LOAD_RETRY: Duration = Duration::from_millis(100);
 
 impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
@@ -73,13 +73,13 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             let load_ms = self.node.env.now().saturating_since(started).as_millis() as u64;
             tracing::info!(partition = %shard.partition.at, record_count, load_ms, "loaded the coordinator's state");
         }
-        // Nothing is said of what other replicas may still not have.
+        // Do not serve state that other replicas may still lack.
         let end = shard.partition.with(|log| log.log_end_offset());
         while !shard.partition.is_committed(end) {
             if shard.partition.leader_epoch().is_none() {
                 return;
             }
-            // Where flushes are asked for, this log counts as far as it is on disk.
+            // With `flush.messages`, only flushed records count as committed.
             let _ = self.logs.flush(&shard.partition, end).await;
             self.node.env.sleep(LOAD_RETRY).await;
         }
@@ -89,7 +89,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     }
 }
 
-/// How many records there were.
+/// Replays the whole log, and returns the number of records.
 async fn apply_log<E: Env>(
     partition: &Partition<E>,
     state: &mut impl StateMachine,
@@ -101,7 +101,7 @@ async fn apply_log<E: Env>(
     Ok(record_count)
 }
 
-/// How many records it has.
+/// Replays one batch, and returns the number of records.
 fn apply_batch<E: Env>(partition: &Partition<E>, batch: &bytes::Bytes, state: &mut impl StateMachine) -> u64 {
     let skip = |offset: Offset, error: &dyn std::fmt::Display| {
         tracing::warn!(partition = %partition.at, offset = offset.0, %error, "skipping a coordinator record that cannot be decoded");

@@ -1,7 +1,7 @@
-//! Where epochs begin that a follower hears of from a compacted log. The first records of an epoch may be cleaned away, so the
-//! batches that are left do not say it; the leader does. A follower that took the first batch that is left for the epoch's
-//! begin would not, once it leads, find out whose records the epoch's leader never had (KIP-101).
-//! The same holds for the largest gaps of a mirror topic.
+//! Finds the start offsets of leader epochs when a follower replicates a compacted log. The cleaner may have removed an
+//! epoch's first records, so the follower queries the leader. If it took the first remaining batch as the start, it would
+//! miss diverging records of other replicas once it leads (KIP-101). The same applies to the largest gaps of a mirror
+//! topic.
 
 use std::ops::Range;
 
@@ -16,15 +16,15 @@ use wire::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForL
 use wire::{ListOffsetsRequest, OffsetForLeaderEpochRequest};
 
 use crate::context::NodeContext;
-use crate::replicas::partition::{Following, Partition};
+use crate::replicas::partition::{FollowedLeader, Partition};
 use crate::replicas::{EARLIEST, LATEST};
 
-/// The epochs that begin in holes before some of these batches, which the leader has sent; as a rule there are none.
-pub(crate) async fn epochs_in_holes<E: Env>(
+/// The epochs that start in offset gaps before the fetched batches. Usually there are none.
+pub(crate) async fn epochs_in_gaps<E: Env>(
     node: &NodeContext<E>,
     connection: &Connection<E>,
     partition: &Partition<E>,
-    following: Following,
+    following: FollowedLeader,
     records: &[u8],
 ) -> Result<LeaderEpochs, ClientError> {
     let (mut end, mut latest) = partition.with(|log| {
@@ -35,21 +35,22 @@ pub(crate) async fn epochs_in_holes<E: Env>(
     for batch in Batches::new(records).map_while(Result::ok) {
         let header = &batch.header;
         if header.leader_epoch > latest && header.base_offset > end {
-            // From the newest to the oldest: where one ends the next begins.
-            let (mut begun, mut next) = (Vec::new(), header.leader_epoch);
+            // From newest to oldest: each epoch starts where the previous one ends.
+            let (mut starts, mut next) = (Vec::new(), header.leader_epoch);
             loop {
-                let before = ask(node, connection, partition, following, LeaderEpoch(next.0 - 1)).await?;
+                let before =
+                    leader_epoch_end(node, connection, partition, following, LeaderEpoch(next.0 - 1)).await?;
                 let start = before.end.max(end);
-                let is_empty = begun.last().is_some_and(|(_, later)| *later <= start);
+                let is_empty = starts.last().is_some_and(|(_, later)| *later <= start);
                 if !is_empty {
-                    begun.push((next, start));
+                    starts.push((next, start));
                 }
                 if is_empty || start == end || before.epoch <= latest {
                     break;
                 }
                 next = before.epoch;
             }
-            for (epoch, start) in begun.into_iter().rev() {
+            for (epoch, start) in starts.into_iter().rev() {
                 found.assign(epoch, start);
             }
         }
@@ -58,54 +59,57 @@ pub(crate) async fn epochs_in_holes<E: Env>(
     Ok(found)
 }
 
-/// The newest epoch that is not after `epoch`, and where it ends at the leader; its log's start when there is none.
-async fn ask<E: Env>(
+/// The largest epoch that is not after `epoch`, and its end offset on the leader; the log start offset if there is none.
+async fn leader_epoch_end<E: Env>(
     node: &NodeContext<E>,
     connection: &Connection<E>,
     partition: &Partition<E>,
-    following: Following,
+    following: FollowedLeader,
     epoch: LeaderEpoch,
 ) -> Result<EpochEnd, ClientError> {
-    let asked = OffsetForLeaderPartition {
+    let requested = OffsetForLeaderPartition {
         partition: partition.at.partition.0,
         current_leader_epoch: following.epoch.0,
         leader_epoch: epoch.0,
     };
     let request = OffsetForLeaderEpochRequest {
         replica_id: node.config.node_id.0,
-        topics: vec![OffsetForLeaderTopic { topic: partition.at.topic.clone(), partitions: vec![asked] }],
+        topics: vec![OffsetForLeaderTopic { topic: partition.at.topic.clone(), partitions: vec![requested] }],
     };
-    let answer = connection.request(&request, node.config.request_timeout).await?;
-    let answer = answer.topics.iter().flat_map(|topic| &topic.partitions).next();
-    let answer = answer.ok_or_else(|| ClientError::NotAvailable(format!("no epochs of {}", partition.at)))?;
-    ClientError::check(|| format!("epochs of {}", partition.at), answer.error_code, None)?;
-    Ok(EpochEnd { epoch: LeaderEpoch(answer.leader_epoch), end: Offset(answer.end_offset) })
+    let response = connection.request(&request, node.config.request_timeout).await?;
+    let response = response.topics.iter().flat_map(|topic| &topic.partitions).next();
+    let response = response.ok_or_else(|| {
+        ClientError::NotAvailable(format!("the leader returned no epoch end offset for {}", partition.at))
+    })?;
+    ClientError::check(|| format!("epochs of {}", partition.at), response.error_code, None)?;
+    Ok(EpochEnd { epoch: LeaderEpoch(response.leader_epoch), end: Offset(response.end_offset) })
 }
 
-/// Where the leader's log begins and ends.
-pub(crate) async fn log_of_leader<E: Env>(
+/// The leader's log start and end offsets.
+pub(crate) async fn leader_log_range<E: Env>(
     node: &NodeContext<E>,
     connection: &Connection<E>,
     partition: &Partition<E>,
-    following: Following,
+    following: FollowedLeader,
 ) -> Result<Range<Offset>, ClientError> {
-    let ask = async |timestamp| {
-        let asked = ListOffsetsPartition {
+    let list_offset = async |timestamp| {
+        let requested = ListOffsetsPartition {
             partition_index: partition.at.partition.0,
             current_leader_epoch: following.epoch.0,
             timestamp,
         };
         let request = ListOffsetsRequest {
             replica_id: node.config.node_id.0,
-            topics: vec![ListOffsetsTopic { name: partition.at.topic.clone(), partitions: vec![asked] }],
+            topics: vec![ListOffsetsTopic { name: partition.at.topic.clone(), partitions: vec![requested] }],
             ..ListOffsetsRequest::default()
         };
-        let answer = connection.request(&request, node.config.request_timeout).await?;
-        let answer = answer.topics.iter().flat_map(|topic| &topic.partitions).next();
-        let answer =
-            answer.ok_or_else(|| ClientError::NotAvailable(format!("no offsets of {}", partition.at)))?;
-        ClientError::check(|| format!("offsets of {}", partition.at), answer.error_code, None)?;
-        Ok::<_, ClientError>(Offset(answer.offset))
+        let response = connection.request(&request, node.config.request_timeout).await?;
+        let response = response.topics.iter().flat_map(|topic| &topic.partitions).next();
+        let response = response.ok_or_else(|| {
+            ClientError::NotAvailable(format!("the leader returned no offset for {}", partition.at))
+        })?;
+        ClientError::check(|| format!("offsets of {}", partition.at), response.error_code, None)?;
+        Ok::<_, ClientError>(Offset(response.offset))
     };
-    Ok(ask(EARLIEST).await?..ask(LATEST).await?)
+    Ok(list_offset(EARLIEST).await?..list_offset(LATEST).await?)
 }

@@ -1,5 +1,5 @@
-//! A follower's half of an incremental fetch session (KIP-227): what its leader was told of each partition, so that a round
-//! says only what has changed since. The leader's half is [`crate::replicas::fetch_session`].
+//! The follower's side of an incremental fetch session (KIP-227). It caches what was sent for each partition, so that a
+//! request contains only changes. The leader's side is [`crate::replicas::fetch_session`].
 
 use std::collections::BTreeMap;
 
@@ -9,41 +9,40 @@ use wire::{FetchRequest, FetchResponse};
 
 use crate::logs::PartitionKey;
 
-/// What one leader remembers, over one connection.
+/// The session with one leader over one connection.
 #[derive(Debug, Default)]
 pub(crate) struct FollowerSession {
-    /// 0 where there is none: everything is said each time.
+    /// 0 if there is no session, so that each request is a full fetch.
     id: i32,
     epoch: i32,
-    told: BTreeMap<PartitionKey, FetchPartition>,
+    sent: BTreeMap<PartitionKey, FetchPartition>,
 }
 
 impl FollowerSession {
-    /// Completes a request that is about `partitions`, and about no others. The order matters where the leader does not
-    /// know them.
-    pub(crate) fn ask(
+    /// Completes a request for exactly `partitions`. Their order matters only for those that are new to the session.
+    pub(crate) fn build_request(
         &mut self,
         request: FetchRequest,
         partitions: impl Iterator<Item = (PartitionKey, FetchPartition)>,
-        is_wanted: impl Fn(&PartitionKey) -> bool,
+        is_fetched: impl Fn(&PartitionKey) -> bool,
     ) -> FetchRequest {
         let mut request = FetchRequest { session_id: self.id, session_epoch: self.epoch, ..request };
-        self.told.retain(|key, _| {
-            if !is_wanted(key) {
+        self.sent.retain(|key, _| {
+            if !is_fetched(key) {
                 forget(&mut request.forgotten_topics_data, key);
             }
-            is_wanted(key)
+            is_fetched(key)
         });
-        for (key, wanted) in partitions {
-            if self.told.get(&key) == Some(&wanted) {
+        for (key, fetch) in partitions {
+            if self.sent.get(&key) == Some(&fetch) {
                 continue;
             }
-            self.told.insert(key, wanted.clone());
+            self.sent.insert(key, fetch.clone());
             match request.topics.last_mut().filter(|topic| topic.topic_id == key.0) {
-                Some(topic) => topic.partitions.push(wanted),
+                Some(topic) => topic.partitions.push(fetch),
                 None => {
                     let topic =
-                        FetchTopic { topic_id: key.0, partitions: vec![wanted], ..FetchTopic::default() };
+                        FetchTopic { topic_id: key.0, partitions: vec![fetch], ..FetchTopic::default() };
                     request.topics.push(topic);
                 }
             }
@@ -51,9 +50,9 @@ impl FollowerSession {
         request
     }
 
-    /// Takes in what the leader says of the session. After an error, and where it keeps none, the next request says all
-    /// again and asks for a new one.
-    pub(crate) fn answered(&mut self, response: &FetchResponse) {
+    /// Updates the session from a response. After an error, or if the leader has no session, the next request is a full
+    /// fetch that opens a new one.
+    pub(crate) fn on_response(&mut self, response: &FetchResponse) {
         if response.error_code != ErrorCode::None.code() || response.session_id == 0 {
             *self = Self::default();
             return;
@@ -80,52 +79,59 @@ mod tests {
 
     use super::*;
 
-    fn ask(session: &mut FollowerSession, offsets: &[(i32, i64)]) -> (Vec<(i32, i64)>, Vec<i32>, i32) {
-        let wanted: BTreeMap<PartitionKey, FetchPartition> = offsets
+    fn next_request(
+        session: &mut FollowerSession,
+        offsets: &[(i32, i64)],
+    ) -> (Vec<(i32, i64)>, Vec<i32>, i32) {
+        let fetch: BTreeMap<PartitionKey, FetchPartition> = offsets
             .iter()
             .map(|(partition, fetch_offset)| {
-                let wanted = FetchPartition {
+                let fetch = FetchPartition {
                     partition: *partition,
                     fetch_offset: *fetch_offset,
                     ..FetchPartition::default()
                 };
-                ((Uuid([1; 16]), *partition), wanted)
+                ((Uuid([1; 16]), *partition), fetch)
             })
             .collect();
-        let all = wanted.clone().into_iter();
-        let request = session.ask(FetchRequest::default(), all, |key| wanted.contains_key(key));
-        let said = request.topics.iter().flat_map(|topic| &topic.partitions);
-        let said = said.map(|partition| (partition.partition, partition.fetch_offset)).collect();
+        let all = fetch.clone().into_iter();
+        let request = session.build_request(FetchRequest::default(), all, |key| fetch.contains_key(key));
+        let sent = request.topics.iter().flat_map(|topic| &topic.partitions);
+        let sent = sent.map(|partition| (partition.partition, partition.fetch_offset)).collect();
         let forgotten =
             request.forgotten_topics_data.into_iter().flat_map(|topic| topic.partitions).collect();
-        (said, forgotten, request.session_epoch)
+        (sent, forgotten, request.session_epoch)
     }
 
-    fn answer(session: &mut FollowerSession, session_id: i32, error: ErrorCode) {
-        session.answered(&FetchResponse { session_id, error_code: error.code(), ..FetchResponse::default() });
+    fn respond(session: &mut FollowerSession, session_id: i32, error: ErrorCode) {
+        session.on_response(&FetchResponse {
+            session_id,
+            error_code: error.code(),
+            ..FetchResponse::default()
+        });
     }
 
     #[test]
-    fn only_what_changed_is_said_again() {
+    fn only_changed_partitions_are_sent_again() {
         let mut session = FollowerSession::default();
-        assert_eq!(ask(&mut session, &[(0, 5), (1, 5)]), (vec![(0, 5), (1, 5)], vec![], 0));
-        answer(&mut session, 7, ErrorCode::None);
-        assert_eq!(ask(&mut session, &[(0, 5), (1, 6)]), (vec![(1, 6)], vec![], 1));
-        answer(&mut session, 7, ErrorCode::None);
-        // 0 rests for a while, and comes back.
-        assert_eq!(ask(&mut session, &[(1, 6)]), (vec![], vec![0], 2));
-        answer(&mut session, 7, ErrorCode::None);
-        assert_eq!(ask(&mut session, &[(0, 5), (1, 6)]), (vec![(0, 5)], vec![], 3));
+        assert_eq!(next_request(&mut session, &[(0, 5), (1, 5)]), (vec![(0, 5), (1, 5)], vec![], 0));
+        respond(&mut session, 7, ErrorCode::None);
+        assert_eq!(next_request(&mut session, &[(0, 5), (1, 6)]), (vec![(1, 6)], vec![], 1));
+        respond(&mut session, 7, ErrorCode::None);
+        // Partition 0 backs off, and then returns.
+        assert_eq!(next_request(&mut session, &[(1, 6)]), (vec![], vec![0], 2));
+        respond(&mut session, 7, ErrorCode::None);
+        assert_eq!(next_request(&mut session, &[(0, 5), (1, 6)]), (vec![(0, 5)], vec![], 3));
     }
 
     #[test]
-    fn all_is_said_again_to_a_leader_that_does_not_remember() {
+    fn a_lost_session_leads_to_a_full_fetch() {
         let mut session = FollowerSession::default();
         for (session_id, error) in [(0, ErrorCode::None), (0, ErrorCode::FetchSessionIdNotFound)] {
-            assert_eq!(ask(&mut session, &[(0, 5)]), (vec![(0, 5)], vec![], 0));
-            answer(&mut session, 7, ErrorCode::None);
-            assert_eq!(ask(&mut session, &[(0, 5)]), (vec![], vec![], 1));
-            answer(&mut session, session_id, error);
+            assert_eq!(next_request(&mut session, &[(0, 5)]), (vec![(0, 5)], vec![], 0));
+            respond(&mut session, 7, ErrorCode::None);
+            assert_eq!(next_request(&mut session, &[(0, 5)]), (vec![], vec![], 1));
+            respond(&mut session, session_id, error);
         }
     }
 }

@@ -18,7 +18,7 @@ impl<E: Env> Partition<E> {
     ) -> Result<(LeaderEpoch, Offset), PartitionError> {
         self.with(|log| {
             let epoch =
-                self.leader_epoch().filter(|_| !self.is_being_cut()).ok_or(PartitionError::NotLeader)?;
+                self.leader_epoch().filter(|_| !self.is_truncating()).ok_or(PartitionError::NotLeader)?;
             log.check_mirror(link, expected_end)?;
             Ok((epoch, log.log_end_offset()))
         })
@@ -33,7 +33,7 @@ impl<E: Env> Partition<E> {
         batches: &MirroredBatches,
     ) -> Result<(LeaderEpoch, AppendInfo), PartitionError> {
         let epoch = self.with(|log| self.appending_epoch(log))?;
-        if !self.kept.lock().has_enough_in_sync() {
+        if !self.state.lock().has_enough_in_sync() {
             return Err(PartitionError::NotEnoughReplicas);
         }
         create_files(env, self).await.map_err(AppendError::from)?;
@@ -43,7 +43,7 @@ impl<E: Env> Partition<E> {
         };
         let appended = storage::append_mirrored(&**self, batches, admit).await;
         // Also after an error: the batches before a failed write are in the log.
-        self.commit(self.kept.lock());
+        self.commit(self.state.lock());
         self.followers.wake_all();
         Ok((epoch, appended?))
     }

@@ -6,7 +6,7 @@ use sim::{SimEnv, World};
 use storage::{FileCache, OpenLog};
 
 use super::*;
-use crate::replicas::truncation::Cut;
+use crate::replicas::truncation::Truncation;
 
 fn batch(config: &LogConfig) -> ProducedBatch {
     let mut builder = BatchBuilder::new();
@@ -51,9 +51,9 @@ fn registration(replicas: &[i32], epoch: i32) -> PartitionRegistration {
     }
 }
 
-/// The end of a reassignment begins another epoch, with the same leader: who has written before is answered all the same.
+/// The end of a reassignment starts a new epoch with the same leader. Earlier writes must still be acknowledged.
 #[test]
-fn a_write_outlives_its_epoch_with_its_leader() {
+fn a_write_is_acknowledged_in_a_later_epoch_of_the_same_leader() {
     let world = World::new(1);
     let host = world.host("node");
     world.block_on(async {
@@ -63,18 +63,24 @@ fn a_write_outlives_its_epoch_with_its_leader() {
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 1, env.now());
         let written = partition.append_inline(&batch(&config), true).unwrap();
         partition.lead(NodeId(1), &registration(&[1, 2], 6), 1, env.now());
-        partition.fetched((NodeId(2), BrokerEpoch(1)), Offset(0)..Offset(1), env.now(), || true).unwrap();
+        partition
+            .on_follower_fetch((NodeId(2), BrokerEpoch(1)), Offset(0)..Offset(1), env.now(), || true)
+            .unwrap();
         let committed = || partition.committed(&env, written.epoch, Offset(1), env.now());
         assert_eq!(committed().await, Ok(()));
         partition.follow(NodeId(2), LeaderEpoch(7));
         partition.lead(NodeId(1), &registration(&[1, 2], 8), 1, env.now());
-        assert_eq!(committed().await, Err(ErrorCode::NotLeaderOrFollower), "it may have been cut off");
+        assert_eq!(
+            committed().await,
+            Err(ErrorCode::NotLeaderOrFollower),
+            "the batch may have been truncated"
+        );
     });
 }
 
-/// Another thread made the leader a follower right after an append, which then seemed to have nobody to wait for.
+/// Another thread makes the leader a follower right after an append, so that there seem to be no followers to wait for.
 #[test]
-fn who_leads_no_more_after_an_append_does_not_acknowledge_it() {
+fn a_leader_deposed_after_an_append_does_not_acknowledge_it() {
     let world = World::new(1);
     let host = world.host("node");
     world.block_on(async {
@@ -84,13 +90,13 @@ fn who_leads_no_more_after_an_append_does_not_acknowledge_it() {
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 2, env.now());
         let info = storage::append_as_leader(&partition, &batch, || partition.leader_epoch()).await.unwrap();
         partition.follow(NodeId(2), LeaderEpoch(6));
-        assert!(partition.appended(partition.kept.lock(), &batch, info, LeaderEpoch(5)).awaits_followers);
+        assert!(partition.appended(partition.state.lock(), &batch, info, LeaderEpoch(5)).awaits_followers);
     });
 }
 
-/// The leader changes in the middle of a cut. Recovery would take what is appended for flushed, by the old recovery point.
+/// The leader changes during a truncation. With the old recovery point, recovery would treat new appends as flushed.
 #[test]
-fn nothing_is_appended_before_a_cut_is_checkpointed() {
+fn nothing_is_appended_before_a_truncation_is_checkpointed() {
     let world = World::new(1);
     let host = world.host("node");
     world.block_on(async {
@@ -100,8 +106,8 @@ fn nothing_is_appended_before_a_cut_is_checkpointed() {
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 1, env.now());
         partition.append_inline(&batch, true).unwrap();
         partition.follow(NodeId(2), LeaderEpoch(6));
-        let cut = Cut::begin(&partition);
-        cut.truncate_to(&env, partition.following().unwrap(), Offset(0)).await.unwrap();
+        let truncation = Truncation::begin(&partition);
+        truncation.truncate_to(&env, partition.following().unwrap(), Offset(0)).await.unwrap();
 
         partition.follow(NodeId(3), LeaderEpoch(7));
         let mut fetched = BatchBuilder::new();
@@ -111,19 +117,19 @@ fn nothing_is_appended_before_a_cut_is_checkpointed() {
         assert!(partition.replicate(following, &fetched, &epochs, Offset(0), Offset(0)).await.is_err());
 
         partition.lead(NodeId(1), &registration(&[1, 2], 8), 1, env.now());
-        for refused in
+        for rejected in
             [partition.append_inline(&batch, true), partition.append_waiting(&env, &batch, true).await]
         {
-            assert_eq!(refused.unwrap_err().code(), ErrorCode::NotLeaderOrFollower);
+            assert_eq!(rejected.unwrap_err().code(), ErrorCode::NotLeaderOrFollower);
         }
-        drop(cut);
+        drop(truncation);
         assert_eq!(partition.append_inline(&batch, true).unwrap().info.first_offset, Offset(0));
     });
 }
 
-/// The batch is there and all in-sync replicas have it, but they are too few by now.
+/// All in-sync replicas have the batch, but the ISR has shrunk below the minimum.
 #[test]
-fn who_waits_for_all_hears_that_too_few_are_left() {
+fn an_acks_all_write_fails_if_the_isr_shrinks_after_the_append() {
     let world = World::new(1);
     let host = world.host("node");
     world.block_on(async {
@@ -132,7 +138,9 @@ fn who_waits_for_all_hears_that_too_few_are_left() {
         let partition = partition(&env, &config).await;
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 2, env.now());
         let written = partition.append_inline(&batch(&config), true).unwrap();
-        partition.fetched((NodeId(2), BrokerEpoch(1)), Offset(0)..Offset(1), env.now(), || true).unwrap();
+        partition
+            .on_follower_fetch((NodeId(2), BrokerEpoch(1)), Offset(0)..Offset(1), env.now(), || true)
+            .unwrap();
         let shrunk =
             PartitionRegistration { isr: vec![NodeId(1)], partition_epoch: 6, ..registration(&[1, 2], 5) };
         partition.lead(NodeId(1), &shrunk, 2, env.now());
@@ -141,10 +149,10 @@ fn who_waits_for_all_hears_that_too_few_are_left() {
     });
 }
 
-/// Between a flush and what shows it, a batch comes that need not wait for one. With it consumers see what was flushed
-/// too, and a fetch that waits for as many bytes is told.
+/// A batch that needs no flush is appended between a flush and the update of the high watermark. It exposes the flushed
+/// batch too, so a fetch that waits for the bytes of both must wake.
 #[test]
-fn a_batch_that_shows_others_wakes_who_waits_for_them() {
+fn an_append_that_exposes_earlier_batches_wakes_their_fetches() {
     let world = World::new(1);
     let host = world.host("node");
     world.block_on(async {

@@ -6,18 +6,18 @@ use storage::{FileError, LogDir, OffsetCheckpoint};
 
 use crate::logs::checkpoints::Offsets;
 
-/// See the module.
+/// The clean shutdown markers and checkpoints that the node finds at startup.
 #[derive(Debug, Default)]
-pub(crate) struct Boot {
+pub(crate) struct ShutdownState {
     /// Whether everything was flushed and closed.
     pub(crate) is_clean: bool,
-    /// The epoch that the node had, when it was shut down cleanly with all of these directories.
+    /// The broker epoch at the last shutdown, if all directories have a clean shutdown marker with the same one.
     pub(crate) previous_epoch: Option<BrokerEpoch>,
-    /// Of each directory.
+    /// One for each log directory.
     pub(crate) checkpointed: Vec<Checkpointed>,
 }
 
-/// What the checkpoints of one directory said.
+/// The contents of one directory's checkpoint files.
 #[derive(Debug, Default)]
 pub(crate) struct Checkpointed {
     pub(crate) recovery_points: Offsets,
@@ -26,18 +26,18 @@ pub(crate) struct Checkpointed {
     pub(crate) first_dirty_offsets: Offsets,
 }
 
-impl Boot {
-    /// Reads the checkpoints, and takes the marks of a clean shutdown away: from now on nothing is clean.
-    pub(crate) async fn take<E: Env>(log_dirs: &[LogDir<E>]) -> Result<Boot, FileError> {
-        let mut boot = Boot { is_clean: true, ..Boot::default() };
+impl ShutdownState {
+    /// Reads the checkpoints, and removes the clean shutdown markers so that a crash from now on leads to recovery.
+    pub(crate) async fn read_and_clear<E: Env>(log_dirs: &[LogDir<E>]) -> Result<ShutdownState, FileError> {
+        let mut shutdown_state = ShutdownState { is_clean: true, ..ShutdownState::default() };
         for log_dir in log_dirs {
             let high_watermarks = log_dir.read_checkpoint(OffsetCheckpoint::HighWatermark).await?;
             let recovery_points = or_none(log_dir.read_checkpoint(OffsetCheckpoint::RecoveryPoint).await)?;
             let log_starts = or_none(log_dir.read_checkpoint(OffsetCheckpoint::LogStart).await)?;
             let first_dirty_offsets = or_none(log_dir.read_checkpoint(OffsetCheckpoint::Cleaner).await)?;
-            // Without its recovery points nothing is known of a log, however it was closed.
-            boot.is_clean &= recovery_points.is_some();
-            boot.checkpointed.push(Checkpointed {
+            // Without recovery points, even cleanly closed logs must be recovered.
+            shutdown_state.is_clean &= recovery_points.is_some();
+            shutdown_state.checkpointed.push(Checkpointed {
                 recovery_points: recovery_points.unwrap_or_default(),
                 log_starts: log_starts.unwrap_or_default(),
                 high_watermarks,
@@ -47,23 +47,23 @@ impl Boot {
         let mut epochs = Vec::new();
         for log_dir in log_dirs {
             let clean = log_dir.take_clean_shutdown().await?;
-            boot.is_clean &= clean.is_some();
+            shutdown_state.is_clean &= clean.is_some();
             epochs.push(clean.and_then(|clean| clean.broker_epoch));
         }
         epochs.dedup();
         if let [epoch] = epochs[..] {
-            boot.previous_epoch = epoch;
+            shutdown_state.previous_epoch = epoch;
         }
-        Ok(boot)
+        Ok(shutdown_state)
     }
 }
 
-/// A damaged file that only makes recovery or a cleaning longer is taken as missing.
+/// Treats a corrupt checkpoint as missing. Only for files whose loss just makes recovery or cleaning take longer.
 fn or_none<T>(read: Result<T, FileError>) -> Result<Option<T>, FileError> {
     match read {
         Ok(offsets) => Ok(Some(offsets)),
         Err(error @ FileError::Damaged { .. }) => {
-            tracing::warn!(%error, "recover without this checkpoint");
+            tracing::warn!(%error, "ignoring a corrupt checkpoint file; log recovery or compaction may take longer");
             Ok(None)
         }
         Err(error) => Err(error),
