@@ -84,14 +84,14 @@ pub async fn fail_over<E: Env>(
         change(topic, MirrorMark { link: stopping.clone(), info: topic.mark.info.clone() })
     };
     let stops: Vec<MirrorChange> = topics.iter().map(stop).collect();
-    let mut first_error = None;
+    let mut errors = Vec::new();
     let mut stopped = Vec::new();
     for (stop, (_, outcome)) in stops.iter().zip(target.alter_mirror_topics(&stops).await) {
         match outcome {
             Ok(()) => {
                 stopped.push(MirrorTopic { name: stop.name.clone(), id: stop.id, mark: stop.mark.clone() })
             }
-            Err(error) => first_error = first_error.or(Some(error)),
+            Err(error) => errors.push((stop.name.clone(), error)),
         }
     }
     let mut probes = Vec::new();
@@ -118,11 +118,35 @@ pub async fn fail_over<E: Env>(
                 tracing::info!(link, topic = name, "failed over; the topic is writable");
                 names.push(name);
             }
-            Err(error) => first_error = first_error.or(Some(error)),
+            Err(error) => errors.push((name, error)),
         }
     }
+    names.extend(failed_over_by_others(target, link, &mut errors).await);
     wait_until_writable(target, &stopping, &names).await;
-    first_error.map_or(Ok(names), Err)
+    errors.into_iter().next().map_or(Ok(names), |(_, error)| Err(error))
+}
+
+/// Takes out of `errors` the topics whose mark changed because another caller has failed them over. A running worker does
+/// that when it sees the first step of a failover.
+async fn failed_over_by_others<E: Env>(
+    target: &Client<E>,
+    link: &str,
+    errors: &mut Vec<(String, ClientError)>,
+) -> Vec<String> {
+    let is_conflict = |error: &ClientError| error.code() == Some(ErrorCode::InvalidUpdateVersion);
+    let mut names = Vec::new();
+    for _ in 0..PROPAGATION.0 {
+        if !errors.iter().any(|(_, error)| is_conflict(error)) {
+            break;
+        }
+        target.env().sleep(PROPAGATION.1).await;
+        let Ok(states) = switched_topics(target, link).await else { break };
+        let done = errors.extract_if(.., |(name, error)| {
+            is_conflict(error) && states.get(name) == Some(&TopicState::FailedOver)
+        });
+        names.extend(done.map(|(name, _)| name));
+    }
+    names
 }
 
 /// The link's topics on the target, by their stored state. `Mirroring` stands for every topic that is still read-only.

@@ -121,6 +121,23 @@ fn a_worker_fails_over_without_its_source() {
 }
 
 #[test]
+fn overlapping_failovers_all_succeed() {
+    for delay_ms in [0, 1, 2, 4, 8, 16, 32] {
+        with_clusters(1, 1, async |a, b| {
+            let link = mirroring(a, b).await;
+            link.stop().await;
+            let name = link.config().name.clone();
+            let fail_over = async |delay_ms| {
+                a.world.sleep(std::time::Duration::from_millis(delay_ms)).await;
+                ottla_mirror::fail_over(&b.client, &name, |_| true).await.unwrap();
+            };
+            futures::join!(fail_over(0), fail_over(delay_ms));
+            b.write(TOPIC, 0, 10..11).await;
+        });
+    }
+}
+
+#[test]
 fn a_diverged_topic_is_copied_afresh_only_with_an_approval_of_its_current_loss() {
     with_clusters(1, 1, async |a, b| {
         let link = mirroring(a, b).await;
