@@ -169,14 +169,14 @@
 
 - name: "one stopped: a producer gives up on a partition without a leader"
   tool: produce
-  args: lonely --request-timeout 500ms
+  args: lonely --request-timeout 3s
   input: one
   exit: 124
-  shows: [partition lonely-0 did not acknowledge within 500ms (it has no leader), "try: ottla topics describe --unhealthy"]
+  shows: [partition lonely-0 did not acknowledge within 3s (it has no leader), "try: ottla topics describe --unhealthy"]
 
 - name: "one stopped: a consumer gives up on a partition without a leader"
   tool: consume
-  args: lonely --offset 0 --request-timeout 500ms
+  args: lonely --offset 0 --request-timeout 3s
   exit: 124
   shows: ["partition lonely-0: LEADER_NOT_AVAILABLE", "try: ottla topics describe --unhealthy"]
 

@@ -166,7 +166,8 @@ fn listeners(dir: &Path, provider: &Provider) -> Result<Listeners> {
     let rules = "RULE:^CN=(.*),OU=staff$/staff-$1/,RULE:^CN=([^,]+),OU=apps$/$1/L,DEFAULT";
     listeners.set("MTLS", "ssl.principal.mapping.rules", rules);
     // Apache Kafka allows one re-authentication a second.
-    listeners.set("REAUTH", "connections.max.reauth.ms", 2000);
+    // The Java client re-authenticates at up to 95 % of this time; the rest must outlast a busy machine's delays.
+    listeners.set("REAUTH", "connections.max.reauth.ms", 8000);
     for name in ["SASL_PLAINTEXT", "SASL_SSL", "REAUTH"] {
         listeners.enable_passwords(name, &[USER]);
         listeners.set(name, "sasl.enabled.mechanisms", MECHANISMS.join(","));
