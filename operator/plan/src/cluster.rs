@@ -1,9 +1,8 @@
-//! What a `KafkaCluster` becomes on Kubernetes: its objects, what is changed while brokers run, which pods restart and
-//! why, and what the status says.
+//! Plans a `KafkaCluster`: its Kubernetes objects, dynamic changes, pod restarts and status.
 //!
-//! A plan follows from the live objects; whoever carries it out puts in what the API server answered and plans again,
-//! until there is nothing left to write. So a step that needs another's outcome (the StatefulSet needs the node ports
-//! that were drawn for the Services) is simply not there before.
+//! A plan follows from the live objects. The reconciler applies it, records the API server's responses and plans again
+//! until nothing is left to write. A step that needs the outcome of another (the StatefulSet needs the node ports
+//! allocated to the Services) appears only in a later plan.
 
 mod approval;
 mod batches;
@@ -65,44 +64,44 @@ pub use stateful_set::ends_pods;
 
 pub use status::{is_whole, status, unreadable};
 
-/// What is known of a cluster.
+/// The observed state of a cluster.
 #[derive(Clone, Debug)]
 pub struct Facts {
-    /// What is wanted, with the nodes that are [`leaving`](Self::leaving); its namespace is given.
+    /// The desired cluster, plus the nodes that are [`leaving`](Self::leaving). Its namespace is always set.
     pub cluster: KafkaCluster,
-    /// Nodes that the resource does not have any more, and that stay until they have no partitions and no vote.
+    /// Nodes that were removed from the spec. They keep running until they have no replicas and are not voters.
     pub leaving: BTreeSet<i32>,
-    /// Nodes of [`renewed`] whose data is elsewhere: they begin anew.
+    /// Nodes of [`renewed`] whose data exists on other nodes, so that they may start with an empty volume.
     pub beginning_anew: BTreeSet<i32>,
-    /// The resource's unique id, which a new one of the same name does not share.
+    /// The resource's UID.
     pub uid: String,
-    /// Counts the changes of the spec.
+    /// The resource's `metadata.generation`.
     pub generation: i64,
-    /// What was said last.
+    /// The stored status.
     pub status: KafkaClusterStatus,
     /// The operator's own image, which new clusters get; see [`Facts::image`].
     pub operator_image: String,
-    /// Whether clusters that run get it too, unless they name one.
+    /// Whether running clusters without `spec.image` are upgraded to the operator's image.
     pub upgrades_clusters: bool,
-    /// The Secrets of the cluster's namespace with which the image is pulled, beside those of its ServiceAccount.
+    /// Image pull Secrets in the cluster's namespace, in addition to those of its ServiceAccount.
     pub image_pull_secrets: Vec<String>,
-    /// The live ones of [`object_ids`], and the Services, claims and StatefulSets that have the cluster's label.
+    /// The live objects of [`object_ids`], and the Services, PVCs and StatefulSets with the cluster's label.
     pub objects: Objects,
-    /// The labels of the Kubernetes nodes that [`nodes_of_rackless_pods`] asks for, as far as they can be read.
+    /// The labels of the Kubernetes nodes in [`nodes_of_rackless_pods`], if they could be read.
     pub node_labels: BTreeMap<String, BTreeMap<String, String>>,
-    /// The id that a new cluster gets.
+    /// A random cluster ID, used if the cluster is new.
     pub drawn_cluster_id: String,
-    /// By what its nodes know each other; without there are no pods.
+    /// The node certificates. No pods are created without them.
     pub certificates: Option<Certificates>,
-    /// What a broker says about its configuration; `None` when none can be asked.
+    /// The configuration that a broker reports; `None` if no broker is reachable.
     pub configs: Option<BrokerConfigs>,
-    /// What a broker says about Kafka's features; `None` when none can be asked.
+    /// The feature levels that a broker reports; `None` if no broker is reachable.
     pub features: Option<BTreeMap<String, FeatureStatus>>,
-    /// Whether every partition has a leader; `None` when no broker can be asked.
+    /// Whether every partition has a leader; `None` if no broker is reachable.
     pub have_leaders: Option<bool>,
-    /// How many replicas the partitions of some topics shall have, as far as they may have others.
+    /// The desired replication factor of each topic whose partitions may have a different one.
     pub replication_factors: BTreeMap<String, usize>,
-    /// Keys that the brokers refused to change, with their words.
+    /// Config keys that the brokers refused to change, with their error messages.
     pub refused_configs: BTreeMap<String, String>,
     /// The time in RFC 3339.
     pub now: String,
@@ -155,7 +154,7 @@ impl Facts {
     }
 }
 
-/// What carrying out a [`Plan`] has shown, for the status.
+/// The outcome of applying a [`Plan`], for the status.
 #[derive(Clone, Debug, Default)]
 pub struct Progress {
     /// The problems that came up, beside those of the plan.
@@ -166,24 +165,24 @@ pub struct Progress {
     pub moves: Option<MovesStatus>,
 }
 
-/// A part of a cluster that is looked after by itself: one that is stuck stops no other.
+/// A part of a cluster that is reconciled independently, so that a stalled one blocks no other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Concern {
-    /// The resource as a whole: whether it can be followed, and whether it may be now.
+    /// The resource as a whole: whether it is valid, and whether changes are allowed now.
     Spec,
-    /// Which cluster it is, in Kafka's eyes.
+    /// The Kafka cluster ID.
     Identity,
     /// The certificates of its nodes and listeners.
     Certificates,
-    /// Services, accounts and policies, and what its pods are made of.
+    /// Services, ServiceAccounts, policies and pod templates.
     Objects,
     /// Its volumes.
     Storage,
     /// The configuration of its brokers.
     Configuration,
-    /// Pods that must start again.
+    /// Pod restarts.
     Restarts,
-    /// Nodes that come and go, with their partitions and votes.
+    /// Scaling, with its partition reassignments and voter changes.
     Scale,
     /// The levels of Kafka's features.
     Features,
@@ -203,7 +202,7 @@ impl Concern {
         Concern::Features,
     ];
 
-    /// The type of its condition, which is true when nothing is in the way of it.
+    /// The type of its condition, which is true when the concern has no problem.
     pub fn condition(self) -> &'static str {
         match self {
             Concern::Spec => "SpecReady",
@@ -218,7 +217,7 @@ impl Concern {
         }
     }
 
-    /// Whose it is when an object cannot be written.
+    /// The concern that a failed write of this object belongs to.
     pub fn of_object(facts: &Facts, id: &ObjectId) -> Concern {
         match id.kind {
             Kind::PersistentVolumeClaim => Concern::Storage,
@@ -229,37 +228,37 @@ impl Concern {
     }
 }
 
-/// What is in the way.
+/// Something that keeps the cluster from matching its spec.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// Of what.
+    /// The affected concern.
     pub concern: Concern,
     /// Whether a person must act.
     pub is_stalled: bool,
     /// The reason of the conditions.
     pub reason: Reason,
-    /// For people, with the next step.
+    /// The status message, including what to do next.
     pub message: String,
 }
 
 impl Problem {
-    /// Something that only a person can mend.
+    /// A problem that needs human intervention.
     pub fn stalled(reason: Reason, message: impl Into<String>) -> Self {
         Self { concern: Concern::Spec, is_stalled: true, reason, message: message.into() }
     }
 
-    /// Something that passes.
+    /// A transient problem.
     pub fn passing(reason: Reason, message: impl Into<String>) -> Self {
         Self { is_stalled: false, ..Self::stalled(reason, message) }
     }
 
-    /// The same, in the way of this.
+    /// Assigns the problem to `concern`.
     pub fn of(self, concern: Concern) -> Self {
         Self { concern, ..self }
     }
 }
 
-/// A change of an object that Kubernetes has made for a StatefulSet: a claim or a pod.
+/// A patch of a PVC or a pod that the StatefulSet controller created.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ObjectChange {
     /// The object.
@@ -268,52 +267,52 @@ pub struct ObjectChange {
     pub patch: Patch,
 }
 
-/// Changes of what runs that are not made for now.
+/// Changes to the running cluster that are deferred.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Held {
-    /// Of the brokers' configuration.
+    /// Dynamic config changes.
     pub configs: Vec<ConfigChange>,
-    /// Of claims.
+    /// PVC expansions.
     pub volumes: Vec<ObjectChange>,
-    /// Of the sources of listener certificates, in words.
+    /// Descriptions of changed listener certificate sources.
     pub certificates: Vec<String>,
-    /// Whether all pods would end.
+    /// Whether the cluster would be stopped.
     pub stops: bool,
-    /// Nodes that would end.
+    /// Nodes that would be removed.
     pub leaving: BTreeSet<i32>,
 }
 
-/// What is to be done, in this order.
+/// The actions to take, in this order.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Plan {
-    /// Kafka's id of the cluster, once it is known.
+    /// The Kafka cluster ID, once it is known.
     pub cluster_id: Option<String>,
-    /// Changes of claims and pods.
+    /// Patches of PVCs and pods.
     pub changes: Vec<ObjectChange>,
-    /// Changes of the brokers' configuration while they run.
+    /// Dynamic config changes.
     pub configs: Vec<ConfigChange>,
-    /// Objects as they shall be.
+    /// The objects to apply.
     pub objects: Vec<(ObjectId, Object)>,
-    /// Objects that are not needed any more.
+    /// The objects to delete.
     pub deletions: Vec<ObjectId>,
-    /// Levels of features that change now.
+    /// The feature levels to update now.
     pub features: Vec<FeatureChange>,
-    /// Pods that must start again.
+    /// The pods that need a restart.
     pub restarts: Vec<Restart>,
-    /// Whether nodes may end, partitions move, and features change, now.
+    /// Whether scale-down, partition reassignment and feature updates are allowed now.
     pub may_scale: bool,
-    /// Whether votes on metadata may follow the controllers now.
+    /// Whether voters may be added to or removed from the quorum now.
     pub may_change_votes: bool,
-    /// What is not done, since changes wait or are paused; pods do not restart meanwhile either.
+    /// The changes that wait for approval, a maintenance window or the end of a pause. Restarts wait with them.
     pub held: Option<Held>,
-    /// What is in the way, the most important first.
+    /// The problems, most important first.
     pub problems: Vec<Problem>,
 }
 
-/// Plans.
+/// Plans the next actions for a cluster.
 pub fn plan(facts: &Facts) -> Plan {
     let mut plan = plan_all(facts);
-    // Whether volumes are kept counts at once, whatever else is in the way.
+    // PVC retention applies immediately, regardless of any problem.
     plan.changes.splice(..0, retention::changes(facts));
     for (id, live) in facts.objects_of::<StatefulSet>().filter(|(_, live)| owner(facts, *live) == Owner::Us) {
         if let Some(object) = stateful_set::with_retention(id, live) {
@@ -322,7 +321,7 @@ pub fn plan(facts: &Facts) -> Plan {
         }
     }
     plan.changes.extend(security::refreshes(facts));
-    // Nor do certificates wait until somebody has mended the spec: nodes would stop to believe each other.
+    // Certificates are renewed even if the spec is invalid: nodes with expired ones cannot connect to each other.
     if let Some(secret) = certificates::secret(facts).filter(|_| certificates::are_stored(facts)) {
         let secret = owned(facts, secret);
         let id = secret.id();
@@ -345,7 +344,7 @@ fn plan_all(facts: &Facts) -> Plan {
         plan.problems.push(problem);
         return plan;
     }
-    if let Some(problem) = scale::taken(facts) {
+    if let Some(problem) = scale::pool_conflict(facts) {
         plan.problems.push(problem);
         return plan;
     }
@@ -361,43 +360,44 @@ fn plan_all(facts: &Facts) -> Plan {
     plan.changes.extend(racks::changes(facts, &mut plan.problems));
     plan.configs = configuration::changes(facts);
     let refused = configuration::refused(facts);
-    for (key, words) in &refused {
-        let problem = Problem::stalled(Reason::InvalidConfiguration, format!("spec.config.{key}: {words}"));
+    for (key, error) in &refused {
+        let problem = Problem::stalled(Reason::InvalidConfiguration, format!("spec.config.{key}: {error}"));
         plan.problems.push(problem.of(Concern::Configuration));
     }
     let waiting: Vec<String> = configuration::waiting_keys(facts).into_iter().collect();
     if !waiting.is_empty() {
-        let message = format!("no broker answers when asked how to change {}", waiting.join(", "));
+        let keys = waiting.join(", ");
+        let message = format!("cannot change {keys} in spec.config: no broker is reachable; retrying");
         plan.problems.push(Problem::passing(Reason::BrokerUnreachable, message).of(Concern::Configuration));
     }
     let (too_old, missing_files) = (security::running_image_too_old(facts), security::missing_files(facts));
     let can_start_pods = too_old.is_none() && missing_files.is_none();
     plan.problems.extend(too_old.or_else(|| security::requested_image_too_old(facts)));
     plan.problems.extend(missing_files);
-    let is_stuck = !refused.is_empty() || !waiting.is_empty() || !can_start_pods;
+    let is_blocked = !refused.is_empty() || !waiting.is_empty() || !can_start_pods;
     plan.may_scale = approval::hold(facts).is_none();
-    // A controller without its vote is one failure less that the quorum can stand, so only a pause holds that back. But where
-    // others leave, votes change as a whole or not at all: halfway there may be two.
+    // A controller that is not a voter reduces the quorum's fault tolerance, so only a pause defers adding it. But if
+    // other controllers are being removed, all voter changes wait together: stopping halfway could leave two voters.
     plan.may_change_votes = plan.may_scale || !(facts.cluster.spec.paused || scale::loses_controllers(facts));
     let planned = objects(facts, identity.as_ref(), &conflicts);
     let wanted: BTreeSet<ObjectId> = planned.iter().map(Object::id).collect();
-    // What pods run with, and what leads to them, changes as one: as long as some of it cannot, all that is there stays.
+    // Pod templates and the Services in front of them change together: if any part must wait, no existing object changes.
     let is_held =
-        approval::withholds(facts, &planned, &mut plan) || is_stuck || features::hold_image(facts, &plan);
+        approval::defer_if_held(facts, &planned, &mut plan) || is_blocked || features::hold_image(facts, &plan);
     features::plan(facts, &mut plan);
     plan.problems.extend(fence::problem(facts));
-    if is_stuck {
+    if is_blocked {
         plan.restarts.clear();
     }
     for object in planned {
         let id = object.id();
         let live = facts.objects.get(&id);
         match live.map_or(Owner::Us, |live| owner(facts, live)) {
-            // Neither certificates nor what is remembered of nodes can wait.
+            // The certificates and the record of formed nodes cannot wait.
             Owner::Us if id.kind == Kind::Secret => plan.objects.push((id, owned(facts, object))),
             Owner::Us if id.kind == Kind::StatefulSet && live.is_none() && !can_start_pods => {}
             Owner::Us
-                if facts.cluster.spec.paused || (is_held && live.is_some() && !counts_at_once(id.kind)) =>
+                if facts.cluster.spec.paused || (is_held && live.is_some() && !is_never_held(id.kind)) =>
             {
                 let live = live.filter(|_| !facts.cluster.spec.paused);
                 let may_grow = plan.held.is_none() && can_start_pods;
@@ -419,12 +419,12 @@ fn plan_all(facts: &Facts) -> Plan {
     plan
 }
 
-/// Whether an object changes also while others wait: pods do not run with it.
-fn counts_at_once(kind: Kind) -> bool {
+/// Whether objects of this kind are updated even while other changes are held. Pod templates do not depend on them.
+fn is_never_held(kind: Kind) -> bool {
     matches!(kind, Kind::Secret | Kind::PodDisruptionBudget)
 }
 
-/// All objects that can be made by now, in the order in which they are needed.
+/// All objects that can be built so far, in dependency order.
 fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) -> Vec<Object> {
     let cluster = &facts.cluster;
     let mut objects: Vec<Object> =
@@ -445,7 +445,7 @@ fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) ->
     objects
 }
 
-/// The object with the cluster as its owner: it goes when the cluster goes.
+/// Makes the cluster the object's owner, so that it is garbage collected with the cluster.
 fn owned(facts: &Facts, object: impl Into<Object>) -> Object {
     let mut object = object.into();
     let metadata = object.meta_mut();

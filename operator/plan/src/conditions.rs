@@ -1,24 +1,23 @@
 //! The conditions of a status, as kstatus, Flux and `kubectl wait` read them.
 //!
-//! `Ready` is always there. `Reconciling` is there only while something changes, `Stalled` only when a person must
-//! act; never both.
+//! `Ready` is always present. `Reconciling` is present only during a change, and `Stalled` only when human intervention
+//! is needed; never both.
 
 use api::Condition;
 
-/// How a resource is.
+/// The health of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Health {
-    /// It is what its spec says.
+    /// It matches its spec.
     Ready,
-    /// It becomes so by itself.
+    /// It will match its spec without intervention.
     Reconciling,
-    /// It becomes so only once a person acts.
+    /// It needs human intervention.
     Stalled,
 }
 
-/// The conditions of a resource's generation, with one reason (CamelCase) and one message for all of them. A time
-/// changes only when its condition's status does, so that the same facts give the same conditions. `now` is in
-/// RFC 3339.
+/// The conditions of a resource's generation, all with one reason (CamelCase) and one message. A transition time changes
+/// only with its condition's status, so the same facts give the same conditions. `now` is in RFC 3339.
 pub fn conditions(
     previous: &[Condition],
     health: Health,
@@ -39,7 +38,7 @@ pub fn conditions(
         .collect()
 }
 
-/// One condition of its own, as [`conditions`] makes them.
+/// A single condition, built as in [`conditions`].
 pub fn condition(
     previous: &[Condition],
     kind: &str,
@@ -67,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_time_changes_with_its_status_alone() {
+    fn the_transition_time_changes_only_with_the_status() {
         let kinds = |conditions: &[Condition]| -> Vec<String> {
             conditions
                 .iter()

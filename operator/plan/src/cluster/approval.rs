@@ -1,4 +1,4 @@
-//! What a change would do to a running cluster, and whether it may be done now.
+//! The effects of a change on a running cluster, and whether the change is allowed now.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -16,10 +16,11 @@ use super::{
 use crate::Reason;
 use crate::object::{Object, Patch, StatefulSetExt, TypedObject};
 
-/// Adds the restarts to a plan, and leaves out all that changes what runs if that may not be now. Whether it does so.
+/// Adds the restarts to a plan, and defers changes to the running cluster if they are not allowed now. Returns whether it
+/// deferred any.
 ///
-/// What there is not yet is made in any case, unless the cluster is paused.
-pub(super) fn withholds(facts: &Facts, planned: &[Object], plan: &mut Plan) -> bool {
+/// Missing objects are still created, unless the cluster is paused.
+pub(super) fn defer_if_held(facts: &Facts, planned: &[Object], plan: &mut Plan) -> bool {
     plan.restarts = restarts::restarts(facts, planned);
     let (volumes, marks) = std::mem::take(&mut plan.changes).into_iter().partition(claims::is_growth);
     let stops = !super::ends(facts).is_empty();
@@ -38,9 +39,9 @@ pub(super) fn withholds(facts: &Facts, planned: &[Object], plan: &mut Plan) -> b
         || (facts.cluster.spec.paused && planned.iter().any(is_missing));
     plan.changes = marks;
     let problem = hold(facts);
-    // What does not get on is mended at any time, and nothing else meanwhile.
+    // Failing pods are restarted even outside a maintenance window, but nothing else changes then.
     let is_closed = problem.as_ref().is_some_and(|problem| problem.reason == Reason::WaitingForWindow);
-    // Other listeners would cut off the pods that run.
+    // Changed listeners would disconnect clients from the running pods.
     let is_disturbing =
         |restart: &Restart| !restart.fails && restart.reasons.contains(&RestartReason::Listeners);
     let may_repair =
@@ -60,8 +61,8 @@ pub(super) fn withholds(facts: &Facts, planned: &[Object], plan: &mut Plan) -> b
     true
 }
 
-/// The plan as the status has it; `None` when nothing is to be done.
-pub(super) fn told(facts: &Facts, plan: &Plan, progress: &Progress) -> Option<PlanStatus> {
+/// The plan for `status.plan`; `None` if there is nothing to do.
+pub(super) fn plan_status(facts: &Facts, plan: &Plan, progress: &Progress) -> Option<PlanStatus> {
     let restarts = plan.restarts.iter().map(|restart| RestartStatus {
         pod: restart.pod.clone(),
         reasons: restart.reasons.iter().map(ToString::to_string).collect(),
@@ -80,11 +81,11 @@ pub(super) fn told(facts: &Facts, plan: &Plan, progress: &Progress) -> Option<Pl
         without_restart,
         moves,
         unavailable,
-        clients: noticed(facts, plan, progress),
+        clients: client_impact(facts, plan, progress),
     })
 }
 
-/// Partitions for people, an entry a topic, as `orders-0,3,4`; of many topics, or partitions of one, only the first.
+/// Formats partitions with one entry per topic, such as `orders-0,3,4`. Long lists are truncated.
 pub fn some_names<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Vec<String> {
     const COUNT_MAX: usize = 10;
     let mut topics: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
@@ -100,18 +101,18 @@ pub fn some_names<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) 
     names.chain(beyond(topics.len()).map(|more| format!("partitions of {more} more topic(s)"))).collect()
 }
 
-/// What clients will notice, beside partitions that are unavailable.
-fn noticed(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String> {
+/// The effects on clients, apart from unavailable partitions.
+fn client_impact(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String> {
     let brokers = || plan.restarts.iter().filter(|restart| restart.is_broker);
     let all = [
-        (brokers().next().is_some(), "see leaders move before each restart, and go on after a moment"),
+        (brokers().next().is_some(), "see leaders move before each restart, and resume after a brief pause"),
         (
             brokers().any(|restart| restart.reasons.contains(&RestartReason::Listeners)),
-            "need another address where their listener changes or goes: see status.listeners",
+            "need another address if their listener is changed or removed: see status.listeners",
         ),
         (
             brokers().any(|restart| restart.reasons.contains(&RestartReason::ListenerSecurity)),
-            "need other security settings where their listener's change: see status.listeners",
+            "need new security settings if those of their listener change: see status.listeners",
         ),
         (
             facts.cluster.spec.authorization.as_ref().is_some_and(|authorization| authorization.enforce)
@@ -120,17 +121,17 @@ fn noticed(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String> {
         ),
         (
             progress.moves.as_ref().is_some_and(|moves| moves.partitions > 0),
-            "share disks and network with the copies, and follow partitions to other brokers",
+            "share disk and network bandwidth with the reassignment, and follow partitions to other brokers",
         ),
         (plan.held.as_ref().is_some_and(|held| held.stops), "can neither read nor write"),
     ];
-    all.into_iter().filter(|(is_so, _)| *is_so).map(|(_, words)| words.to_owned()).collect()
+    all.into_iter().filter(|(applies, _)| *applies).map(|(_, effect)| effect.to_owned()).collect()
 }
 
 fn without_restart(held: &Held) -> impl Iterator<Item = String> {
     let leaving =
-        held.leaving.iter().map(|id| format!("node {id} ends once it has no partitions and no vote"));
-    let stops = held.stops.then(|| "all pods end, the volumes stay".to_owned());
+        held.leaving.iter().map(|id| format!("node {id} is removed once it has no replicas and is not a voter"));
+    let stops = held.stops.then(|| "all pods are deleted; the PVCs are kept".to_owned());
     held.configs
         .iter()
         .map(ToString::to_string)
@@ -142,7 +143,7 @@ fn without_restart(held: &Held) -> impl Iterator<Item = String> {
 
 impl fmt::Display for ConfigChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let value = self.value.as_deref().unwrap_or("what the brokers started with");
+        let value = self.value.as_deref().unwrap_or("the value that the brokers started with");
         write!(f, "config {} becomes {value}", self.key)
     }
 }
@@ -152,17 +153,17 @@ fn volume(change: &ObjectChange) -> Option<String> {
     Some(format!("{} grows to {size}", change.id))
 }
 
-/// Why nothing that runs may be changed now.
+/// Why the running cluster must not be changed now, if it must not.
 pub(super) fn hold(facts: &Facts) -> Option<Problem> {
     let (spec, metadata) = (&facts.cluster.spec, &facts.cluster.metadata);
     if spec.paused {
-        let message = "spec.paused is true: status.plan says what would be done";
+        let message = "spec.paused is true; status.plan lists the pending changes";
         return Some(Problem::passing(Reason::Paused, message));
     }
     let hash = hash(facts);
     if spec.changes.mode == ChangesMode::Automatic || metadata.annotations.get(APPROVED) == Some(&hash) {
         let opening = windows::next_opening(&spec.changes.windows, &facts.now).ok()??;
-        let message = format!("status.plan waits for the window that opens at {opening}");
+        let message = format!("status.plan waits for the maintenance window that opens at {opening}");
         return Some(Problem::passing(Reason::WaitingForWindow, message));
     }
     let namespace = metadata.namespace.as_deref().unwrap_or("default");
@@ -173,8 +174,8 @@ pub(super) fn hold(facts: &Facts) -> Option<Problem> {
     Some(Problem::passing(Reason::WaitingForApproval, message))
 }
 
-/// Names what is wanted: the spec, but for how changes are made; the image; and the word that asks for a restart. It stays
-/// the same while a plan is carried out.
+/// The approval token: a hash of the spec (without the fields that need no approval), the image and the restart
+/// annotation. It does not change while a plan is applied.
 fn hash(facts: &Facts) -> String {
     let mut spec = json!(facts.asked().spec);
     if let Some(fields) = spec.as_object_mut() {

@@ -1,14 +1,12 @@
-//! By what the nodes of a cluster, and the operator, know each other.
+//! The node certificates, with which a cluster's nodes and the operator authenticate each other.
 //!
-//! All of them show the same certificate. An authority has signed it that signs nothing else, since its key is thrown away
-//! as soon as it has; so whoever shows it is of the cluster, and names need not be looked at. New certificates therefore
-//! always come with a new authority, by steps at each of which everybody believes whatever anybody shows:
+//! All of them present the same certificate. Its CA signs nothing else, because the CA's key is discarded after signing,
+//! so the certificate proves membership of the cluster and host names need no verification. A renewal therefore always
+//! brings a new CA. It takes three steps, during which every node trusts every certificate in use. First, the new CA is
+//! trusted alongside the old one. Once all nodes trust it, they present the new certificate. Once all present it, the old
+//! CA is dropped.
 //!
-//! 1. The new authority is believed beside the old one.
-//! 2. Once all nodes do, its certificate is shown instead of the old one.
-//! 3. Once all nodes do that, the old authority is not believed any more.
-//!
-//! Only what nobody believes any more, since it has expired, is replaced at once.
+//! Only an expired certificate, which no node trusts anyway, is replaced in one step.
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Secret;
@@ -20,36 +18,36 @@ use super::services::opaque_secret;
 use crate::object::{ObjectExt, secret_bytes, string_map};
 use crate::{Kind, ObjectId};
 
-/// A certificate that nobody has yet. All texts are PEM.
+/// A newly issued certificate. All texts are PEM.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Issued {
     /// A private key and its certificate.
     pub keystore: String,
-    /// The certificate of the authority that signed it.
+    /// The certificate of the CA that signed it.
     pub authority: String,
-    /// Until when they are valid, in RFC 3339.
+    /// When both expire, in RFC 3339.
     pub valid_until: String,
 }
 
-/// How long before its end a certificate is replaced: about half of its time.
+/// How long before expiry a certificate is renewed: about half of its lifetime.
 const RENEWED_BEFORE: SignedDuration = SignedDuration::from_hours(24 * 185);
 
-/// What the nodes of a cluster show and believe. All texts are PEM.
+/// The key store and the trusted CAs of a cluster's nodes. All texts are PEM.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Certificates {
-    /// What they show: a private key and its certificate.
+    /// The private key and the certificate that they present.
     pub keystore: String,
-    /// The authority that signed it, and another one while certificates change.
+    /// The CA that signed it, and a second one during a rotation.
     pub authorities: Vec<String>,
-    /// Until when that is valid, in RFC 3339.
+    /// When the certificate expires, in RFC 3339.
     pub valid_until: String,
-    /// What they will show once all believe the last of the authorities, and until when.
+    /// The key store to present once all nodes trust the newest CA, and its expiry.
     pub next: Option<(String, String)>,
-    /// The word that asked for them last ([`RENEW_CERTIFICATES`]).
+    /// The last value of [`RENEW_CERTIFICATES`] that was acted on.
     pub asked: Option<String>,
 }
 
-/// What comes next.
+/// The next step of a rotation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Nothing for now.
@@ -58,23 +56,23 @@ pub enum Step {
     Renew,
     /// The old ones have expired: see [`Certificates::first`].
     Replace,
-    /// Once all nodes take a connection by this, [`Certificates::advanced`].
+    /// Probe all nodes with these credentials; once all accept them, call [`Certificates::advanced`].
     Ask {
-        /// What the one who connects shows.
+        /// The key store that the probe presents.
         keystore: String,
-        /// The authorities that he believes.
+        /// The CAs that the probe trusts.
         truststore: String,
     },
 }
 
 impl Certificates {
-    /// Those of a cluster that has none yet.
+    /// The first certificates of a cluster.
     pub fn first(issued: Issued, asked: Option<String>) -> Self {
         let Issued { keystore, authority, valid_until } = issued;
         Self { keystore, authorities: vec![authority], valid_until, next: None, asked }
     }
 
-    /// Those that are kept in the cluster's Secret.
+    /// The certificates in the cluster's Secret.
     pub fn kept(facts: &Facts) -> Option<Self> {
         let id = ObjectId::new(Kind::Secret, Names(&facts.cluster).certificates());
         let secret = facts.own_as::<Secret>(&id)?;
@@ -88,7 +86,7 @@ impl Certificates {
         Some(Self {
             keystore: data(KEYSTORE)?,
             authorities: authorities.collect(),
-            // Where the time is lost, new ones are due.
+            // Without a recorded expiry, a renewal is due.
             valid_until: secret.annotation(VALID_UNTIL).unwrap_or_default().to_owned(),
             next: data(NEXT_KEYSTORE)
                 .map(|next| (next, secret.annotation(NEXT_VALID_UNTIL).unwrap_or_default().to_owned())),
@@ -96,17 +94,17 @@ impl Certificates {
         })
     }
 
-    /// All authorities that are believed.
+    /// All trusted CAs.
     pub fn truststore(&self) -> String {
         self.authorities.concat()
     }
 
-    /// Whether a change to new ones is under way.
+    /// Whether a rotation is in progress.
     pub fn are_changing(&self) -> bool {
         self.authorities.len() > 1
     }
 
-    /// What comes next at the time `now`, when the resource asks for new ones by the word `asked`.
+    /// The next step at `now`. `asked` is the value of the resource's [`RENEW_CERTIFICATES`] annotation.
     pub fn step(&self, now: &str, asked: Option<&String>) -> Step {
         let time = |text: &str| text.parse::<Timestamp>().ok();
         let left = time(now).zip(time(&self.valid_until)).map(|(now, end)| end.duration_since(now));
@@ -120,17 +118,17 @@ impl Certificates {
             return Step::Ask { keystore: self.keystore.clone(), truststore: newest.clone() };
         }
         let is_due = left.is_none_or(|left| left <= RENEWED_BEFORE);
-        let is_asked = asked.is_some() && asked != self.asked.as_ref();
-        if is_due || is_asked { Step::Renew } else { Step::None }
+        let is_requested = asked.is_some() && asked != self.asked.as_ref();
+        if is_due || is_requested { Step::Renew } else { Step::None }
     }
 
-    /// With new ones, which are believed from now on and shown later.
+    /// Starts a rotation: the new CA is trusted now, and its certificate is presented later.
     pub fn renewed(mut self, issued: Issued, asked: Option<String>) -> Self {
         self.authorities.push(issued.authority);
         Self { next: Some((issued.keystore, issued.valid_until)), asked, ..self }
     }
 
-    /// After all nodes have taken what [`Step::Ask`] says.
+    /// Advances the rotation after all nodes have accepted the probe.
     pub fn advanced(mut self) -> Self {
         match self.next.take() {
             Some((keystore, valid_until)) => Self { keystore, valid_until, ..self },
@@ -139,12 +137,12 @@ impl Certificates {
     }
 }
 
-/// The files that pods see, and what they do not see yet.
+/// The Secret's keys. Pods mount the first two, but not the next key store.
 pub(super) const KEYSTORE: &str = CertificateFiles::KEYSTORE;
 pub(super) const TRUSTSTORE: &str = CertificateFiles::TRUSTSTORE;
 const NEXT_KEYSTORE: &str = "next-node.pem";
 
-/// The Secret that keeps them.
+/// The Secret that stores the certificates.
 pub(super) fn secret(facts: &Facts) -> Option<Secret> {
     let (cluster, certificates) = (&facts.cluster, facts.certificates.as_ref()?);
     let truststore = certificates.truststore();
@@ -160,7 +158,7 @@ pub(super) fn secret(facts: &Facts) -> Option<Secret> {
     Some(secret)
 }
 
-/// Whether the API server has some: pods cannot begin without, and those of neighbouring steps believe each other.
+/// Whether certificates are stored. Pods need them to start; any will do, as consecutive steps trust each other.
 pub(super) fn are_stored(facts: &Facts) -> bool {
     Certificates::kept(facts).is_some()
 }
@@ -174,9 +172,9 @@ mod tests {
         Issued { keystore: pem("KEY"), authority: pem("CERTIFICATE"), valid_until: valid_until.to_owned() }
     }
 
-    /// What one shows, everybody believes, at each step; also who has not heard of the last one.
+    /// At each step every node trusts every certificate in use, even if it is one step behind.
     #[test]
-    fn certificates_change_without_a_moment_of_disbelief() {
+    fn nodes_trust_each_other_throughout_a_rotation() {
         let (first, second) = (issued("a", "2026-12-31T00:00:00Z"), issued("b", "2027-06-30T00:00:00Z"));
         let before = Certificates::first(first.clone(), None);
         assert_eq!(before.step("2026-06-28T23:59:59Z", None), Step::None);
@@ -186,7 +184,7 @@ mod tests {
         let now = "2026-06-29T00:00:01Z";
         while let Step::Ask { keystore, truststore } = steps.last().unwrap().step(now, None) {
             let last = steps.last().unwrap().clone();
-            // Only who has taken this step can be asked that way.
+            // Only a node that has taken this step accepts the probe.
             let earlier = &steps[steps.len() - 2];
             assert!(!earlier.truststore().contains(&second.authority) || earlier.keystore != keystore);
             assert!(last.truststore().contains(&truststore));
@@ -204,16 +202,16 @@ mod tests {
     }
 
     #[test]
-    fn a_new_word_asks_once() {
-        let word = |text: &str| Some(text.to_owned());
-        let certificates = Certificates::first(issued("a", "2026-12-31T00:00:00Z"), word("1"));
+    fn a_new_annotation_value_requests_one_renewal() {
+        let value = |text: &str| Some(text.to_owned());
+        let certificates = Certificates::first(issued("a", "2026-12-31T00:00:00Z"), value("1"));
         let step = |asked: Option<String>| certificates.step("2026-01-01T00:00:00Z", asked.as_ref());
-        assert_eq!([step(None), step(word("1")), step(word("2"))], [Step::None, Step::None, Step::Renew]);
+        assert_eq!([step(None), step(value("1")), step(value("2"))], [Step::None, Step::None, Step::Renew]);
     }
 
-    /// Whoever was away for so long would wait for ever until all nodes take what they do not believe.
+    /// After such a long outage, a rotation would wait forever for nodes to accept an expired certificate.
     #[test]
-    fn what_has_expired_is_replaced_at_once() {
+    fn expired_certificates_are_replaced_immediately() {
         let certificates = Certificates::first(issued("a", "2026-12-31T00:00:00Z"), None);
         let changing = certificates.clone().renewed(issued("b", "2027-12-31T00:00:00Z"), None);
         for certificates in [certificates, changing] {

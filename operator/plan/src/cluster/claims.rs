@@ -1,4 +1,4 @@
-//! The claims of the volumes. The StatefulSet makes them; here they grow, and are marked with whose data they have.
+//! The cluster's PVCs. The StatefulSet controller creates them; the operator expands them and marks whose data they hold.
 
 use api::{Pool, Quantity};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -43,7 +43,7 @@ pub(super) fn parse<'a>(
     facts.own(id).map(|_| Claim { id, object, pool, node_id, volume })
 }
 
-/// The changes of claims. Without an identity they only grow.
+/// The patches of the PVCs. Without an identity they are only expanded.
 pub(super) fn changes(facts: &Facts, identity: Option<&Identity>) -> Vec<ObjectChange> {
     let names = Names(&facts.cluster);
     let mut changes = Vec::new();
@@ -56,11 +56,11 @@ pub(super) fn changes(facts: &Facts, identity: Option<&Identity>) -> Vec<ObjectC
             if found.zip(identity).is_some_and(|(found, identity)| found != identity.cluster_id) {
                 continue;
             }
-            // What is on the volume is known to be this cluster's once a broker serves it.
-            let is_served = find(facts, &names.pod(pool, node_id)).is_some_and(is_ready);
+            // The data is known to be this cluster's once a broker is ready on the volume.
+            let is_pod_ready = find(facts, &names.pod(pool, node_id)).is_some_and(is_ready);
             let is_labelled = claim.label(CLUSTER).is_some();
             let (mut labels, mut annotations) = (StringMap::new(), StringMap::new());
-            if let Some(identity) = identity.filter(|_| is_served) {
+            if let Some(identity) = identity.filter(|_| is_pod_ready) {
                 if found.is_none() {
                     annotations.insert(CLUSTER_ID.into(), identity.cluster_id.clone());
                 }
@@ -72,8 +72,8 @@ pub(super) fn changes(facts: &Facts, identity: Option<&Identity>) -> Vec<ObjectC
                     labels = pool_selector(&facts.cluster, pool);
                 }
             }
-            // What is left of a node that begins anew must not keep its new volume from being formatted.
-            if !is_served
+            // The remaining PVCs of a node that starts empty must not keep its new volume from being formatted.
+            if !is_pod_ready
                 && facts.beginning_anew.contains(&node_id)
                 && claim.annotation(FORMED) == Some("true")
             {
@@ -92,12 +92,12 @@ pub(super) fn changes(facts: &Facts, identity: Option<&Identity>) -> Vec<ObjectC
     changes
 }
 
-/// Whether a claim becomes larger by a change.
+/// Whether a change expands a PVC.
 pub(super) fn is_growth(change: &ObjectChange) -> bool {
     matches!(change.patch, Patch::Storage(_))
 }
 
-/// The size to grow to. A volume that somebody has made larger than wanted stays so.
+/// The size to expand to. A PVC that is already larger than the spec stays as it is.
 fn growth<'a>(pool: &'a Pool, claim: &PersistentVolumeClaim) -> Option<&'a Quantity> {
     let found: Quantity = requested_storage(claim)?.parse().ok()?;
     (found.bytes() < pool.storage.size.bytes()).then_some(&pool.storage.size)

@@ -1,8 +1,8 @@
-//! Changes of the brokers' configuration while they run.
+//! Dynamic changes of the broker configuration.
 //!
-//! A running broker has the keys that its pod was made with. Where a wanted value differs and the broker can take it
-//! live, it becomes a default of the whole cluster, which counts more than the file; once every file says the same, the
-//! default goes again. These defaults are the operator's: one that the resource does not ask for goes too.
+//! A running broker has the configuration that its pod was created with. If a desired value differs and the key is
+//! dynamic, it is set as a cluster-wide default, which overrides the file. Once every file has the value, the default is
+//! removed. The operator owns these defaults, and removes any that the spec does not have.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use super::names::{NODE_SPEC, Names, broker_pools, node_ids};
 use super::{Facts, pods};
 use crate::object::ObjectExt;
 
-/// Keys that brokers take while they run, but act on only when they start (docs/configuration.md).
+/// Keys that brokers accept dynamically, but apply only at startup (docs/configuration.md).
 pub(super) const LATE_KEYS: [&str; 25] = [
     "listener.security.protocol.map",
     "listeners",
@@ -42,34 +42,34 @@ pub(super) const LATE_KEYS: [&str; 25] = [
     "ssl.truststore.type",
 ];
 
-/// What begins so can be changed of one broker only: it is no default of the whole cluster.
+/// Prefixes of per-broker keys, which cannot be cluster-wide defaults.
 const PER_BROKER: [&str; 5] = ["principal.builder.class", "sasl.", "ssl.", "ottla.sasl.", "ottla.ssl."];
 
-/// What begins so is for plug-ins: a broker tells of such keys only when it has them.
-const OF_PLUGINS: [&str; 2] = ["rlmm.config.", "rsm.config."];
+/// Prefixes of plug-in keys, which a broker reports only if they are set.
+const PLUGIN_PREFIXES: [&str; 2] = ["rlmm.config.", "rsm.config."];
 
-/// What ends so limits the copies of partitions that move, and belongs to who moves them.
+/// Suffixes of the throttle keys, which reassignments manage.
 const THROTTLES: [&str; 2] = [".replication.throttled.rate", ".log.dirs.io.max.bytes.per.second"];
 
 /// Once it is a default of the whole cluster, a cluster with eligible leader replicas refuses to remove it (KIP-966).
-const KEPT: &str = "min.insync.replicas";
+const MIN_ISR: &str = "min.insync.replicas";
 
-fn begins_with(key: &str, beginnings: &[&str]) -> bool {
-    beginnings.iter().any(|beginning| key.starts_with(beginning))
+fn has_prefix(key: &str, prefixes: &[&str]) -> bool {
+    prefixes.iter().any(|prefix| key.starts_with(prefix))
 }
 
-/// What a broker says about its configuration.
+/// The configuration that a broker reports.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BrokerConfigs {
-    /// All keys that it knows, with what their values are, where it says that.
+    /// All keys that it knows, with their types if it reports them.
     pub known_keys: BTreeMap<String, Option<ConfigType>>,
     /// The keys that can be changed while it runs.
     pub dynamic_keys: BTreeSet<String>,
-    /// The defaults of the whole cluster that were set while it ran.
+    /// The dynamic cluster-wide defaults.
     pub defaults: BTreeMap<String, String>,
 }
 
-/// A default of the whole cluster that is to be set, or removed.
+/// A cluster-wide default to set or remove.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigChange {
     /// The key.
@@ -78,28 +78,27 @@ pub struct ConfigChange {
     pub value: Option<String>,
 }
 
-/// What a running pod was made with.
+/// The spec that a running pod was created with.
 pub(super) fn running_spec(facts: &Facts, pod_name: &str) -> Option<NodeSpec> {
     NodeSpec::from_json(pods::find(facts, pod_name)?.annotation(NODE_SPEC)?).ok()
 }
 
-/// Whether a key's new value can be taken by a running broker. Its removal cannot: the file has it.
+/// Whether a running broker can apply a key's new value. A removal needs a restart, because the file still has the key.
 pub(super) fn is_live(facts: &Facts, key: &str, wanted: Option<&String>) -> bool {
     let is_dynamic = facts.configs.as_ref().is_some_and(|configs| configs.dynamic_keys.contains(key));
-    is_dynamic && wanted.is_some() && !LATE_KEYS.contains(&key) && !begins_with(key, &PER_BROKER)
+    is_dynamic && wanted.is_some() && !LATE_KEYS.contains(&key) && !has_prefix(key, &PER_BROKER)
 }
 
-/// What is wrong with the wanted keys, each with words for people: a running broker has refused it, or would refuse to
-/// start with it, since it does not know the key or its value is of another type.
+/// The invalid keys of the spec, with error messages: a running broker has rejected the value, or would fail to start
+/// because the key is unknown or the value has the wrong type.
 pub(super) fn refused(facts: &Facts) -> BTreeMap<String, String> {
     let mut refused = facts.refused_configs.clone();
     let Some(configs) = &facts.configs else { return refused };
     for (key, value) in &facts.cluster.spec.config {
-        let words = match configs.known_keys.get(key) {
-            None if begins_with(key, &OF_PLUGINS) => continue,
+        let error = match configs.known_keys.get(key) {
+            None if has_prefix(key, &PLUGIN_PREFIXES) => continue,
             None => {
-                "the brokers know no such key: remove it; one of a newer version has to wait until they have \
-                     that version"
+                "unknown broker config key: remove it, or set it after upgrading to a version that supports it"
                     .to_owned()
             }
             Some(Some(kind)) => match kind.parse(&value.to_string()) {
@@ -108,16 +107,16 @@ pub(super) fn refused(facts: &Facts) -> BTreeMap<String, String> {
             },
             Some(None) => continue,
         };
-        refused.entry(key.clone()).or_insert(words);
+        refused.entry(key.clone()).or_insert(error);
     }
     refused
 }
 
-/// The keys that differ from what pods run with while no broker can say whether it takes them live.
+/// The changed keys for which no broker is reachable to report whether they are dynamic.
 pub(super) fn waiting_keys(facts: &Facts) -> BTreeSet<String> {
     let cluster = &facts.cluster;
     let mut keys = BTreeSet::new();
-    // Controllers cannot be asked, and do not keep brokers from being mended.
+    // Controllers cannot be queried, and must not block the repair of brokers.
     for pool in broker_pools(cluster).filter(|_| facts.configs.is_none()) {
         let wanted = NodeSpec::of_pool(cluster, pool).config;
         for node_id in node_ids(pool) {
@@ -143,19 +142,19 @@ pub(super) fn changes(facts: &Facts) -> Vec<ConfigChange> {
             let live = differing.filter(|(key, value)| is_live(facts, key, Some(value)));
             defaults.extend(live.map(|(key, value)| (key.clone(), value.clone())));
         }
-        if let Some(live) = configs.defaults.get(KEPT) {
-            // More brokers do not give more replicas to the topics that there are, so that by itself it never grows.
+        if let Some(live) = configs.defaults.get(MIN_ISR) {
+            // Adding brokers adds no replicas to existing topics, so the value never increases automatically.
             let by_count = || {
                 let count = NodeSpec::of_pool(cluster, pool).in_sync_count_min();
                 live.parse().map_or(count, |live: u32| live.min(count)).to_string()
             };
-            defaults.insert(KEPT.to_owned(), wanted.get(KEPT).cloned().unwrap_or_else(by_count));
+            defaults.insert(MIN_ISR.to_owned(), wanted.get(MIN_ISR).cloned().unwrap_or_else(by_count));
         }
     }
     let keys: BTreeSet<&String> = defaults.keys().chain(configs.defaults.keys()).collect();
     keys.into_iter()
         .filter(|key| defaults.get(*key) != configs.defaults.get(*key))
-        // Those of a reassignment that is under way.
+        // Keep the throttles of a reassignment in progress.
         .filter(|key| defaults.contains_key(*key) || !THROTTLES.iter().any(|end| key.ends_with(end)))
         .filter(|key| !facts.refused_configs.contains_key(*key))
         .map(|key| ConfigChange { key: key.clone(), value: defaults.get(key).cloned() })

@@ -1,7 +1,7 @@
-//! The levels of Kafka's features (KIP-584): the step of an upgrade that cannot always be taken back, and so one of its own.
+//! Kafka's feature levels (KIP-584). Raising one is not always reversible, so it is a separate step of an upgrade.
 //!
-//! No level changes that the resource does not name. One goes up after the last restart, when every node can do it; one goes
-//! down before the first, since an older image may need that.
+//! Only the features in the spec change. A level is raised after the last restart, when every node supports it, and
+//! lowered before the first, because an older image may require that.
 
 use std::fmt;
 
@@ -10,14 +10,14 @@ use api::ClusterState;
 use super::{Concern, Facts, Plan, Problem, Restart, pods};
 use crate::Reason;
 
-/// A feature that gets another level.
+/// A change of a feature level. Its displayed text is compared with the one in the stored status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FeatureChange {
     /// Its name.
     pub name: String,
-    /// The level that it has.
+    /// The current level.
     pub from: i16,
-    /// The one that it shall have.
+    /// The desired level.
     pub to: i16,
 }
 
@@ -27,7 +27,7 @@ impl fmt::Display for FeatureChange {
     }
 }
 
-/// The levels that are not as the resource says, by what was last heard of them.
+/// The features whose last known levels differ from the spec.
 pub(super) fn changes(facts: &Facts) -> Vec<FeatureChange> {
     let known = facts.features.as_ref().unwrap_or(&facts.status.features);
     let wanted = facts.cluster.spec.features.iter().map(|(name, level)| FeatureChange {
@@ -39,13 +39,13 @@ pub(super) fn changes(facts: &Facts) -> Vec<FeatureChange> {
     wanted.filter(|change| runs && change.from != change.to).collect()
 }
 
-/// Whether another image has to wait for a level to go down: it may not start with the one that there is.
+/// Whether a new image must wait for a feature downgrade, because it may not start at the current level.
 pub(super) fn hold_image(facts: &Facts, plan: &Plan) -> bool {
     plan.restarts.iter().any(Restart::has_new_image)
         && changes(facts).iter().any(|change| change.to < change.from)
 }
 
-/// Adds the changes that can be made now to a plan that has its restarts. The status tells of them first.
+/// Adds the changes that are due to a plan that already has its restarts. They are announced in the status first.
 pub(super) fn plan(facts: &Facts, plan: &mut Plan) {
     let is_settled = plan.restarts.is_empty() && facts.leaving.is_empty() && pods::are_all_ready(facts);
     let mut due = changes(facts);
@@ -53,14 +53,14 @@ pub(super) fn plan(facts: &Facts, plan: &mut Plan) {
     if due.is_empty() || !plan.may_scale {
         return;
     }
-    let words: Vec<String> = due.iter().map(ToString::to_string).collect();
-    let told = facts.status.plan.as_ref().map_or(&[][..], |plan| &plan.without_restart);
+    let descriptions: Vec<String> = due.iter().map(ToString::to_string).collect();
+    let announced = facts.status.plan.as_ref().map_or(&[][..], |plan| &plan.without_restart);
     if facts.features.is_none() {
-        let message = format!("{} once a broker answers", words.join(", "));
+        let message = format!("no broker is reachable; pending: {}", descriptions.join(", "));
         plan.problems.push(Problem::passing(Reason::BrokerUnreachable, message).of(Concern::Features));
-    } else if words.iter().all(|change| told.contains(change)) {
+    } else if descriptions.iter().all(|change| announced.contains(change)) {
         plan.features = due;
     } else {
-        plan.problems.push(Problem::passing(Reason::FeaturesChange, words.join(", ")).of(Concern::Features));
+        plan.problems.push(Problem::passing(Reason::FeaturesChange, descriptions.join(", ")).of(Concern::Features));
     }
 }

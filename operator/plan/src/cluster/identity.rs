@@ -1,7 +1,7 @@
-//! Which cluster this is, in Kafka's eyes.
+//! The Kafka identity of a cluster.
 //!
-//! The id is drawn once and kept in a Secret, and on each claim: a cluster that is deleted and applied again finds its
-//! claims and takes their id.
+//! The cluster ID is generated once and stored in a Secret and on each PVC. A cluster that is deleted and recreated finds
+//! its PVCs and takes their ID.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,14 +14,14 @@ use super::{Facts, Owner, Problem, claims, owner, pods};
 use crate::object::{ObjectExt, TypedObject, secret_bytes};
 use crate::{Kind, ObjectId, Reason};
 
-/// Which cluster this is.
+/// The identity of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// Kafka's id of it.
+    /// The Kafka cluster ID.
     pub cluster_id: String,
-    /// The nodes that have served: from then on an empty volume of theirs has lost its data.
+    /// The nodes that have been ready at least once. An empty volume on such a node means data loss.
     pub formed_nodes: BTreeSet<i32>,
-    /// The controllers that have a vote from the first moment on. Others join, and get theirs once they have caught up.
+    /// The initial voters. Other controllers join as observers and become voters once they have caught up.
     pub initial_controllers: BTreeSet<i32>,
 }
 
@@ -31,7 +31,7 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     let nodes: BTreeMap<i32, &Pool> = nodes(facts).map(|(pool, id)| (id, pool)).collect();
     let claims = nodes.iter().flat_map(|(id, pool)| names.claims(pool, *id));
     let claims: Vec<_> = claims.filter_map(|id| facts.own(&id).map(|claim| (id, claim))).collect();
-    // A cluster that is applied again would begin without what is on it.
+    // A cluster recreated with fewer volumes would start without the data on the extra PVCs.
     let beyond = claims::all(facts).find_map(|claim| {
         let pool = nodes.get(&claim.node_id).filter(|pool| pool.name == claim.pool)?;
         let is_kept = is_formed(claim.object) && !is_going(facts, claim.object);
@@ -39,8 +39,8 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     });
     if let Some((id, pool)) = beyond {
         let message = format!(
-            "{id} has partitions, but pool {} has only {} volume(s) a node: delete the KafkaCluster and apply it with the \
-             storage.volumes that it had, or delete the claim to lose what is on it",
+            "{id} has partitions, but pool {} has only {} volume(s) per node: delete the KafkaCluster and recreate it \
+            with its previous storage.volumes, or delete the PVC to discard its data",
             pool.name, pool.storage.volumes
         );
         return Err(Problem::stalled(Reason::ForeignVolume, message));
@@ -49,10 +49,10 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     if let Some((id, secret)) = secret(facts) {
         let Some(cluster_id) = decoded(secret, "clusterId").filter(|id| !id.is_empty()) else {
             let message =
-                format!("{id} has no clusterId: delete it, and the id is taken from the claims' annotations");
+                format!("{id} has no clusterId: delete it to restore the cluster ID from the PVCs' annotations");
             return Err(Problem::stalled(Reason::IdentityLost, message));
         };
-        // One that has left for good begins anew when it comes again, as one that has lost its volume.
+        // A node that was removed and is added again starts empty, like one that has lost its volume.
         let listed = |key| {
             let ids = decoded(secret, key)?;
             let counts = |id: &i32| nodes.contains_key(id) && !facts.beginning_anew.contains(id);
@@ -65,9 +65,9 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
         return Ok(Identity { cluster_id, formed_nodes, initial_controllers });
     }
 
-    // Their data goes with them, and with it the former cluster's identity.
+    // The former cluster's data and identity are deleted with these PVCs.
     if let Some((id, _)) = claims.iter().find(|(_, claim)| is_going(facts, *claim)) {
-        let message = format!("{id} of a former cluster of this name is still being deleted");
+        let message = format!("{id} of a previous cluster with this name is still being deleted");
         return Err(Problem::passing(Reason::WaitingForDeletion, message));
     }
     let ids: BTreeSet<&str> = claims.iter().filter_map(|(_, claim)| claim.annotation(CLUSTER_ID)).collect();
@@ -79,7 +79,7 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
         _ => {
             let ids: Vec<&str> = ids.into_iter().collect();
             let message = format!(
-                "the claims have the data of different clusters ({}): delete those that are not this one's",
+                "the PVCs have different cluster IDs ({}): delete the PVCs that do not belong to this cluster",
                 ids.join(", ")
             );
             Err(Problem::stalled(Reason::ForeignVolume, message))
@@ -87,7 +87,7 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     }
 }
 
-/// The nodes that have served and have a new claim, since somebody has deleted one with their data.
+/// The formed nodes that have a new PVC, because one with their data was deleted.
 pub fn renewed(facts: &Facts) -> BTreeSet<i32> {
     let names = Names(&facts.cluster);
     let listed = secret(facts).and_then(|(_, secret)| decoded(secret, "formedNodes")).unwrap_or_default();
@@ -109,13 +109,13 @@ fn is_formed(claim: &impl ObjectExt) -> bool {
     claim.annotation(FORMED) == Some("true")
 }
 
-/// All controllers of a new cluster. Of one that has served, those that did: a quorum that is there can only be joined.
+/// All controllers of a new cluster, or the formed ones of an existing cluster, whose quorum can only be joined.
 fn initial_controllers_of(facts: &Facts, formed_nodes: &BTreeSet<i32>) -> BTreeSet<i32> {
     let all = controller_pools(&facts.cluster).flat_map(node_ids);
     all.filter(|id| formed_nodes.is_empty() || formed_nodes.contains(id)).collect()
 }
 
-/// The nodes that serve, and those of which a claim says that they have, unless they begin anew.
+/// The nodes that are ready or have a PVC marked as formed, except those that start with an empty volume.
 fn formed_nodes(facts: &Facts) -> impl Iterator<Item = i32> {
     let names = Names(&facts.cluster);
     let has_served = move |(pool, id): &(&Pool, i32)| {
@@ -126,7 +126,7 @@ fn formed_nodes(facts: &Facts) -> impl Iterator<Item = i32> {
     nodes(facts).filter(has_served).map(|(_, id)| id)
 }
 
-/// Whether the API server has the id: a volume that is formatted with one that gets lost is nobody's.
+/// Whether the cluster ID is stored. A volume formatted with an ID that is then lost would belong to no cluster.
 pub(super) fn is_stored(facts: &Facts, identity: &Identity) -> bool {
     stored_id(facts).as_ref() == Some(&identity.cluster_id)
 }
@@ -136,7 +136,7 @@ pub(super) fn stored_id(facts: &Facts) -> Option<String> {
     secret(facts).and_then(|(_, secret)| decoded(secret, "clusterId")).filter(|id| !id.is_empty())
 }
 
-/// The cluster's Secret. Whose it is when it is not ours, is said with the other objects.
+/// The identity Secret, if the cluster owns it. Another owner is reported when the objects are planned.
 fn secret(facts: &Facts) -> Option<(&ObjectId, &Secret)> {
     let id = ObjectId::new(Kind::Secret, Names(&facts.cluster).identity());
     let (id, secret) = facts.objects.get_key_value(&id)?;

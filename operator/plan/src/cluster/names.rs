@@ -6,11 +6,11 @@ use render::Address;
 use crate::object::{StringMap, string_map};
 use crate::{Kind, ObjectId};
 
-/// Kafka's id of the cluster, on its claims.
+/// On a PVC: the Kafka cluster ID.
 pub const CLUSTER_ID: &str = "ottla.dev/cluster-id";
-/// On the claims of a cluster that has served.
+/// On a PVC: whether its node has been ready on it.
 pub const FORMED: &str = "ottla.dev/formed";
-/// On the StatefulSet of a pool that is gone, once its nodes had nothing and have ended.
+/// On the StatefulSet of a removed pool, once its nodes were drained and scaled down.
 pub const DRAINED: &str = "ottla.dev/drained";
 /// The `render::NodeSpec` of a pod.
 pub const NODE_SPEC: &str = "ottla.dev/node-spec";
@@ -18,18 +18,18 @@ pub const NODE_SPEC: &str = "ottla.dev/node-spec";
 pub const PLACEMENT: &str = "ottla.dev/placement";
 /// The rack of a pod's broker.
 pub const RACK: &str = "ottla.dev/rack";
-/// Image and resources that a pod's broker was asked to have, and the last word that asked for a restart.
+/// The image and resources requested for a pod's broker, and the last value of the restart annotation.
 pub const BROKER: &str = "ottla.dev/broker";
-/// On a `KafkaCluster`: another word asks for a restart of all pods. On a pod: any does, of this one.
+/// On a `KafkaCluster`: a new value requests a rolling restart. On a pod: any value requests a restart of that pod.
 pub const RESTART: &str = "ottla.dev/restart";
-/// On a `KafkaCluster`: another word asks for new certificates of its nodes and listeners. On their Secret: the last word.
+/// On a `KafkaCluster`: a new value requests new node and listener certificates. On their Secret: the last value.
 pub const RENEW_CERTIFICATES: &str = "ottla.dev/renew-certificates";
-/// On the Secret of certificates: until when they are valid, and those that come next.
+/// On the Secret of the node certificates: the expiry of the current and of the next certificate.
 pub const VALID_UNTIL: &str = "ottla.dev/valid-until";
 pub const NEXT_VALID_UNTIL: &str = "ottla.dev/next-valid-until";
-/// On a `KafkaCluster`: a spec as JSON, about which somebody asks what it would change.
+/// On a `KafkaCluster`: a spec as JSON, whose changes are to be previewed.
 pub const PREVIEW: &str = "ottla.dev/preview";
-/// On a `KafkaCluster`: the hash of the plan that may be carried out.
+/// On a `KafkaCluster`: the hash of the approved plan.
 pub const APPROVED: &str = "ottla.dev/approved-plan";
 /// The label with the cluster's name.
 pub const CLUSTER: &str = "ottla.dev/cluster";
@@ -40,7 +40,7 @@ pub const SERVES_CLIENTS: &str = "ottla.dev/serves-clients";
 
 /// The port of the metadata quorum.
 pub(crate) const CONTROLLER_PORT: u16 = 9090;
-/// The port by which brokers replicate, and by which the operator and the agents ask them.
+/// The port of the inter-broker listener, which the operator and the agents use too.
 pub(crate) const REPLICATION_PORT: u16 = 9091;
 /// The port of the broker's metrics and health.
 pub(crate) const HTTP_PORT: u16 = 9404;
@@ -84,8 +84,8 @@ pub(crate) fn pod_labels(cluster: &KafkaCluster, pool: &Pool) -> StringMap {
     labels
 }
 
-/// What selects the pods that clients can connect to. Where all are brokers, the cluster's name will do, which pods of earlier
-/// versions have, too.
+/// Selects the broker pods. If all nodes are brokers it uses only the cluster label, which pods of earlier versions have
+/// too.
 pub(crate) fn broker_selector(cluster: &KafkaCluster) -> StringMap {
     let mut selector = cluster_selector(cluster);
     if broker_pools(cluster).count() < cluster.spec.pools.len() {
@@ -94,12 +94,12 @@ pub(crate) fn broker_selector(cluster: &KafkaCluster) -> StringMap {
     selector
 }
 
-/// The pools whose nodes keep records.
+/// The pools with the broker role.
 pub(crate) fn broker_pools(cluster: &KafkaCluster) -> impl Iterator<Item = &Pool> {
     cluster.spec.pools.iter().filter(|pool| pool.roles.contains(&Role::Broker))
 }
 
-/// The pools whose nodes vote on metadata.
+/// The pools with the controller role.
 pub(crate) fn controller_pools(cluster: &KafkaCluster) -> impl Iterator<Item = &Pool> {
     cluster.spec.pools.iter().filter(|pool| pool.roles.contains(&Role::Controller))
 }
@@ -122,7 +122,7 @@ impl Names<'_> {
         format!("{}-certificates", self.cluster())
     }
 
-    /// The disruption budget of controllers that are no brokers.
+    /// The PDB of dedicated controllers.
     pub(crate) fn controllers(&self) -> String {
         format!("{}-controllers", self.cluster())
     }
@@ -135,12 +135,12 @@ impl Names<'_> {
         format!("{}-bootstrap", self.cluster())
     }
 
-    /// The Service by which clients from outside find the first broker.
+    /// The bootstrap Service for external clients.
     pub(crate) fn external_bootstrap(&self, listener: &Listener) -> String {
         format!("{}-{}-bootstrap", self.cluster(), listener.name)
     }
 
-    /// The Service of one broker for clients from outside.
+    /// The Service of one broker for external clients.
     pub(crate) fn external(&self, listener: &Listener, node_id: i32) -> String {
         format!("{}-{}-{node_id}", self.cluster(), listener.name)
     }
@@ -158,7 +158,7 @@ impl Names<'_> {
         format!("{}-{node_id}", self.stateful_set(pool))
     }
 
-    /// The claim of a node's volume; these count from 0.
+    /// The PVC of a node's volume. Volumes count from 0.
     pub(crate) fn claim(&self, pool: &Pool, node_id: i32, volume: u8) -> ObjectId {
         let name = format!("{}-{}", render::volume_name(volume), self.pod(pool, node_id));
         ObjectId::new(Kind::PersistentVolumeClaim, name)
@@ -179,12 +179,12 @@ impl Names<'_> {
         (render::volume_name(volume) == volume_name).then_some((pool, node_id.parse().ok()?, volume))
     }
 
-    /// Where a node listens for other controllers.
+    /// The address of a node's controller listener.
     pub(crate) fn controller(&self, pool: &Pool, node_id: i32) -> Address {
         Address::new(format!("{}.{}", self.pod(pool, node_id), self.domain()), CONTROLLER_PORT)
     }
 
-    /// The ending that makes a pod's name a host name.
+    /// The DNS suffix that makes a pod's name a host name.
     pub(crate) fn domain(&self) -> String {
         let namespace = self.0.metadata.namespace.as_deref().unwrap_or("default");
         format!("{}.{namespace}.svc", self.pods())
@@ -202,8 +202,7 @@ pub(crate) fn listeners(cluster: &KafkaCluster, kind: ListenerType) -> impl Iter
     cluster.spec.listeners.iter().filter(move |listener| listener.kind == kind)
 }
 
-/// All objects of a cluster by name, and those that the StatefulSets make of them: what must be looked at before
-/// anything is planned.
+/// The objects to read before planning: the cluster's own, and the pods and PVCs of its StatefulSets.
 pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
     let (names, name) = (Names(cluster), &cluster.metadata.name);
     let mut ids = vec![

@@ -1,4 +1,4 @@
-//! Whose an object is.
+//! The ownership of live objects.
 
 use std::collections::BTreeSet;
 
@@ -10,18 +10,18 @@ use super::{Concern, Facts, Problem};
 use crate::object::{Object, ObjectExt, TypedObject, controller_reference};
 use crate::{Kind, ObjectId, Reason};
 
-/// Whose an object is.
+/// The owner of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Owner {
-    /// This cluster's.
+    /// This cluster.
     Us,
-    /// That of a cluster of this name that is gone; Kubernetes deletes it soon.
+    /// A deleted cluster with the same name. Kubernetes will garbage collect the object.
     Former,
-    /// Somebody else's.
+    /// Any other owner, or none.
     Other,
 }
 
-/// Whose a live object is.
+/// The owner of a live object.
 pub fn owner(facts: &Facts, live: &impl ObjectExt) -> Owner {
     let owners = live.owners();
     let name = &facts.cluster.metadata.name;
@@ -31,7 +31,7 @@ pub fn owner(facts: &Facts, live: &impl ObjectExt) -> Owner {
     if owners.iter().any(|owner| owner.kind == "KafkaCluster" && owner.name == *name) {
         return Owner::Former;
     }
-    // Left by a cluster that was deleted without what it owned.
+    // Orphaned by a non-cascading deletion of the cluster.
 
     let is_orphan = owners.is_empty()
         && live.label("app.kubernetes.io/managed-by") == Some("ottla-operator")
@@ -85,11 +85,11 @@ pub(super) fn other_cluster<'a>(facts: &Facts, live: &'a impl ObjectExt) -> Opti
 pub(super) fn name_taken(facts: &Facts, id: &ObjectId, live: &impl ObjectExt) -> Problem {
     let message = match other_cluster(facts, live) {
         Some(other) => format!(
-            "{id} is there already and belongs to KafkaCluster {other}, which generates the same name: use another \
+            "{id} already exists and belongs to KafkaCluster {other}, which generates the same name: use another \
              cluster, pool or listener name"
         ),
         None => format!(
-            "{id} is there already and has another owner: delete it, or give the cluster another name"
+            "{id} already exists and has another owner: delete it, or give the cluster another name"
         ),
     };
     Problem::stalled(Reason::NameTaken, message).of(Concern::of_object(facts, id))
@@ -97,7 +97,7 @@ pub(super) fn name_taken(facts: &Facts, id: &ObjectId, live: &impl ObjectExt) ->
 
 /// The problem of an object that the cluster needs and that belongs to a deleted cluster of the same name.
 pub(super) fn waiting_for_deletion(facts: &Facts, id: &ObjectId) -> Problem {
-    let message = format!("{id} of a former cluster of this name is still being deleted");
+    let message = format!("{id} of a previous cluster with this name is still being deleted");
     Problem::passing(Reason::WaitingForDeletion, message).of(Concern::of_object(facts, id))
 }
 
@@ -117,7 +117,7 @@ pub(super) fn is_going(facts: &Facts, claim: &impl ObjectExt) -> bool {
     is_garbage || claim.is_terminating()
 }
 
-/// Whether one of this cluster's live StatefulSets has made an object; a former cluster's pods and claims have the same
+/// Whether one of this cluster's live StatefulSets owns an object. A previous cluster's pods and PVCs have the same
 /// names.
 pub(super) fn is_of_set(facts: &Facts, live: &impl ObjectExt) -> bool {
     facts.own_stateful_sets().any(|set| live.is_owned_by(set.uid()))
@@ -126,7 +126,7 @@ pub(super) fn is_of_set(facts: &Facts, live: &impl ObjectExt) -> bool {
 /// The cluster's Services that are not `wanted` any more.
 pub(super) fn leftovers(facts: &Facts, wanted: &BTreeSet<ObjectId>) -> Vec<ObjectId> {
     let services = facts.objects.iter().filter(|(id, _)| id.kind == Kind::Service && !wanted.contains(id));
-    // A copy that somebody has made has our labels too, but we have never written it.
+    // A user's copy has the cluster's labels too, but the operator is not one of its field managers.
     let is_written = |live: &Object| {
         let mut managed = live.meta().managed_fields.iter().flatten();
         managed.any(|fields| fields.manager.as_deref() == Some("ottla-operator"))

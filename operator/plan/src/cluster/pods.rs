@@ -1,4 +1,4 @@
-//! How a pod is, in the words of whoever knows: the scheduler, the kubelet, the agent, the broker.
+//! The state of a pod, with the messages from the scheduler, the kubelet, the agent or the broker.
 
 use api::Role;
 use jiff::{SignedDuration, Timestamp};
@@ -12,12 +12,12 @@ use super::ownership::is_of_set;
 use crate::object::{ObjectExt, PodExt, TypedObject, termination_messages};
 use crate::{Kind, ObjectId};
 
-/// A broker that can be asked.
+/// A broker that the operator can connect to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Broker {
     /// Its id.
     pub node_id: i32,
-    /// `host:port` of the listener that brokers use among themselves.
+    /// `host:port` of the inter-broker listener.
     pub address: String,
     /// Whether its pod is ready.
     pub is_ready: bool,
@@ -54,18 +54,18 @@ pub fn brokers(facts: &Facts) -> Vec<Broker> {
     brokers
 }
 
-/// Where nodes ask who comes: brokers by their replication, the others by the quorum. `None` of those that have begun and
-/// have no address yet.
+/// Each node's address that requires a node certificate: the replication listener of a broker, or else the controller
+/// listener. `None` for a scheduled pod that has no IP address yet.
 pub fn guarded_addresses(facts: &Facts) -> Vec<(i32, Option<Address>)> {
     let cluster = &facts.cluster;
     let nodes = cluster.spec.pools.iter().flat_map(|pool| node_ids(pool).map(move |id| (pool, id)));
     let found = nodes.filter_map(|(pool, id)| {
         let is_broker = pool.roles.contains(&Role::Broker);
         let port = if is_broker { REPLICATION_PORT } else { CONTROLLER_PORT };
-        // One that is fenced never answers; the pod that takes its place has the newest files.
+        // A fenced broker never responds, and its replacement pod gets the newest files.
         let pod =
             find(facts, &Names(cluster).pod(pool, id)).filter(|pod| runs(pod) || !is_fenced(*pod, id))?;
-        // One without a place has no files yet either.
+        // An unscheduled pod has not mounted any files yet.
         pod.node_name().map(|_| (id, address(pod, port)))
     });
     found.collect()
@@ -76,20 +76,20 @@ fn address(pod: &Pod, port: u16) -> Option<Address> {
     pod.pod_ip().map(|ip| Address::new(ip, port))
 }
 
-/// How a pod is.
+/// The state of a pod.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum PodState {
-    /// It serves.
+    /// It is ready.
     Ready,
-    /// It will serve soon.
+    /// It is starting; with details.
     Starting(String),
-    /// It was told to end.
+    /// It is terminating.
     Stopping,
-    /// It does not get on.
+    /// It is not becoming ready.
     Failing {
         /// What keeps it from running.
         reason: PodFailure,
-        /// The words of whoever knows.
+        /// The error message from the scheduler, the kubelet or the container.
         words: String,
     },
 }
@@ -113,7 +113,7 @@ impl PodFailure {
     }
 }
 
-/// What a kubelet does not get over by itself, at once or again and again.
+/// Container waiting reasons that indicate a permanent or repeated failure.
 const FAILURES: [&str; 7] = [
     "ImagePullBackOff",
     "InvalidImageName",
@@ -124,17 +124,18 @@ const FAILURES: [&str; 7] = [
     "CrashLoopBackOff",
 ];
 
-/// Why a pod that was to end long ago is still there, if one is, and what a person can do.
+/// The status message for a pod that is stuck terminating, if it is.
 pub(super) fn overdue(facts: &Facts, name: &str) -> Option<String> {
-    /// How long a node may take to tell.
-    const PATIENCE: SignedDuration = SignedDuration::from_secs(60);
+    /// How long after the grace period the kubelet may take to confirm the termination.
+    const TERMINATION_TIMEOUT: SignedDuration = SignedDuration::from_secs(60);
     let pod = find(facts, name)?;
     let due = pod.metadata.deletion_timestamp.as_ref()?.0;
     let now: Timestamp = facts.now.parse().ok()?;
-    (now.duration_since(due) > PATIENCE).then(|| {
+    (now.duration_since(due) > TERMINATION_TIMEOUT).then(|| {
         format!(
-            "pod {name} was to end at {due}, and its node {} does not say that it has: if that never comes back, \
-             kubectl delete pod {name} --force --grace-period=0, and the pod's claim if its volume is lost too",
+            "pod {name} should have terminated at {due}, but Kubernetes node {} has not confirmed it: if that node is \
+            permanently lost, run kubectl delete pod {name} --force --grace-period=0, and delete the pod's PVC if its \
+            volume is lost too",
             pod.node_name().unwrap_or_default()
         )
     })
@@ -144,7 +145,7 @@ pub(super) fn is_ready(pod: &Pod) -> bool {
     pod.condition("Ready", "True").is_some() && !pod.is_terminating()
 }
 
-/// Whether the broker's process is there.
+/// Whether the broker container is running.
 pub(super) fn runs(pod: &Pod) -> bool {
     let is_running =
         |container: &ContainerStatus| container.state.as_ref().is_some_and(|state| state.running.is_some());
@@ -155,12 +156,12 @@ pub(super) fn runs(pod: &Pod) -> bool {
             .any(|container| container.name == "broker" && is_running(container))
 }
 
-/// Whether all nodes that stay are ready.
+/// Whether all nodes in the spec are ready.
 pub fn are_all_ready(facts: &Facts) -> bool {
     staying(facts).all(|pod| pod.is_some_and(is_ready))
 }
 
-/// The pod of each node that stays, where it has one.
+/// The pod of each node in the spec, if it exists.
 pub(super) fn staying(facts: &Facts) -> impl Iterator<Item = Option<&Pod>> {
     facts.cluster.spec.pools.iter().flat_map(move |pool| {
         let ids = node_ids(pool).filter(|id| !facts.leaving.contains(id));
@@ -188,21 +189,21 @@ pub(crate) fn state(pod: &Pod) -> PodState {
         if let Some(reason) = waiting.filter(|reason| FAILURES.contains(reason)) {
             return PodState::Failing {
                 reason: PodFailure::Other(reason.to_owned()),
-                words: last_words(container),
+                words: failure_message(container),
             };
         }
         if state.terminated.as_ref().is_some_and(|terminated| terminated.exit_code != 0) {
-            return PodState::Starting(last_words(container));
+            return PodState::Starting(failure_message(container));
         }
     }
-    PodState::Starting("its containers start".to_owned())
+    PodState::Starting("waiting for its containers to become ready".to_owned())
 }
 
-/// Why a container does not run, as it said itself, or else as the kubelet says.
-fn last_words(container: &ContainerStatus) -> String {
-    let said = termination_messages(container).map(str::trim).find(|words| !words.is_empty());
-    let words = said.or_else(|| container.state.as_ref()?.waiting.as_ref()?.message.as_deref());
-    // The last line is the one that says why.
+/// Why a container is not running: its termination message, or else the kubelet's message.
+fn failure_message(container: &ContainerStatus) -> String {
+    let reported = termination_messages(container).map(str::trim).find(|words| !words.is_empty());
+    let words = reported.or_else(|| container.state.as_ref()?.waiting.as_ref()?.message.as_deref());
+    // The last line has the cause.
     let line = words.and_then(|words| words.lines().last());
-    format!("{}: {}", container.name, line.unwrap_or("it ended without a word"))
+    format!("{}: {}", container.name, line.unwrap_or("no error message was reported"))
 }

@@ -1,4 +1,4 @@
-//! What another spec would change, before anybody applies it.
+//! Previews what a spec would change, without applying it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,62 +11,62 @@ use super::{Facts, Plan, Progress, owned, services};
 use crate::Reason;
 use crate::balance::{LogDirs, Placed};
 
-/// The value of the annotation [`PREVIEW`] that asks about a spec, and what the answer is marked with.
+/// The value of the [`PREVIEW`] annotation that requests a preview of a spec, and the checksum that identifies the
+/// response.
 pub fn question(spec: &KafkaClusterSpec) -> (String, String) {
     let question = json!(spec).to_string();
-    let of = mark(&question);
+    let of = checksum(&question);
     (question, of)
 }
 
-fn mark(question: &str) -> String {
+fn checksum(question: &str) -> String {
     format!("{:08x}", crc32c::crc32c(question.as_bytes()))
 }
 
-/// The facts as they would be with the spec that somebody asks about, and the checksum of the question. An error in words when
-/// it cannot be read.
+/// The checksum of the preview request, and the facts as they would be with its spec or the error from parsing it.
 pub fn asked_about(facts: &Facts) -> Option<(String, Result<Facts, String>)> {
     let question = facts.cluster.metadata.annotations.get(PREVIEW)?;
     let spec = serde_json::from_str::<KafkaClusterSpec>(question).map_err(|error| format!("spec: {error}"));
-    let imagined = spec.map(|spec| {
-        // What is known of the spec that there is says nothing about this one.
-        let mut imagined =
+    let proposed = spec.map(|spec| {
+        // What is known about the current spec does not apply to this one.
+        let mut proposed =
             Facts { leaving: BTreeSet::new(), refused_configs: BTreeMap::new(), ..facts.clone() };
-        imagined.cluster.spec = spec;
-        // Nothing is held back by who may decide: it is only asked about.
-        imagined.cluster.spec.paused = true;
-        imagined.keep_running();
-        // Pods wait for the ports that the API server draws for their Services.
-        for mut service in services::node_ports(&imagined.cluster) {
+        proposed.cluster.spec = spec;
+        // Pausing makes the plan list every change as held, regardless of approval and windows.
+        proposed.cluster.spec.paused = true;
+        proposed.keep_running();
+        // StatefulSets are planned only once their Services have node ports, so use placeholders.
+        for mut service in services::node_ports(&proposed.cluster) {
             let ports = service.spec.iter_mut().flat_map(|spec| &mut spec.ports).flatten();
             ports.for_each(|port| port.node_port = Some(30_000));
-            let service = owned(&imagined, service);
-            imagined.objects.entry(service.id()).or_insert(service);
+            let service = owned(&proposed, service);
+            proposed.objects.entry(service.id()).or_insert(service);
         }
-        imagined
+        proposed
     });
-    Some((mark(question), imagined))
+    Some((checksum(question), proposed))
 }
 
-/// What would be done: `plan` is that of `imagined`, which [`asked_about`] gave, and `partitions` are where these brokers are.
-/// See [`Progress::unavailable`] for `unavailable`.
+/// The preview for the status. `plan` is the plan for the `proposed` facts from [`preview_request`], and `partitions` are
+/// the current assignments. See [`Progress::unavailable`] for `unavailable`.
 pub fn preview(
     of: String,
-    imagined: &Facts,
+    proposed: &Facts,
     mut plan: Plan,
     unavailable: Vec<String>,
     brokers: &BTreeMap<NodeId, Option<String>>,
     (partitions, log_dirs): (&BTreeMap<TopicPartition, Placed>, &LogDirs),
 ) -> PreviewStatus {
-    // Brokers that are not there yet would serve by then; nobody knows in which rack.
+    // New brokers would be ready by then, in unknown racks.
     let mut all = brokers.clone();
-    super::scale::staying(imagined).for_each(|id| {
+    super::scale::staying(proposed).for_each(|id| {
         all.entry(id).or_default();
     });
     plan.problems.retain(|problem| !matches!(problem.reason, Reason::Paused | Reason::Fenced));
     let mut progress = Progress { unavailable, ..Progress::default() };
-    if super::scale::rebalances(imagined, partitions) {
-        let moves = super::scale::moves(imagined, &all, (partitions, log_dirs));
-        match moves.and_then(|moves| super::lost_rack(imagined, &all, partitions).map_or(Ok(moves), Err)) {
+    if super::scale::rebalances(proposed, partitions) {
+        let moves = super::scale::moves(proposed, &all, (partitions, log_dirs));
+        match moves.and_then(|moves| super::lost_rack(proposed, &all, partitions).map_or(Ok(moves), Err)) {
             Ok(moves) if moves.partitions().is_empty() => {}
             Ok(moves) => {
                 let partitions = moves.partitions().len() as u64;
@@ -82,5 +82,5 @@ pub fn preview(
         }
     }
     let problems = plan.problems.iter().map(|problem| problem.message.clone()).collect();
-    PreviewStatus { of, plan: super::approval::told(imagined, &plan, &progress), problems }
+    PreviewStatus { of, plan: super::approval::plan_status(proposed, &plan, &progress), problems }
 }

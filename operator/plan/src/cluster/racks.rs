@@ -1,5 +1,5 @@
-//! The racks of brokers: what a label of the Kubernetes node says that a pod runs on. Only the scheduler knows which node
-//! that is, so the rack is written on the pod once it has one, and the agent waits for it.
+//! Broker racks, taken from a label of the pod's Kubernetes node. The node is known only after scheduling, so the
+//! operator then annotates the pod with its rack, and the agent waits for that.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,13 +11,13 @@ use super::{Concern, Facts, ObjectChange, Problem, pods};
 use crate::object::{ObjectExt, Patch, PodExt, string_map};
 use crate::{Kind, ObjectId, Reason};
 
-/// A pod that is to have a rack, and has none so far.
+/// A scheduled pod that still needs its rack annotation.
 struct Rackless<'a> {
     name: String,
     pod: &'a Pod,
     /// The Kubernetes node that it runs on.
     node: &'a str,
-    /// The label that the pod was made for: a new one counts from its next start.
+    /// The label key that the pod was created with. A new key applies from its next restart.
     label: String,
 }
 
@@ -44,7 +44,7 @@ pub(super) fn changes(facts: &Facts, problems: &mut Vec<Problem>) -> Vec<ObjectC
     let mut changes = Vec::new();
     let mut missing: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
     for Rackless { name, pod, node, label } in rackless(facts) {
-        // Why one could not be read is told by who tried.
+        // The reconciler reports why a node could not be read.
         let Some(labels) = facts.node_labels.get(node) else { continue };
         match labels.get(&label).filter(|rack| !rack.is_empty()) {
             Some(rack) => changes.push(ObjectChange {
@@ -62,7 +62,7 @@ pub(super) fn changes(facts: &Facts, problems: &mut Vec<Problem>) -> Vec<ObjectC
     for (label, nodes) in missing {
         let nodes: Vec<&str> = nodes.into_iter().collect();
         let message = format!(
-            "spec.rack: label {label} is missing on {}: set it on these Kubernetes nodes, their brokers wait for it",
+            "spec.rack: label {label} is missing on {}: label these Kubernetes nodes so that their brokers can start",
             nodes.join(", ")
         );
         problems.push(Problem::stalled(Reason::RackUnknown, message).of(Concern::Objects));

@@ -1,8 +1,8 @@
-//! Which pods must start again, and why.
+//! Which pods need a restart, and why.
 //!
-//! Compared is what a pod was asked to be, which it carries in its annotations, with what is asked now: what admission
-//! has made of it besides is nobody's reason. The rest of a new template waits for the next restart, so that a new
-//! operator restarts no pod.
+//! The settings that were requested for a pod, which it carries in annotations, are compared with the desired ones, so
+//! changes by admission webhooks cause no restart. Other template changes wait for the next restart, so an operator
+//! upgrade restarts no pod.
 
 use std::fmt;
 
@@ -20,21 +20,23 @@ use super::pods::{PodState, find, is_ready, runs, state};
 use crate::object::{Object, ObjectExt, StatefulSetExt, TypedObject};
 use crate::{Kind, ObjectId};
 
-/// Why a pod must start again, most urgent first.
+/// Why a pod needs a restart, most urgent first.
+///
+/// [`may_restart`] compares the displayed texts with those in the stored status.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RestartReason {
-    /// Its broker shall not run.
+    /// Its broker became `spec.fencedBroker`.
     Fence,
-    /// Its broker shall run again.
+    /// Its broker is no longer `spec.fencedBroker`.
     Unfence,
-    /// Its volume is a new one.
+    /// Its volume was replaced.
     Volume,
-    /// Another image.
+    /// The image changed.
     Image {
-        /// The new one.
+        /// The new image.
         to: String,
     },
-    /// Secrets for the image, of a pod that has not got it.
+    /// The pod is failing and lacks an image pull Secret.
     ImagePullSecrets,
     /// Listeners, their ports or addresses.
     Listeners,
@@ -49,11 +51,11 @@ pub enum RestartReason {
     },
     /// The pools of the cluster.
     Pools,
-    /// Where its rack comes from.
+    /// The node label that names its rack.
     Rack,
-    /// What the broker may use.
+    /// The broker's resource requests or limits.
     Resources,
-    /// Somebody wants it.
+    /// The restart annotation requests it.
     Asked,
 }
 
@@ -77,32 +79,32 @@ impl fmt::Display for RestartReason {
     }
 }
 
-/// A pod that must start again.
+/// A pod that needs a restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restart {
     /// Its name.
     pub pod: String,
-    /// Its unique id: the next pod of that name is not meant.
+    /// Its UID, which distinguishes it from a replacement with the same name.
     pub uid: String,
-    /// The pod as it was looked at.
+    /// Its observed `resourceVersion`.
     pub resource_version: String,
-    /// Kafka's id of its node.
+    /// Its Kafka node ID.
     pub node_id: i32,
-    /// Whether the node keeps partitions.
+    /// Whether the node has the broker role.
     pub is_broker: bool,
-    /// Whether the node votes on metadata.
+    /// Whether the node has the controller role.
     pub is_controller: bool,
     /// Whether its broker runs, ready or not.
     pub runs: bool,
-    /// Whether it serves.
+    /// Whether the pod is ready.
     pub is_ready: bool,
-    /// Whether it does not get on.
+    /// Whether the pod is failing or is to be unfenced.
     pub fails: bool,
     /// Whether its broker was the only one when it started.
     pub was_alone: bool,
-    /// Whether the pod that takes its place will be as it shall be.
+    /// Whether the live StatefulSet already has the desired template.
     pub has_template: bool,
-    /// Why.
+    /// Why it needs a restart.
     pub reasons: Vec<RestartReason>,
 }
 
@@ -118,19 +120,19 @@ impl Restart {
     }
 }
 
-/// Whether a pod may be ended now: the last status has said so, and the pod that takes its place will be the new one.
+/// Whether a pod may be deleted now: the stored status announces the restart, and the replacement will be up to date.
 pub fn may_restart(facts: &Facts, restart: &Restart) -> bool {
-    let mut told = facts.status.plan.iter().flat_map(|plan| &plan.restarts);
-    let told = told.find(|told| told.pod == restart.pod);
+    let mut announced = facts.status.plan.iter().flat_map(|plan| &plan.restarts);
+    let announced = announced.find(|announced| announced.pod == restart.pod);
     let reasons = restart.reasons.iter().map(ToString::to_string);
-    let is_told = told.is_some_and(|told| reasons.eq(told.reasons.iter().cloned()));
-    let is_seen = |set: &StatefulSet| {
+    let is_announced = announced.is_some_and(|announced| reasons.eq(announced.reasons.iter().cloned()));
+    let is_observed = |set: &StatefulSet| {
         set.status.as_ref().and_then(|status| status.observed_generation) == set.metadata.generation
     };
-    restart.has_template && is_told && facts.own_stateful_sets().all(is_seen)
+    restart.has_template && is_announced && facts.own_stateful_sets().all(is_observed)
 }
 
-/// The pods that are not as the planned StatefulSets say.
+/// The pods that differ from the planned StatefulSets.
 pub(super) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Restart> {
     let mut restarts = Vec::new();
     for pool in &facts.cluster.spec.pools {
@@ -139,15 +141,15 @@ pub(super) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Restart> {
         let planned = planned.iter().find(|object| object.id() == id);
         let Some(planned) = planned.and_then(template) else { continue };
         let has_template =
-            facts.objects.get(&id).and_then(template).is_some_and(|live| told(live) == told(planned));
+            facts.objects.get(&id).and_then(template).is_some_and(|live| restart_inputs(live) == restart_inputs(planned));
         for node_id in node_ids(pool) {
             let name = names.pod(pool, node_id);
             let Some(pod) = find(facts, &name) else { continue };
-            // One that leaves needs to run, however.
+            // A pod that is about to be removed only needs to run, with whatever settings.
             let leaves =
                 facts.cluster.spec.state == ClusterState::Stopped || facts.leaving.contains(&node_id);
-            let is_going = pod.is_terminating() || (leaves && runs(pod));
-            let reasons = if is_going { Vec::new() } else { reasons(facts, node_id, &name, pod, planned) };
+            let is_stopping = pod.is_terminating() || (leaves && runs(pod));
+            let reasons = if is_stopping { Vec::new() } else { reasons(facts, node_id, &name, pod, planned) };
             if !reasons.is_empty() {
                 restarts.push(Restart {
                     pod: name.clone(),
@@ -178,8 +180,8 @@ fn pull_secrets(spec: Option<&PodSpec>) -> &[LocalObjectReference] {
     spec.and_then(|spec| spec.image_pull_secrets.as_deref()).unwrap_or_default()
 }
 
-/// All that a template tells a pod.
-fn told(template: &PodTemplateSpec) -> ([Option<&str>; 3], &[LocalObjectReference]) {
+/// The parts of a template that can require a restart.
+fn restart_inputs(template: &PodTemplateSpec) -> ([Option<&str>; 3], &[LocalObjectReference]) {
     let annotations = [BROKER, NODE_SPEC, PLACEMENT].map(|name| template.annotation(name));
     (annotations, pull_secrets(template.spec.as_ref()))
 }
@@ -197,7 +199,7 @@ fn reasons(
     if running.image != wanted.image {
         reasons.push(RestartReason::Image { to: wanted.image.unwrap_or_default() });
     }
-    // Admission adds those of the ServiceAccount.
+    // Admission adds the ServiceAccount's pull Secrets.
     let (has, wants) = (pull_secrets(pod.spec.as_ref()), pull_secrets(template.spec.as_ref()));
     if wants.iter().any(|secret| !has.contains(secret)) && matches!(state(pod), PodState::Failing { .. }) {
         reasons.push(RestartReason::ImagePullSecrets);
@@ -205,27 +207,27 @@ fn reasons(
     if running.resources != wanted.resources {
         reasons.push(RestartReason::Resources);
     }
-    let is_asked = wanted.restart.is_some() && running.restart != wanted.restart;
-    if is_asked || pod.annotation(RESTART).is_some() {
+    let is_requested = wanted.restart.is_some() && running.restart != wanted.restart;
+    if is_requested || pod.annotation(RESTART).is_some() {
         reasons.push(RestartReason::Asked);
     }
     match (is_fenced(pod, node_id), is_fenced(template, node_id)) {
         (false, true) => reasons.push(RestartReason::Fence),
         (true, false) => reasons.push(RestartReason::Unfence),
-        // It restarts anyway before it serves again.
+        // It restarts anyway when it is unfenced.
         (true, true) if !runs(pod) && !matches!(state(pod), PodState::Failing { .. }) => return Vec::new(),
         _ => {}
     }
     let placed = |text: Option<&str>| Placement::from_json(text?).ok();
     let spec = template.annotation(NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());
-    // A pod that was told something that this version cannot read comes from a newer one; it is left alone.
+    // Annotations that this version cannot parse come from a newer operator, and cause no restart.
     if let (Some(running), Some(wanted), Some(was), Some(is)) = (
         running_spec(facts, name),
         spec,
         placed(pod.annotation(PLACEMENT)),
         placed(template.annotation(PLACEMENT)),
     ) {
-        // What is told of the other nodes' ports, a node makes no use of.
+        // A node does not use the other nodes' ports.
         let own = |placement: &Placement| -> Vec<(String, u16, Option<u16>)> {
             let listeners = placement.listeners.iter();
             listeners
@@ -245,12 +247,12 @@ fn reasons(
         if running.security.authorization != wanted.security.authorization {
             reasons.push(RestartReason::Authorization);
         }
-        // Controllers decide how many replicas a new topic has, and more than there are brokers they would refuse.
+        // Controllers apply the default replication factor, and reject one that exceeds the number of brokers.
         let replicas = |spec: &NodeSpec| {
             let is_controller = spec.roles.contains(&NodeRole::Controller);
             is_controller.then_some(spec.broker_count.clamp(1, 3))
         };
-        // Of controllers it knows enough as long as the first ones stay, which they do.
+        // A changed list of controllers needs no restart, because the initial controllers are never removed.
         if (&running.roles, replicas(&running)) != (&wanted.roles, replicas(&wanted)) {
             reasons.push(RestartReason::Pools);
         }
@@ -259,7 +261,7 @@ fn reasons(
         }
         let keys = running.config.keys().chain(wanted.config.keys());
         let differing = keys.filter(|key| running.config.get(*key) != wanted.config.get(*key));
-        // A broker that serves but cannot be asked may well be able to take a value live.
+        // A ready but unreachable broker may be able to apply the value dynamically.
         let is_known = facts.configs.is_some() || !is_ready(pod);
         let waiting = differing.filter(|key| is_known && !is_live(facts, key, wanted.config.get(*key)));
         reasons.extend(waiting.map(|key| RestartReason::Configuration { key: key.clone() }));

@@ -1,10 +1,10 @@
-//! Whose turn it is when pods must start again.
+//! The order of a rolling restart.
 //!
-//! A pod whose broker does not run has nothing to lose, and goes at once. Of the others one goes at a time, those that are
-//! not ready first. One that is ready goes only while all the rest are, so that what does not get ready after its restart
-//! stops the roll at the first pod. Controllers come before brokers, and the active one after the other controllers, so that
-//! the quorum elects once. Brokers of one rack may go together, as partitions have replicas in others; but not before one
-//! broker has got ready as they all will be. Whether pods may really go, the brokers say.
+//! A pod whose broker is not running restarts immediately. The others restart one at a time, unready pods first. A ready
+//! pod restarts only while all others are ready, so a pod that does not become ready stops the roll. Controllers restart
+//! before brokers, and the active controller after the other controllers, so that there is only one election. Brokers in
+//! one rack may restart together, because partitions have replicas in other racks, but only after one updated broker has
+//! become ready. The reconciler still checks with the brokers that each restart is safe.
 
 use api::Role;
 
@@ -14,8 +14,8 @@ use super::{Facts, Problem, Restart, RestartReason};
 use crate::Reason;
 use crate::object::ObjectExt;
 
-/// The pods of which any may go next, best first; or what they wait for. `active_controller` is the node that leads the
-/// metadata quorum, when that is known.
+/// The candidates for the next restart, best first, or the problem that blocks them. `active_controller` is the leader of
+/// the metadata quorum, if known.
 pub fn turn<'a>(
     facts: &Facts,
     restarts: &'a [Restart],
@@ -27,7 +27,7 @@ pub fn turn<'a>(
         return Ok(down);
     }
     let unready = of(|restart| !restart.is_ready);
-    match absent(facts, restarts.len(), !unready.is_empty()) {
+    match blocking_pod(facts, restarts.len(), !unready.is_empty()) {
         Some(problem) => return Err(problem),
         None if !unready.is_empty() => return Ok(unready),
         None => {}
@@ -55,11 +55,11 @@ pub fn together<'a>(
     let staying = |id: &i32| !facts.leaving.contains(id);
     let pods = pool.into_iter().flat_map(|pool| node_ids(pool).filter(staying).map(|id| names.pod(pool, id)));
     let pods: Vec<String> = pods.collect();
-    let has_shown = pods.iter().any(|pod| {
+    let has_updated_pod = pods.iter().any(|pod| {
         find(facts, pod).is_some_and(is_ready) && restarts.iter().all(|restart| restart.pod != *pod)
     });
     let rack_of = |pod: &str| find(facts, pod).and_then(|pod| pod.annotation(RACK));
-    let Some(rack) = rack_of(&first.pod).filter(|_| has_shown && pods.contains(&first.pod)) else {
+    let Some(rack) = rack_of(&first.pod).filter(|_| has_updated_pod && pods.contains(&first.pod)) else {
         return group;
     };
     let size = pods.iter().filter(|pod| rack_of(pod) == Some(rack)).count();
@@ -73,8 +73,8 @@ pub fn together<'a>(
     group
 }
 
-/// The first pod that is not ready; or only one that is about to go or to come, if `others_may_fail`.
-fn absent(facts: &Facts, waiting: usize, others_may_fail: bool) -> Option<Problem> {
+/// The problem of the first unready pod. If `others_may_fail`, only a missing or terminating pod counts.
+fn blocking_pod(facts: &Facts, waiting: usize, others_may_fail: bool) -> Option<Problem> {
     let names = Names(&facts.cluster);
     let pools = facts.cluster.spec.pools.iter();
     let staying = |id: &i32| !facts.leaving.contains(id);
@@ -84,12 +84,12 @@ fn absent(facts: &Facts, waiting: usize, others_may_fail: bool) -> Option<Proble
         Some(PodState::Starting(_) | PodState::Failing { .. }) if others_may_fail => None,
         Some(PodState::Failing { reason, words }) if reason != PodFailure::Unschedulable => {
             let message =
-                format!("pod {pod} does not get ready, so {waiting} more keep(s) running as before: {words}");
+                format!("rolling restart stopped with {waiting} pod(s) left, because pod {pod} is not becoming ready: {words}");
             Some(Problem::stalled(Reason::RollStopped, message))
         }
         _ => {
             let message =
-                format!("{waiting} pod(s) restart one after the other, the next once {pod} is ready");
+                format!("rolling restart is waiting for pod {pod} to become ready; {waiting} pod(s) left");
             Some(Problem::passing(Reason::Restarting, message))
         }
     })

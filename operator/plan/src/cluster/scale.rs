@@ -1,10 +1,10 @@
-//! Nodes that come and go.
+//! Scaling up and down.
 //!
-//! New ones are simply made; controllers among them follow without a vote until they get one. A node that the resource does
-//! not have any more stays until it has no partitions and no vote: its pool is planned as large as it still is, and only the
-//! act that makes the StatefulSet smaller, which takes the brokers' word for it, ends that. What is left of the node then is
-//! its claim and its registration; should it have got partitions in the last moment, it comes back. A pool that the resource
-//! does not have any more is one that all nodes leave; its StatefulSet goes last.
+//! New nodes are simply created; new controllers are observers until they are added to the quorum. A node that is removed
+//! from the spec keeps running until it has no replicas and is not a voter: its pool is planned at its current size, and
+//! only the reconciler scales the StatefulSet down, after the brokers confirm that it is safe. The node's PVCs and
+//! registration remain at first, so that it can be brought back if it was assigned partitions at the last moment.
+//! Removing a pool removes all its nodes, and then its StatefulSet.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,37 +23,36 @@ use crate::balance::{LogDirs, Moves, Placed, TooFewBrokers, balance, resize};
 use crate::object::{Object, ObjectExt, Patch, StatefulSetExt, requested_storage, string_map};
 use crate::{Kind, ObjectId, Reason};
 
-/// A StatefulSet as it is without the nodes that leave it.
+/// A StatefulSet scaled down by the nodes that are being removed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Shrink {
     /// The StatefulSet.
     pub id: ObjectId,
-    /// What it becomes.
+    /// The object to apply.
     pub object: Object,
-    /// The nodes that end.
+    /// The nodes that are removed.
     pub nodes: BTreeSet<NodeId>,
 }
 
-/// What is left of a node that has ended for good.
+/// The remains of a removed node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Retired {
     /// Its id.
     pub node: NodeId,
-    /// The first of its claims, which says what became of the node.
+    /// Its first PVC, whose annotations record the node's state.
     pub claim: ObjectId,
-    /// Those of its other volumes.
+    /// Its other PVCs.
     pub other_claims: Vec<ObjectId>,
-    /// Whether the volume may have data that counts.
+    /// Whether the volume may hold data that is still needed.
     pub has_served: bool,
-    /// Whether it kept partitions.
+    /// Whether it had the broker role.
     pub is_broker: bool,
     /// The position of its pool among the cluster's.
     pool: usize,
 }
 
 impl Facts {
-    /// Takes note of nodes that run though the resource does not have them any more. [`super::object_ids`] has more names
-    /// afterwards.
+    /// Adds the nodes that still run although they were removed from the spec. This extends [`super::object_ids`].
     pub(super) fn keep_running(&mut self) {
         let is_wanted = |pool: &Pool| self.cluster.spec.pools.iter().any(|wanted| wanted.name == pool.name);
         let removed: Vec<Pool> =
@@ -65,14 +64,14 @@ impl Facts {
         }
     }
 
-    /// Has a node back that was ended and turned out to have partitions.
+    /// Restores a removed node that turned out to have replicas.
     pub fn bring_back(&mut self, retired: &Retired) {
         let first = self.cluster.spec.pools[retired.pool].first_node_id;
         self.keep(retired.pool, u32::try_from(retired.node.0 - first + 1).unwrap_or_default());
     }
 
-    /// How many nodes a pool has: those of its StatefulSet, and when that has none, as of a cluster that does not run or was
-    /// deleted, those whose claims say that they have served.
+    /// The current size of a pool: the replicas of its StatefulSet or, if there are none because the cluster was stopped
+    /// or deleted, the number of nodes whose PVCs are marked as formed.
     fn size(&self, pool: &Pool) -> u32 {
         let id = ObjectId::new(Kind::StatefulSet, Names(&self.cluster).stateful_set(pool));
         let running = self.running(pool).unwrap_or_default();
@@ -107,23 +106,23 @@ impl Facts {
         }
     }
 
-    /// The cluster that the resource asks for.
+    /// The cluster as its spec defines it, without the nodes that are being removed.
     pub(super) fn asked(&self) -> KafkaCluster {
         let mut asked = self.cluster.clone();
         asked.spec.pools.iter_mut().for_each(|pool| pool.replicas = self.wanted(pool));
-        // The resource has none without nodes.
+        // A spec cannot have an empty pool.
         asked.spec.pools.retain(|pool| pool.replicas > 0);
         asked
     }
 
-    /// How many nodes of a pool the resource asks for.
+    /// The number of nodes that the spec requests for a pool.
     pub(super) fn wanted(&self, pool: &Pool) -> u32 {
         let leaving = node_ids(pool).filter(|id| self.leaving.contains(id)).count();
         pool.replicas - leaving as u32
     }
 }
 
-/// The pool of a StatefulSet, as one that shall have no nodes.
+/// Reconstructs a pool from its StatefulSet, with zero replicas.
 fn removed_pool(set: &StatefulSet) -> Option<Pool> {
     let template = set.template()?;
     let spec = NodeSpec::from_json(template.annotation(NODE_SPEC)?).ok()?;
@@ -147,7 +146,7 @@ fn removed_pool(set: &StatefulSet) -> Option<Pool> {
     })
 }
 
-/// The StatefulSets of pools that are gone, once their nodes have ended, if they ever ran, and nothing is left of them.
+/// The StatefulSets of removed pools that have no pods and no PVCs left.
 pub(super) fn empty_sets(facts: &Facts) -> impl Iterator<Item = ObjectId> {
     let pools = facts.cluster.spec.pools.iter().filter(|pool| pool.replicas == 0);
     let sets =
@@ -160,14 +159,13 @@ pub(super) fn empty_sets(facts: &Facts) -> impl Iterator<Item = ObjectId> {
     sets.filter(is_empty).map(|(id, _)| id)
 }
 
-/// A pool that cannot be made yet, since nodes are still there that the resource had before. With two meanings of
-/// one name or id the spec as a whole cannot be followed.
-pub(super) fn taken(facts: &Facts) -> Option<Problem> {
+/// The problem of a pool whose name or node IDs are still used by a removed pool. The ambiguity blocks the whole spec.
+pub(super) fn pool_conflict(facts: &Facts) -> Option<Problem> {
     let (pools, names) = (&facts.cluster.spec.pools, Names(&facts.cluster));
     let set_of = |pool: &Pool| {
         facts.own_as::<StatefulSet>(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)))
     };
-    // One that is removed has a StatefulSet, and all its nodes leave.
+    // A removed pool has a StatefulSet and no desired nodes.
     let is_new = |pool: &&Pool| facts.wanted(pool) > 0 || set_of(pool).is_none();
     let problem = |message| Some(Problem::stalled(Reason::PoolTaken, message));
     for pool in pools.iter().filter(is_new) {
@@ -179,22 +177,22 @@ pub(super) fn taken(facts: &Facts) -> Option<Problem> {
         };
         if before.is_some_and(|before| is_other(&before)) {
             return problem(format!(
-                "pool {} is still there from before, with other node ids, roles, volumes or another storage class: \
-                 remove it again until its StatefulSet is gone, or use another name",
+                "pool {} still has a StatefulSet with different node IDs, roles, volumes or storage class: remove the \
+                pool from spec.pools until its StatefulSet is deleted, or use another name",
                 pool.name
             ));
         }
-        // The nodes of a pool that was removed, and what is left of them.
-        let is_there = |other: &&Pool, id| {
-            node_ids(other).any(|taken| taken == id)
+        // The nodes of a removed pool, and their remaining PVCs.
+        let uses_id = |other: &&Pool, id| {
+            node_ids(other).any(|pool_conflict| pool_conflict == id)
                 || names.claims(other, id).any(|claim| facts.own(&claim).is_some())
         };
         let others = pools.iter().filter(|other| !is_new(other));
-        if let Some(other) = others.into_iter().find(|other| node_ids(pool).any(|id| is_there(other, id))) {
+        if let Some(other) = others.into_iter().find(|other| node_ids(pool).any(|id| uses_id(other, id))) {
             let free = pools.iter().filter_map(|pool| node_ids(pool).last()).max().unwrap_or_default() + 1;
             return problem(format!(
-                "pool {} has node ids of pool {}, which is still there: remove it, and add it again once that has gone, \
-                 or with firstNodeId: {free}",
+                "pool {} reuses node IDs of pool {}, which is still being removed: take the new pool out of spec.pools, \
+                and add it again after the removal or with firstNodeId: {free}",
                 pool.name, other.name
             ));
         }
@@ -202,7 +200,7 @@ pub(super) fn taken(facts: &Facts) -> Option<Problem> {
     None
 }
 
-/// What is left of nodes that have ended for good, the last one first: whose claims come right after those of a pool.
+/// The removed nodes that still have PVCs, last first. Their IDs directly follow those of a pool.
 pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
     let pools = &facts.cluster.spec.pools;
     let is_ours = |claim: &Object| claim.annotation(CLUSTER_ID) == Some(cluster_id);
@@ -211,7 +209,7 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
         let beyond = pool.first_node_id.saturating_add_unsigned(pool.replicas)..;
         let unused = beyond.take_while(|id| !pools.iter().flat_map(node_ids).any(|used| used == *id));
         retired.extend(unused.map_while(|id| {
-            // Kubernetes makes each by itself, and people delete them: the first one may be missing.
+            // PVCs are created and deleted one by one, so the first may be missing.
             let mut claims = Names(&facts.cluster).claims(pool, id);
             let claim = claims.find(|claim| facts.own(claim).is_some())?;
             let live = &facts.objects[&claim];
@@ -233,15 +231,14 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
     retired
 }
 
-/// Marks the claims of a node that has left as ones that may go: their data is of no use any more. The first one is last, and
-/// so says that all are marked.
+/// Marks the PVCs of a removed node as safe to delete. The first PVC is patched last, so its mark implies all others.
 pub fn given_up(retired: &Retired) -> Vec<ObjectChange> {
     let patch = Patch::annotate(FORMED, "false");
     let claims = retired.other_claims.iter().chain([&retired.claim]);
     claims.map(|id| ObjectChange { id: id.clone(), patch: patch.clone() }).collect()
 }
 
-/// The StatefulSets without the nodes that leave them.
+/// The StatefulSets without the nodes that are being removed.
 pub fn shrinks(facts: &Facts) -> Vec<Shrink> {
     let mut shrinks = Vec::new();
     for pool in &facts.cluster.spec.pools {
@@ -261,18 +258,18 @@ pub fn shrinks(facts: &Facts) -> Vec<Shrink> {
     shrinks
 }
 
-/// The StatefulSets of a cluster that shall not run, without pods; nothing once these have been told to end. Controllers
-/// come after the brokers, which need them to the last.
+/// The StatefulSets to scale to zero for a stopped cluster; empty once that is done. Controllers stop after the brokers,
+/// which need them to shut down.
 pub fn ends(facts: &Facts) -> Vec<(ObjectId, Object)> {
     let (names, spec) = (Names(&facts.cluster), &facts.cluster.spec);
     if spec.state == ClusterState::Running {
         return Vec::new();
     }
-    let is_early = |pool: &&Pool| !pool.roles.contains(&Role::Controller);
-    let mut early =
-        spec.pools.iter().filter(is_early).flat_map(|pool| node_ids(pool).map(|id| names.pod(pool, id)));
-    let is_begin = early.any(|pod| pods::find(facts, &pod).is_some());
-    let pools = spec.pools.iter().filter(|pool| !is_begin || is_early(pool));
+    let is_broker_only = |pool: &&Pool| !pool.roles.contains(&Role::Controller);
+    let mut broker_pods =
+        spec.pools.iter().filter(is_broker_only).flat_map(|pool| node_ids(pool).map(|id| names.pod(pool, id)));
+    let has_broker_pods = broker_pods.any(|pod| pods::find(facts, &pod).is_some());
+    let pools = spec.pools.iter().filter(|pool| !has_broker_pods || is_broker_only(pool));
     let sets = pools.map(|pool| ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
     let ends = sets.filter_map(|id| {
         let live = facts.own_as::<StatefulSet>(&id).filter(|live| live.replicas() != Some(0))?;
@@ -282,31 +279,31 @@ pub fn ends(facts: &Facts) -> Vec<(ObjectId, Object)> {
     ends.collect()
 }
 
-/// The brokers whose StatefulSets still have pods, but for one that is fenced.
+/// The brokers whose StatefulSets still have pods, except `spec.fencedBroker`.
 pub fn running_brokers(facts: &Facts) -> BTreeSet<NodeId> {
     let pools = broker_pools(&facts.cluster).filter(|pool| facts.running(pool).is_some_and(|size| size > 0));
     pools.flat_map(node_ids).filter(|id| facts.cluster.spec.fenced_broker != Some(*id)).map(NodeId).collect()
 }
 
-/// Whether partitions may have to move: worth a look at where they are.
+/// Whether a reassignment may be needed, so that the partition assignments are worth fetching.
 pub fn may_have_to_move(facts: &Facts) -> bool {
-    let has_got_whole = || !is_whole(&facts.status) && pods::are_all_ready(facts);
+    let became_ready = || !is_whole(&facts.status) && pods::are_all_ready(facts);
     is_moving(facts)
         || !facts.replication_factors.is_empty()
         || match facts.cluster.spec.rebalance.mode {
             RebalanceMode::Off => false,
             RebalanceMode::Always => true,
-            RebalanceMode::OnScale => loses_brokers(facts) || gains_brokers(facts) || has_got_whole(),
+            RebalanceMode::OnScale => loses_brokers(facts) || gains_brokers(facts) || became_ready(),
         }
 }
 
-/// Whether the last status has told of partitions that move.
+/// Whether the stored status reports a reassignment.
 pub fn is_moving(facts: &Facts) -> bool {
     facts.status.plan.as_ref().is_some_and(|plan| plan.moves.is_some())
 }
 
-/// The brokers that have got their share; all that stay when partitions `have_arrived`. The status keeps them, so that nobody
-/// has to see a new broker start, and a new topic may find it first.
+/// The brokers that have their share of partitions; all desired brokers if the partitions `have_arrived`. The status
+/// stores them, so a new broker is rebalanced even if the operator missed its start or a new topic already uses it.
 pub fn balanced_brokers(facts: &Facts, have_arrived: bool) -> Vec<i32> {
     let before = &facts.status.balanced_brokers;
     match have_arrived || before.is_empty() || facts.cluster.spec.rebalance.mode == RebalanceMode::Off {
@@ -328,27 +325,27 @@ pub(super) fn loses_controllers(facts: &Facts) -> bool {
     controller_pools(&facts.cluster).flat_map(node_ids).any(|id| facts.leaving.contains(&id))
 }
 
-/// The controllers, those that leave too, and where each listens for others.
+/// The address of each controller's quorum listener, including controllers that are being removed.
 pub fn controllers(facts: &Facts) -> BTreeMap<NodeId, Address> {
     let names = Names(&facts.cluster);
     let pools = controller_pools(&facts.cluster);
     pools.flat_map(|pool| node_ids(pool).map(move |id| (NodeId(id), names.controller(pool, id)))).collect()
 }
 
-/// The brokers that the resource asks for.
+/// The brokers in the spec.
 pub(super) fn staying(facts: &Facts) -> impl Iterator<Item = NodeId> {
     let ids = broker_pools(&facts.cluster).flat_map(node_ids);
     ids.filter(|id| !facts.leaving.contains(id)).map(NodeId)
 }
 
-/// Whether the brokers that stay are enough for the replicas of every partition.
+/// Whether enough brokers remain for every partition's replication factor.
 pub fn are_enough_left(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) -> bool {
     let count = staying(facts).count();
     partitions.values().all(|placed| placed.replication_factor <= count)
 }
 
-/// Why brokers cannot leave, if a partition would be in fewer racks without them than it is now. `brokers` are all that are
-/// registered, each with its rack. Who moves partitions by hand decides that too.
+/// The problem of a scale-down that would leave a partition in fewer racks. `brokers` are the registered brokers with
+/// their racks. With rebalancing off, rack placement is the user's decision.
 pub fn lost_rack(
     facts: &Facts,
     brokers: &BTreeMap<NodeId, Option<String>>,
@@ -364,8 +361,8 @@ pub fn lost_rack(
         let now: BTreeSet<&String> = placed.replicas.iter().filter_map(rack).collect();
         let lost = now.difference(&left).next().filter(|_| now.len() > left.len())?;
         let message = format!(
-            "partition {at} is in {} racks, and without rack {lost} only {} would be left: keep a broker there, or \
-             give the topic fewer replicas, or move its partitions yourself (ottla reassign)",
+            "cannot scale down: partition {at} is in {} racks, and without rack {lost} only {} would be left: keep a \
+            broker in that rack, lower the replication factor, or reassign the partitions with ottla reassign",
             now.len(),
             left.len()
         );
@@ -373,9 +370,9 @@ pub fn lost_rack(
     })
 }
 
-/// Whether brokers shall have equal shares now, and not only topics the replicas that they ask for.
+/// Whether to balance replicas across brokers now, in addition to changing replication factors.
 pub fn rebalances(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) -> bool {
-    let is_told = || {
+    let is_in_progress = || {
         let moves = facts.status.plan.as_ref().and_then(|plan| plan.moves.as_ref());
         moves.is_some_and(|moves| moves.rebalance)
     };
@@ -383,13 +380,13 @@ pub fn rebalances(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) 
     match facts.cluster.spec.rebalance.mode {
         RebalanceMode::Off => false,
         RebalanceMode::OnScale => {
-            is_told() || loses_brokers(facts) || gains_brokers(facts) || staying(facts).any(is_empty)
+            is_in_progress() || loses_brokers(facts) || gains_brokers(facts) || staying(facts).any(is_empty)
         }
         RebalanceMode::Always => true,
     }
 }
 
-/// Which partitions shall move, where `brokers` serve, each given with its rack.
+/// The reassignments to make. `brokers` are the active brokers with their racks.
 pub fn moves(
     facts: &Facts,
     brokers: &BTreeMap<NodeId, Option<String>>,
@@ -398,20 +395,20 @@ pub fn moves(
     let mut racks = BTreeMap::new();
     for id in staying(facts) {
         let Some(rack) = brokers.get(&id) else {
-            let message = format!("partitions move once broker {id} serves");
+            let message = format!("partition reassignment is waiting for broker {id} to become ready");
             return Err(Problem::passing(Reason::WaitingForBroker, message));
         };
         racks.insert(id, rack.clone());
     }
-    let levels = rebalances(facts, partitions);
-    let place = if levels { balance } else { resize };
+    let should_balance = rebalances(facts, partitions);
+    let place = if should_balance { balance } else { resize };
     let mut moves = place(partitions, &racks).map_err(|TooFewBrokers { at, replication_factor, brokers }| {
         let message = format!(
-            "partition {at} has {replication_factor} replicas, and {brokers} broker(s) would be left: keep more \
-             brokers, or give the topic fewer replicas"
+            "partition {at} has {replication_factor} replicas, but only {brokers} broker(s) would be left: keep more \
+            brokers, or lower the topic's replication factor"
         );
         Problem::stalled(Reason::TooFewBrokers, message)
     })?;
-    moves.choose_log_dirs(partitions, log_dirs, levels);
+    moves.choose_log_dirs(partitions, log_dirs, should_balance);
     Ok(moves)
 }

@@ -33,8 +33,8 @@ pub(super) fn running_image_too_old(facts: &Facts) -> Option<Problem> {
     let names = Names(&facts.cluster);
     let brokers =
         broker_pools(&facts.cluster).flat_map(|pool| node_ids(pool).map(move |id| names.pod(pool, id)));
-    let asked = brokers.filter_map(|name| pods::find(facts, &name)).find(|pod| pods::is_ready(pod))?;
-    let is_too_old = !configs.known_keys.contains_key(SECURITY_KEY) && image::asked(asked)? == facts.image();
+    let first_ready = brokers.filter_map(|name| pods::find(facts, &name)).find(|pod| pods::is_ready(pod))?;
+    let is_too_old = !configs.known_keys.contains_key(SECURITY_KEY) && image::requested(first_ready)? == facts.image();
     is_too_old.then(|| too_old(facts, "the pods keep their previous settings"))
 }
 
@@ -45,7 +45,7 @@ pub(super) fn requested_image_too_old(facts: &Facts) -> Option<Problem> {
         termination_messages(container).any(|message| AGENT_REFUSAL.iter().all(|part| message.contains(part)))
     };
     let (id, _) = pods::all(facts).find(|(_, pod)| {
-        pod.init_container_statuses().iter().any(refuses) && image::asked(*pod) == Some(facts.image())
+        pod.init_container_statuses().iter().any(refuses) && image::requested(*pod) == Some(facts.image())
     })?;
     facts.cluster.spec.is_secured().then(|| too_old(facts, &format!("pod {} does not start", id.name)))
 }

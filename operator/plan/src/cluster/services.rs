@@ -1,4 +1,4 @@
-//! A cluster's objects but for its StatefulSets: identity, account, Services, policy.
+//! A cluster's identity Secret, ServiceAccount, Services and NetworkPolicy.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +32,7 @@ pub(super) fn opaque_secret(
     }
 }
 
-/// The cluster's id, the nodes that have served, and the first controllers.
+/// The Secret with the cluster ID, the formed nodes and the initial controllers.
 pub(super) fn identity(cluster: &KafkaCluster, identity: &Identity) -> Secret {
     let ids = |ids: &BTreeSet<i32>| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
     let data = [
@@ -43,7 +43,7 @@ pub(super) fn identity(cluster: &KafkaCluster, identity: &Identity) -> Secret {
     opaque_secret(cluster, Names(cluster).identity(), data)
 }
 
-/// The pods' account, which can do nothing: they talk to no Kubernetes.
+/// The pods' ServiceAccount. It has no permissions, because the pods do not use the Kubernetes API.
 pub(super) fn service_account(cluster: &KafkaCluster) -> ServiceAccount {
     ServiceAccount {
         metadata: metadata(&cluster.metadata.name, labels(cluster)),
@@ -52,7 +52,7 @@ pub(super) fn service_account(cluster: &KafkaCluster) -> ServiceAccount {
     }
 }
 
-/// Gives pods their names, ready or not: brokers must find each other before they are ready.
+/// The headless Service. It includes unready pods, because brokers must find each other to become ready.
 pub(super) fn pods(cluster: &KafkaCluster) -> Service {
     let mut ports: Vec<ServicePort> = cluster.spec.listeners.iter().map(port).collect();
     ports.extend([named_port("controller", CONTROLLER_PORT), named_port("replication", REPLICATION_PORT)]);
@@ -66,7 +66,7 @@ pub(super) fn pods(cluster: &KafkaCluster) -> Service {
     service(Names(cluster).pods(), labels(cluster), spec)
 }
 
-/// Where clients inside begin: ready brokers only.
+/// The bootstrap Service for internal clients, with ready brokers only.
 pub(super) fn bootstrap(cluster: &KafkaCluster) -> Service {
     let spec = ServiceSpec {
         type_: Some("ClusterIP".into()),
@@ -77,7 +77,7 @@ pub(super) fn bootstrap(cluster: &KafkaCluster) -> Service {
     service(Names(cluster).bootstrap(), labels(cluster), spec)
 }
 
-/// The Services of the listeners that are reached by ports of the Kubernetes nodes; the API server draws the ports.
+/// The Services of the NodePort listeners. The API server allocates the ports.
 pub(super) fn node_ports(cluster: &KafkaCluster) -> Vec<Service> {
     let names = Names(cluster);
     let mut services = Vec::new();
@@ -104,7 +104,7 @@ pub(super) fn node_ports(cluster: &KafkaCluster) -> Vec<Service> {
     services
 }
 
-/// Clients, probes and metrics from anywhere; what is between nodes from them and from operators alone.
+/// Opens the client, probe and metrics ports to all, and the internal ports only to the nodes and operators.
 pub(super) fn network_policy(cluster: &KafkaCluster) -> NetworkPolicy {
     let own = match_labels(cluster_selector(cluster));
     let nodes = NetworkPolicyPeer { pod_selector: Some(own.clone()), ..Default::default() };

@@ -29,7 +29,7 @@ use crate::object::{
 use crate::pod_spec::quantities;
 use crate::{Kind, ObjectId};
 
-/// The StatefulSet of a pool; `None` until the API server has drawn all node ports, and while a conflict prevents its creation.
+/// The StatefulSet of a pool; `None` until all node ports are allocated, and while a conflict prevents its creation.
 pub(super) fn stateful_set(
     facts: &Facts,
     pool: &Pool,
@@ -46,7 +46,7 @@ pub(super) fn stateful_set(
             None => claim_template(cluster, pool, volume, identity),
         }
     });
-    // A cluster that is to stop keeps its pods until they may all end.
+    // A cluster that is being stopped keeps its pods until all can be shut down safely.
     let replicas = match cluster.spec.state {
         _ if !conflicts.allow_growth(facts, pool) => live?.replicas(),
         ClusterState::Running => Some(pool.replicas.cast_signed()),
@@ -90,8 +90,8 @@ pub(super) fn with_retention(id: &ObjectId, live: &StatefulSet) -> Option<Statef
     Some(set)
 }
 
-/// A live StatefulSet that cannot become what is planned yet, with what does not wait: which nodes have served, since their
-/// volumes are never formatted again, and, if it may grow, more pods like those that it has. `None` when there is nothing.
+/// A live StatefulSet whose update is held, with only the changes that cannot wait: the formed nodes, whose volumes must
+/// never be formatted again, and, if it may grow, more replicas of its current template. `None` if there are none.
 pub(super) fn kept(
     id: &ObjectId,
     live: &StatefulSet,
@@ -121,7 +121,7 @@ pub(super) fn kept(
     }))
 }
 
-/// Whether pods would end that a live StatefulSet has: that takes the brokers' word, which no plan has.
+/// Whether applying an object would scale a live StatefulSet down. That needs a safety check with the brokers first.
 pub fn ends_pods(live: Option<&Object>, object: &Object) -> bool {
     let Some((live, set)) = live.and_then(StatefulSet::of).zip(StatefulSet::of(object)) else { return false };
     let first = |set: &StatefulSet| set.first_ordinal().unwrap_or_default();
@@ -145,7 +145,7 @@ fn edited(id: &ObjectId, live: &StatefulSet, edit: impl FnOnce(&mut StatefulSetS
     StatefulSet { metadata, spec: Some(spec), status: None }
 }
 
-/// Where the pool's nodes are; `None` until the API server has drawn all node ports.
+/// The placement of the pool's nodes; `None` until all node ports are allocated.
 fn placement(facts: &Facts, pool: &Pool, identity: &Identity) -> Option<Placement> {
     let cluster = &facts.cluster;
     let names = Names(cluster);
@@ -192,7 +192,7 @@ fn has(pool: &Pool, role: Role) -> bool {
     pool.roles.contains(&role)
 }
 
-/// The port of the Kubernetes nodes that the API server drew for a Service.
+/// The node port that the API server allocated to a Service.
 pub(super) fn node_port(facts: &Facts, service: String) -> Option<u16> {
     let service = facts.own_as::<Service>(&ObjectId::new(Kind::Service, service))?;
     let port = service.spec.as_ref()?.ports.as_ref()?.first()?.node_port?;

@@ -1,4 +1,4 @@
-//! What a cluster's status says.
+//! Builds the status of a `KafkaCluster`.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use super::{Concern, Facts, Owner, Plan, Problem, Progress, owner};
 use crate::object::PodExt;
 use crate::{Health, Kind, ObjectId, Reason, condition, conditions};
 
-/// The status after a plan was carried out as far as possible.
+/// The status after a plan has been applied as far as possible.
 pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterStatus {
     let (spec, problems) = (&facts.cluster.spec, &progress.problems);
     let pools: Vec<PoolStatus> = spec
@@ -44,7 +44,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
             (true, Reason::AllPartitionsLed, "not all nodes are ready, but every partition has a leader")
         }
         Some(false) => (false, Reason::PartitionsWithoutLeader, "some partitions have no leader"),
-        None => (false, Reason::NodesNotReady, "some partitions may be without a leader"),
+        None => (false, Reason::NodesNotReady, "not all nodes are ready and no broker is reachable; some partitions may have no leader"),
     };
     let generation = facts.generation;
     conditions.push(condition(
@@ -61,7 +61,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         let problems = problems.filter(|problem| problem.concern == concern);
         // The cause of a wait for certificates says more than the wait.
         let first = problems.min_by_key(|problem| problem.reason == Reason::WaitingForCertificate);
-        let (reason, message) = first.map_or((Reason::AsWanted, "nothing is in the way"), |problem| {
+        let (reason, message) = first.map_or((Reason::AsWanted, "no problems found"), |problem| {
             (problem.reason, problem.message.as_str())
         });
         conditions.push(condition(
@@ -84,12 +84,12 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         pools,
         image: super::image::last_served(facts),
         features: facts.features.as_ref().unwrap_or(&facts.status.features).clone(),
-        plan: super::approval::told(facts, plan, progress),
-        // Whoever can ask the brokers answers it.
+        plan: super::approval::plan_status(facts, plan, progress),
+        // The reconciler fills this in, because it needs requests to the brokers.
         preview: None,
-        // Who restarts pods knows whose turn it is.
+        // The reconciler fills this in when it chooses the next pod to restart.
         upgrading_to: None,
-        // Who moves partitions knows when they have arrived.
+        // The reconciler updates this when the reassignments are complete.
         balanced_brokers: super::balanced_brokers(facts, false),
     }
 }
@@ -99,14 +99,14 @@ pub fn is_whole(status: &KafkaClusterStatus) -> bool {
     !status.pools.is_empty() && status.pools.iter().all(|pool| pool.ready == pool.replicas)
 }
 
-/// The status of a cluster whose spec this version cannot read; the rest stays as it was.
+/// The status of a cluster whose spec this operator version cannot parse. The other fields keep their previous values.
 pub fn unreadable(
     previous: &KafkaClusterStatus,
     generation: i64,
     error: &str,
     now: &str,
 ) -> KafkaClusterStatus {
-    let message = format!("spec: {error}: upgrade the operator with its custom resource definitions");
+    let message = format!("this operator version cannot parse the spec: {error}; upgrade the operator and its CRDs");
     let before = &previous.conditions;
     let mut conditions =
         conditions(before, Health::Stalled, Reason::InvalidSpec.as_str(), &message, generation, now);
@@ -131,7 +131,7 @@ impl Cause {
     }
 }
 
-/// Health, reason and message: the first of what is in the way, or that nothing is.
+/// The health, reason and message of the `Ready` condition. The most important problem determines the reason.
 fn verdict(
     facts: &Facts,
     plan: &Plan,
@@ -144,7 +144,7 @@ fn verdict(
         let pools = facts.cluster.spec.pools.iter();
         pools.flat_map(|pool| node_ids(pool).map(move |id| names.pod(pool, id)))
     };
-    // Others may wait for it, and would not say so.
+    // A pod stuck terminating comes first: other problems may be caused by it without saying so.
     if let Some(message) = pods().find_map(|pod| overdue(facts, &pod)) {
         return (Health::Stalled, Cause::Own(Reason::NodeLost), message);
     }
@@ -160,22 +160,22 @@ fn verdict(
         _ => None,
     });
     if let Some((reason, message)) = failing {
-        // The scheduler tries again by itself as soon as there is room.
+        // The scheduler retries as soon as a Kubernetes node has capacity.
         let health = if reason == PodFailure::Unschedulable { Health::Reconciling } else { Health::Stalled };
         return (health, Cause::Pod(reason), message);
     }
     if let Some(restart) = plan.restarts.first() {
-        let mut message = format!("pod {} restarts because of: {}", restart.pod, restart.reasons());
+        let mut message = format!("pod {} needs a restart ({})", restart.pod, restart.reasons());
         if let more @ 1.. = plan.restarts.len() - 1 {
-            message += &format!("; {more} more follow(s), one after the other");
+            message += &format!("; {more} more pod(s) will follow in a rolling restart");
         }
         return (Health::Reconciling, Cause::Own(Reason::Restarting), message);
     }
     if facts.cluster.spec.state == ClusterState::Stopped {
         return match pods().any(|pod| find(facts, &pod).is_some()) {
-            true => (Health::Reconciling, Cause::Own(Reason::Stopping), "all pods end".to_owned()),
+            true => (Health::Reconciling, Cause::Own(Reason::Stopping), "spec.state is Stopped; waiting for all pods to terminate".to_owned()),
             false => {
-                (Health::Ready, Cause::Own(Reason::Stopped), "no pod runs, and the volumes stay".to_owned())
+                (Health::Ready, Cause::Own(Reason::Stopped), "the cluster is stopped; its PVCs are kept".to_owned())
             }
         };
     }
@@ -183,16 +183,16 @@ fn verdict(
         let asked = facts.asked();
         let controllers: u32 = asked.node_count() - asked.broker_count();
         let nodes = match (all - controllers, controllers) {
-            (1, 0) => "1 broker serves".to_owned(),
-            (brokers, 0) => format!("{brokers} brokers serve"),
-            (brokers, controllers) => format!("{brokers} brokers and {controllers} controllers serve"),
+            (1, 0) => "1 broker is ready".to_owned(),
+            (brokers, 0) => format!("{brokers} brokers are ready"),
+            (brokers, controllers) => format!("{brokers} brokers and {controllers} controllers are ready"),
         };
         return (Health::Ready, Cause::Own(Reason::Ready), nodes);
     }
     let words = pods().find_map(|pod| match pod_state(facts, &pod) {
-        None => Some(format!("pod {pod} is about to be made")),
-        Some(PodState::Starting(words)) => Some(format!("pod {pod} starts: {words}")),
-        Some(PodState::Stopping) => Some(format!("pod {pod} stops and will start again")),
+        None => Some(format!("waiting for the StatefulSet controller to create pod {pod}")),
+        Some(PodState::Starting(words)) => Some(format!("pod {pod} is starting: {words}")),
+        Some(PodState::Stopping) => Some(format!("pod {pod} is terminating and will be recreated")),
         Some(PodState::Ready | PodState::Failing { .. }) => None,
     });
     (Health::Reconciling, Cause::Own(Reason::Starting), words.unwrap_or_default())
@@ -202,9 +202,9 @@ fn pod_state(facts: &Facts, name: &str) -> Option<PodState> {
     find(facts, name).map(state)
 }
 
-/// Where clients begin; `None` until it is known.
+/// A listener's status with its bootstrap address; `None` until the address is known.
 fn bootstrap(facts: &Facts, listener: &Listener) -> Option<ListenerStatus> {
-    /// As many as clients need to find one that answers.
+    /// Enough for a client to find a reachable one.
     const ADDRESS_COUNT_MAX: usize = 3;
     let names = Names(&facts.cluster);
     let bootstrap = match listener.kind {

@@ -1,4 +1,4 @@
-//! Scenarios: a cluster's facts, what is planned, what the world makes of it, and again.
+//! Scenario tests: plan from a cluster's facts, apply the plan to a simulated namespace, and repeat.
 
 mod authorities;
 mod budgets;
@@ -39,7 +39,7 @@ fn parse(text: &str) -> KafkaCluster {
     cluster.unwrap()
 }
 
-/// The quickstart with a listener for clients from outside, and a key that a broker reads at its start.
+/// The quickstart with an external listener and a static config key.
 fn demo() -> KafkaCluster {
     parse(
         "apiVersion: ottla.dev/v1alpha1\nkind: KafkaCluster\nmetadata: {name: demo}\nspec:\n  pools:\n  - {name: nodes, \
@@ -48,7 +48,7 @@ fn demo() -> KafkaCluster {
     )
 }
 
-/// A namespace in which plans are carried out, as far as plans depend on it.
+/// A simulated namespace, with as much behaviour as plans depend on.
 struct World {
     facts: Facts,
     second: u32,
@@ -107,7 +107,7 @@ impl World {
         panic!("the plan does not come to an end");
     }
 
-    /// Goal: no plan ends pods, whatever it is for.
+    /// Plans, and checks that the plan scales no StatefulSet down.
     fn plan(&self) -> Plan {
         let plan = plan(&self.facts);
         for (id, object) in &plan.objects {
@@ -166,7 +166,7 @@ impl World {
         self.start(&format!("{cluster}-nodes"), id);
     }
 
-    /// What the StatefulSet's controller, a kubelet and a broker do.
+    /// Simulates the StatefulSet controller, the kubelet and the broker.
     fn start(&mut self, set_name: &str, id: i32) {
         let set = self.get(Kind::StatefulSet, set_name);
         let pod = format!("{set_name}-{id}");
@@ -263,7 +263,7 @@ fn yaml(object: &Value) -> String {
 }
 
 #[test]
-fn no_listener_can_have_a_port_of_ours() {
+fn a_listener_cannot_use_a_reserved_port() {
     for port in [names::CONTROLLER_PORT, names::HTTP_PORT, names::AGENT_PORT] {
         let mut cluster = demo();
         cluster.spec.listeners[0].port = port;
@@ -275,10 +275,10 @@ fn no_listener_can_have_a_port_of_ours() {
     }
 }
 
-/// Each concern is wedged in turn; a volume that shall grow, a key that brokers take live and a node more show whether the
-/// others get on.
+/// Stalls each concern in turn. A PVC expansion, a dynamic config change and a scale-up show whether the others still
+/// make progress.
 #[test]
-fn a_concern_that_is_stuck_stops_no_other() {
+fn a_stalled_concern_blocks_no_other() {
     let settled = || {
         let mut cluster = demo();
         cluster.spec.pools[0].roles = vec![api::Role::Broker];
@@ -335,7 +335,7 @@ fn a_concern_that_is_stuck_stops_no_other() {
         assert_eq!(claim["spec"]["resources"]["requests"]["storage"], "3Gi", "{concern:?}");
         let defaults = world.facts.configs.as_ref().unwrap().defaults.get("num.io.threads");
         assert_eq!(defaults.map(String::as_str), Some("5"), "{concern:?}");
-        // Without an identity nobody may begin.
+        // No pod may start without an identity.
         let count = if concern == Some(Concern::Identity) { 1 } else { 2 };
         assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"]["replicas"], count, "{concern:?}");
     }
@@ -359,7 +359,7 @@ fn from_nothing_to_ready() {
     let bootstraps: Vec<&str> =
         world.facts.status.listeners.iter().map(|one| one.bootstrap.as_str()).collect();
     assert_eq!(bootstraps, ["demo-bootstrap.ns.svc:9092", "192.0.2.1:30023"]);
-    // That the cluster has served is remembered, and no reason to start again.
+    // The formed node is recorded, which causes no restart.
     assert_eq!(restarts(&plan), Vec::<String>::new());
     let claim = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
     assert_eq!(annotation(&claim, names::FORMED), Some("true"));
@@ -367,14 +367,14 @@ fn from_nothing_to_ready() {
     let broker = Broker { node_id: 0, address: "10.0.0.7:9091".to_owned(), is_ready: true };
     assert_eq!(ready_brokers(&world.facts), [broker]);
 
-    // The same facts later give the same status to the letter.
+    // The same facts give an identical status later.
     let before = world.facts.status.clone();
     world.reconcile();
     assert_eq!(world.facts.status, before);
 }
 
 #[test]
-fn several_nodes_vote() {
+fn several_nodes_form_a_quorum() {
     let mut cluster = demo();
     cluster.spec.pools[0].replicas = 3;
     let mut world = World::new(cluster);
@@ -385,13 +385,13 @@ fn several_nodes_vote() {
     assert_eq!(placement.initial_controllers.len(), 3);
     world.start_pod("demo");
     world.reconcile();
-    // Only the first has served: the volumes of the others may still be empty.
+    // Only the first node is formed; the other volumes may still be empty.
     let set = world.get(Kind::StatefulSet, "demo-nodes");
     let placement = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap();
     assert!(placement.contains(r#""formedNodes":[0]"#), "{placement}");
 }
 
-/// Clients are not sent to controllers, which keep no records, and brokers do not vote.
+/// Clients are not sent to dedicated controllers, and dedicated brokers are not voters.
 #[test]
 fn controllers_may_have_pods_of_their_own() {
     let mut cluster = parse(include_str!("../../../../examples/separate-controllers.yaml"));
@@ -444,7 +444,7 @@ fn a_deleted_cluster_that_is_applied_again_finds_its_data() {
 }
 
 #[test]
-fn claims_that_go_with_a_former_cluster_are_waited_for() {
+fn a_new_cluster_waits_for_the_deletion_of_previous_pvcs() {
     let mut world = World::new(demo());
     world.facts.cluster.spec.deletion_policy = api::DeletionPolicy::Delete;
     world.reconcile();
@@ -455,7 +455,7 @@ fn claims_that_go_with_a_former_cluster_are_waited_for() {
     claim["metadata"]["ownerReferences"] = json!([{"kind": "StatefulSet", "uid": set}]);
     drop(claim);
 
-    // Everything else is gone when it is applied again; the claim is about to go.
+    // Everything else is deleted when the cluster is recreated; the PVC is about to be.
     let begins = |plan: &Plan| {
         plan.objects.iter().any(|(id, _)| id.kind == Kind::StatefulSet || id.name == "demo-identity")
     };
@@ -494,9 +494,9 @@ fn a_pod_of_a_former_cluster_does_not_count() {
 }
 
 #[test]
-fn no_pod_is_made_before_the_cluster_id_is_stored() {
+fn no_pod_is_created_before_the_cluster_id_is_stored() {
     let mut world = World::new(demo());
-    // The API server has taken everything but the Secret.
+    // The API server has stored everything but the Secret.
     for _ in 0..3 {
         let mut plan = plan(&world.facts);
         plan.objects.retain(|(id, _)| id.kind != Kind::Secret);
@@ -509,12 +509,12 @@ fn no_pod_is_made_before_the_cluster_id_is_stored() {
 }
 
 #[test]
-fn a_claim_is_marked_only_once_its_broker_serves() {
+fn a_pvc_is_marked_only_once_its_broker_is_ready() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
     world.reconcile();
-    // Somebody puts another volume there, which the agent refuses.
+    // The volume is replaced by another one, which the agent refuses.
     world.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", json!({"metadata": {"annotations": {}}}));
     world.edit(Kind::Pod, "demo-nodes-0")["status"] = json!({});
     assert_eq!(world.reconcile().changes, []);
@@ -527,7 +527,7 @@ fn a_claim_is_marked_only_once_its_broker_serves() {
 }
 
 #[test]
-fn what_a_pod_knows_of_its_volume_outlives_a_restart_of_its_node() {
+fn the_record_of_a_formatted_volume_survives_a_node_reboot() {
     let mut world = World::new(demo());
     world.reconcile();
     let set = world.get(Kind::StatefulSet, "demo-nodes");
@@ -535,9 +535,9 @@ fn what_a_pod_knows_of_its_volume_outlives_a_restart_of_its_node() {
     assert_eq!(*run, json!({"name": "run", "emptyDir": {"sizeLimit": "4Mi"}}));
 }
 
-/// Kafka's rack of a broker is what the Kubernetes node's label says, once the pod runs on one.
+/// A broker's rack is the label of its Kubernetes node, once the pod is scheduled.
 #[test]
-fn a_pod_is_told_its_rack_once_it_has_a_node() {
+fn a_pod_is_annotated_with_its_rack_once_scheduled() {
     const ZONE: &str = "topology.kubernetes.io/zone";
     let mut world = World::new(demo());
     world.reconcile();
@@ -569,7 +569,7 @@ fn a_pod_is_told_its_rack_once_it_has_a_node() {
 
     world.facts.cluster.spec.rack = rack("zone");
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-0: rack"]);
-    // Without the field all is as before.
+    // Without the field nothing changes.
     world.facts.cluster.spec.rack = None;
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-0: rack"]);
     let without = &world.get(Kind::StatefulSet, "demo-nodes")["spec"]["template"];
@@ -593,12 +593,12 @@ fn racks_are_for_brokers_and_spread_all_pods() {
 }
 
 #[test]
-fn what_belongs_to_others_is_left_alone_and_named() {
+fn an_object_with_another_owner_is_reported_and_left_alone() {
     let mut world = World::new(demo());
     world.put(Kind::Service, "demo-bootstrap", json!({"metadata": {"name": "demo-bootstrap"}}));
     let plan = world.reconcile();
     assert_eq!(world.health(), "False NameTaken Stalled");
-    assert!(world.message().starts_with("Service demo-bootstrap is there already"), "{}", world.message());
+    assert!(world.message().starts_with("Service demo-bootstrap already exists"), "{}", world.message());
     assert!(plan.objects.iter().all(|(id, _)| id.name != "demo-bootstrap"));
 
     let claim = json!({"metadata": {"annotations": {"ottla.dev/cluster-id": "CCCCCCCCCCCCCCCCCCCCCC"}}});
@@ -621,7 +621,7 @@ fn each_volume_of_a_node_counts() {
     let second = world.get(Kind::PersistentVolumeClaim, "data1-demo-nodes-0");
     assert_eq!(text(&second, "/spec/resources/requests/storage"), "3Gi");
 
-    // Another one takes the place of the second.
+    // The second volume is replaced.
     world.facts.objects.retain(|id, _| id.kind != Kind::Pod);
     assert_eq!(renewed(&world.facts), [].into());
     world.edit(Kind::PersistentVolumeClaim, "data1-demo-nodes-0")["metadata"]["annotations"] = json!({});
@@ -634,7 +634,7 @@ fn each_volume_of_a_node_counts() {
     world.facts.beginning_anew.clear();
     assert_eq!((formed(&world), renewed(&world.facts)), ([].into(), [].into()));
 
-    // The cluster is deleted, and applied again with three volumes: it is no new one. Then with one.
+    // The cluster is deleted and recreated with three volumes, which keeps its identity; then with one.
     world.start_pod("demo");
     world.reconcile();
     world.facts.objects.retain(|id, _| id.kind == Kind::PersistentVolumeClaim);
@@ -647,7 +647,7 @@ fn each_volume_of_a_node_counts() {
 }
 
 #[test]
-fn claims_grow_and_never_shrink() {
+fn pvcs_are_expanded_and_never_shrunk() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -666,7 +666,7 @@ fn claims_grow_and_never_shrink() {
 }
 
 #[test]
-fn a_listener_that_is_removed_takes_its_services_along() {
+fn removing_a_listener_deletes_its_services() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -684,7 +684,7 @@ fn a_listener_that_is_removed_takes_its_services_along() {
 }
 
 #[test]
-fn a_pod_that_fails_says_why() {
+fn the_status_reports_why_a_pod_fails() {
     let cases = [
         (
             json!({"conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable",
@@ -708,7 +708,7 @@ fn a_pod_that_fails_says_why() {
             json!({"containerStatuses": [{"name": "broker", "state": {"terminated": {"exitCode": 10,
                 "message": "{\"message\":\"starts\"}\nottla-broker: line 9: no such key\n"}}}]}),
             "False Starting Reconciling",
-            "pod demo-nodes-0 starts: broker: ottla-broker: line 9: no such key",
+            "pod demo-nodes-0 is starting: broker: ottla-broker: line 9: no such key",
         ),
     ];
     for (pod_status, health, message) in cases {
@@ -722,7 +722,7 @@ fn a_pod_that_fails_says_why() {
 }
 
 #[test]
-fn a_spec_that_breaks_a_rule_changes_nothing() {
+fn an_invalid_spec_changes_nothing() {
     let mut world = World::new(demo());
     world.facts.cluster.spec.pools[0].replicas = 2;
     let plan = world.reconcile();
@@ -731,7 +731,7 @@ fn a_spec_that_breaks_a_rule_changes_nothing() {
 }
 
 #[test]
-fn resources_are_the_users_where_they_say_some() {
+fn resources_in_the_spec_override_the_defaults() {
     let resources =
         |yaml: &str| json!(crate::pod_spec::resources(Some(&serde_yaml::from_str(yaml).unwrap())));
     assert_eq!(
@@ -748,9 +748,9 @@ fn resources_are_the_users_where_they_say_some() {
     );
 }
 
-/// Its pod stays as it is for ever, and so does whoever waits for it.
+/// The pod would stay terminating forever, and block everything that waits for it.
 #[test]
-fn a_pod_whose_node_never_comes_back_is_told_with_the_way_out() {
+fn a_pod_stuck_terminating_is_reported() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");

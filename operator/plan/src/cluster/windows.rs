@@ -1,4 +1,4 @@
-//! When changes of what runs may be made.
+//! Maintenance windows.
 
 use api::Window;
 use croner::Cron;
@@ -20,11 +20,11 @@ pub(super) fn next_opening(windows: &[Window], now: &str) -> Result<Option<Zoned
         };
         let zone = window.time_zone.as_deref().unwrap_or("UTC");
         let zone = TimeZone::get(zone).map_err(|_| {
-            problem("timeZone", format!("there is no time zone '{zone}': use a name as Europe/Prague"))
+            problem("timeZone", format!("unknown time zone '{zone}': use an IANA name such as Europe/Prague"))
         })?;
         let now = now.to_zoned(zone);
         let cron = parse(&window.cron).map_err(|error| problem("cron", error.to_string()))?;
-        let never = |_| problem("cron", "this never comes".to_owned());
+        let never = |_| problem("cron", "the schedule matches no date".to_owned());
         let last = cron.find_previous_occurrence(&now, true).map_err(never)?;
         let minutes = window.minutes().unwrap_or_default();
         if last.checked_add(minutes.minutes()).is_ok_and(|end| end > now) {
@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn windows_open_by_the_clock_of_their_place() {
+    fn windows_open_in_their_time_zone() {
         // Saturdays from two to six in Prague, and the night before the first of a month in London.
         let windows = [
             window("0 2 * * 6", "4h", Some("Europe/Prague")),
@@ -70,21 +70,21 @@ mod tests {
         assert_eq!(next(&windows, "2026-12-26T04:59:59Z"), "open");
         assert_eq!(next(&windows, "2026-12-26T05:00:00Z"), "2027-01-01T23:30:00+00:00[Europe/London]");
         assert_eq!(next(&windows, "2027-01-02T00:59:00Z"), "open");
-        // In summer it is two in Prague an hour earlier.
+        // With daylight saving time, 02:00 in Prague is an hour earlier in UTC.
         assert_eq!(next(&windows, "2026-07-04T00:00:00Z"), "open");
     }
 
     #[test]
-    fn what_is_no_window_is_told_with_its_field() {
+    fn an_invalid_window_is_reported_with_its_field() {
         let now = "2026-12-22T12:00:00Z";
         let zone = next(&[window("0 2 * * 6", "4h", Some("Prague"))], now);
         assert!(
-            zone.starts_with("spec.changes.windows[0].timeZone: there is no time zone 'Prague'"),
+            zone.starts_with("spec.changes.windows[0].timeZone: unknown time zone 'Prague'"),
             "{zone}"
         );
-        for (cron, says) in [("0 25 * * *", ""), ("0 0 30 2 *", "this never comes")] {
-            let told = next(&[window(cron, "4h", None)], now);
-            assert!(told.starts_with("spec.changes.windows[0].cron: ") && told.ends_with(says), "{told}");
+        for (cron, suffix) in [("0 25 * * *", ""), ("0 0 30 2 *", "the schedule matches no date")] {
+            let message = next(&[window(cron, "4h", None)], now);
+            assert!(message.starts_with("spec.changes.windows[0].cron: ") && message.ends_with(suffix), "{message}");
         }
     }
 }

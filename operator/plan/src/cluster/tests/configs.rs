@@ -1,9 +1,9 @@
-//! Keys of the brokers' configuration: taken live, by a restart, or not at all.
+//! Broker config keys: applied dynamically, applied by a restart, or rejected.
 
 use super::*;
 
 #[test]
-fn a_config_is_changed_live_or_by_a_restart_that_is_told_first() {
+fn a_config_is_changed_dynamically_or_by_an_announced_restart() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -19,7 +19,7 @@ fn a_config_is_changed_live_or_by_a_restart_that_is_told_first() {
     world.set_config("num.partitions", Some("4"));
     world.set_config("num.io.threads", None);
     let plan = world.reconcile();
-    // What was set live goes at once, what is in the file when the broker starts again.
+    // A dynamic default is removed immediately, and a key in the file at the next restart.
     assert_eq!(world.facts.configs.clone().unwrap().defaults, BTreeMap::new());
     assert_eq!(restarts(&plan), ["demo-nodes-0: config num.io.threads, config num.partitions"]);
     assert_eq!(world.health(), "False Restarting Reconciling");
@@ -27,7 +27,7 @@ fn a_config_is_changed_live_or_by_a_restart_that_is_told_first() {
     assert!(may_restart(&world.facts, &plan.restarts[0]));
     assert!(!plan.restarts[0].has_new_image());
 
-    // Another change: told again first.
+    // A further change is announced first too.
     world.facts.operator_image = "ottla:2".to_owned();
     let plan = world.apply();
     assert!(!may_restart(&world.facts, &plan.restarts[0]));
@@ -45,7 +45,7 @@ fn a_config_is_changed_live_or_by_a_restart_that_is_told_first() {
 }
 
 #[test]
-fn only_a_pod_that_has_no_image_starts_again_for_the_secrets_to_pull_it() {
+fn only_a_failing_pod_restarts_for_new_pull_secrets() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -63,7 +63,7 @@ fn only_a_pod_that_has_no_image_starts_again_for_the_secrets_to_pull_it() {
 }
 
 #[test]
-fn a_broker_that_serves_but_cannot_be_asked_is_not_restarted_for_a_config() {
+fn a_ready_but_unreachable_broker_is_not_restarted_for_a_config() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -90,7 +90,7 @@ fn a_value_that_brokers_refuse_never_reaches_the_template() {
     assert_eq!(world.get(Kind::StatefulSet, "demo-nodes"), before);
 }
 
-/// Brokers read it when they start, and would not.
+/// A broker would fail to start with it.
 #[test]
 fn a_value_of_the_wrong_type_restarts_nothing() {
     let mut world = World::new(demo());
@@ -106,7 +106,7 @@ fn a_value_of_the_wrong_type_restarts_nothing() {
 }
 
 #[test]
-fn while_a_config_is_refused_nothing_moves_away_from_the_pods() {
+fn a_refused_config_holds_changes_to_existing_objects() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -125,7 +125,7 @@ fn while_a_config_is_refused_nothing_moves_away_from_the_pods() {
 }
 
 #[test]
-fn a_value_that_no_broker_has_seen_does_not_reach_the_template_of_one_that_serves() {
+fn an_unvalidated_value_does_not_reach_the_template_of_a_ready_broker() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -139,7 +139,7 @@ fn a_value_that_no_broker_has_seen_does_not_reach_the_template_of_one_that_serve
 }
 
 #[test]
-fn a_key_that_nobody_knows_restarts_nothing() {
+fn an_unknown_key_restarts_nothing() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -151,7 +151,7 @@ fn a_key_that_nobody_knows_restarts_nothing() {
 }
 
 #[test]
-fn the_default_that_a_cluster_keeps_is_as_the_spec_says() {
+fn the_irremovable_min_isr_default_follows_the_spec() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -167,7 +167,7 @@ fn the_default_that_a_cluster_keeps_is_as_the_spec_says() {
 }
 
 #[test]
-fn keys_that_no_default_can_be_set_for_restart_the_pod() {
+fn keys_that_cannot_be_cluster_defaults_restart_the_pod() {
     for key in ["rsm.config.bucket", "sasl.enabled.mechanisms", "ssl.protocol", "ottla.ssl.key.location"] {
         let mut world = World::new(demo());
         world.reconcile();
@@ -185,7 +185,7 @@ fn keys_that_no_default_can_be_set_for_restart_the_pod() {
 }
 
 #[test]
-fn keys_that_are_taken_live_but_act_late_are_those_of_the_page() {
+fn late_keys_match_the_documentation() {
     let page = include_str!("../../../../../docs/configuration.md");
     let (_, after) = page.split_once("in the file and a restart:\n\n").unwrap();
     let keys: Vec<&str> =
@@ -193,7 +193,7 @@ fn keys_that_are_taken_live_but_act_late_are_those_of_the_page() {
     assert_eq!(configuration::LATE_KEYS[..], keys);
 }
 
-/// Nodes would stop to believe each other while somebody looks for a typo.
+/// Otherwise the certificates could expire while the user looks for a typo.
 #[test]
 fn certificates_are_renewed_whatever_is_wrong_with_the_spec() {
     renews_certificates("InvalidSpec", |spec| spec.pools[0].replicas = 2);
@@ -209,7 +209,7 @@ fn certificates_are_renewed_while_changes_wait() {
     });
 }
 
-/// New certificates are kept while a restart is held back for this `reason`.
+/// Checks that new certificates are stored while a restart is held for this `reason`.
 fn renews_certificates(reason: &str, hold: fn(&mut api::KafkaClusterSpec)) {
     let mut world = World::new(demo());
     world.reconcile();

@@ -171,7 +171,7 @@ fn the_pvcs_of_another_application_with_the_same_stateful_set_name_are_left_alon
     other.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", claim);
     let mut world = other.with_new(demo());
     world.reconcile_beside(&other);
-    world.assert_stalled("NameTaken", &["StatefulSet demo-nodes is there already and has another owner"]);
+    world.assert_stalled("NameTaken", &["StatefulSet demo-nodes already exists and has another owner"]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Any changes in any order, carried out by an operator that dies between any two of its writes.
+//! Arbitrary changes in any order, applied by an operator that may crash between any two writes.
 
 use std::ops::ControlFlow;
 
@@ -12,9 +12,9 @@ use crate::ObjectExt;
 /// What happens next.
 #[derive(Clone, Debug)]
 enum Step {
-    /// Somebody changes the resource.
+    /// The user changes the resource.
     Change(Change),
-    /// The operator looks at the cluster; it dies after so many writes, or comes to the end.
+    /// The operator reconciles, and crashes after this many writes unless it finishes first.
     Pass(Option<usize>),
     /// StatefulSets and kubelets catch up.
     Catch,
@@ -48,13 +48,13 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     vec(step, 1..80)
 }
 
-/// A cluster, and what is wanted of it.
-struct Life {
+/// A simulated cluster and its desired spec.
+struct Simulation {
     world: World,
     wanted: KafkaCluster,
 }
 
-impl Life {
+impl Simulation {
     fn new() -> Self {
         let mut wanted = demo();
         wanted.spec.pools[0].roles = vec![Role::Broker];
@@ -84,7 +84,7 @@ impl Life {
         }
     }
 
-    /// One look, as the operator's own: observe, plan and apply, status, restart, scale. Ends early when it has no writes left.
+    /// One reconciliation: observe, plan and apply, write the status, restart, scale. Stops when its writes are used up.
     fn pass(&mut self, writes: Option<usize>) -> ControlFlow<()> {
         let world = &mut self.world;
         world.second = (world.second + 1) % 60;
@@ -117,7 +117,7 @@ impl Life {
             && let Ok(candidates) = turn(&told, &plan.restarts, None)
             && let Some(restart) = candidates.into_iter().find(|restart| may_restart(&told, restart))
         {
-            // The brokers agree as long as all others serve.
+            // The safety check passes as long as all other pods are ready.
             assert!(!restart.is_ready || are_all_ready(&world.facts), "two pods are away");
             world.facts.objects.remove(&ObjectId::new(Kind::Pod, &restart.pod));
             return ControlFlow::Continue(());
@@ -134,7 +134,7 @@ impl Life {
         ControlFlow::Continue(())
     }
 
-    /// Pods are as many as their StatefulSets say, and all serve.
+    /// Brings the pods to the StatefulSets' replica counts, and makes them ready.
     fn catch_up(&mut self) {
         let sets: Vec<(String, i32, i32)> = [("demo-nodes", 0), ("demo-quorum", 100)]
             .into_iter()
@@ -159,10 +159,10 @@ impl Life {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 60, max_shrink_iters: 500, ..ProptestConfig::default() })]
 
-    /// Once nobody changes anything any more, every cluster becomes what is wanted, whatever was begun before.
+    /// Once the changes stop, every cluster converges to its spec, whatever was in progress.
     #[test]
-    fn whatever_was_begun_comes_to_its_end(steps in steps()) {
-        let mut life = Life::new();
+    fn every_cluster_converges_to_its_spec(steps in steps()) {
+        let mut life = Simulation::new();
         steps.iter().for_each(|step| life.take(step));
         (life.wanted.spec.paused, life.wanted.spec.state) = (false, ClusterState::Running);
         for _ in 0..60 {

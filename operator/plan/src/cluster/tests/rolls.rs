@@ -1,8 +1,8 @@
-//! Which pods restart, in which order, and what waits for whom.
+//! Which pods restart, in which order, and what they wait for.
 
 use super::*;
 
-/// A cluster of three nodes that serve.
+/// A cluster of three ready nodes.
 pub(super) fn three_nodes() -> World {
     let mut cluster = demo();
     cluster.spec.pools[0].replicas = 3;
@@ -13,7 +13,7 @@ pub(super) fn three_nodes() -> World {
     world
 }
 
-/// The nodes whose turn it is, or the reason why nobody's is.
+/// The nodes that may restart next, or the reason why none may.
 fn turns(world: &World, active_controller: Option<i32>) -> Result<Vec<i32>, String> {
     let restarts = plan(&world.facts).restarts;
     let turn = turn(&world.facts, &restarts, active_controller);
@@ -31,12 +31,12 @@ fn one_pod_restarts_at_a_time_and_the_active_controller_last() {
     assert_eq!(plan.restarts.len(), 3);
     assert_eq!(
         world.message(),
-        "pod demo-nodes-0 restarts because of: config num.partitions; 2 more follow(s), one after the other"
+        "pod demo-nodes-0 needs a restart (config num.partitions); 2 more pod(s) will follow in a rolling restart"
     );
     assert_eq!(turns(&world, Some(0)), Ok(vec![1, 2]));
     assert_eq!(turns(&world, None), Ok(vec![0, 1, 2]));
 
-    // Those whose brokers run, but are not ready, go one by one too.
+    // Pods whose brokers run but are not ready also restart one at a time.
     for id in [0, 2] {
         world.edit(Kind::Pod, &format!("demo-nodes-{id}"))["status"]["conditions"] = json!([]);
     }
@@ -65,7 +65,7 @@ fn one_pod_restarts_at_a_time_and_the_active_controller_last() {
 }
 
 #[test]
-fn a_restart_can_be_asked_for_a_cluster_or_a_pod() {
+fn a_restart_can_be_requested_for_a_cluster_or_a_pod() {
     let mut cluster = demo();
     cluster.spec.pools[0].replicas = 3;
     let mut world = World::new(cluster);
@@ -75,7 +75,7 @@ fn a_restart_can_be_asked_for_a_cluster_or_a_pod() {
     assert_eq!(restarts(&world.reconcile()).len(), 3);
     (0..3).for_each(|id| world.start_node("demo", id));
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
-    // It can be taken back.
+    // The request can be withdrawn.
     world.facts.cluster.metadata.annotations.insert(names::RESTART.to_owned(), "tuesday".to_owned());
     assert_eq!(restarts(&world.reconcile()).len(), 3);
     world.facts.cluster.metadata.annotations.clear();
@@ -88,7 +88,7 @@ fn a_restart_can_be_asked_for_a_cluster_or_a_pod() {
 }
 
 #[test]
-fn a_pod_that_fails_after_its_restart_stops_the_roll_until_it_is_mended() {
+fn a_pod_that_fails_after_its_restart_stops_the_roll_until_it_is_fixed() {
     let mut cluster = demo();
     cluster.spec.pools[0].replicas = 3;
     let mut world = World::new(cluster);
@@ -103,7 +103,7 @@ fn a_pod_that_fails_after_its_restart_stops_the_roll_until_it_is_mended() {
     world.reconcile();
     assert_eq!(turns(&world, Some(0)), Err("RollStopped".to_owned()));
 
-    // With the image that the others have there is one pod left to restart.
+    // After the image is reverted, only one pod needs a restart.
     world.facts.operator_image = "ottla:1".to_owned();
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-1: image ottla:1"]);
     assert_eq!(turns(&world, Some(0)), Ok(vec![1]));
@@ -201,9 +201,9 @@ fn a_plan_waits_for_approval_and_a_paused_cluster_for_ever() {
     assert!(world.facts.objects == before);
 }
 
-/// Once a spec had been approved, every `ottla restart` went ahead by that approval.
+/// The approval of a spec must not also approve every later `ottla restart`.
 #[test]
-fn a_restart_by_hand_needs_an_approval_of_its_own() {
+fn a_manual_restart_needs_its_own_approval() {
     let mut cluster = demo();
     cluster.spec.changes.mode = api::ChangesMode::Approve;
     let mut world = World::new(cluster);
@@ -247,7 +247,7 @@ fn changes_wait_for_their_window_but_repairs_do_not() {
 }
 
 #[test]
-fn a_cluster_that_shall_not_run_ends_its_pods_and_comes_back() {
+fn a_cluster_can_be_stopped_and_started_again() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -267,9 +267,9 @@ fn a_cluster_that_shall_not_run_ends_its_pods_and_comes_back() {
     assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"]["replicas"], 1);
 }
 
-/// Goal: an empty volume in place of one with data is noticed also when the pod's template waits for something else.
+/// An empty volume that replaces a formed one is detected even while the template's update is held.
 #[test]
-fn who_has_served_is_told_to_the_next_pod_though_changes_wait() {
+fn formed_nodes_reach_the_template_while_changes_are_held() {
     let mut cluster = demo();
     cluster.spec.pools[0].replicas = 3;
     cluster.spec.changes.mode = api::ChangesMode::Approve;
@@ -287,11 +287,11 @@ fn who_has_served_is_told_to_the_next_pod_though_changes_wait() {
 }
 
 #[test]
-fn a_node_with_a_new_claim_begins_anew_once_it_may() {
+fn a_node_with_a_new_pvc_starts_empty_once_that_is_safe() {
     let mut world = three_nodes();
     assert_eq!(renewed(&world.facts), [].into());
 
-    // Somebody has deleted claim and pod; both are there again, and the agent refuses the empty volume.
+    // The PVC and the pod were deleted and recreated, and the agent refuses the empty volume.
     world.facts.objects.remove(&ObjectId::new(Kind::PersistentVolumeClaim, "data-demo-nodes-1"));
     world.start_node("demo", 1);
     world.edit(Kind::Pod, "demo-nodes-1")["status"] = json!({"podIP": "10.0.0.8", "containerStatuses": []});
@@ -299,7 +299,7 @@ fn a_node_with_a_new_claim_begins_anew_once_it_may() {
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     world.facts.beginning_anew = [1].into();
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-1: a new volume"]);
-    // The next pass knows it from the Secret; and whoever begins anew has no vote of the first hour.
+    // The next reconciliation reads it from the Secret. A node that starts empty is not an initial voter.
     world.facts.beginning_anew.clear();
     assert_eq!(renewed(&world.facts), [].into());
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-1: a new volume"]);
@@ -308,7 +308,7 @@ fn a_node_with_a_new_claim_begins_anew_once_it_may() {
 }
 
 #[test]
-fn a_mistake_lets_nothing_past_a_pause() {
+fn an_error_in_the_spec_does_not_bypass_a_pause() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
@@ -340,14 +340,14 @@ fn a_cluster_is_available_while_its_partitions_have_leaders() {
 }
 
 #[test]
-fn a_fenced_broker_goes_first_and_holds_other_restarts_but_no_certificates() {
+fn a_fenced_broker_restarts_first_and_blocks_other_restarts_but_not_certificates() {
     let mut world = three_nodes();
     world.facts.cluster.spec.fenced_broker = Some(2);
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-2: its broker is fenced"]);
     world.set_config("num.partitions", Some("4"));
     assert_eq!(turns(&world, Some(2)), Ok(vec![2]));
 
-    // An agent that does not know of it lets the broker start.
+    // An agent that does not support fencing starts the broker.
     world.start_node("demo", 2);
     world.reconcile();
     assert_eq!(world.health(), "False NotFenced Stalled");
@@ -361,7 +361,7 @@ fn a_fenced_broker_goes_first_and_holds_other_restarts_but_no_certificates() {
     assert_eq!(turns(&world, None), Err("Restarting".to_owned()));
     assert_eq!(guarded_addresses(&world.facts).iter().map(|(id, _)| *id).collect::<Vec<_>>(), [0, 1]);
 
-    // The next one waits until this one serves.
+    // The next pod waits until this one is ready.
     world.facts.cluster.spec.fenced_broker = Some(1);
     world.reconcile();
     assert_eq!(turns(&world, None), Ok(vec![2]));
@@ -370,19 +370,19 @@ fn a_fenced_broker_goes_first_and_holds_other_restarts_but_no_certificates() {
 }
 
 #[test]
-fn a_plan_says_what_clients_will_notice() {
+fn a_plan_lists_the_effects_on_clients() {
     let mut world = three_nodes();
     world.facts.cluster.spec.paused = true;
-    let noticed = |world: &mut World| {
+    let client_impact = |world: &mut World| {
         world.reconcile();
         world.facts.status.plan.as_ref().unwrap().clients.join("; ")
     };
     world.set_config("num.io.threads", Some("5"));
-    assert_eq!(noticed(&mut world), "");
+    assert_eq!(client_impact(&mut world), "");
     world.set_config("num.partitions", Some("4"));
-    assert_eq!(noticed(&mut world), "see leaders move before each restart, and go on after a moment");
+    assert_eq!(client_impact(&mut world), "see leaders move before each restart, and resume after a brief pause");
     world.facts.cluster.spec.listeners.pop();
-    assert!(noticed(&mut world).contains("need another address"));
+    assert!(client_impact(&mut world).contains("need another address"));
     world.facts.cluster.spec.state = api::ClusterState::Stopped;
-    assert_eq!(noticed(&mut world), "can neither read nor write");
+    assert_eq!(client_impact(&mut world), "can neither read nor write");
 }

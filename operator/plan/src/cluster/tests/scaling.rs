@@ -1,4 +1,4 @@
-//! Brokers that come and go.
+//! Scaling up and down.
 
 use api::{RebalanceMode, Role};
 use model::{NodeId, PartitionIndex, TopicPartition};
@@ -18,7 +18,7 @@ fn partitions(replicas: &[&[i32]]) -> BTreeMap<TopicPartition, Placed> {
 }
 
 #[test]
-fn controllers_that_come_join_the_quorum_and_those_that_go_are_kept_also_when_none_runs() {
+fn new_controllers_join_the_quorum_and_removed_ones_are_kept_even_when_stopped() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_node("demo", 0);
@@ -36,7 +36,7 @@ fn controllers_that_come_join_the_quorum_and_those_that_go_are_kept_also_when_no
         render::Placement::from_json(told.as_str().unwrap()).unwrap().initial_controllers.len()
     };
     resize(&mut world, 3);
-    // Who was not there when the quorum began follows it first.
+    // A controller that is not an initial voter starts as an observer.
     assert_eq!((voters(&world), initial(&mut world)), (vec![0, 1, 2], 1));
     (1..3).for_each(|id| world.start_node("demo", id));
     world.reconcile();
@@ -44,7 +44,7 @@ fn controllers_that_come_join_the_quorum_and_those_that_go_are_kept_also_when_no
     assert!(plan.problems.iter().all(|problem| !problem.is_stalled), "{:?}", plan.problems);
     assert_eq!((voters(&world), world.facts.leaving.clone()), (vec![0, 1, 2], [1, 2].into()));
 
-    // One of three is no majority: those that go start once more.
+    // One of three is not a majority, so the controllers that are being removed start once more.
     world.edit(Kind::StatefulSet, "demo-nodes")["spec"]["replicas"] = json!(0);
     resize(&mut world, 1);
     assert_eq!(world.facts.leaving, [1, 2].into());
@@ -52,7 +52,7 @@ fn controllers_that_come_join_the_quorum_and_those_that_go_are_kept_also_when_no
 }
 
 #[test]
-fn a_broker_that_comes_restarts_nobody_and_one_that_goes_stays_until_it_is_empty() {
+fn scaling_up_restarts_no_pod_and_a_removed_broker_runs_until_it_is_empty() {
     let mut cluster = demo();
     cluster.spec.pools[0].roles = vec![Role::Broker];
     cluster.spec.pools[0].replicas = 3;
@@ -81,7 +81,7 @@ fn a_broker_that_comes_restarts_nobody_and_one_that_goes_stays_until_it_is_empty
     let gets = |moves: &Moves, id| moves.targets.values().filter(|ids| ids.contains(&NodeId(id))).count();
     assert_eq!(gets(&reason(&world, serving(0..4)).unwrap(), 3), 3);
 
-    // As many again as before: the last one stays, and counts no more.
+    // After scaling back down the last broker keeps running, but is not counted.
     let shrink = |world: &mut World, count| {
         world.facts.cluster.spec.pools[0].replicas = count;
         world.facts.leaving.clear();
@@ -99,7 +99,7 @@ fn a_broker_that_comes_restarts_nobody_and_one_that_goes_stays_until_it_is_empty
         (&[NodeId(3)].into(), &json!(3))
     );
 
-    // Its claim is left, and it begins anew should it come again; unless it has got partitions meanwhile.
+    // Its PVC remains, and it starts empty if it is added again, unless it was assigned partitions in the meantime.
     world.facts.objects.insert(ending.id, ending.object);
     shrink(&mut world, 3);
     assert!(world.facts.leaving.is_empty());
@@ -116,7 +116,7 @@ fn a_broker_that_comes_restarts_nobody_and_one_that_goes_stays_until_it_is_empty
     assert_eq!(reason(&world, serving(0..4)), Err("TooFewBrokers".to_owned()));
 }
 
-/// Four brokers that run, of which all but the last are also controllers.
+/// Four running brokers, of which all but the last are also controllers.
 fn four_brokers() -> World {
     let mut cluster = demo();
     cluster.spec.pools[0].replicas = 3;
@@ -176,7 +176,7 @@ fn a_topic_with_many_partitions_does_not_hide_the_others() {
 }
 
 #[test]
-fn brokers_that_have_grown_apart_are_balanced_only_in_mode_always() {
+fn skewed_brokers_are_rebalanced_only_in_mode_always() {
     let mut world = four_brokers();
     let uneven = partitions(&[&[0], &[0], &[0], &[0], &[0], &[1], &[2], &[3]]);
     for (mode, count) in [(RebalanceMode::Off, 0), (RebalanceMode::OnScale, 0), (RebalanceMode::Always, 3)] {
@@ -190,7 +190,7 @@ fn brokers_that_have_grown_apart_are_balanced_only_in_mode_always() {
 }
 
 #[test]
-fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
+fn a_removed_pool_is_drained_and_its_stateful_set_is_deleted_last() {
     let with_pools = |pools: &[(&str, i32)]| {
         let mut cluster = demo();
         let first = cluster.spec.pools[0].clone();
@@ -231,26 +231,26 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
         (&[NodeId(100)].into(), &json!(0))
     );
 
-    // The same ids cannot be another pool's meanwhile.
+    // Another pool cannot use the same IDs in the meantime.
     let plan = change(&mut world, &[("nodes", 0), ("small", 100)]);
     assert_eq!(plan.problems[0].reason.as_str(), "PoolTaken");
     assert!(plan.problems[0].message.ends_with("or with firstNodeId: 101"), "{}", plan.problems[0].message);
-    // Nor can it come back as another one before it is gone.
+    // Nor can the pool be added with other settings before it is removed.
     let plan = change(&mut world, &[("nodes", 0), ("large", 200)]);
     assert_eq!(plan.problems[0].reason.as_str(), "PoolTaken");
     assert!(
-        plan.problems[0].message.starts_with("pool large is still there"),
+        plan.problems[0].message.starts_with("pool large still has a StatefulSet"),
         "{}",
         plan.problems[0].message
     );
 
-    // Its claim is left, then its StatefulSet.
+    // Its PVC is deleted first, then its StatefulSet.
     let mut drained = ending.object.to_json();
     drained["status"]["replicas"] = json!(0);
     world.facts.objects.insert(ending.id.clone(), typed(Kind::StatefulSet, drained));
     let left = ObjectId::new(Kind::PersistentVolumeClaim, "data1-demo-large-100");
     world.facts.objects.insert(left.clone(), typed(Kind::PersistentVolumeClaim, claim));
-    // Any claim keeps the node's id taken, not only the first.
+    // Any PVC keeps the node ID in use, not only the first.
     assert_eq!(change(&mut world, &[("nodes", 0), ("small", 100)]).problems[0].reason.as_str(), "PoolTaken");
     let plan = change(&mut world, &[("nodes", 0)]);
     assert_eq!((world.facts.leaving.clone(), plan.deletions.clone()), (BTreeSet::new(), Vec::new()));
@@ -263,7 +263,7 @@ fn a_pool_that_is_gone_is_drained_and_its_stateful_set_goes_last() {
 }
 
 #[test]
-fn a_pool_that_came_and_went_while_the_cluster_was_stopped_leaves_no_stateful_set() {
+fn a_pool_added_and_removed_while_stopped_leaves_no_stateful_set() {
     let mut world = World::new(demo());
     world.reconcile();
     let spec = &mut world.facts.cluster.spec;
@@ -284,7 +284,7 @@ fn a_pool_that_came_and_went_while_the_cluster_was_stopped_leaves_no_stateful_se
 }
 
 #[test]
-fn brokers_get_their_share_though_nobody_saw_them_start_and_a_new_topic_came_first() {
+fn new_brokers_are_rebalanced_even_if_the_operator_missed_their_start() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_node("demo", 0);
@@ -306,7 +306,7 @@ fn brokers_get_their_share_though_nobody_saw_them_start_and_a_new_topic_came_fir
 }
 
 #[test]
-fn a_size_that_is_taken_back_before_anything_happened_moves_nothing() {
+fn a_scaling_that_is_reverted_in_time_reassigns_nothing() {
     let mut world = super::rolls::three_nodes();
     world.facts.cluster.spec.paused = true;
     for count in [1, 3, 5, 3] {

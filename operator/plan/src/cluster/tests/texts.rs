@@ -1,6 +1,6 @@
-//! Goal: no text of a resource becomes a line of its own in `server.properties`, an argument, a variable of the
-//! environment, or an object in another namespace. Method: each text and each key of a resource that has every field gets
-//! hostile endings in turn; the resource is refused, or what is made of it is looked at.
+//! No string in a resource can inject a line into `server.properties`, an argument, an environment variable, or an object
+//! in another namespace. Each string and key of a resource with every field gets hostile suffixes in turn; either the
+//! resource is rejected, or its rendered output is checked.
 
 use render::{CertificateFiles, NodeSpec, Pod, server_properties};
 
@@ -20,36 +20,36 @@ const ENDINGS: [&str; 8] = [
 ];
 
 #[test]
-fn no_text_of_a_resource_gets_out_of_its_place() {
+fn no_string_in_a_resource_allows_injection() {
     let mut cluster = parse(EVERYTHING);
     cluster.metadata.annotations.insert(RESTART.to_owned(), "now".to_owned());
-    let harmless = made(cluster.clone()).expect("the example is valid");
+    let harmless = rendered(cluster.clone()).expect("the example is valid");
     let (mut refused, mut taken) = (0, 0);
     for variant in ENDINGS.iter().flat_map(|ending| variants(&json!(cluster), ending)) {
-        let Some(made) = serde_json::from_value(variant.clone()).ok().and_then(made) else {
+        let Some(rendered) = serde_json::from_value(variant.clone()).ok().and_then(rendered) else {
             refused += 1;
             continue;
         };
         taken += 1;
-        assert_eq!(made.processes, harmless.processes, "{variant}");
-        for line in made.properties.split(['\n', '\r']) {
-            let goes_on = line.chars().rev().take_while(|c| *c == '\\').count() % 2 == 1;
-            assert!(!line.starts_with(MARK) && !goes_on, "{line} of {variant}");
+        assert_eq!(rendered.processes, harmless.processes, "{variant}");
+        for line in rendered.properties.split(['\n', '\r']) {
+            let is_continued = line.chars().rev().take_while(|c| *c == '\\').count() % 2 == 1;
+            assert!(!line.starts_with(MARK) && !is_continued, "{line} of {variant}");
         }
     }
     assert!(refused > 100 && taken > 100, "{refused} were refused, {taken} taken");
 }
 
 /// What a pod of a cluster runs with.
-struct Made {
+struct Rendered {
     /// Commands, arguments, variables and hooks.
     processes: Vec<Value>,
     properties: String,
 }
 
-/// `None` when the cluster is refused.
-fn made(mut cluster: KafkaCluster) -> Option<Made> {
-    // The API server says that, not the resource's author.
+/// `None` if the cluster is rejected.
+fn rendered(mut cluster: KafkaCluster) -> Option<Rendered> {
+    // The API server sets the namespace, not the resource's author.
     cluster.metadata.namespace = Some("ns".to_owned());
     let name = format!("pod-{}", cluster.spec.pools[0].first_node_id);
     let plan = World::new(cluster).reconcile();
@@ -66,10 +66,10 @@ fn made(mut cluster: KafkaCluster) -> Option<Made> {
     let certificates = CertificateFiles::of_dir("/certificates");
     let pod = Pod { name: &name, host_ip: [10, 0, 0, 1].into(), log_dirs: &["/data"], certificates };
     let properties = server_properties(&spec, &placement.local_facts(&pod).unwrap()).unwrap();
-    Some(Made { processes: processes.collect(), properties })
+    Some(Rendered { processes: processes.collect(), properties })
 }
 
-/// The value with the ending at one of its texts or keys, for each of them.
+/// The variants of a value with `ending` appended to one of its strings or keys.
 fn variants(value: &Value, ending: &str) -> Vec<Value> {
     let mut all = Vec::new();
     match value {

@@ -1,12 +1,12 @@
-//! Other images, and other levels of features.
+//! Changes of the image and of feature levels.
 
 use super::rolls::three_nodes;
 use super::*;
 
 const METADATA: &str = "metadata.version";
 
-/// Three nodes under an operator that leaves them their image.
-fn served() -> World {
+/// Three ready nodes under an operator that does not upgrade clusters.
+fn ready_cluster() -> World {
     let mut world = three_nodes();
     world.facts.upgrades_clusters = false;
     world.facts.features = Some([(METADATA.to_owned(), FeatureStatus { level: 28, supported: 30 })].into());
@@ -19,7 +19,7 @@ fn levels(plan: &Plan) -> Vec<i16> {
 
 #[test]
 fn a_new_operator_changes_nothing_even_where_the_status_is_lost() {
-    let mut world = served();
+    let mut world = ready_cluster();
     let before = world.facts.objects.clone();
     world.facts.operator_image = "ottla:2".to_owned();
     for status in [world.facts.status.clone(), KafkaClusterStatus::default()] {
@@ -33,9 +33,9 @@ fn a_new_operator_changes_nothing_even_where_the_status_is_lost() {
 }
 
 #[test]
-fn an_image_that_is_taken_back_goes_unless_all_have_served_with_it() {
+fn removing_spec_image_rolls_back_unless_all_pods_were_ready_with_it() {
     for (restarted, expected) in [(1, vec!["demo-nodes-0: image ottla:1"]), (3, vec![])] {
-        let mut world = served();
+        let mut world = ready_cluster();
         world.facts.cluster.spec.image = Some("ottla:2".to_owned());
         assert_eq!(world.reconcile().restarts.len(), 3);
         (0..restarted).for_each(|id| world.start_node("demo", id));
@@ -46,8 +46,8 @@ fn an_image_that_is_taken_back_goes_unless_all_have_served_with_it() {
 }
 
 #[test]
-fn an_image_stays_taken_back_when_its_last_pod_gets_ready() {
-    let mut world = served();
+fn a_rollback_continues_when_the_last_upgraded_pod_becomes_ready() {
+    let mut world = ready_cluster();
     world.facts.cluster.spec.image = Some("ottla:2".to_owned());
     world.reconcile();
     world.facts.cluster.spec.image = None;
@@ -57,8 +57,8 @@ fn an_image_stays_taken_back_when_its_last_pod_gets_ready() {
 }
 
 #[test]
-fn a_level_goes_up_after_the_last_restart_and_down_before_the_first() {
-    let mut world = served();
+fn a_level_is_raised_after_the_last_restart_and_lowered_before_the_first() {
+    let mut world = ready_cluster();
     world.facts.cluster.spec.image = Some("ottla:2".to_owned());
     world.facts.cluster.spec.features = [(METADATA.to_owned(), 27)].into();
     assert_eq!(world.reconcile().features, [], "it is told first");
@@ -75,7 +75,7 @@ fn a_level_goes_up_after_the_last_restart_and_down_before_the_first() {
 
 #[test]
 fn a_level_waits_for_approval() {
-    let mut world = served();
+    let mut world = ready_cluster();
     world.facts.cluster.spec.changes.mode = api::ChangesMode::Approve;
     world.facts.cluster.spec.features = [(METADATA.to_owned(), 30)].into();
     assert_eq!(world.reconcile().features, []);
