@@ -149,7 +149,7 @@ impl Facts {
             have_leaders: None,
             refused_configs: BTreeMap::new(),
         };
-        facts.keep_running();
+        facts.retain_running_nodes();
         facts
     }
 }
@@ -334,7 +334,7 @@ pub fn plan(facts: &Facts) -> Plan {
 
 fn plan_all(facts: &Facts) -> Plan {
     let mut plan = Plan::default();
-    let violations = AnyResource::KafkaCluster(facts.asked()).violations();
+    let violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
     if !violations.is_empty() {
         let message = violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
         plan.problems.push(Problem::stalled(Reason::InvalidSpec, message));
@@ -382,8 +382,9 @@ fn plan_all(facts: &Facts) -> Plan {
     let planned = objects(facts, identity.as_ref(), &conflicts);
     let wanted: BTreeSet<ObjectId> = planned.iter().map(Object::id).collect();
     // Pod templates and the Services in front of them change together: if any part must wait, no existing object changes.
-    let is_held =
-        approval::defer_if_held(facts, &planned, &mut plan) || is_blocked || features::hold_image(facts, &plan);
+    let is_held = approval::defer_if_held(facts, &planned, &mut plan)
+        || is_blocked
+        || features::hold_image(facts, &plan);
     features::plan(facts, &mut plan);
     plan.problems.extend(fence::problem(facts));
     if is_blocked {
@@ -402,7 +403,8 @@ fn plan_all(facts: &Facts) -> Plan {
                 let live = live.filter(|_| !facts.cluster.spec.paused);
                 let may_grow = plan.held.is_none() && can_start_pods;
                 let sets = live.and_then(StatefulSet::of).zip(StatefulSet::of(&object));
-                let kept = sets.and_then(|(live, planned)| stateful_set::kept(&id, live, planned, may_grow));
+                let kept =
+                    sets.and_then(|(live, planned)| stateful_set::held_update(&id, live, planned, may_grow));
                 plan.objects.extend(kept.map(|kept| (id, owned(facts, kept))));
             }
             Owner::Us => plan.objects.push((id, owned(facts, object))),
@@ -411,7 +413,7 @@ fn plan_all(facts: &Facts) -> Plan {
         }
     }
     if !is_held {
-        plan.deletions = ownership::leftovers(facts, &wanted);
+        plan.deletions = ownership::obsolete_services(facts, &wanted);
         plan.deletions.extend(scale::empty_sets(facts));
     }
     // This does not wait for approval: the pods that both PDBs select cannot be evicted.

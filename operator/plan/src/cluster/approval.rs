@@ -129,8 +129,10 @@ fn client_impact(facts: &Facts, plan: &Plan, progress: &Progress) -> Vec<String>
 }
 
 fn without_restart(held: &Held) -> impl Iterator<Item = String> {
-    let leaving =
-        held.leaving.iter().map(|id| format!("node {id} is removed once it has no replicas and is not a voter"));
+    let leaving = held
+        .leaving
+        .iter()
+        .map(|id| format!("node {id} is removed once it has no replicas and is not a voter"));
     let stops = held.stops.then(|| "all pods are deleted; the PVCs are kept".to_owned());
     held.configs
         .iter()
@@ -177,7 +179,7 @@ pub(super) fn hold(facts: &Facts) -> Option<Problem> {
 /// The approval token: a hash of the spec (without the fields that need no approval), the image and the restart
 /// annotation. It does not change while a plan is applied.
 fn hash(facts: &Facts) -> String {
-    let mut spec = json!(facts.asked().spec);
+    let mut spec = json!(facts.desired_cluster().spec);
     if let Some(fields) = spec.as_object_mut() {
         fields.remove("changes");
         fields.remove("paused");

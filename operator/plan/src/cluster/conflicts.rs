@@ -12,7 +12,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
 use super::claims::{self, Claim};
 use super::names::{CLUSTER, CLUSTER_ID, FORMED, Names, POOL, node_ids};
-use super::ownership::{is_going, name_taken, other_cluster};
+use super::ownership::{is_being_deleted, name_taken, other_cluster};
 use super::{Concern, Facts, Owner, Problem, identity, owner};
 use crate::object::ObjectExt;
 use crate::{Kind, ObjectId, Reason};
@@ -133,7 +133,7 @@ pub(super) fn is_orphaned(facts: &Facts, claim: &Claim<'_>) -> bool {
         && !facts.cluster.spec.pools.iter().any(has_node)
         && !is_copy
         && may_have_data(claim.object)
-        && !is_going(facts, claim.object)
+        && !is_being_deleted(facts, claim.object)
 }
 
 /// A broker can write to a bound PVC before the operator has annotated it.

@@ -61,6 +61,7 @@ pub(super) fn plan(facts: &Facts, plan: &mut Plan) {
     } else if descriptions.iter().all(|change| announced.contains(change)) {
         plan.features = due;
     } else {
-        plan.problems.push(Problem::passing(Reason::FeaturesChange, descriptions.join(", ")).of(Concern::Features));
+        plan.problems
+            .push(Problem::passing(Reason::FeaturesChange, descriptions.join(", ")).of(Concern::Features));
     }
 }

@@ -26,8 +26,11 @@ pub(super) fn problem(facts: &Facts) -> Option<Problem> {
     let pool = broker_pools(&facts.cluster).find(|pool| node_ids(pool).any(|one| one == id))?;
     let name = Names(&facts.cluster).pod(pool, id);
     let pod = pods::find(facts, &name).filter(|pod| is_fenced(*pod, id))?;
-    if pods::runs(pod) {
-        let message = format!("the image of pod {name} is too old for spec.fencedBroker, so its broker still runs: set spec.image to a newer image");
+    if pods::is_broker_running(pod) {
+        let message = format!(
+            "the image of pod {name} is too old for spec.fencedBroker, so its broker still runs: set \
+             spec.image to a newer image"
+        );
         return Some(Problem::stalled(Reason::NotFenced, message));
     }
     let message = format!(

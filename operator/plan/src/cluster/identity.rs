@@ -9,7 +9,7 @@ use api::Pool;
 use k8s_openapi::api::core::v1::Secret;
 
 use super::names::{CLUSTER_ID, FORMED, Names, controller_pools, node_ids};
-use super::ownership::is_going;
+use super::ownership::is_being_deleted;
 use super::{Facts, Owner, Problem, claims, owner, pods};
 use crate::object::{ObjectExt, TypedObject, secret_bytes};
 use crate::{Kind, ObjectId, Reason};
@@ -34,7 +34,7 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     // A cluster recreated with fewer volumes would start without the data on the extra PVCs.
     let beyond = claims::all(facts).find_map(|claim| {
         let pool = nodes.get(&claim.node_id).filter(|pool| pool.name == claim.pool)?;
-        let is_kept = is_formed(claim.object) && !is_going(facts, claim.object);
+        let is_kept = is_formed(claim.object) && !is_being_deleted(facts, claim.object);
         (claim.volume >= pool.storage.volumes && is_kept).then_some((claim.id, pool))
     });
     if let Some((id, pool)) = beyond {
@@ -48,8 +48,9 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
 
     if let Some((id, secret)) = secret(facts) {
         let Some(cluster_id) = decoded(secret, "clusterId").filter(|id| !id.is_empty()) else {
-            let message =
-                format!("{id} has no clusterId: delete it to restore the cluster ID from the PVCs' annotations");
+            let message = format!(
+                "{id} has no clusterId: delete it to restore the cluster ID from the PVCs' annotations"
+            );
             return Err(Problem::stalled(Reason::IdentityLost, message));
         };
         // A node that was removed and is added again starts empty, like one that has lost its volume.
@@ -66,7 +67,7 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     }
 
     // The former cluster's data and identity are deleted with these PVCs.
-    if let Some((id, _)) = claims.iter().find(|(_, claim)| is_going(facts, *claim)) {
+    if let Some((id, _)) = claims.iter().find(|(_, claim)| is_being_deleted(facts, *claim)) {
         let message = format!("{id} of a previous cluster with this name is still being deleted");
         return Err(Problem::passing(Reason::WaitingForDeletion, message));
     }

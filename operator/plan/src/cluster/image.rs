@@ -12,7 +12,9 @@ impl Facts {
     /// operator upgrade nor removing `spec.image` rolls out an untested one. A cluster that has never been ready, or that
     /// [follows the operator](Self::follows_operator), gets the operator's image.
     pub fn image(&self) -> String {
-        let last_ready = || self.status.image.clone().or_else(|| ready_images(self).next()).or_else(|| template_image(self));
+        let last_ready = || {
+            self.status.image.clone().or_else(|| ready_images(self).next()).or_else(|| template_image(self))
+        };
         let kept = || last_ready().filter(|_| !self.follows_operator());
         self.cluster.spec.image.clone().or_else(kept).unwrap_or_else(|| self.operator_image.clone())
     }
@@ -26,7 +28,7 @@ impl Facts {
 }
 
 /// The image that all nodes were last ready with. An image that was reverted in the meantime does not count.
-pub(super) fn last_served(facts: &Facts) -> Option<String> {
+pub(super) fn last_ready_image(facts: &Facts) -> Option<String> {
     let wanted = facts.image();
     match pods::are_all_ready(facts) && ready_images(facts).all(|image| image == wanted) {
         true => Some(wanted),
@@ -36,7 +38,7 @@ pub(super) fn last_served(facts: &Facts) -> Option<String> {
 
 /// The images of the ready pods in the spec.
 fn ready_images(facts: &Facts) -> impl Iterator<Item = String> {
-    pods::staying(facts).flatten().filter(|pod| pods::is_ready(pod)).filter_map(requested)
+    pods::desired_pods(facts).flatten().filter(|pod| pods::is_ready(pod)).filter_map(requested)
 }
 
 /// The image in a StatefulSet of a cluster that has been ready before.

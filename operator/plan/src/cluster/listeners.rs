@@ -153,7 +153,7 @@ pub(super) fn status(facts: &Facts, listener: &Listener, bootstrap: String) -> L
     let files = Files::stored(facts);
     let file = |file| files.get(&listener.name, file).filter(|_| listener.tls);
     let certificate = file(ListenerFile::Keystore).and_then(|keystore| CertificateInfo::parse(keystore).ok());
-    let mut missing_names = hosts::dialled(facts, listener);
+    let mut missing_names = hosts::advertised(facts, listener);
     missing_names.retain(|host| certificate.as_ref().is_some_and(|certificate| !certificate.covers(host)));
     ListenerStatus {
         name: listener.name.clone(),

@@ -88,9 +88,9 @@ pub(super) fn name_taken(facts: &Facts, id: &ObjectId, live: &impl ObjectExt) ->
             "{id} already exists and belongs to KafkaCluster {other}, which generates the same name: use another \
              cluster, pool or listener name"
         ),
-        None => format!(
-            "{id} already exists and has another owner: delete it, or give the cluster another name"
-        ),
+        None => {
+            format!("{id} already exists and has another owner: delete it, or give the cluster another name")
+        }
     };
     Problem::stalled(Reason::NameTaken, message).of(Concern::of_object(facts, id))
 }
@@ -107,7 +107,7 @@ pub(super) fn owner_reference(facts: &Facts) -> OwnerReference {
 }
 
 /// Whether a PVC is being deleted, or will be because the `KafkaCluster` or the StatefulSet that owns it is gone.
-pub(super) fn is_going(facts: &Facts, claim: &impl ObjectExt) -> bool {
+pub(super) fn is_being_deleted(facts: &Facts, claim: &impl ObjectExt) -> bool {
     let is_of_any_set = claim.owners().iter().any(|owner| owner.kind == "StatefulSet");
     let is_garbage = match owner(facts, claim) {
         Owner::Us => false,
@@ -124,7 +124,7 @@ pub(super) fn is_of_set(facts: &Facts, live: &impl ObjectExt) -> bool {
 }
 
 /// The cluster's Services that are not `wanted` any more.
-pub(super) fn leftovers(facts: &Facts, wanted: &BTreeSet<ObjectId>) -> Vec<ObjectId> {
+pub(super) fn obsolete_services(facts: &Facts, wanted: &BTreeSet<ObjectId>) -> Vec<ObjectId> {
     let services = facts.objects.iter().filter(|(id, _)| id.kind == Kind::Service && !wanted.contains(id));
     // A user's copy has the cluster's labels too, but the operator is not one of its field managers.
     let is_written = |live: &Object| {

@@ -63,8 +63,8 @@ pub fn guarded_addresses(facts: &Facts) -> Vec<(i32, Option<Address>)> {
         let is_broker = pool.roles.contains(&Role::Broker);
         let port = if is_broker { REPLICATION_PORT } else { CONTROLLER_PORT };
         // A fenced broker never responds, and its replacement pod gets the newest files.
-        let pod =
-            find(facts, &Names(cluster).pod(pool, id)).filter(|pod| runs(pod) || !is_fenced(*pod, id))?;
+        let pod = find(facts, &Names(cluster).pod(pool, id))
+            .filter(|pod| is_broker_running(pod) || !is_fenced(*pod, id))?;
         // An unscheduled pod has not mounted any files yet.
         pod.node_name().map(|_| (id, address(pod, port)))
     });
@@ -90,7 +90,7 @@ pub(crate) enum PodState {
         /// What keeps it from running.
         reason: PodFailure,
         /// The error message from the scheduler, the kubelet or the container.
-        words: String,
+        details: String,
     },
 }
 
@@ -125,7 +125,7 @@ const FAILURES: [&str; 7] = [
 ];
 
 /// The status message for a pod that is stuck terminating, if it is.
-pub(super) fn overdue(facts: &Facts, name: &str) -> Option<String> {
+pub(super) fn stuck_terminating(facts: &Facts, name: &str) -> Option<String> {
     /// How long after the grace period the kubelet may take to confirm the termination.
     const TERMINATION_TIMEOUT: SignedDuration = SignedDuration::from_secs(60);
     let pod = find(facts, name)?;
@@ -146,7 +146,7 @@ pub(super) fn is_ready(pod: &Pod) -> bool {
 }
 
 /// Whether the broker container is running.
-pub(super) fn runs(pod: &Pod) -> bool {
+pub(super) fn is_broker_running(pod: &Pod) -> bool {
     let is_running =
         |container: &ContainerStatus| container.state.as_ref().is_some_and(|state| state.running.is_some());
     is_ready(pod)
@@ -158,11 +158,11 @@ pub(super) fn runs(pod: &Pod) -> bool {
 
 /// Whether all nodes in the spec are ready.
 pub fn are_all_ready(facts: &Facts) -> bool {
-    staying(facts).all(|pod| pod.is_some_and(is_ready))
+    desired_pods(facts).all(|pod| pod.is_some_and(is_ready))
 }
 
 /// The pod of each node in the spec, if it exists.
-pub(super) fn staying(facts: &Facts) -> impl Iterator<Item = Option<&Pod>> {
+pub(super) fn desired_pods(facts: &Facts) -> impl Iterator<Item = Option<&Pod>> {
     facts.cluster.spec.pools.iter().flat_map(move |pool| {
         let ids = node_ids(pool).filter(|id| !facts.leaving.contains(id));
         ids.map(move |id| find(facts, &Names(&facts.cluster).pod(pool, id)))
@@ -181,7 +181,7 @@ pub(crate) fn state(pod: &Pod) -> PodState {
             "Unschedulable" => PodFailure::Unschedulable,
             other => PodFailure::Other(other.to_owned()),
         };
-        return PodState::Failing { reason, words: scheduled.message.clone().unwrap_or_default() };
+        return PodState::Failing { reason, details: scheduled.message.clone().unwrap_or_default() };
     }
     for container in pod.init_container_statuses().iter().chain(pod.container_statuses()) {
         let Some(state) = &container.state else { continue };
@@ -189,7 +189,7 @@ pub(crate) fn state(pod: &Pod) -> PodState {
         if let Some(reason) = waiting.filter(|reason| FAILURES.contains(reason)) {
             return PodState::Failing {
                 reason: PodFailure::Other(reason.to_owned()),
-                words: failure_message(container),
+                details: failure_message(container),
             };
         }
         if state.terminated.as_ref().is_some_and(|terminated| terminated.exit_code != 0) {
@@ -201,9 +201,9 @@ pub(crate) fn state(pod: &Pod) -> PodState {
 
 /// Why a container is not running: its termination message, or else the kubelet's message.
 fn failure_message(container: &ContainerStatus) -> String {
-    let reported = termination_messages(container).map(str::trim).find(|words| !words.is_empty());
-    let words = reported.or_else(|| container.state.as_ref()?.waiting.as_ref()?.message.as_deref());
+    let reported = termination_messages(container).map(str::trim).find(|details| !details.is_empty());
+    let details = reported.or_else(|| container.state.as_ref()?.waiting.as_ref()?.message.as_deref());
     // The last line has the cause.
-    let line = words.and_then(|words| words.lines().last());
+    let line = details.and_then(|details| details.lines().last());
     format!("{}: {}", container.name, line.unwrap_or("no error message was reported"))
 }

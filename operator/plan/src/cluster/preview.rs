@@ -34,7 +34,7 @@ pub fn asked_about(facts: &Facts) -> Option<(String, Result<Facts, String>)> {
         proposed.cluster.spec = spec;
         // Pausing makes the plan list every change as held, regardless of approval and windows.
         proposed.cluster.spec.paused = true;
-        proposed.keep_running();
+        proposed.retain_running_nodes();
         // StatefulSets are planned only once their Services have node ports, so use placeholders.
         for mut service in services::node_ports(&proposed.cluster) {
             let ports = service.spec.iter_mut().flat_map(|spec| &mut spec.ports).flatten();
@@ -59,7 +59,7 @@ pub fn preview(
 ) -> PreviewStatus {
     // New brokers would be ready by then, in unknown racks.
     let mut all = brokers.clone();
-    super::scale::staying(proposed).for_each(|id| {
+    super::scale::desired_brokers(proposed).for_each(|id| {
         all.entry(id).or_default();
     });
     plan.problems.retain(|problem| !matches!(problem.reason, Reason::Paused | Reason::Fenced));

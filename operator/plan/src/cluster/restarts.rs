@@ -16,7 +16,7 @@ use super::configuration::{is_live, running_spec};
 use super::fence::is_fenced;
 use super::names::{BROKER, NODE_SPEC, Names, PLACEMENT, RESTART, node_ids};
 use super::pod_template::BrokerRequest;
-use super::pods::{PodState, find, is_ready, runs, state};
+use super::pods::{PodState, find, is_broker_running, is_ready, state};
 use crate::object::{Object, ObjectExt, StatefulSetExt, TypedObject};
 use crate::{Kind, ObjectId};
 
@@ -140,15 +140,18 @@ pub(super) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Restart> {
         let id = ObjectId::new(Kind::StatefulSet, names.stateful_set(pool));
         let planned = planned.iter().find(|object| object.id() == id);
         let Some(planned) = planned.and_then(template) else { continue };
-        let has_template =
-            facts.objects.get(&id).and_then(template).is_some_and(|live| restart_inputs(live) == restart_inputs(planned));
+        let has_template = facts
+            .objects
+            .get(&id)
+            .and_then(template)
+            .is_some_and(|live| restart_inputs(live) == restart_inputs(planned));
         for node_id in node_ids(pool) {
             let name = names.pod(pool, node_id);
             let Some(pod) = find(facts, &name) else { continue };
             // A pod that is about to be removed only needs to run, with whatever settings.
             let leaves =
                 facts.cluster.spec.state == ClusterState::Stopped || facts.leaving.contains(&node_id);
-            let is_stopping = pod.is_terminating() || (leaves && runs(pod));
+            let is_stopping = pod.is_terminating() || (leaves && is_broker_running(pod));
             let reasons = if is_stopping { Vec::new() } else { reasons(facts, node_id, &name, pod, planned) };
             if !reasons.is_empty() {
                 restarts.push(Restart {
@@ -158,7 +161,7 @@ pub(super) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Restart> {
                     node_id,
                     is_broker: pool.roles.contains(&Role::Broker),
                     is_controller: pool.roles.contains(&Role::Controller),
-                    runs: runs(pod),
+                    runs: is_broker_running(pod),
                     is_ready: is_ready(pod),
                     fails: matches!(state(pod), PodState::Failing { .. })
                         || reasons.contains(&RestartReason::Unfence),
@@ -215,7 +218,9 @@ fn reasons(
         (false, true) => reasons.push(RestartReason::Fence),
         (true, false) => reasons.push(RestartReason::Unfence),
         // It restarts anyway when it is unfenced.
-        (true, true) if !runs(pod) && !matches!(state(pod), PodState::Failing { .. }) => return Vec::new(),
+        (true, true) if !is_broker_running(pod) && !matches!(state(pod), PodState::Failing { .. }) => {
+            return Vec::new();
+        }
         _ => {}
     }
     let placed = |text: Option<&str>| Placement::from_json(text?).ok();

@@ -10,7 +10,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 
 use super::claims::{self, Claim};
 use super::names::{CLUSTER, CLUSTER_ID};
-use super::ownership::{is_going, owner_reference};
+use super::ownership::{is_being_deleted, owner_reference};
 use super::{Facts, ObjectChange, conflicts, identity, stateful_set};
 
 use crate::object::{ObjectExt, Patch, StatefulSetExt, StringMap};
@@ -38,7 +38,7 @@ pub(super) fn changes(facts: &Facts) -> Vec<ObjectChange> {
         if owners != object.owners() {
             changes.push(ObjectChange { id: id.clone(), patch: Patch::Owners(owners) });
         }
-        if claim.is_some() && is_labelled(facts, object) && !is_going(facts, object) {
+        if claim.is_some() && is_labelled(facts, object) && !is_being_deleted(facts, object) {
             let annotations = missing_annotations(object);
             if !annotations.is_empty() {
                 changes.push(ObjectChange {
@@ -80,7 +80,7 @@ fn is_deleted_with_cluster(facts: &Facts, claim: &Claim<'_>, cluster_id: Option<
         Some(found) => Some(found) == cluster_id,
         None => is_labelled(facts, claim.object),
     };
-    has_own_data && !is_going(facts, claim.object)
+    has_own_data && !is_being_deleted(facts, claim.object)
 }
 
 /// The owner references that a PVC should have. Those of other owners are kept.

@@ -82,9 +82,11 @@ fn blocking_pod(facts: &Facts, waiting: usize, others_may_fail: bool) -> Option<
     pods.find_map(|pod| match find(facts, &pod).map(state) {
         Some(PodState::Ready) => None,
         Some(PodState::Starting(_) | PodState::Failing { .. }) if others_may_fail => None,
-        Some(PodState::Failing { reason, words }) if reason != PodFailure::Unschedulable => {
-            let message =
-                format!("rolling restart stopped with {waiting} pod(s) left, because pod {pod} is not becoming ready: {words}");
+        Some(PodState::Failing { reason, details }) if reason != PodFailure::Unschedulable => {
+            let message = format!(
+                "rolling restart stopped with {waiting} pod(s) left, because pod {pod} is not \
+                 becoming ready: {details}"
+            );
             Some(Problem::stalled(Reason::RollStopped, message))
         }
         _ => {

@@ -53,7 +53,7 @@ pub struct Retired {
 
 impl Facts {
     /// Adds the nodes that still run although they were removed from the spec. This extends [`super::object_ids`].
-    pub(super) fn keep_running(&mut self) {
+    pub(super) fn retain_running_nodes(&mut self) {
         let is_wanted = |pool: &Pool| self.cluster.spec.pools.iter().any(|wanted| wanted.name == pool.name);
         let removed: Vec<Pool> =
             self.own_stateful_sets().filter_map(removed_pool).filter(|pool| !is_wanted(pool)).collect();
@@ -107,16 +107,16 @@ impl Facts {
     }
 
     /// The cluster as its spec defines it, without the nodes that are being removed.
-    pub(super) fn asked(&self) -> KafkaCluster {
-        let mut asked = self.cluster.clone();
-        asked.spec.pools.iter_mut().for_each(|pool| pool.replicas = self.wanted(pool));
+    pub(super) fn desired_cluster(&self) -> KafkaCluster {
+        let mut desired = self.cluster.clone();
+        desired.spec.pools.iter_mut().for_each(|pool| pool.replicas = self.desired_replicas(pool));
         // A spec cannot have an empty pool.
-        asked.spec.pools.retain(|pool| pool.replicas > 0);
-        asked
+        desired.spec.pools.retain(|pool| pool.replicas > 0);
+        desired
     }
 
     /// The number of nodes that the spec requests for a pool.
-    pub(super) fn wanted(&self, pool: &Pool) -> u32 {
+    pub(super) fn desired_replicas(&self, pool: &Pool) -> u32 {
         let leaving = node_ids(pool).filter(|id| self.leaving.contains(id)).count();
         pool.replicas - leaving as u32
     }
@@ -166,7 +166,7 @@ pub(super) fn pool_conflict(facts: &Facts) -> Option<Problem> {
         facts.own_as::<StatefulSet>(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)))
     };
     // A removed pool has a StatefulSet and no desired nodes.
-    let is_new = |pool: &&Pool| facts.wanted(pool) > 0 || set_of(pool).is_none();
+    let is_new = |pool: &&Pool| facts.desired_replicas(pool) > 0 || set_of(pool).is_none();
     let problem = |message| Some(Problem::stalled(Reason::PoolTaken, message));
     for pool in pools.iter().filter(is_new) {
         let before = set_of(pool).and_then(removed_pool);
@@ -246,7 +246,7 @@ pub fn shrinks(facts: &Facts) -> Vec<Shrink> {
         let leaving = node_ids(pool).filter(|id| facts.leaving.contains(id));
         let nodes: BTreeSet<NodeId> = leaving.map(NodeId).collect();
         if let Some(live) = facts.own_as(&id).filter(|_| !nodes.is_empty()) {
-            let replicas = facts.wanted(pool);
+            let replicas = facts.desired_replicas(pool);
             let mut object = super::stateful_set::with_replicas(&id, live, replicas.cast_signed());
             if replicas == 0 {
                 object.metadata.annotations = Some(string_map([(DRAINED, "true")]));
@@ -266,8 +266,11 @@ pub fn ends(facts: &Facts) -> Vec<(ObjectId, Object)> {
         return Vec::new();
     }
     let is_broker_only = |pool: &&Pool| !pool.roles.contains(&Role::Controller);
-    let mut broker_pods =
-        spec.pools.iter().filter(is_broker_only).flat_map(|pool| node_ids(pool).map(|id| names.pod(pool, id)));
+    let mut broker_pods = spec
+        .pools
+        .iter()
+        .filter(is_broker_only)
+        .flat_map(|pool| node_ids(pool).map(|id| names.pod(pool, id)));
     let has_broker_pods = broker_pods.any(|pod| pods::find(facts, &pod).is_some());
     let pools = spec.pools.iter().filter(|pool| !has_broker_pods || is_broker_only(pool));
     let sets = pools.map(|pool| ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
@@ -307,14 +310,14 @@ pub fn is_moving(facts: &Facts) -> bool {
 pub fn balanced_brokers(facts: &Facts, have_arrived: bool) -> Vec<i32> {
     let before = &facts.status.balanced_brokers;
     match have_arrived || before.is_empty() || facts.cluster.spec.rebalance.mode == RebalanceMode::Off {
-        true => staying(facts).map(|id| id.0).collect(),
+        true => desired_brokers(facts).map(|id| id.0).collect(),
         false => before.clone(),
     }
 }
 
 fn gains_brokers(facts: &Facts) -> bool {
     let balanced = balanced_brokers(facts, false);
-    staying(facts).any(|id| !balanced.contains(&id.0))
+    desired_brokers(facts).any(|id| !balanced.contains(&id.0))
 }
 
 fn loses_brokers(facts: &Facts) -> bool {
@@ -333,14 +336,14 @@ pub fn controllers(facts: &Facts) -> BTreeMap<NodeId, Address> {
 }
 
 /// The brokers in the spec.
-pub(super) fn staying(facts: &Facts) -> impl Iterator<Item = NodeId> {
+pub(super) fn desired_brokers(facts: &Facts) -> impl Iterator<Item = NodeId> {
     let ids = broker_pools(&facts.cluster).flat_map(node_ids);
     ids.filter(|id| !facts.leaving.contains(id)).map(NodeId)
 }
 
 /// Whether enough brokers remain for every partition's replication factor.
 pub fn are_enough_left(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) -> bool {
-    let count = staying(facts).count();
+    let count = desired_brokers(facts).count();
     partitions.values().all(|placed| placed.replication_factor <= count)
 }
 
@@ -356,7 +359,7 @@ pub fn lost_rack(
     }
     let rack = |id: &NodeId| brokers.get(id)?.as_ref();
     // A broker whose rack is not known yet may be in any.
-    let left: BTreeSet<&String> = staying(facts).map(|id| rack(&id)).collect::<Option<_>>()?;
+    let left: BTreeSet<&String> = desired_brokers(facts).map(|id| rack(&id)).collect::<Option<_>>()?;
     partitions.iter().filter(|(_, placed)| placed.replication_factor > left.len()).find_map(|(at, placed)| {
         let now: BTreeSet<&String> = placed.replicas.iter().filter_map(rack).collect();
         let lost = now.difference(&left).next().filter(|_| now.len() > left.len())?;
@@ -380,7 +383,10 @@ pub fn rebalances(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) 
     match facts.cluster.spec.rebalance.mode {
         RebalanceMode::Off => false,
         RebalanceMode::OnScale => {
-            is_in_progress() || loses_brokers(facts) || gains_brokers(facts) || staying(facts).any(is_empty)
+            is_in_progress()
+                || loses_brokers(facts)
+                || gains_brokers(facts)
+                || desired_brokers(facts).any(is_empty)
         }
         RebalanceMode::Always => true,
     }
@@ -393,7 +399,7 @@ pub fn moves(
     (partitions, log_dirs): (&BTreeMap<TopicPartition, Placed>, &LogDirs),
 ) -> Result<Moves, Problem> {
     let mut racks = BTreeMap::new();
-    for id in staying(facts) {
+    for id in desired_brokers(facts) {
         let Some(rack) = brokers.get(&id) else {
             let message = format!("partition reassignment is waiting for broker {id} to become ready");
             return Err(Problem::passing(Reason::WaitingForBroker, message));

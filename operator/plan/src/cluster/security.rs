@@ -34,7 +34,8 @@ pub(super) fn running_image_too_old(facts: &Facts) -> Option<Problem> {
     let brokers =
         broker_pools(&facts.cluster).flat_map(|pool| node_ids(pool).map(move |id| names.pod(pool, id)));
     let first_ready = brokers.filter_map(|name| pods::find(facts, &name)).find(|pod| pods::is_ready(pod))?;
-    let is_too_old = !configs.known_keys.contains_key(SECURITY_KEY) && image::requested(first_ready)? == facts.image();
+    let is_too_old =
+        !configs.known_keys.contains_key(SECURITY_KEY) && image::requested(first_ready)? == facts.image();
     is_too_old.then(|| too_old(facts, "the pods keep their previous settings"))
 }
 

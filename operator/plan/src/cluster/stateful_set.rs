@@ -92,7 +92,7 @@ pub(super) fn with_retention(id: &ObjectId, live: &StatefulSet) -> Option<Statef
 
 /// A live StatefulSet whose update is held, with only the changes that cannot wait: the formed nodes, whose volumes must
 /// never be formatted again, and, if it may grow, more replicas of its current template. `None` if there are none.
-pub(super) fn kept(
+pub(super) fn held_update(
     id: &ObjectId,
     live: &StatefulSet,
     planned: &StatefulSet,

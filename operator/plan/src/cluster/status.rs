@@ -8,7 +8,7 @@ use render::Address;
 
 use super::names::{Names, node_ids};
 use super::ownership::other_cluster;
-use super::pods::{PodFailure, PodState, find, overdue, state};
+use super::pods::{PodFailure, PodState, find, state, stuck_terminating};
 use super::stateful_set::node_port;
 use super::{Concern, Facts, Owner, Plan, Problem, Progress, owner};
 use crate::object::PodExt;
@@ -22,7 +22,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         .iter()
         .map(|pool| PoolStatus {
             name: pool.name.clone(),
-            replicas: facts.wanted(pool),
+            replicas: facts.desired_replicas(pool),
             ready: node_ids(pool)
                 .filter(|id| !facts.leaving.contains(id))
                 .filter(|id| pod_state(facts, &Names(&facts.cluster).pod(pool, *id)) == Some(PodState::Ready))
@@ -44,7 +44,11 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
             (true, Reason::AllPartitionsLed, "not all nodes are ready, but every partition has a leader")
         }
         Some(false) => (false, Reason::PartitionsWithoutLeader, "some partitions have no leader"),
-        None => (false, Reason::NodesNotReady, "not all nodes are ready and no broker is reachable; some partitions may have no leader"),
+        None => (
+            false,
+            Reason::NodesNotReady,
+            "not all nodes are ready and no broker is reachable; some partitions may have no leader",
+        ),
     };
     let generation = facts.generation;
     conditions.push(condition(
@@ -82,7 +86,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         certificate_authorities: super::listeners::ca_statuses(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,
-        image: super::image::last_served(facts),
+        image: super::image::last_ready_image(facts),
         features: facts.features.as_ref().unwrap_or(&facts.status.features).clone(),
         plan: super::approval::plan_status(facts, plan, progress),
         // The reconciler fills this in, because it needs requests to the brokers.
@@ -106,7 +110,8 @@ pub fn unreadable(
     error: &str,
     now: &str,
 ) -> KafkaClusterStatus {
-    let message = format!("this operator version cannot parse the spec: {error}; upgrade the operator and its CRDs");
+    let message =
+        format!("this operator version cannot parse the spec: {error}; upgrade the operator and its CRDs");
     let before = &previous.conditions;
     let mut conditions =
         conditions(before, Health::Stalled, Reason::InvalidSpec.as_str(), &message, generation, now);
@@ -145,7 +150,7 @@ fn verdict(
         pools.flat_map(|pool| node_ids(pool).map(move |id| names.pod(pool, id)))
     };
     // A pod stuck terminating comes first: other problems may be caused by it without saying so.
-    if let Some(message) = pods().find_map(|pod| overdue(facts, &pod)) {
+    if let Some(message) = pods().find_map(|pod| stuck_terminating(facts, &pod)) {
         return (Health::Stalled, Cause::Own(Reason::NodeLost), message);
     }
     let problems = || plan.problems.iter().chain(problems);
@@ -156,7 +161,7 @@ fn verdict(
         return (health, Cause::Own(problem.reason), all.join("; "));
     }
     let failing = pods().find_map(|pod| match pod_state(facts, &pod) {
-        Some(PodState::Failing { reason, words }) => Some((reason, format!("pod {pod}: {words}"))),
+        Some(PodState::Failing { reason, details }) => Some((reason, format!("pod {pod}: {details}"))),
         _ => None,
     });
     if let Some((reason, message)) = failing {
@@ -173,15 +178,21 @@ fn verdict(
     }
     if facts.cluster.spec.state == ClusterState::Stopped {
         return match pods().any(|pod| find(facts, &pod).is_some()) {
-            true => (Health::Reconciling, Cause::Own(Reason::Stopping), "spec.state is Stopped; waiting for all pods to terminate".to_owned()),
-            false => {
-                (Health::Ready, Cause::Own(Reason::Stopped), "the cluster is stopped; its PVCs are kept".to_owned())
-            }
+            true => (
+                Health::Reconciling,
+                Cause::Own(Reason::Stopping),
+                "spec.state is Stopped; waiting for all pods to terminate".to_owned(),
+            ),
+            false => (
+                Health::Ready,
+                Cause::Own(Reason::Stopped),
+                "the cluster is stopped; its PVCs are kept".to_owned(),
+            ),
         };
     }
     if ready == all {
-        let asked = facts.asked();
-        let controllers: u32 = asked.node_count() - asked.broker_count();
+        let desired = facts.desired_cluster();
+        let controllers: u32 = desired.node_count() - desired.broker_count();
         let nodes = match (all - controllers, controllers) {
             (1, 0) => "1 broker is ready".to_owned(),
             (brokers, 0) => format!("{brokers} brokers are ready"),
@@ -189,13 +200,13 @@ fn verdict(
         };
         return (Health::Ready, Cause::Own(Reason::Ready), nodes);
     }
-    let words = pods().find_map(|pod| match pod_state(facts, &pod) {
+    let details = pods().find_map(|pod| match pod_state(facts, &pod) {
         None => Some(format!("waiting for the StatefulSet controller to create pod {pod}")),
-        Some(PodState::Starting(words)) => Some(format!("pod {pod} is starting: {words}")),
+        Some(PodState::Starting(details)) => Some(format!("pod {pod} is starting: {details}")),
         Some(PodState::Stopping) => Some(format!("pod {pod} is terminating and will be recreated")),
         Some(PodState::Ready | PodState::Failing { .. }) => None,
     });
-    (Health::Reconciling, Cause::Own(Reason::Starting), words.unwrap_or_default())
+    (Health::Reconciling, Cause::Own(Reason::Starting), details.unwrap_or_default())
 }
 
 fn pod_state(facts: &Facts, name: &str) -> Option<PodState> {

@@ -15,8 +15,8 @@ pub(super) fn next_opening(windows: &[Window], now: &str) -> Result<Option<Zoned
     let now: Timestamp = now.parse().unwrap_or_default();
     let mut next: Option<Zoned> = None;
     for (index, window) in windows.iter().enumerate() {
-        let problem = |field: &str, words: String| {
-            Problem::stalled(Reason::InvalidSpec, format!("spec.changes.windows[{index}].{field}: {words}"))
+        let problem = |field: &str, details: String| {
+            Problem::stalled(Reason::InvalidSpec, format!("spec.changes.windows[{index}].{field}: {details}"))
         };
         let zone = window.time_zone.as_deref().unwrap_or("UTC");
         let zone = TimeZone::get(zone).map_err(|_| {
@@ -78,13 +78,13 @@ mod tests {
     fn an_invalid_window_is_reported_with_its_field() {
         let now = "2026-12-22T12:00:00Z";
         let zone = next(&[window("0 2 * * 6", "4h", Some("Prague"))], now);
-        assert!(
-            zone.starts_with("spec.changes.windows[0].timeZone: unknown time zone 'Prague'"),
-            "{zone}"
-        );
+        assert!(zone.starts_with("spec.changes.windows[0].timeZone: unknown time zone 'Prague'"), "{zone}");
         for (cron, suffix) in [("0 25 * * *", ""), ("0 0 30 2 *", "the schedule matches no date")] {
             let message = next(&[window(cron, "4h", None)], now);
-            assert!(message.starts_with("spec.changes.windows[0].cron: ") && message.ends_with(suffix), "{message}");
+            assert!(
+                message.starts_with("spec.changes.windows[0].cron: ") && message.ends_with(suffix),
+                "{message}"
+            );
         }
     }
 }

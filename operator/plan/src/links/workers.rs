@@ -111,13 +111,13 @@ impl WorkerObjects {
     /// Why a worker does not start, if one does not.
     pub fn problem(&self, uid: &str) -> Option<Verdict> {
         let failing = self.current_pods(uid).find_map(|pod| match pod_state(pod) {
-            PodState::Failing { reason, words } => {
-                let words = if was_oom_killed(pod) {
+            PodState::Failing { reason, details } => {
+                let details = if was_oom_killed(pod) {
                     "OOMKilled: raise the memory in spec.workers.resources"
                 } else {
-                    &words
+                    &details
                 };
-                Some(format!("worker pod {} is not running ({}): {words}", pod.name(), reason.as_str()))
+                Some(format!("worker pod {} is not running ({}): {details}", pod.name(), reason.as_str()))
             }
             _ => None,
         });

@@ -13,7 +13,7 @@ use crate::object::PodExt;
 const FORMER_ADDRESSES_MAX: usize = 64;
 
 /// The hosts that the status and the brokers advertise.
-pub(super) fn dialled(facts: &Facts, listener: &Listener) -> Vec<String> {
+pub(super) fn advertised(facts: &Facts, listener: &Listener) -> Vec<String> {
     let names = Names(&facts.cluster);
     if listener.kind == ListenerType::NodePort {
         return node_addresses(facts).iter().map(ToString::to_string).collect();
@@ -38,7 +38,7 @@ pub(super) fn wanted(facts: &Facts, listener: &Listener, former: &[String]) -> V
     let alternative = listener.certificate.iter().flat_map(|certificate| &certificate.alternative_names);
     hosts.extend(alternative.map(|name| name.parse::<IpAddr>().map_or(name.clone(), |ip| ip.to_string())));
     if is_node_port {
-        hosts.extend(dialled(facts, listener));
+        hosts.extend(advertised(facts, listener));
         let kept = former.iter().filter(|name| is_address(name) && !hosts.contains(*name));
         let kept: Vec<String> = kept.take(FORMER_ADDRESSES_MAX).cloned().collect();
         hosts.extend(kept);

@@ -81,7 +81,7 @@ fn the_pdbs_follow_the_pools_and_never_leave_a_pod_unprotected() {
 
     // Combined nodes that are being removed are still voters.
     world.facts.cluster = mixed([0, 1, 2]);
-    world.facts.keep_running();
+    world.facts.retain_running_nodes();
     world.reconcile();
     assert_eq!(selecting(&world), [["demo"]; 3]);
 

@@ -57,7 +57,7 @@ impl World {
         world.facts.uid = format!("after {}", self.facts.uid);
         world.facts.drawn_cluster_id = "BBBBBBBBBBBBBBBBBBBBBB".to_owned();
         world.facts.objects = self.facts.objects.clone();
-        world.facts.keep_running();
+        world.facts.retain_running_nodes();
         world
     }
 

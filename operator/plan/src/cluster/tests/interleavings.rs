@@ -91,7 +91,7 @@ impl Simulation {
         world.facts.now = format!("2026-01-01T00:00:{:02}Z", world.second);
         world.facts.cluster = self.wanted.clone();
         world.facts.leaving.clear();
-        world.facts.keep_running();
+        world.facts.retain_running_nodes();
         let mut left = writes.unwrap_or(usize::MAX);
         let plan = loop {
             let mut plan = world.plan();

@@ -380,7 +380,10 @@ fn a_plan_lists_the_effects_on_clients() {
     world.set_config("num.io.threads", Some("5"));
     assert_eq!(client_impact(&mut world), "");
     world.set_config("num.partitions", Some("4"));
-    assert_eq!(client_impact(&mut world), "see leaders move before each restart, and resume after a brief pause");
+    assert_eq!(
+        client_impact(&mut world),
+        "see leaders move before each restart, and resume after a brief pause"
+    );
     world.facts.cluster.spec.listeners.pop();
     assert!(client_impact(&mut world).contains("need another address"));
     world.facts.cluster.spec.state = api::ClusterState::Stopped;

@@ -26,7 +26,7 @@ fn new_controllers_join_the_quorum_and_removed_ones_are_kept_even_when_stopped()
     let resize = |world: &mut World, count| {
         world.facts.cluster.spec.pools[0].replicas = count;
         world.facts.leaving.clear();
-        world.facts.keep_running();
+        world.facts.retain_running_nodes();
         world.reconcile()
     };
     let voters = |world: &World| controllers(&world.facts).keys().map(|id| id.0).collect::<Vec<_>>();
@@ -85,7 +85,7 @@ fn scaling_up_restarts_no_pod_and_a_removed_broker_runs_until_it_is_empty() {
     let shrink = |world: &mut World, count| {
         world.facts.cluster.spec.pools[0].replicas = count;
         world.facts.leaving.clear();
-        world.facts.keep_running();
+        world.facts.retain_running_nodes();
     };
     shrink(&mut world, 3);
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
@@ -218,7 +218,7 @@ fn a_removed_pool_is_drained_and_its_stateful_set_is_deleted_last() {
     let change = |world: &mut World, pools| {
         world.facts.cluster = with_pools(pools);
         world.facts.leaving.clear();
-        world.facts.keep_running();
+        world.facts.retain_running_nodes();
         world.reconcile()
     };
 
@@ -258,7 +258,7 @@ fn a_removed_pool_is_drained_and_its_stateful_set_is_deleted_last() {
     assert_eq!(retired.iter().map(|retired| retired.node.0).collect::<Vec<_>>(), [100]);
     world.facts.objects.remove(&left);
     world.facts.cluster = with_pools(&[("nodes", 0)]);
-    world.facts.keep_running();
+    world.facts.retain_running_nodes();
     assert_eq!(crate::cluster::plan(&world.facts).deletions, [ending.id]);
 }
 
@@ -279,7 +279,7 @@ fn a_pool_added_and_removed_while_stopped_leaves_no_stateful_set() {
     let id = ObjectId::new(Kind::StatefulSet, "demo-more");
     world.edit(id.kind, &id.name)["status"] = json!({"replicas": 0});
     world.facts.cluster = demo();
-    world.facts.keep_running();
+    world.facts.retain_running_nodes();
     assert!(crate::cluster::plan(&world.facts).deletions.contains(&id));
 }
 
@@ -312,7 +312,7 @@ fn a_scaling_that_is_reverted_in_time_reassigns_nothing() {
     for count in [1, 3, 5, 3] {
         world.facts.cluster.spec.pools[0].replicas = count;
         world.facts.leaving.clear();
-        world.facts.keep_running();
+        world.facts.retain_running_nodes();
         world.reconcile();
     }
     assert!(!rebalances(&world.facts, &partitions(&[&[0], &[0], &[0], &[0], &[1], &[2]])));
