@@ -1,12 +1,12 @@
-//! Writes of planned objects, and none where nothing has changed.
+//! Writes planned objects, and skips those that are unchanged.
 //!
-//! Objects are written by server-side apply, which never takes a field from somebody else: a conflict is an error that
-//! names both. What was written and what came of it is remembered, so that an object that is still the same is not
-//! written again, whatever the API server has added to it. The next operator remembers nothing, and knows most of them by an
-//! annotation.
+//! Objects are written by server-side apply, without taking fields from another field manager: a conflict is an error
+//! that names the field and the manager. Hashes of each request and its result are cached, so an unchanged object is not
+//! written again, whatever the API server has added to it. After a restart the cache is empty, and an annotation
+//! identifies most unchanged objects.
 //!
-//! A write names the version that was looked at. One that arrives late, from an operator that is dead by then, cannot take
-//! back what its successor has written: a cluster's id, or how many pods there are.
+//! A write names the resource version that was observed. A late write from a dead operator therefore cannot undo what its
+//! successor has written, such as a cluster's id or its number of pods.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -22,16 +22,16 @@ use crate::catalog::Key;
 use crate::context::Context;
 use crate::resources::of_kind;
 
-/// The name under which Kubernetes remembers which fields are ours.
+/// The operator's field manager name.
 pub(crate) const FIELD_MANAGER: &str = "ottla-operator";
 
 /// The annotation with a hash of what was applied.
 const APPLIED: &str = "ottla.dev/applied";
 /// The fields that the items of a list do not have.
 const TYPE: [&str; 2] = ["kind", "apiVersion"];
-/// A version that no object has: an apply that names it makes an object, and changes none.
+/// A resource version that no object has: an apply that names it can create an object, but not update one.
 const NO_VERSION: &str = "1";
-/// How often an object is written again whose status has changed meanwhile.
+/// How often a write is retried when only the object's status has changed meanwhile.
 const RETRY_COUNT_MAX: usize = 3;
 
 /// An object that can be applied. The comparisons in this module work on any kind, and so on JSON.
@@ -62,7 +62,7 @@ impl Manifest for Value {
     }
 }
 
-/// What was written, by cluster.
+/// The cache of applied objects, by cluster.
 #[derive(Default)]
 pub(crate) struct Applied {
     clusters: Mutex<HashMap<Key, HashMap<ObjectId, Written>>>,
@@ -71,11 +71,11 @@ pub(crate) struct Applied {
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Written {
     wanted: u64,
-    became: u64,
+    result: u64,
 }
 
 impl Applied {
-    /// Writes an object of a cluster when it is not `live` already as it was left; returns what it has become.
+    /// Applies an object of a cluster and returns the result, or `None` if `live` is unchanged since the last apply.
     pub(crate) async fn apply<E: Env>(
         &self,
         context: &Context<E>,
@@ -85,65 +85,65 @@ impl Applied {
         live: Option<&Object>,
     ) -> kube::Result<Option<Object>> {
         let json = wanted.to_json();
-        let (hash, json) = (hash_of(&json), marked(&json));
+        let (hash, json) = (hash_of(&json), with_hash(&json));
         let live = live.map(Object::to_json);
-        let remembered = self.clusters.lock().get(cluster).and_then(|written| written.get(id)).copied();
-        let is_left = |live: &Value| match remembered {
-            Some(remembered) => remembered == Written { wanted: hash, became: fingerprint(live) },
+        let cached = self.clusters.lock().get(cluster).and_then(|written| written.get(id)).copied();
+        let is_unchanged = |live: &Value| match cached {
+            Some(cached) => cached == Written { wanted: hash, result: fingerprint(live) },
             None => is_untouched(live, &json),
         };
-        if live.as_ref().is_some_and(is_left) {
+        if live.as_ref().is_some_and(is_unchanged) {
             return Ok(None);
         }
         let api = objects(context, &cluster.namespace, &of_kind(id.kind));
         let written = write(&api, PatchParams::apply(FIELD_MANAGER), wanted, json, live.as_ref()).await?;
-        let became = fingerprint(&written.to_json());
+        let result = fingerprint(&written.to_json());
         let mut clusters = self.clusters.lock();
-        clusters.entry(cluster.clone()).or_default().insert(id.clone(), Written { wanted: hash, became });
+        clusters.entry(cluster.clone()).or_default().insert(id.clone(), Written { wanted: hash, result });
         Ok(Some(written))
     }
 
-    /// Forgets a cluster that is gone.
+    /// Drops the cache of a deleted cluster.
     pub(crate) fn forget(&self, cluster: &Key) {
         self.clusters.lock().remove(cluster);
     }
 }
 
-/// Writes an object unless it is `live` as wanted already, and takes back fields that another manager has changed.
-/// Returns what it is then.
+/// Applies an object unless `live` already matches, and takes back fields that another field manager has changed. Returns
+/// the resulting object.
 pub(crate) async fn enforce<T: Manifest>(
     api: &Api<DynamicObject>,
     wanted: &T,
     live: Option<&T>,
 ) -> kube::Result<T> {
-    let (json, live_json) = (marked(&wanted.to_json()), live.map(T::to_json));
+    let (json, live_json) = (with_hash(&wanted.to_json()), live.map(T::to_json));
     match live.zip(live_json.as_ref()) {
         Some((live, live_json)) if has_fields(live_json, &json) => Ok(live.clone()),
         _ => write(api, PatchParams::apply(FIELD_MANAGER).force(), wanted, json, live_json.as_ref()).await,
     }
 }
 
-/// With the annotation by which it is seen that less is wanted than was written.
-fn marked(wanted: &Value) -> Value {
-    let mut marked = wanted.clone();
-    marked["metadata"]["annotations"][APPLIED] = format!("{:016x}", hash_of(wanted)).into();
-    marked
+/// Adds the hash annotation, which reveals when a field is no longer wanted.
+fn with_hash(wanted: &Value) -> Value {
+    let mut with_hash = wanted.clone();
+    with_hash["metadata"]["annotations"][APPLIED] = format!("{:016x}", hash_of(wanted)).into();
+    with_hash
 }
 
-/// Whether an object has all that is `wanted`, and nobody else has set more of it than its status.
+/// Whether an object has all `wanted` fields, and no other field manager has set anything but its status.
 fn is_untouched(live: &Value, wanted: &Value) -> bool {
     let mut managers = live["metadata"]["managedFields"].as_array().into_iter().flatten();
     managers.all(|one| one["manager"] == FIELD_MANAGER || one["subresource"] == "status")
         && has_fields(live, wanted)
 }
 
-/// Whether an object has all that is `wanted`.
+/// Whether an object has all `wanted` fields.
 fn has_fields(live: &Value, wanted: &Value) -> bool {
     let mut fields = wanted.as_object().into_iter().flatten();
     fields.all(|(field, value)| TYPE.contains(&field.as_str()) || contains(&live[field], value))
 }
 
-/// Whether `live` has all that `wanted` says. The API server adds defaults, and leaves out what is empty.
+/// Whether `live` is a superset of `wanted`. The API server adds defaults and omits empty values.
 fn contains(live: &Value, wanted: &Value) -> bool {
     match wanted {
         Value::Object(fields) => fields.iter().all(|(field, value)| contains(&live[field], value)),
@@ -155,7 +155,7 @@ fn contains(live: &Value, wanted: &Value) -> bool {
     }
 }
 
-/// Applies an object unless more than its status has changed since it was `live`, or since there was none.
+/// Applies an object, unless it was created, or changed outside its status, since `live` was read.
 async fn write<T: Manifest>(
     api: &Api<DynamicObject>,
     mut params: PatchParams,
@@ -209,8 +209,8 @@ pub(crate) fn to_value(object: &impl serde::Serialize) -> kube::Result<Value> {
     serde_json::to_value(object).map_err(kube::Error::SerdeError)
 }
 
-/// A merge patch that makes one object's part out of another's: of a merge patch, a field that is missing stays as it
-/// was, at any depth.
+/// A merge patch that turns `before` into `after`. Removed fields are set to null at any depth, because a merge patch
+/// leaves missing fields unchanged.
 pub(crate) fn replacing(before: &Value, mut after: Value) -> Value {
     if let (Value::Object(before), Value::Object(after)) = (before, &mut after) {
         for (field, before) in before {
@@ -221,7 +221,7 @@ pub(crate) fn replacing(before: &Value, mut after: Value) -> Value {
     after
 }
 
-/// What matters of a live object: all but its status and what each write changes.
+/// A hash of a live object without its status and the metadata that every write changes.
 fn fingerprint(live: &Value) -> u64 {
     let mut live = live.clone();
     if let Some(object) = live.as_object_mut() {
@@ -248,7 +248,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_gone_is_taken_away_at_any_depth() {
+    fn a_patch_removes_fields_at_any_depth() {
         let before =
             json!({"plan": {"hash": "a", "moves": {"bytes": 1}}, "nodes": "1/1", "preview": {"of": "x"}});
         let after = json!({"plan": {"hash": "a"}, "nodes": "1/1"});
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_matters_counts() {
+    fn the_fingerprint_ignores_status_and_resource_version() {
         let live = json!({"metadata": {"name": "a", "resourceVersion": "1"}, "spec": {"x": 1}, "status": {}});
         let mut other = live.clone();
         other["metadata"]["resourceVersion"] = json!("2");
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn an_object_is_untouched_until_something_is_missing_or_somebody_else_has_set_a_field() {
+    fn an_object_is_untouched_until_a_field_differs_or_another_manager_sets_one() {
         let wanted = json!({"kind": "Service", "spec": {"ports": [{"port": 1}], "externalIPs": []}});
         let managers =
             json!([{"manager": FIELD_MANAGER}, {"manager": "kubernetes", "subresource": "status"}]);
@@ -287,15 +287,16 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_wanted_any_more_is_noticed_without_memory() {
+    fn a_removed_field_is_detected_without_the_cache() {
         let (more, less) = (json!({"spec": {"a": 1, "b": 2}}), json!({"spec": {"a": 1}}));
         assert!(
-            is_untouched(&marked(&more), &marked(&more)) && !is_untouched(&marked(&more), &marked(&less))
+            is_untouched(&with_hash(&more), &with_hash(&more))
+                && !is_untouched(&with_hash(&more), &with_hash(&less))
         );
     }
 
     #[test]
-    fn fields_that_went_are_removed() {
+    fn a_patch_sets_removed_fields_to_null() {
         let patch = replacing(&json!({"a": 1, "b": 2}), json!({"b": 3}));
         assert_eq!(patch, json!({"a": null, "b": 3}));
     }

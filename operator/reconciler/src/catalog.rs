@@ -1,4 +1,4 @@
-//! What the workers tell each other: the clusters that there are, and the topics that need other replicas.
+//! State that the controllers share: the existing clusters, and the topics whose replication factor must change.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,77 +21,77 @@ pub(crate) struct Key {
 /// A `KafkaCluster` that exists.
 #[derive(Clone)]
 pub(crate) struct ClusterEntry<E: Env> {
-    /// Kafka's id of the cluster, once it is drawn.
+    /// The Kafka cluster id, once it is generated.
     pub(crate) cluster_id: Option<String>,
-    /// Whether the resource is being deleted: then its topics go with it.
+    /// Whether the resource is being deleted, and its topics with it.
     pub(crate) is_deleting: bool,
-    /// What it allows to its resources.
+    /// What the cluster allows its resources to do.
     pub(crate) grants: Grants,
-    /// What its users need to know.
+    /// What the user controller needs to know about it.
     pub(crate) users: ClusterFacts,
-    /// Its brokers; none while no broker can be asked. A new one comes when their addresses have changed.
+    /// A client of its brokers; `None` while none is ready. It is replaced when their addresses change.
     pub(crate) client: Option<Client<E>>,
 }
 
-/// All clusters at one moment.
+/// A snapshot of all clusters.
 #[derive(Clone)]
-pub(crate) struct Known<E: Env> {
-    /// Whether all are there: before that, one that is missing may exist.
+pub(crate) struct CatalogSnapshot<E: Env> {
+    /// Whether all clusters have been reconciled once. Until then, a missing cluster may still exist.
     pub(crate) is_complete: bool,
     /// The clusters.
     pub(crate) clusters: BTreeMap<Key, Arc<ClusterEntry<E>>>,
-    /// How many replicas topics of a cluster shall have, of those that have others.
+    /// By cluster, the desired replication factors of the topics that do not have them yet.
     pub(crate) replication_factors: BTreeMap<Key, BTreeMap<String, usize>>,
 }
 
-impl<E: Env> Default for Known<E> {
+impl<E: Env> Default for CatalogSnapshot<E> {
     fn default() -> Self {
         Self { is_complete: false, clusters: BTreeMap::new(), replication_factors: BTreeMap::new() }
     }
 }
 
-/// The clusters that there are, now and from now on.
+/// The existing clusters, with change notifications.
 pub(crate) struct ClusterCatalog<E: Env> {
-    known: watch::Sender<Known<E>>,
+    snapshot: watch::Sender<CatalogSnapshot<E>>,
 }
 
 impl<E: Env> ClusterCatalog<E> {
-    /// None is known yet.
+    /// An empty, incomplete catalog.
     pub(crate) fn new() -> Self {
-        Self { known: watch::Sender::default() }
+        Self { snapshot: watch::Sender::default() }
     }
 
-    /// The clusters, and word of each change.
-    pub(crate) fn watch(&self) -> watch::Receiver<Known<E>> {
-        self.known.subscribe()
+    /// Subscribes to the clusters and their changes.
+    pub(crate) fn watch(&self) -> watch::Receiver<CatalogSnapshot<E>> {
+        self.snapshot.subscribe()
     }
 
     /// One cluster if it is known.
     pub(crate) fn get(&self, key: &Key) -> Option<Arc<ClusterEntry<E>>> {
-        self.known.borrow().clusters.get(key).cloned()
+        self.snapshot.borrow().clusters.get(key).cloned()
     }
 
     /// Whether all clusters have been listed.
     pub(crate) fn is_complete(&self) -> bool {
-        self.known.borrow().is_complete
+        self.snapshot.borrow().is_complete
     }
 
-    /// How many replicas topics of a cluster shall have, of those that have others.
+    /// The desired replication factors of a cluster's topics that do not have them yet.
     pub(crate) fn replication_factors(&self, cluster: &Key) -> BTreeMap<String, usize> {
-        self.known.borrow().replication_factors.get(cluster).cloned().unwrap_or_default()
+        self.snapshot.borrow().replication_factors.get(cluster).cloned().unwrap_or_default()
     }
 
     /// The names of the Secrets of all clusters in a namespace.
     pub(crate) fn secret_names(&self, namespace: &str) -> Vec<String> {
-        let known = self.known.borrow();
-        let clusters = known.clusters.iter().filter(|(key, _)| key.namespace == namespace);
+        let snapshot = self.snapshot.borrow();
+        let clusters = snapshot.clusters.iter().filter(|(key, _)| key.namespace == namespace);
         clusters.flat_map(|(_, cluster)| cluster.users.secret_names.clone()).collect()
     }
 
-    /// Has the clusters' worker give topics as many replicas as named here, and nothing more for those without a number.
-    pub(crate) fn resize(&self, cluster: &Key, topics: &BTreeMap<String, Option<usize>>) {
-        self.known.send_if_modified(|known| {
-            let factors = known.replication_factors.entry(cluster.clone()).or_default();
+    /// Asks the cluster controller to change the replication factors of topics. `None` withdraws a topic's request.
+    pub(crate) fn set_replication_factors(&self, cluster: &Key, topics: &BTreeMap<String, Option<usize>>) {
+        self.snapshot.send_if_modified(|snapshot| {
+            let factors = snapshot.replication_factors.entry(cluster.clone()).or_default();
             let mut has_changed = false;
             for (topic, factor) in topics {
                 let before = match factor {
@@ -101,14 +101,14 @@ impl<E: Env> ClusterCatalog<E> {
                 has_changed |= before != *factor;
             }
             if factors.is_empty() {
-                known.replication_factors.remove(cluster);
+                snapshot.replication_factors.remove(cluster);
             }
             has_changed
         });
     }
 
-    /// Changes what is known.
-    pub(crate) fn update(&self, change: impl FnOnce(&mut Known<E>)) {
-        self.known.send_modify(change);
+    /// Changes the catalog and notifies subscribers.
+    pub(crate) fn update(&self, change: impl FnOnce(&mut CatalogSnapshot<E>)) {
+        self.snapshot.send_modify(change);
     }
 }

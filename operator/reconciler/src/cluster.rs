@@ -1,4 +1,4 @@
-//! The worker of `KafkaCluster` resources.
+//! The controller of `KafkaCluster` resources.
 //!
 //! Any change to a cluster's resource or to one of its objects triggers a reconciliation (see [`reconcile`](mod@reconcile)).
 //! Clusters are reconciled concurrently, but each only once at a time. State that must outlive this process is in their
@@ -41,11 +41,11 @@ use brokers::Brokers;
 use certificates::Identities;
 use queue::Queue;
 use reconcile::{Next, reconcile};
-use roll::Told;
+use roll::Announcements;
 
-/// How long changes are gathered before a cluster is looked at: they come in swarms.
-const GATHER: Duration = Duration::from_millis(20);
-/// Clusters looked at side by side.
+/// How long a reconciliation is delayed after a watch event, because events arrive in bursts.
+const DEBOUNCE: Duration = Duration::from_millis(20);
+/// The most clusters that are reconciled concurrently.
 const CONCURRENCY_MAX: usize = 8;
 
 /// What the reconciliations share.
@@ -54,28 +54,28 @@ struct Worker<E: Env> {
     applied: Applied,
     brokers: Brokers<E>,
     identities: Identities,
-    told: Mutex<Told>,
-    /// Of the clusters whose partitions move, each with the time since when this process knows of that.
+    announcements: Mutex<Announcements>,
+    /// For each cluster with reassignments: since when this process knows of them, and their throttle.
     throttles: Mutex<HashMap<Key, (String, Throttle)>>,
-    /// The cluster whose pods get another image now; the others wait until it serves with it.
-    upgraded: Mutex<Option<Key>>,
-    /// What the statuses say, for metrics.
+    /// The cluster that is being upgraded. The others wait until it is ready on the new image.
+    upgrading: Mutex<Option<Key>>,
+    /// The state of each cluster, for metrics.
     states: Mutex<HashMap<Key, State>>,
 }
 
-/// What a status says.
+/// A summary of a cluster's status.
 struct State {
     /// One of [`STATES`].
     health: &'static str,
     blocked: Vec<Concern>,
 }
 
-/// What a status can say.
+/// The values of the metrics' `state` label.
 const STATES: [&str; 3] = ["ready", "reconciling", "stalled"];
 
 impl<E: Env> Worker<E> {
-    /// Notes what a cluster's status says; nothing when it is gone.
-    fn note_state(&self, key: &Key, state: Option<State>) {
+    /// Records a cluster's state in the metrics; `None` for a deleted cluster.
+    fn record_state(&self, key: &Key, state: Option<State>) {
         let mut states = self.states.lock();
         match state {
             Some(state) => drop(states.insert(key.clone(), state)),
@@ -92,20 +92,20 @@ impl<E: Env> Worker<E> {
     }
 }
 
-/// Keeps all clusters as their resources say, for ever. May be dropped at any moment.
+/// Reconciles all clusters, for ever. The future may be dropped at any time.
 pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     let worker = Worker {
         context: Arc::clone(&context),
         applied: Applied::default(),
         brokers: Brokers::new(),
         identities: Identities::default(),
-        told: Mutex::default(),
+        announcements: Mutex::default(),
         throttles: Mutex::default(),
-        upgraded: Mutex::default(),
+        upgrading: Mutex::default(),
         states: Mutex::default(),
     };
     let env = &context.env;
-    let mut signs = signs(&context);
+    let mut triggers = triggers(&context);
     let (mut clusters, mut replication_factors) = (context.clusters.watch(), BTreeMap::new());
     let mut queue = Queue::default();
     // Watches of KafkaClusters that have not listed all of them yet.
@@ -119,16 +119,16 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
         }
         tokio::select! {
             biased;
-            Some((key, next)) = running.next() => queue.finish(&key, next.pause().map(|pause| env.now() + pause)),
-            Some(sign) = signs.next() => match sign {
-                Sign::Look(key) => queue.add(key, env.now() + GATHER),
-                Sign::Listed { are_clusters } => {
+            Some((key, next)) = running.next() => queue.finish(&key, next.delay().map(|delay| env.now() + delay)),
+            Some(trigger) = triggers.next() => match trigger {
+                Trigger::Changed(key) => queue.add(key, env.now() + DEBOUNCE),
+                Trigger::Listed { are_clusters } => {
                     unlisted = unlisted.saturating_sub(are_clusters.into());
                     if unlisted == 0 {
                         queue.end_listing();
                     }
-                    // Anything may have changed or gone while nobody watched.
-                    queue.add_all(env.now() + GATHER);
+                    // Events may have been missed while the watch was down.
+                    queue.add_all(env.now() + DEBOUNCE);
                 }
             },
             Ok(()) = clusters.changed() => {
@@ -163,25 +163,28 @@ async fn reconcile_and_record<E: Env>(worker: &Worker<E>, key: Key) -> (Key, Nex
     (key, next)
 }
 
-/// That something may have to be done.
-enum Sign {
-    /// About this cluster.
-    Look(Key),
-    /// A watch has listed all that there is: at its start, or since it has missed changes.
+/// A reason to reconcile.
+enum Trigger {
+    /// This cluster or one of its objects has changed.
+    Changed(Key),
+    /// A watch has finished listing, at its start or after it missed events.
     Listed { are_clusters: bool },
 }
 
-/// Signs from the resources themselves and from everything that is made of them. Of both only metadata is read.
-fn signs<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static, Sign>> {
-    let watch = |api, config, sign: fn(Event<PartialObjectMeta>) -> Option<Sign>| {
-        context.watch(api, config).filter_map(move |event| std::future::ready(sign(event))).boxed()
+/// Watches the `KafkaCluster` resources and the objects created for them. Only metadata is read.
+fn triggers<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static, Trigger>> {
+    let watch = |api, config, trigger: fn(Event<PartialObjectMeta>) -> Option<Trigger>| {
+        context.watch(api, config).filter_map(move |event| std::future::ready(trigger(event))).boxed()
     };
     let of_clusters = context.watched(&kafka_clusters()).into_iter().map(|api| {
         watch(api, watcher::Config::default(), |event| match event {
             Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) => {
-                Some(Sign::Look(Key { namespace: object.metadata.namespace?, name: object.metadata.name? }))
+                Some(Trigger::Changed(Key {
+                    namespace: object.metadata.namespace?,
+                    name: object.metadata.name?,
+                }))
             }
-            Event::InitDone => Some(Sign::Listed { are_clusters: true }),
+            Event::InitDone => Some(Trigger::Listed { are_clusters: true }),
             Event::Init => None,
         })
     });
@@ -199,9 +202,9 @@ fn signs<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static, S
         watch(api, config, |event| match event {
             Event::Apply(object) | Event::Delete(object) => {
                 let name = object.metadata.labels?.remove(plan::cluster::CLUSTER)?;
-                Some(Sign::Look(Key { namespace: object.metadata.namespace?, name }))
+                Some(Trigger::Changed(Key { namespace: object.metadata.namespace?, name }))
             }
-            Event::InitDone => Some(Sign::Listed { are_clusters: false }),
+            Event::InitDone => Some(Trigger::Listed { are_clusters: false }),
             Event::Init | Event::InitApply(_) => None,
         })
     });

@@ -1,4 +1,4 @@
-//! What all workers share.
+//! The context that all controllers share.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -19,34 +19,34 @@ use crate::events::Events;
 use crate::metrics::Metrics;
 use crate::options::Options;
 
-/// Objects read at once when all are listed; bounds the memory that it takes.
+/// The page size of list requests, which bounds their memory.
 const PAGE_SIZE: u32 = 500;
-/// How long a watch rests after its first failure, and after many in a row.
-const WATCH_PAUSE_MIN: Duration = Duration::from_millis(800);
-const WATCH_PAUSE_MAX: Duration = Duration::from_secs(30);
+/// The backoff of a watch after its first failure, and after many in a row.
+const WATCH_BACKOFF_MIN: Duration = Duration::from_millis(800);
+const WATCH_BACKOFF_MAX: Duration = Duration::from_secs(30);
 
-/// What all workers share.
+/// The clients, options and state that all controllers share.
 pub struct Context<E: Env> {
-    /// The world, for the clock and for clients of brokers.
+    /// The environment, for the clock and for clients of brokers.
     pub(crate) env: E,
     with_tls: fn(&E, Arc<Tls>) -> E,
-    /// The API server.
+    /// The client of the API server.
     pub(crate) kube: kube::Client,
-    /// The API server, asked once: `kube` asks again, for hours, where a disruption budget does not allow an eviction.
+    /// A client without retries: `kube` would retry for hours when a PDB refuses an eviction.
     pub(crate) kube_once: kube::Client,
     /// The command line.
     pub(crate) options: Options,
-    /// What is counted.
+    /// The Prometheus metrics.
     pub(crate) metrics: Metrics,
-    /// What people are told beside the status.
+    /// The publisher of Kubernetes events.
     pub(crate) events: Events,
-    /// What the workers tell each other.
+    /// The clusters, as published to the other controllers.
     pub(crate) clusters: ClusterCatalog<E>,
 }
 
 impl<E: Env> Context<E> {
-    /// An operator's surroundings. `with_tls` gives the world in which connections are protected so; `kube_once` is a client
-    /// of the same API server as `kube` that repeats no request by itself.
+    /// Creates the context. `with_tls` returns an environment whose connections use the given TLS identity. `kube_once`
+    /// is a client of the same API server as `kube` that does not retry.
     pub fn new(
         env: E,
         with_tls: fn(&E, Arc<Tls>) -> E,
@@ -60,7 +60,7 @@ impl<E: Env> Context<E> {
         Arc::new(Self { env, with_tls, kube, kube_once, options, metrics, events, clusters })
     }
 
-    /// The world in which everything that connects does it by `tls`.
+    /// The environment whose connections use `tls`.
     pub(crate) fn with_tls(&self, tls: Arc<Tls>) -> E {
         (self.with_tls)(&self.env, tls)
     }
@@ -73,8 +73,8 @@ impl<E: Env> Context<E> {
         Api::namespaced_with(self.kube.clone(), namespace, resource)
     }
 
-    /// The resources of a kind that count: one entry for each namespace that was named, or one for all. Watch each of
-    /// them apart, so that the rights of a Role are enough.
+    /// The APIs to watch for a kind: one for each configured namespace, or one for all namespaces. Separate watches need
+    /// only the permissions of a Role.
     pub(crate) fn watched<K>(&self, resource: &ApiResource) -> Vec<Api<K>>
     where
         K: Resource<DynamicType = ApiResource, Scope = kube::core::DynamicResourceScope> + DeserializeOwned,
@@ -85,37 +85,37 @@ impl<E: Env> Context<E> {
         }
     }
 
-    /// What there is and all changes of it, for ever; all is listed again when changes were missed. Failures are logged, and
-    /// tried again later and later by this world's clock.
+    /// Lists and then watches resources for ever, and lists again after missed events. Failures are logged and retried
+    /// with exponential backoff on the environment's clock.
     pub(crate) fn watch<K>(&self, api: Api<K>, config: watcher::Config) -> BoxStream<'static, Event<K>>
     where
         K: Resource + Clone + DeserializeOwned + Debug + Send + 'static,
     {
         let path = api.resource_url().to_owned();
         let events = watcher(api, config.page_size(PAGE_SIZE)).boxed();
-        let state = (events, self.env.clone(), path, WATCH_PAUSE_MIN);
-        let patient = stream::unfold(state, |(mut events, env, path, mut pause)| async move {
+        let state = (events, self.env.clone(), path, WATCH_BACKOFF_MIN);
+        let retrying = stream::unfold(state, |(mut events, env, path, mut backoff)| async move {
             loop {
-                let asked = env.now();
+                let started = env.now();
                 match events.next().await? {
-                    // It comes before each attempt to list.
-                    Ok(Event::Init) => return Some((Event::Init, (events, env, path, pause))),
-                    Ok(event) => return Some((event, (events, env, path, WATCH_PAUSE_MIN))),
-                    Err(error) => tracing::warn!(path, %error, "watch"),
+                    // This precedes every attempt to list, so it does not reset the backoff.
+                    Ok(Event::Init) => return Some((Event::Init, (events, env, path, backoff))),
+                    Ok(event) => return Some((event, (events, env, path, WATCH_BACKOFF_MIN))),
+                    Err(error) => tracing::warn!(path, %error, "failed to watch resources; retrying"),
                 }
-                if env.now().saturating_since(asked) > WATCH_PAUSE_MAX {
-                    // It has worked, and had nothing to tell.
-                    pause = WATCH_PAUSE_MIN;
+                if env.now().saturating_since(started) > WATCH_BACKOFF_MAX {
+                    // The watch was healthy, only idle.
+                    backoff = WATCH_BACKOFF_MIN;
                 }
-                // Watches that fail together do not come back together.
-                env.sleep(pause * (100 + (env.random_u64() % 50) as u32) / 100).await;
-                pause = WATCH_PAUSE_MAX.min(pause * 2);
+                // Jitter keeps watches that fail together from retrying together.
+                env.sleep(backoff * (100 + (env.random_u64() % 50) as u32) / 100).await;
+                backoff = WATCH_BACKOFF_MAX.min(backoff * 2);
             }
         });
-        patient.boxed()
+        retrying.boxed()
     }
 
-    /// Ends when something is due; never when nothing is.
+    /// Sleeps until `due`, or for ever if it is `None`.
     pub(crate) async fn sleep_until(&self, due: Option<Instant>) {
         match due {
             Some(due) => self.env.sleep_until(due).await,

@@ -1,4 +1,4 @@
-//! Kubernetes' events (`kubectl events`): what happened to a resource, for people.
+//! Kubernetes events, as `kubectl events` shows them.
 
 use kube::Client;
 use kube::api::ApiResource;
@@ -7,20 +7,20 @@ use kube::runtime::events::{Event, EventType, Recorder, Reporter};
 
 const NOTE_BYTES_MAX: usize = 1024;
 
-/// Tells what happened.
+/// Publishes events about resources.
 pub(crate) struct Events {
     client: Client,
     reporter: Reporter,
 }
 
 impl Events {
-    /// Events of this operator.
+    /// A publisher that reports as this operator instance.
     pub(crate) fn new(client: Client, instance: Option<String>) -> Self {
         let reporter = Reporter { controller: "ottla-operator".to_owned(), instance };
         Self { client, reporter }
     }
 
-    /// Something that should be so. `reason` is CamelCase, `note` for people.
+    /// Publishes a `Normal` event. `reason` is CamelCase; `note` is the message.
     pub(crate) async fn normal(
         &self,
         about: &impl Resource<DynamicType = ApiResource>,
@@ -31,7 +31,7 @@ impl Events {
         self.publish(about, resource, EventType::Normal, reason, note).await;
     }
 
-    /// Something that somebody should look at.
+    /// Publishes a `Warning` event.
     pub(crate) async fn warning(
         &self,
         about: &impl Resource<DynamicType = ApiResource>,
@@ -50,7 +50,7 @@ impl Events {
         reason: &str,
         note: &str,
     ) {
-        // Longer ones are refused.
+        // The API server rejects longer notes.
         let note = note[..note.floor_char_boundary(NOTE_BYTES_MAX)].to_owned();
         let event = Event {
             type_,
@@ -60,11 +60,11 @@ impl Events {
             secondary: None,
         };
         let about = about.object_ref(resource);
-        // One that is kept takes all events of a reason for repetitions of the first, whatever their words are.
+        // A reused recorder would count all events with one reason as repeats of the first, whatever their notes.
         let recorder = Recorder::new(self.client.clone(), self.reporter.clone());
         if let Err(error) = recorder.publish(&event, &about).await {
-            // The status says it too.
-            tracing::debug!(%error, reason, "write event");
+            // The status has the same information.
+            tracing::debug!(%error, reason, "failed to publish an event");
         }
     }
 }

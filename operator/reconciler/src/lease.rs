@@ -70,7 +70,7 @@ impl<E: Env> Lease<E> {
             match self.with_timeout(REQUEST_LIMIT, self.try_acquire(&mut seen)).await {
                 Ok(None) => return,
                 Ok(Some(other)) => {
-                    self.context.metrics.has_started();
+                    self.context.metrics.set_started();
                     if logged_leader.as_ref() != Some(&other) {
                         tracing::info!(
                             leader = other,

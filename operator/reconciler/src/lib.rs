@@ -1,9 +1,8 @@
-//! Makes `KafkaCluster`, `KafkaTopic`, `KafkaUser` and `KafkaMirrorLink` resources true.
+//! Reconciles `KafkaCluster`, `KafkaTopic`, `KafkaUser` and `KafkaMirrorLink` resources.
 //!
-//! One process leads (see `lease`); it runs one worker for clusters, and the controller of `managed` for each kind
-//! that belongs to a cluster.
-//! A worker is a future that may end at any moment: at SIGTERM, or when the lease is lost. Whatever it does is safe to
-//! be cut off and begun anew.
+//! One process is the leader (see `lease`). It runs the cluster controller, and the controller of `managed` for each kind
+//! that belongs to a cluster. A controller is a future that may be dropped at any time: at SIGTERM, or when the lease is
+//! lost. Everything it does is safe to interrupt and repeat.
 //!
 //! Invariant: holds no decision that `plan` could hold.
 
@@ -30,34 +29,34 @@ pub use crate::context::Context;
 use crate::lease::Lease;
 pub use crate::options::Options;
 
-/// Leads, or waits to lead, until `end` comes.
+/// Acquires the lease and runs the controllers, until `shutdown` completes.
 ///
 /// # Errors
-/// When the lease is lost: the process has to end then.
-pub async fn run<E: Env>(context: Arc<Context<E>>, end: impl Future<Output = ()>) -> anyhow::Result<()> {
+/// If the lease is lost. The process must then exit.
+pub async fn run<E: Env>(context: Arc<Context<E>>, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
     let lease = Lease::new(&context);
     let outcome = tokio::select! {
         biased;
-        () = end => Ok(()),
+        () = shutdown => Ok(()),
         error = lead(&context, &lease) => Err(error),
     };
-    // All work has ended with the future that did it, so a successor may begin.
+    // The controllers were dropped with their future, so a successor may take over.
     lease.release().await;
-    tracing::info!("ended");
+    tracing::info!("stopped");
     outcome
 }
 
-/// Ends only when the lease is lost.
+/// Returns only when the lease is lost.
 async fn lead<E: Env>(context: &Arc<Context<E>>, lease: &Lease<E>) -> anyhow::Error {
     lease.acquire().await;
-    context.metrics.leads();
-    tracing::info!(name = lease.holder(), "leads");
+    context.metrics.set_leading();
+    tracing::info!(name = lease.holder(), "became the leader");
     tokio::select! {
         biased;
         error = lease.keep() => error,
-        () = cluster::run(Arc::clone(context)) => anyhow::anyhow!("the clusters' worker has ended"),
-        () = managed::run::<E, topics::Topics>(Arc::clone(context)) => anyhow::anyhow!("the topics' worker has ended"),
-        () = managed::run::<E, users::Users>(Arc::clone(context)) => anyhow::anyhow!("the users' worker has ended"),
-        () = managed::run::<E, links::Links>(Arc::clone(context)) => anyhow::anyhow!("the links' controller has ended"),
+        () = cluster::run(Arc::clone(context)) => anyhow::anyhow!("the cluster controller stopped unexpectedly"),
+        () = managed::run::<E, topics::Topics>(Arc::clone(context)) => anyhow::anyhow!("the topic controller stopped unexpectedly"),
+        () = managed::run::<E, users::Users>(Arc::clone(context)) => anyhow::anyhow!("the user controller stopped unexpectedly"),
+        () = managed::run::<E, links::Links>(Arc::clone(context)) => anyhow::anyhow!("the mirror link controller stopped unexpectedly"),
     }
 }

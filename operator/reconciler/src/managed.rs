@@ -21,7 +21,7 @@ use futures::stream::{self, BoxStream, FuturesUnordered, SelectAll, StreamExt};
 use kube::runtime::watcher::{self, Event};
 use model::Instant;
 
-use crate::catalog::{ClusterEntry, Key, Known};
+use crate::catalog::{CatalogSnapshot, ClusterEntry, Key};
 use crate::context::Context;
 use crate::resources::RawResource;
 pub(crate) use batch::{Batch, act_in_kafka, check_cluster, concurrently};
@@ -93,7 +93,7 @@ fn watch<E: Env, K: Kind>(context: &Context<E>) -> SelectAll<BoxStream<'static, 
 struct Worker<'a, E: Env, K: Kind> {
     context: &'a Context<E>,
     queue: WorkQueue<K>,
-    known: Known<E>,
+    known: CatalogSnapshot<E>,
     /// How often each watch has started a list.
     listings: Vec<u32>,
     /// The watches that have not completed their first list.
@@ -104,7 +104,7 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
     fn new(context: &'a Context<E>) -> Self {
         let listings = vec![0; context.options.namespaces.len().max(1)];
         let unlisted = (0..listings.len()).collect();
-        Self { context, queue: WorkQueue::default(), known: Known::default(), listings, unlisted }
+        Self { context, queue: WorkQueue::default(), known: CatalogSnapshot::default(), listings, unlisted }
     }
 
     /// Nothing is reconciled before all resources are listed: an unlisted one could own the name that another claims.
@@ -140,7 +140,7 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
     }
 
     /// Triggers the resources of each cluster that has changed.
-    fn handle_cluster_change(&mut self, known: Known<E>) {
+    fn handle_cluster_change(&mut self, known: CatalogSnapshot<E>) {
         let now = self.context.env.now();
         let before = std::mem::replace(&mut self.known, known);
         for cluster in self.queue.clusters() {

@@ -1,4 +1,4 @@
-//! What is counted, for Prometheus.
+//! The operator's Prometheus metrics.
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
@@ -14,14 +14,14 @@ use prometheus_client::registry::Registry;
 
 use crate::catalog::Key;
 
-/// What is counted.
+/// The registry and its metrics.
 pub(crate) struct Metrics {
     registry: Registry,
-    /// The API server has answered.
+    /// Whether the API server has responded.
     is_started: AtomicBool,
     leading: Gauge,
-    passes: Family<Pass, Counter>,
-    pass_seconds: Family<Kind, Histogram>,
+    reconciles: Family<Reconcile, Counter>,
+    reconcile_seconds: Family<Kind, Histogram>,
     clusters: Family<State, Gauge>,
     blocked: Family<Condition, Gauge>,
     topics: Family<State, Gauge>,
@@ -36,11 +36,11 @@ pub(crate) struct Metrics {
 type Labels = Vec<(&'static str, String)>;
 
 fn labels(key: &Key) -> Labels {
-    // Prometheus gives `namespace` the operator's own.
+    // Prometheus sets `namespace` to the operator's own.
     vec![("cluster_namespace", key.namespace.clone()), ("cluster", key.name.clone())]
 }
 
-/// Sets a series to a time in RFC 3339, as seconds since 1970; without one the series goes.
+/// Sets a series to an RFC 3339 time, as Unix seconds. Without a time, removes the series.
 fn set_time(family: &Family<Labels, Gauge>, labels: &Labels, time: Option<&str>) {
     match time.and_then(|time| time.parse::<jiff::Timestamp>().ok()) {
         Some(time) => drop(family.get_or_create(labels).set(time.as_second())),
@@ -54,7 +54,7 @@ struct Condition {
     condition: &'static str,
 }
 
-/// What the status of a resource says.
+/// The state in a resource's status.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct State {
     state: &'static str,
@@ -66,9 +66,9 @@ struct Kind {
     kind: &'static str,
 }
 
-/// One look at a resource.
+/// The labels of a reconciliation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Pass {
+struct Reconcile {
     kind: &'static str,
     result: &'static str,
 }
@@ -77,42 +77,46 @@ impl Default for Metrics {
     fn default() -> Self {
         let mut registry = Registry::with_prefix("ottla_operator");
         let leading = Gauge::default();
-        registry.register("leading", "1 while this operator leads, 0 while it waits", leading.clone());
-        let passes = Family::<Pass, Counter>::default();
-        let pass_seconds = Family::<Kind, Histogram>::new_with_constructor(|| {
+        registry.register(
+            "leading",
+            "1 while this operator is the leader, 0 while it is on standby",
+            leading.clone(),
+        );
+        let reconciles = Family::<Reconcile, Counter>::default();
+        let reconcile_seconds = Family::<Kind, Histogram>::new_with_constructor(|| {
             Histogram::new(exponential_buckets(0.001, 4.0, 8))
         });
-        registry.register("reconciles", "Looks at resources, by kind and result", passes.clone());
-        registry.register("reconcile_seconds", "How long one took", pass_seconds.clone());
+        registry.register("reconciles", "Reconciliations, by kind and result", reconciles.clone());
+        registry.register(
+            "reconcile_seconds",
+            "Duration of a reconciliation, by kind",
+            reconcile_seconds.clone(),
+        );
         let clusters = Family::<State, Gauge>::default();
-        registry.register("clusters", "KafkaCluster resources, by what their status says", clusters.clone());
+        registry.register("clusters", "KafkaCluster resources, by state", clusters.clone());
         let blocked = Family::<Condition, Gauge>::default();
-        let help = "KafkaCluster resources with something in the way, by the condition that tells of it";
+        let help = "Blocked KafkaCluster resources, by the condition that is not True";
         registry.register("blocked_clusters", help, blocked.clone());
         let topics = Family::<State, Gauge>::default();
-        registry.register("topics", "KafkaTopic resources, by what their status says", topics.clone());
+        registry.register("topics", "KafkaTopic resources, by state", topics.clone());
         let (users, user_drifts) = (Family::<State, Gauge>::default(), Counter::default());
-        registry.register("users", "KafkaUser resources, by what their status says", users.clone());
+        registry.register("users", "KafkaUser resources, by state", users.clone());
         let help = "Corrections of users that were changed directly in Kafka";
         registry.register("user_drifts", help, user_drifts.clone());
         let links = Family::<State, Gauge>::default();
-        registry.register(
-            "mirror_links",
-            "KafkaMirrorLink resources, by what their status says",
-            links.clone(),
-        );
+        registry.register("mirror_links", "KafkaMirrorLink resources, by state", links.clone());
         let (blocked_since, certificates_expire) = (Family::default(), Family::default());
-        let help = "Since when a condition of a cluster tells of something in the way";
+        let help = "Unix time since which a condition of a cluster has not been True";
         registry.register("blocked_since_timestamp_seconds", help, blocked_since.clone());
-        let help = "When the certificates expire by which the nodes of a cluster know each other";
+        let help = "Unix time at which the node certificates of a cluster expire";
         registry.register("certificate_expiration_timestamp_seconds", help, certificates_expire.clone());
         let is_started = AtomicBool::new(false);
         Self {
             registry,
             is_started,
             leading,
-            passes,
-            pass_seconds,
+            reconciles,
+            reconcile_seconds,
             clusters,
             blocked,
             topics,
@@ -126,27 +130,27 @@ impl Default for Metrics {
 }
 
 impl Metrics {
-    /// The API server has answered.
-    pub(crate) fn has_started(&self) {
+    /// Records that the API server has responded.
+    pub(crate) fn set_started(&self) {
         self.is_started.store(true, Relaxed);
     }
 
-    /// Whether the API server has answered.
+    /// Whether the API server has responded.
     pub(crate) fn is_started(&self) -> bool {
         self.is_started.load(Relaxed)
     }
 
-    /// This operator leads from now on.
-    pub(crate) fn leads(&self) {
-        self.has_started();
+    /// Records that this operator has become the leader.
+    pub(crate) fn set_leading(&self) {
+        self.set_started();
         self.leading.set(1);
     }
 
-    /// Counts one look at a resource, or at a batch of them.
+    /// Records one reconciliation of a resource or a batch.
     pub(crate) fn reconciled(&self, kind: &'static str, is_success: bool, took: Duration) {
         let result = if is_success { "success" } else { "error" };
-        self.passes.get_or_create(&Pass { kind, result }).inc();
-        self.pass_seconds.get_or_create(&Kind { kind }).observe(took.as_secs_f64());
+        self.reconciles.get_or_create(&Reconcile { kind, result }).inc();
+        self.reconcile_seconds.get_or_create(&Kind { kind }).observe(took.as_secs_f64());
     }
 
     /// Sets how many clusters are in a state.
@@ -154,12 +158,12 @@ impl Metrics {
         self.clusters.get_or_create(&State { state }).set(count);
     }
 
-    /// Sets of how many clusters a condition is not true.
+    /// Sets the number of clusters for which a condition is not `True`.
     pub(crate) fn blocked(&self, condition: &'static str, count: i64) {
         self.blocked.get_or_create(&Condition { condition }).set(count);
     }
 
-    /// Sets since when each concern of a cluster has something in its way, as its conditions say.
+    /// Sets since when each concern of a cluster has been blocked, from its conditions.
     pub(crate) fn blocked_since(&self, key: &Key, conditions: &[api::Condition]) {
         for kind in Concern::ALL.map(Concern::condition) {
             let blocked = conditions.iter().find(|one| one.kind == kind && one.status != "True");
@@ -173,7 +177,7 @@ impl Metrics {
         set_time(&self.certificates_expire, &labels(key), valid_until);
     }
 
-    /// Removes the series of a cluster that is gone.
+    /// Removes the series of a deleted cluster.
     pub(crate) fn forget(&self, key: &Key) {
         self.blocked_since(key, &[]);
         self.certificates_expire(key, None);
@@ -199,7 +203,7 @@ impl Metrics {
         self.user_drifts.inc();
     }
 
-    /// All metrics in Prometheus' text form.
+    /// All metrics in the Prometheus text format.
     pub(crate) fn text(&self) -> String {
         let mut text = String::new();
         // Writing to a string cannot fail.

@@ -13,7 +13,7 @@ use serde_json::Value;
 /// invalid resource does not fail the whole list.
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct RawResource {
-    #[serde(deserialize_with = "what_matters")]
+    #[serde(deserialize_with = "slim_metadata")]
     pub(crate) metadata: ObjectMeta,
     #[serde(default)]
     pub(crate) spec: Value,
@@ -21,8 +21,8 @@ pub(crate) struct RawResource {
     pub(crate) status: Value,
 }
 
-/// Passes over managed fields and other tools' annotations, which are most of a resource's bytes.
-fn what_matters<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta, D::Error> {
+/// Skips managed fields and other tools' annotations, which are most of a resource's bytes.
+fn slim_metadata<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMeta, D::Error> {
     #[derive(Deserialize)]
     #[serde(rename_all = "camelCase")]
     struct Read {
@@ -88,13 +88,13 @@ pub(crate) fn kafka_clusters() -> ApiResource {
     own("KafkaCluster", "kafkaclusters")
 }
 
-/// A kind of Ottla's own.
+/// One of Ottla's kinds.
 pub(crate) fn own(kind: &str, plural: &str) -> ApiResource {
     let (group, version) = api::API_VERSION.split_once('/').unwrap_or_default();
     ApiResource::from_gvk_with_plural(&GroupVersionKind::gvk(group, version, kind), plural)
 }
 
-/// A kind of Kubernetes' own.
+/// The API resource of a kind that the plan creates or reads.
 pub(crate) fn of_kind(kind: plan::Kind) -> ApiResource {
     let (group, version) = kind.api_version().split_once('/').unwrap_or(("", kind.api_version()));
     ApiResource::from_gvk_with_plural(&GroupVersionKind::gvk(group, version, kind.name()), kind.plural())

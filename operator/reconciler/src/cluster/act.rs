@@ -66,7 +66,7 @@ pub(super) async fn act<E: Env>(
     }
 
     let unavailable = match brokers.filter(|_| !plan.restarts.is_empty()) {
-        Some(client) => roll::unkept(client, &plan).await,
+        Some(client) => roll::unavailable_partitions(client, &plan).await,
         None => Vec::new(),
     };
     let rolled = roll::roll(worker, key, resource, &facts, &plan, &env, brokers).await;
@@ -74,7 +74,7 @@ pub(super) async fn act<E: Env>(
 
     let scaled = match facts.cluster.spec.state {
         // The facts about the restarted pod are out of date.
-        _ if rolled.has_ended => Scaled::untouched(&facts, Next::AtOnce),
+        _ if rolled.has_restarted => Scaled::untouched(&facts, Next::AtOnce),
         ClusterState::Running => scale::scale(worker, key, &facts, &plan, brokers, removable).await,
         ClusterState::Stopped => scale::stop(worker, key, &facts, &plan, brokers).await,
     };
@@ -93,14 +93,14 @@ pub(super) async fn act<E: Env>(
         progress: Progress { problems, unavailable, moves: scaled.moves },
         client,
         has_upgrade_turn: rolled.upgrades,
-        has_restarted: rolled.has_ended,
-        is_balanced: scaled.have_arrived,
+        has_restarted: rolled.has_restarted,
+        is_balanced: scaled.is_balanced,
         next_for_restarts: rolled.next,
         next_for_scaling: scaled.next,
     }
 }
 
-/// Carries out what is planned, and plans again with what came of it. What fails keeps nothing else from being done.
+/// Carries out the plan, and plans again from the results. A failed write does not prevent the others.
 async fn apply<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -109,7 +109,8 @@ async fn apply<E: Env>(
     mut plan: Plan,
     client: Option<&Client<E>>,
 ) -> (Plan, Vec<Problem>) {
-    // No status tells of these: by the time of the next one they are made. What was refused is tried again without a word.
+    // Live config changes are complete before the next status, so an event reports them. Retries of rejected ones have
+    // none.
     let was_refused = resource.status.observed_generation == resource.generation()
         && resource
             .status
@@ -132,12 +133,13 @@ async fn apply<E: Env>(
         }
         plan = plan::cluster::plan(facts);
     }
-    let message = "the plan changes with each of its own steps; this is an error of the operator".to_owned();
+    let message = "the plan keeps changing after each write; this is a bug in the operator, please report it"
+        .to_owned();
     tracing::error!(cluster = key.name, namespace = key.namespace, "{message}");
     (plan, vec![Problem::stalled(Reason::NoEnd, message)])
 }
 
-/// One round; says whether anything was written.
+/// Carries out a plan once. Returns whether anything was written, and the problems.
 async fn carry_out<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -157,7 +159,7 @@ async fn carry_out<E: Env>(
         }
         match merge(worker, key, facts, change).await {
             Ok(object) => {
-                tracing::info!(cluster = key.name, object = %id, patch = %patch.to_json(), "change");
+                tracing::info!(cluster = key.name, object = %id, patch = %patch.to_json(), "patched an object");
                 facts.objects.insert(id.clone(), object);
                 has_written = true;
             }
@@ -166,7 +168,7 @@ async fn carry_out<E: Env>(
                 let message = format!("{id} changed while its owner reference was being removed; retrying");
                 problems.push(Problem::passing(Reason::ApiServer, message).of(Concern::Storage));
             }
-            // It has changed or gone meanwhile, and the cluster is looked at again for that.
+            // The object was changed or deleted meanwhile, which triggers another reconciliation.
             Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
             Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(facts, id))),
         }
@@ -180,7 +182,7 @@ async fn carry_out<E: Env>(
                     cluster = key.name,
                     key = change.key,
                     value = change.value,
-                    "change a live config"
+                    "changed a dynamic broker config"
                 );
                 if let Some(configs) = &mut facts.configs {
                     match &change.value {
@@ -190,9 +192,9 @@ async fn carry_out<E: Env>(
                 }
                 has_written = true;
             }
-            Err(ClientError::Broker(answer)) => {
-                let words = answer.message.unwrap_or_else(|| answer.code.to_string());
-                facts.refused_configs.insert(change.key.clone(), words);
+            Err(ClientError::Broker(response)) => {
+                let message = response.message.unwrap_or_else(|| response.code.to_string());
+                facts.refused_configs.insert(change.key.clone(), message);
                 is_refused = true;
             }
             Err(error) => {
@@ -202,7 +204,7 @@ async fn carry_out<E: Env>(
         }
     }
     if is_refused {
-        // The rest of this plan takes the values for good.
+        // The rest of this plan assumes that the values are valid, so plan again.
         return (true, problems);
     }
     for (id, wanted) in &plan.objects {

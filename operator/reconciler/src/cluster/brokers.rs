@@ -1,4 +1,4 @@
-//! Clients of the clusters' brokers, and what is asked of them about their configuration.
+//! Clients of the clusters' brokers, and requests about their configuration.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -11,8 +11,8 @@ use plan::cluster::{Broker, BrokerConfigs, ConfigChange};
 
 use crate::catalog::Key;
 
-/// How long a call with all its retries may take: whoever waits for it looks again later.
-const CALL_LIMIT: Duration = Duration::from_secs(10);
+/// The deadline of a call, including its retries. A later reconciliation tries again.
+const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A client for each cluster that has a ready broker.
 pub(super) struct Brokers<E: Env> {
@@ -29,7 +29,7 @@ impl<E: Env> Brokers<E> {
         Self { clients: Mutex::default() }
     }
 
-    /// The client of a cluster whose `brokers` are ready; a new one when they are others than before.
+    /// The client of a cluster's ready `brokers`. It is replaced when they change.
     pub(super) fn client(&self, env: &E, key: &Key, brokers: Vec<Broker>) -> Option<Client<E>> {
         let mut clients = self.clients.lock();
         if brokers.is_empty() {
@@ -44,7 +44,7 @@ impl<E: Env> Brokers<E> {
         Some(client)
     }
 
-    /// Drops the client of a cluster that is gone.
+    /// Drops the client of a deleted cluster.
     pub(super) fn forget(&self, key: &Key) {
         self.clients.lock().remove(key);
     }
@@ -54,32 +54,32 @@ impl<E: Env> Brokers<E> {
 pub(super) fn connect<E: Env>(env: &E, brokers: &[Broker]) -> Option<Client<E>> {
     let mut config = ClientConfig {
         bootstrap: brokers.iter().map(|broker| broker.address.clone()).collect(),
-        deadline: CALL_LIMIT,
-        // To the topics' worker a topic that is missing is an answer.
+        deadline: CALL_TIMEOUT,
+        // For the topic controller a missing topic is a result, not an error to retry.
         unknown_topic_patience: Duration::ZERO,
-        // Whether a broker may stop depends on all of them.
+        // Whether a broker may stop depends on all topics.
         metadata_topics_max: usize::MAX,
         ..ClientConfig::default()
     };
     config.connection.client_id = "ottla-operator".to_owned();
-    // Nothing else can be wrong with it than that there is no address.
+    // This fails only if there is no address.
     Client::new(env.clone(), config).ok()
 }
 
-/// Whether every partition has a leader; `None` when the brokers do not say.
+/// Whether every partition has a leader; `None` if the metadata request fails.
 pub(super) async fn have_leaders<E: Env>(client: &Client<E>) -> Option<bool> {
     let metadata = client.all_topics().await.ok()?;
     let mut partitions = metadata.topics.values().flat_map(|topic| &topic.partitions);
     Some(partitions.all(|partition| partition.leader != NodeId::NONE))
 }
 
-/// What a broker says about its configuration.
+/// Describes a broker's configuration.
 pub(super) async fn configs<E: Env>(client: &Client<E>, node_id: i32) -> Result<BrokerConfigs, ClientError> {
     let resource = ConfigResource::broker(Some(NodeId(node_id)));
     let mut configs = BrokerConfigs::default();
     for (_, outcome) in client.describe_configs(&[resource], None, false).await {
         for entry in outcome? {
-            // Others stand in for a key that is not set itself.
+            // Synonyms with other names are only fallbacks for a key that is not set.
             let own = entry.synonyms.into_iter().filter(|(name, ..)| *name == entry.name);
             let default = own.into_iter().find(|(.., source)| *source == ConfigSource::DynamicDefaultBroker);
             if let Some((_, value, _)) = default {
@@ -94,7 +94,7 @@ pub(super) async fn configs<E: Env>(client: &Client<E>, node_id: i32) -> Result<
     Ok(configs)
 }
 
-/// Changes a default of the whole cluster.
+/// Changes a cluster-wide dynamic default.
 pub(super) async fn alter<E: Env>(client: &Client<E>, change: &ConfigChange) -> Result<(), ClientError> {
     let op = if change.value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
     let change = AlterConfig { name: change.key.clone(), op, value: change.value.clone() };

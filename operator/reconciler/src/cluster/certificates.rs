@@ -1,4 +1,4 @@
-//! The certificates of a cluster's nodes, and this operator's way in with them.
+//! The certificates of a cluster's nodes, with which the operator also authenticates to them.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -28,18 +28,18 @@ use crate::context::Context;
 const VALID_DAYS: i64 = 365;
 /// How far clocks may differ.
 const SKEW_DAYS: i64 = 1;
-/// How long a node may take to answer.
-const ASK_LIMIT: Duration = Duration::from_secs(5);
-/// An authority signs for one cluster's nodes alone.
+/// The timeout for connecting to a node.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// A CA signs only for the nodes of one cluster, so host names are not checked.
 const POLICY: TlsPolicy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };
 
-/// What this operator shows each cluster.
+/// The operator's TLS identity for each cluster.
 #[derive(Default)]
 pub(super) struct Identities(Mutex<HashMap<Key, (Certificates, Arc<Tls>)>>);
 
 impl Identities {
-    /// The world in which everything that connects does it as one of the cluster's nodes. Clients that there are go on with
-    /// new certificates too.
+    /// The environment whose connections authenticate as one of the cluster's nodes. Existing clients pick up new
+    /// certificates too.
     pub(super) fn env<E: Env>(
         &self,
         context: &Context<E>,
@@ -59,7 +59,7 @@ impl Identities {
         Ok(context.with_tls(tls))
     }
 
-    /// Forgets a cluster that is gone.
+    /// Drops the identity of a deleted cluster.
     pub(super) fn forget(&self, key: &Key) {
         self.0.lock().remove(key);
     }
@@ -80,21 +80,21 @@ pub(super) async fn wanted<E: Env>(
     key: &Key,
     facts: &Facts,
 ) -> anyhow::Result<(Certificates, E, Option<Problem>)> {
-    let asked = facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES).cloned();
+    let requested = facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES).cloned();
     let issue = || issue(key, &facts.now);
     let known = |certificates: &Certificates| worker.identities.env(&worker.context, key, certificates);
     let mut kept = Certificates::kept(facts);
     if let Some(Err(error)) = kept.as_ref().map(known) {
-        tracing::warn!(cluster = key.name, namespace = key.namespace, %error, "replace certificates that cannot be used");
+        tracing::warn!(cluster = key.name, namespace = key.namespace, %error, "the stored node certificates are unusable; replacing them");
         kept = None;
     }
-    let step = kept.as_ref().map_or(Step::Replace, |kept| kept.step(&facts.now, asked.as_ref()));
+    let step = kept.as_ref().map_or(Step::Replace, |kept| kept.step(&facts.now, requested.as_ref()));
     let mut waits_for = String::new();
     let certificates = match (kept, step) {
         (Some(kept), Step::None) => kept,
-        (Some(kept), Step::Renew) => kept.renewed(issue()?, asked),
+        (Some(kept), Step::Renew) => kept.renewed(issue()?, requested),
         (Some(kept), Step::Ask { keystore, truststore }) => {
-            match unaware(worker, facts, tls(&keystore, &truststore)?).await {
+            match first_pending_node(worker, facts, tls(&keystore, &truststore)?).await {
                 None => kept.advanced(),
                 Some(node) => {
                     waits_for = node;
@@ -102,45 +102,47 @@ pub(super) async fn wanted<E: Env>(
                 }
             }
         }
-        (_, _) => Certificates::first(issue()?, asked),
+        (_, _) => Certificates::first(issue()?, requested),
     };
     let env = known(&certificates)?;
     let problem = certificates.are_changing().then(|| {
-        let message = format!("the nodes get new certificates{waits_for}");
+        let message = format!("renewing the node certificates{waits_for}");
         Problem::passing(Reason::RenewingCertificates, message).of(Concern::Certificates)
     });
     Ok((certificates, env, problem))
 }
 
-/// A node that does not take a connection by `tls` yet, in words.
-async fn unaware<E: Env>(worker: &Worker<E>, facts: &Facts, tls: Tls) -> Option<String> {
+/// Describes the first node that does not accept a connection with `tls` yet, as a suffix for the status message.
+async fn first_pending_node<E: Env>(worker: &Worker<E>, facts: &Facts, tls: Tls) -> Option<String> {
     let env = worker.context.with_tls(Arc::new(tls));
     let config = ConnectionConfig {
         client_id: "ottla-operator".to_owned(),
-        connect_timeout: ASK_LIMIT,
+        connect_timeout: CONNECT_TIMEOUT,
         ..ConnectionConfig::default()
     };
-    let asks = plan::cluster::guarded_addresses(facts).into_iter().map(|(node, address)| {
+    let probes = plan::cluster::guarded_addresses(facts).into_iter().map(|(node, address)| {
         let (env, config) = (&env, &config);
         async move {
             let Some(Address { host, port }) = address else {
-                return Some(format!("; node {node} is about to begin"));
+                return Some(format!("; node {node} has not started yet"));
             };
             let error = Connection::connect(env, &host, port, config).await.err()?;
-            Some(format!("; node {node} has not taken the last ones yet: {error}"))
+            Some(format!("; node {node} has not loaded the latest certificates yet: {error}"))
         }
     });
-    join_all(asks).await.into_iter().flatten().next()
+    join_all(probes).await.into_iter().flatten().next()
 }
 
-/// A certificate of a new authority.
+/// Creates a CA and issues a node certificate from it.
 fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
-    let now: Timestamp = now.parse().context("the time")?;
-    let after = |days: i64| now.checked_add(SignedDuration::from_hours(24 * days)).context("the time");
+    let now: Timestamp = now.parse().context("invalid current time")?;
+    let after = |days: i64| {
+        now.checked_add(SignedDuration::from_hours(24 * days)).context("the validity period is out of range")
+    };
     let (from, until) = (after(-SKEW_DAYS)?, after(VALID_DAYS)?);
     let params = |what: &str| -> anyhow::Result<CertificateParams> {
         let mut params = CertificateParams::default();
-        // Two authorities of a cluster must not have the same name.
+        // Two CAs of a cluster must not have the same name.
         let name = format!("{what} of {}/{} since {now}", key.namespace, key.name);
         params.distinguished_name.push(DnType::CommonName, name);
         params.distinguished_name.push(DnType::OrganizationName, "Ottla");
@@ -173,7 +175,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_issued_can_be_shown_and_believed() {
+    fn issued_certificates_load_as_keystore_and_truststore() {
         let key = Key { namespace: "ns".to_owned(), name: "demo".to_owned() };
         let now = Timestamp::now().to_string();
         let issued = issue(&key, &now).unwrap();

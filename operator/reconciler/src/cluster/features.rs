@@ -1,4 +1,4 @@
-//! The levels of Kafka's features: asked for, and changed as planned.
+//! Describes and updates Kafka's feature levels.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use env::Env;
 use plan::Reason;
 use plan::cluster::{Concern, Facts, FeatureChange, Problem};
 
-/// What a broker says; `None` when none does.
+/// The feature levels; `None` if the request fails.
 pub(super) async fn describe<E: Env>(client: &Client<E>) -> Option<BTreeMap<String, FeatureStatus>> {
     let status =
         |feature: Feature| FeatureStatus { level: feature.finalized, supported: feature.supported_max };
@@ -38,11 +38,11 @@ pub(super) async fn change<E: Env>(
 
 fn problem(error: ClientError) -> Problem {
     match error {
-        ClientError::Broker(answer) => {
-            let words = answer.message.unwrap_or_else(|| answer.code.to_string());
+        ClientError::Broker(response) => {
+            let message = response.message.unwrap_or_else(|| response.code.to_string());
             Problem::stalled(
                 Reason::FeatureRefused,
-                format!("spec.features: {words}; status.features has the levels that there are"),
+                format!("spec.features: {message}; see status.features for the current and supported levels"),
             )
         }
         error => Problem::passing(Reason::BrokerUnreachable, format!("spec.features: {error}")),

@@ -21,16 +21,16 @@ use crate::catalog::Key;
 use crate::context::Context;
 use crate::resources::{kafka_clusters, of_kind};
 
-/// Requests under way at once; each may need a connection.
+/// The most concurrent requests; each may need a connection.
 const REQUEST_COUNT_MAX: usize = 4;
 
 /// A `KafkaCluster` as it was read.
 pub(super) struct Resource {
-    /// The whole of it, for events.
+    /// The whole object, for events.
     pub(super) object: DynamicObject,
-    /// What is wanted; an error when this version does not understand it.
+    /// The spec, or the error if this version cannot parse it.
     pub(super) spec: Result<KafkaClusterSpec, String>,
-    /// What was said last.
+    /// The stored status.
     pub(super) status: KafkaClusterStatus,
 }
 
@@ -44,12 +44,12 @@ impl Resource {
     }
 }
 
-/// The resource, unless it is gone.
+/// Reads the resource; `None` if it does not exist.
 pub(super) async fn resource<E: Env>(context: &Context<E>, key: &Key) -> kube::Result<Option<Resource>> {
     let api = objects(context, &key.namespace, &kafka_clusters());
     let Some(mut object) = api.get_opt(&key.name).await? else { return Ok(None) };
     let spec = serde_json::from_value(object.data["spec"].take()).map_err(|error| error.to_string());
-    // A status that cannot be read is written anew.
+    // A status that cannot be parsed is replaced.
     let status = serde_json::from_value(object.data["status"].take()).unwrap_or_default();
     Ok(Some(Resource { object, spec, status }))
 }
@@ -216,7 +216,7 @@ tracing::info!(cluster = key.name, node_id, %error, "failed to describe a broker
 }).ok()
 }
 
-/// Those objects that there are, and the Services, claims and StatefulSets with the cluster's label.
+/// Those of `ids` that exist, and the Services, PVCs and StatefulSets with the cluster's label.
 async fn live_objects<E: Env>(context: &Context<E>, key: &Key, ids: Vec<ObjectId>) -> kube::Result<Objects> {
     let labelled = ListParams::default().labels(&format!("{}={}", plan::cluster::CLUSTER, key.name));
     let mut live = Objects::new();
@@ -264,7 +264,7 @@ async fn node_labels<E: Env>(
     (labels, problem)
 }
 
-/// Why the rack of a Kubernetes node's pods is not known. An operator with rights in some namespaces may read no node.
+/// The problem when a Kubernetes node's rack label cannot be read. A namespace-scoped operator may lack the permission.
 fn unread_node(name: &str, error: &kube::Error) -> Problem {
     let mut problem = problem(&format!("spec.rack needs the labels of node {name}"), error);
     if matches!(error, kube::Error::Api(status) if status.code == 403) {
@@ -278,16 +278,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_operator_that_may_read_no_nodes_says_how_it_may() {
-        let answer = |code| {
+    fn a_forbidden_node_read_names_the_chart_value() {
+        let problem_for = |code| {
             let message =
                 r#"nodes "node-1" is forbidden: User "operator" cannot get resource "nodes""#.to_owned();
             let status = kube::core::Status { code, message, ..Default::default() };
             unread_node("node-1", &kube::Error::Api(status.boxed()))
         };
-        let forbidden = answer(403);
+        let forbidden = problem_for(403);
         assert!(forbidden.is_stalled && forbidden.message.contains("set readNodes=true"), "{forbidden:?}");
-        let other = answer(500);
+        let other = problem_for(500);
         assert!(!other.is_stalled && !other.message.contains("readNodes"), "{other:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! Which clusters are to be looked at, and when: each once, however many signs there were, and never twice at a time.
+//! Schedules reconciliations. Triggers for one cluster are merged, and a cluster is never reconciled twice at a time.
 //!
 //! `kube::runtime`'s scheduler and controller cannot replace this: they wait on tokio's timer, which the simulator's `Env`
 //! clock does not drive, and they do not report when every cluster has been reconciled once.
@@ -9,40 +9,40 @@ use model::Instant;
 
 use crate::catalog::Key;
 
-/// The clusters to look at.
+/// The clusters to reconcile.
 #[derive(Default)]
 pub(super) struct Queue {
     due: BTreeMap<Key, Instant>,
-    /// Those that are looked at now.
+    /// The clusters that are being reconciled.
     running: BTreeSet<Key>,
     first_round: FirstRound,
 }
 
-/// The time until every cluster that there was at the start has been looked at.
+/// The phase until every cluster that existed at the start has been reconciled once.
 #[derive(Default)]
 enum FirstRound {
-    /// Not all of them are known.
+    /// The initial list is incomplete.
     #[default]
     Listing,
-    /// These are left.
-    Looking(BTreeSet<Key>),
+    /// These clusters remain.
+    Reconciling(BTreeSet<Key>),
     Over,
 }
 
 impl Queue {
-    /// Looks at a cluster at `at`, or before when that was planned already.
+    /// Schedules a cluster for `at`, unless it is already due earlier.
     pub(super) fn add(&mut self, key: Key, at: Instant) {
         let due = self.due.entry(key).or_insert(at);
         *due = at.min(*due);
     }
 
-    /// The same for all clusters that there are: each is due at some time, or is looked at now.
+    /// Schedules all clusters for `at`. Every existing cluster is either scheduled or being reconciled.
     pub(super) fn add_all(&mut self, at: Instant) {
         let keys: Vec<Key> = self.due.keys().chain(&self.running).cloned().collect();
         keys.into_iter().for_each(|key| self.add(key, at));
     }
 
-    /// The cluster that has been due longest, of those that nobody looks at now.
+    /// Takes the cluster that has been due longest and is not being reconciled.
     pub(super) fn take(&mut self, now: Instant) -> Option<Key> {
         let is_due = |key: &Key, due: &Instant| *due <= now && !self.running.contains(key);
         let key =
@@ -52,10 +52,10 @@ impl Queue {
         Some(key)
     }
 
-    /// A cluster has been looked at; again at the latest at `again`, or only when there is a sign.
+    /// Ends a reconciliation, and schedules the next one for `again`. With `None`, only a trigger schedules one.
     pub(super) fn finish(&mut self, key: &Key, again: Option<Instant>) {
         self.running.remove(key);
-        if let FirstRound::Looking(left) = &mut self.first_round {
+        if let FirstRound::Reconciling(left) = &mut self.first_round {
             left.remove(key);
         }
         if let Some(again) = again {
@@ -63,21 +63,22 @@ impl Queue {
         }
     }
 
-    /// When [`Queue::take`] will have something, unless there are signs.
+    /// When [`Queue::take`] will next return a cluster, unless a trigger comes first.
     pub(super) fn next_due(&self) -> Option<Instant> {
         self.due.iter().filter(|(key, _)| !self.running.contains(*key)).map(|(_, due)| *due).min()
     }
 
-    /// All clusters are known by now.
+    /// Records that the initial list is complete.
     pub(super) fn end_listing(&mut self) {
         if matches!(self.first_round, FirstRound::Listing) {
-            self.first_round = FirstRound::Looking(self.due.keys().chain(&self.running).cloned().collect());
+            self.first_round =
+                FirstRound::Reconciling(self.due.keys().chain(&self.running).cloned().collect());
         }
     }
 
-    /// Whether the first round is over; says so once.
+    /// Returns true once, when the first round has finished.
     pub(super) fn ends_first_round(&mut self) -> bool {
-        let is_over = matches!(&self.first_round, FirstRound::Looking(left) if left.is_empty());
+        let is_over = matches!(&self.first_round, FirstRound::Reconciling(left) if left.is_empty());
         if is_over {
             self.first_round = FirstRound::Over;
         }
@@ -100,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn all_are_looked_at_again_but_first_who_has_waited_longest() {
+    fn add_all_keeps_the_longest_waiting_cluster_first() {
         let mut queue = Queue::default();
         for (name, second) in [("a", 1), ("b", 300), ("c", 2)] {
             queue.add(key(name), at(second));
@@ -113,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn signs_of_a_running_one_wait_for_its_end() {
+    fn triggers_wait_for_the_running_reconciliation() {
         let mut queue = Queue::default();
         queue.add(key("a"), at(5));
         queue.add(key("a"), at(3));

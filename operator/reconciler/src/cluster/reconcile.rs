@@ -26,7 +26,7 @@ pub(super) async fn reconcile<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Re
     }
     if resource.status.upgrading_to.is_some() && !is_whole(&resource.status) {
         // The previous operator process may have begun this upgrade.
-        worker.upgraded.lock().get_or_insert_with(|| key.clone());
+        worker.upgrading.lock().get_or_insert_with(|| key.clone());
     }
     let spec = match &resource.spec {
         Ok(spec) => spec,
@@ -49,18 +49,18 @@ pub(super) async fn reconcile<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Re
     Ok(Next::after(&outcome, &status))
 }
 
-/// When a cluster is looked at again, unless there is a sign before.
+/// When a cluster is reconciled again, unless a watch event comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Next {
-    /// What was announced is done now.
+    /// An announced step is ready to be carried out.
     AtOnce,
-    /// Something is under way, or has failed.
+    /// Something is in progress, or has failed.
     Soon,
-    /// Everything is as it shall be, but can change without a watch event.
+    /// The cluster is up to date, but can change without a watch event.
     Polled,
-    /// Everything is as it shall be.
+    /// The cluster is up to date.
     Late,
-    /// It is gone.
+    /// The cluster was deleted.
     Never,
 }
 
@@ -75,7 +75,7 @@ impl Next {
         if is_settled { latest } else { outcome.next_for_restarts.min(outcome.next_for_scaling).min(latest) }
     }
 
-    pub(super) fn pause(self) -> Option<Duration> {
+    pub(super) fn delay(self) -> Option<Duration> {
         match self {
             Next::AtOnce => Some(Duration::from_secs(1)),
             Next::Soon => Some(Duration::from_secs(10)),
@@ -88,12 +88,12 @@ impl Next {
 
 /// Drops all state of a cluster that no longer exists.
 fn forget<E: Env>(worker: &Worker<E>, key: &Key) {
-    worker.note_state(key, None);
+    worker.record_state(key, None);
     worker.context.metrics.forget(key);
     worker.throttles.lock().remove(key);
     worker.end_turn(key);
     worker.applied.forget(key);
-    worker.told.lock().remove(key);
+    worker.announcements.lock().remove(key);
     worker.brokers.forget(key);
     worker.identities.forget(key);
     let clusters = &worker.context.clusters;

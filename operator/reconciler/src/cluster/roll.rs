@@ -1,5 +1,5 @@
-//! Restarts: one pod after the other, or some of one rack together, each once the status has told of it and the brokers
-//! agree.
+//! Rolling restarts: one pod at a time, or several of one rack together. A pod restarts after the status has announced it
+//! and the safety check has passed.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -21,20 +21,21 @@ use super::{Worker, brokers};
 use crate::catalog::Key;
 use crate::resources::kafka_clusters;
 
-/// How long a status says that a pod restarts before it does: whoever looks now and then sees it.
-const TOLD_MIN: Duration = Duration::from_secs(2);
+/// How long the status announces a restart before it happens, so that clients that poll the status see it.
+const ANNOUNCEMENT_MIN: Duration = Duration::from_secs(2);
 
-/// What became of the restarts in one reconciliation.
+/// The result of the rolling restart in one reconciliation.
 pub(super) struct Rolled {
     pub(super) next: Next,
     pub(super) problem: Option<Problem>,
-    /// Whether the cluster gets another image.
+    /// Whether the cluster is being upgraded to another image.
     pub(super) upgrades: bool,
-    /// Whether a pod was ended.
-    pub(super) has_ended: bool,
+    /// Whether a pod was evicted or deleted.
+    pub(super) has_restarted: bool,
 }
 
-/// Restarts the next pod if it may go now. `client` is of the ready brokers, `env` the world in which nodes know this operator.
+/// Restarts the next pod if that is safe. `client` reaches the ready brokers; `env` authenticates with the nodes'
+/// certificate.
 pub(super) async fn roll<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -45,8 +46,8 @@ pub(super) async fn roll<E: Env>(
     client: Option<&Client<E>>,
 ) -> Rolled {
     let upgrades = resource.status.upgrading_to.is_some();
-    let mut rolled = Rolled { next: Next::Soon, problem: None, upgrades, has_ended: false };
-    worker.forget_told(key, plan);
+    let mut rolled = Rolled { next: Next::Soon, problem: None, upgrades, has_restarted: false };
+    worker.prune_announcements(key, plan);
     if plan.held.is_some() {
         rolled.next = Next::Late;
         return rolled;
@@ -63,12 +64,12 @@ pub(super) async fn roll<E: Env>(
         Ok(candidates) => candidates,
         Err(problem) => return Rolled { problem: Some(problem), next: Next::Soon, ..rolled },
     };
-    let is_told = |restart: &&&Restart| {
-        plan::cluster::may_restart(facts, restart) && worker.has_been_told(key, restart)
+    let is_announced = |restart: &&&Restart| {
+        plan::cluster::may_restart(facts, restart) && worker.has_been_announced(key, restart)
     };
-    // All of them are asked, so that their time begins to count.
-    let told: Vec<&Restart> = candidates.iter().filter(is_told).copied().collect();
-    let Some(first) = told.first() else {
+    // Check every candidate, so that the announcement period starts for each.
+    let announced: Vec<&Restart> = candidates.iter().filter(is_announced).copied().collect();
+    let Some(first) = announced.first() else {
         if !candidates.iter().any(|restart| restart.has_template) {
             // The StatefulSet cannot be written; the status says why.
             rolled.next = Next::Soon;
@@ -76,51 +77,51 @@ pub(super) async fn roll<E: Env>(
         return rolled;
     };
 
-    // Whose broker does not run has nothing to lose, and must not keep other clusters waiting.
+    // A pod whose broker is not running has nothing to lose, and must not keep other clusters waiting.
     let needs_turn = facts.follows_operator() && first.has_new_image() && first.runs;
     if needs_turn && let Err(problem) = worker.take_turn(key, first) {
         return Rolled { problem: Some(problem), next: Next::Soon, ..rolled };
     }
     if needs_turn && !upgrades {
-        // The status tells before the pod ends: the next operator has to know.
+        // Record the upgrade in the status before the pod terminates, so that the next operator knows of it.
         return Rolled { upgrades: true, ..rolled };
     }
     let mut refusal = None;
-    for restart in &told {
-        let mut group = plan::cluster::together(facts, &plan.restarts, restart, &told);
-        let mut answer = may_stop(env, facts, &group, client).await;
-        if answer.is_err() && group.len() > 1 {
+    for restart in &announced {
+        let mut group = plan::cluster::together(facts, &plan.restarts, restart, &announced);
+        let mut verdict = may_stop(env, facts, &group, client).await;
+        if verdict.is_err() && group.len() > 1 {
             group.truncate(1);
-            answer = may_stop(env, facts, &group, client).await;
+            verdict = may_stop(env, facts, &group, client).await;
         }
-        match answer {
+        match verdict {
             Ok(proof) => {
-                rolled.problem = end(worker, key, resource, &group, proof).await;
-                rolled.has_ended = rolled.problem.is_none();
+                rolled.problem = terminate(worker, key, resource, &group, proof).await;
+                rolled.has_restarted = rolled.problem.is_none();
                 break;
             }
             Err(problem) => drop(refusal.get_or_insert(problem)),
         }
     }
-    if !rolled.has_ended {
+    if !rolled.has_restarted {
         rolled.next = Next::Soon;
         rolled.problem = rolled.problem.or(refusal);
         if needs_turn && is_whole(&resource.status) {
-            // The others need not wait until it may.
+            // Other clusters need not wait until this one can restart.
             worker.end_turn(key);
         }
     }
     rolled
 }
 
-/// Partitions that restarts make unavailable, or some of them.
-pub(super) async fn unkept<E: Env>(client: &Client<E>, plan: &Plan) -> Vec<String> {
+/// The names of some of the partitions that the restarts make unavailable.
+pub(super) async fn unavailable_partitions<E: Env>(client: &Client<E>, plan: &Plan) -> Vec<String> {
     let nodes =
         plan.restarts.iter().filter(|restart| restart.is_broker).map(|restart| NodeId(restart.node_id));
     plan::cluster::some_names(&gate::unkept(client, &nodes.collect()).await.unwrap_or_default())
 }
 
-/// Asks the brokers whether pods may go together, of which there is at least one.
+/// Checks with the brokers whether the pods of `group`, which is not empty, may stop together.
 async fn may_stop<E: Env>(
     env: &E,
     facts: &Facts,
@@ -128,7 +129,7 @@ async fn may_stop<E: Env>(
     client: Option<&Client<E>>,
 ) -> Result<MayStop, Problem> {
     let changes = &facts.cluster.spec.changes;
-    // A broker that was alone has records that no other has, however many there are by now.
+    // A broker that was the only one has records that no other has, however many brokers there are now.
     let is_alone = facts.cluster.broker_count() == 1 || group[0].was_alone;
     let comes_back = facts.cluster.spec.fenced_broker != Some(group[0].node_id);
     let stop = Stop {
@@ -154,10 +155,10 @@ async fn may_stop<E: Env>(
     })
 }
 
-/// Ends pods, which their StatefulSets then make anew: the one place that does. The first one goes within the disruption
-/// budget if it serves; then there is no budget left for anybody else, and the others follow. A pod that does not serve
-/// would wait for others that do not either.
-async fn end<E: Env>(
+/// Terminates pods, which their StatefulSets then recreate. No other function does. The first pod is evicted if it is
+/// ready, which uses up the PDB so that nothing else can evict one; the others are then deleted. A pod that is not ready
+/// is deleted too, because its eviction would wait for other unready pods.
+async fn terminate<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     resource: &Resource,
@@ -165,8 +166,8 @@ async fn end<E: Env>(
     proof: MayStop,
 ) -> Option<Problem> {
     for (index, restart) in group.iter().enumerate() {
-        assert!(proof.nodes().contains(&NodeId(restart.node_id)), "a proof for another pod");
-        match end_one(worker, key, resource, restart, restart.is_ready && index == 0).await {
+        assert!(proof.nodes().contains(&NodeId(restart.node_id)), "the proof is for another pod");
+        match terminate_one(worker, key, resource, restart, restart.is_ready && index == 0).await {
             Ok(true) => {}
             Ok(false) => return None,
             Err(problem) => return Some(problem),
@@ -175,28 +176,28 @@ async fn end<E: Env>(
     None
 }
 
-/// Whether it was still the pod that was looked at.
-async fn end_one<E: Env>(
+/// Evicts or deletes a pod. Returns false if it is no longer the pod that was observed.
+async fn terminate_one<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     resource: &Resource,
     restart: &Restart,
-    needs_budget: bool,
+    evicts: bool,
 ) -> Result<bool, Problem> {
     let context = &worker.context;
     let pods: Api<Pod> = Api::namespaced(context.kube_once.clone(), &key.namespace);
-    let ended = if needs_budget {
+    let terminated = if evicts {
         let preconditions = Some(Preconditions { uid: Some(restart.uid.clone()), resource_version: None });
         let options = DeleteParams { preconditions, ..DeleteParams::default() };
         let params = EvictParams { delete_options: Some(options), ..EvictParams::default() };
         pods.evict(&restart.pod, &params).await.map(drop)
     } else {
-        // It may have got ready since it was looked at.
+        // The pod may have become ready since it was observed.
         let resource_version = Some(restart.resource_version.clone());
         let preconditions = Some(Preconditions { uid: Some(restart.uid.clone()), resource_version });
         pods.delete(&restart.pod, &DeleteParams { preconditions, ..DeleteParams::default() }).await.map(drop)
     };
-    match ended {
+    match terminated {
         Ok(()) => {
             let note = format!("pod {} restarts: {}", restart.pod, restart.reasons());
             tracing::info!(cluster = key.name, "{note}");
@@ -207,56 +208,58 @@ async fn end_one<E: Env>(
             Ok(true)
         }
         Err(kube::Error::Api(status)) if status.code == 429 => {
-            let message =
-                format!("pod {} must restart, but its disruption budget does not allow it now", restart.pod);
+            let message = format!(
+                "pod {} must restart, but its PodDisruptionBudget does not allow the eviction now",
+                restart.pod
+            );
             Err(Problem::passing(Reason::WaitingForBudget, message))
         }
-        // It is gone already, has changed, or another one has taken its place.
+        // The pod has been deleted, changed or replaced.
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => Ok(false),
         Err(error) => Err(problem(&format!("Pod {}", restart.pod), &error)),
     }
 }
 
-/// Since when the statuses tell of pods that restart, by their unique ids.
-pub(super) type Told = HashMap<Key, HashMap<String, model::Instant>>;
+/// By cluster and pod UID, since when the status has announced the pod's restart.
+pub(super) type Announcements = HashMap<Key, HashMap<String, model::Instant>>;
 
 impl<E: Env> Worker<E> {
-    /// Has one cluster at a time get another image: one that does not work stops a single cluster.
+    /// Upgrades one cluster at a time, so that a broken image stops only one.
     fn take_turn(&self, key: &Key, restart: &Restart) -> Result<(), Problem> {
-        let mut upgraded = self.upgraded.lock();
-        let waits_for = match &*upgraded {
+        let mut upgrading = self.upgrading.lock();
+        let waits_for = match &*upgrading {
             Some(first) if first == key => return Ok(()),
-            Some(first) => format!("cluster {} in namespace {} serves with it", first.name, first.namespace),
+            Some(first) => format!("cluster {} in namespace {} is ready on it", first.name, first.namespace),
             None if self.context.clusters.watch().borrow().is_complete => {
-                *upgraded = Some(key.clone());
+                *upgrading = Some(key.clone());
                 return Ok(());
             }
-            None => "every cluster has been looked at".to_owned(),
+            None => "every cluster has been reconciled".to_owned(),
         };
         let message = format!("pod {} gets its new image once {waits_for}", restart.pod);
         Err(Problem::passing(Reason::WaitingForUpgrade, message))
     }
 
-    /// Lets the next cluster have another image.
+    /// Lets the next cluster upgrade.
     pub(super) fn end_turn(&self, key: &Key) {
-        self.upgraded.lock().take_if(|upgraded| upgraded == key);
+        self.upgrading.lock().take_if(|upgrading| upgrading == key);
     }
 
-    /// Whether the status has said for long enough that a pod restarts.
-    fn has_been_told(&self, key: &Key, restart: &Restart) -> bool {
+    /// Whether the status has announced a pod's restart for long enough.
+    fn has_been_announced(&self, key: &Key, restart: &Restart) -> bool {
         let now = self.context.env.now();
-        let mut told = self.told.lock();
-        let since = *told.entry(key.clone()).or_default().entry(restart.uid.clone()).or_insert(now);
-        now.saturating_since(since) >= TOLD_MIN
+        let mut announcements = self.announcements.lock();
+        let since = *announcements.entry(key.clone()).or_default().entry(restart.uid.clone()).or_insert(now);
+        now.saturating_since(since) >= ANNOUNCEMENT_MIN
     }
 
-    /// Forgets the pods that need not restart any more.
-    fn forget_told(&self, key: &Key, plan: &Plan) {
-        let mut told = self.told.lock();
-        let Some(pods) = told.get_mut(key) else { return };
+    /// Drops the announcements of pods that no longer need a restart.
+    fn prune_announcements(&self, key: &Key, plan: &Plan) {
+        let mut announcements = self.announcements.lock();
+        let Some(pods) = announcements.get_mut(key) else { return };
         pods.retain(|uid, _| plan.restarts.iter().any(|restart| restart.uid == *uid));
         if pods.is_empty() {
-            told.remove(key);
+            announcements.remove(key);
         }
     }
 }

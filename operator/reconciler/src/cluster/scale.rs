@@ -1,5 +1,5 @@
-//! Nodes that come and go: votes on metadata follow the controllers, partitions the brokers (and get other numbers of
-//! replicas); and what is left of nodes that have gone is removed.
+//! Scaling: changes the quorum's voters to match the controllers, reassigns partitions to match the brokers and the
+//! replication factors, and cleans up after removed nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,25 +23,26 @@ use crate::apply::objects;
 use crate::catalog::Key;
 use crate::resources::of_kind;
 
-/// What became of it in one reconciliation.
+/// The result of scaling in one reconciliation.
 pub(super) struct Scaled {
     pub(super) next: Next,
     pub(super) problems: Vec<Problem>,
-    /// What is left to move.
+    /// The reassignments that remain.
     pub(super) moves: Option<MovesStatus>,
-    /// Whether all partitions were seen to be where they shall be.
-    pub(super) have_arrived: bool,
+    /// Whether all partitions were seen on the brokers that should have them.
+    pub(super) is_balanced: bool,
 }
 
 impl Scaled {
-    /// Nothing was done. Until all has arrived the status says that partitions move: whoever reads it goes on.
+    /// Nothing was done. The status keeps its reassignments until they finish, so that a later reconciliation continues
+    /// them.
     pub(super) fn untouched(facts: &Facts, next: Next) -> Self {
         let moves = facts.status.plan.as_ref().and_then(|plan| plan.moves.clone());
-        Scaled { next, problems: Vec::new(), moves, have_arrived: false }
+        Scaled { next, problems: Vec::new(), moves, is_balanced: false }
     }
 }
 
-/// Asks which of the nodes that have ended for good are not needed any more. Those that are come back.
+/// Checks which of the scaled-away nodes can be removed. Those that are still needed are brought back.
 pub(super) async fn retired<E: Env>(
     client: Option<&Client<E>>,
     mut facts: Facts,
@@ -55,18 +56,18 @@ pub(super) async fn retired<E: Env>(
     }
     let ids = retired.iter().map(|retired| retired.node).collect();
     let (free, held) = match gate::may_leave(client, &ids).await {
-        Ok(answer) => answer,
+        Ok(response) => response,
         Err(error) => {
-            tracing::info!(cluster = facts.cluster.metadata.name, %error, "ask about brokers that have ended");
+            tracing::info!(cluster = facts.cluster.metadata.name, %error, "failed to check whether scaled-away nodes can be removed; retrying");
             return (facts, Vec::new());
         }
     };
     for retired in retired.iter().filter(|retired| held.contains_key(&retired.node)) {
         let node = retired.node;
-        tracing::warn!(cluster = facts.cluster.metadata.name, %node, "an ended broker has partitions and comes back");
+        tracing::warn!(cluster = facts.cluster.metadata.name, %node, "a scaled-away node still has replicas or is a voter; starting it again");
         facts.bring_back(retired);
     }
-    // With one of them those before it come back too.
+    // Bringing a node back also brings back those before it in its StatefulSet.
     retired.retain(|retired| !facts.leaving.contains(&retired.node.0));
     let mut proofs: BTreeMap<NodeId, MayLeave> =
         free.into_iter().map(|proof| (proof.node(), proof)).collect();
@@ -75,27 +76,27 @@ pub(super) async fn retired<E: Env>(
     (facts, proven.collect())
 }
 
-/// Does the next step. `gone` are nodes that have ended for good; `client` is `None` when no broker is ready.
+/// Takes the next scaling step. `removable` are scaled-away nodes; `client` is `None` when no broker is ready.
 pub(super) async fn scale<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
     plan: &Plan,
     client: Option<&Client<E>>,
-    gone: Vec<(Retired, MayLeave)>,
+    removable: Vec<(Retired, MayLeave)>,
 ) -> Scaled {
-    // What waits is looked at when something changes, and now and then.
+    // Blocked scaling is retried on watch events and at the periodic reconciliation.
     let next = if plan.may_scale { Next::Soon } else { Next::Late };
     let mut scaled = Scaled::untouched(facts, next);
     let Some(client) = client else { return scaled };
-    for (retired, proof) in gone.into_iter().filter(|_| plan.may_scale) {
+    for (retired, proof) in removable.into_iter().filter(|_| plan.may_scale) {
         match remove(worker, key, facts, client, &retired, proof).await {
             Ok(true) => {}
             Ok(false) => scaled.next = Next::AtOnce,
             Err(problem) => scaled.problems.push(problem),
         }
         if scaled.next == Next::AtOnce || !scaled.problems.is_empty() {
-            // The last one goes first: what comes after a gap is not looked at.
+            // Nodes are removed from the last one down, because those after a gap would not be found.
             break;
         }
     }
@@ -106,9 +107,9 @@ pub(super) async fn scale<E: Env>(
         true => move_partitions(worker, key, facts, plan.may_scale, client, &mut scaled).await,
         false => Ok(true),
     };
-    // A pod that is not ready says why by itself, and votes wait for it.
+    // Voter changes wait for all pods to be ready. A pod that is not reports its own problem.
     if plan.may_change_votes && plan::cluster::are_all_ready(facts) {
-        let changed = change_votes(facts, client, &mut scaled).await;
+        let changed = change_voters(facts, client, &mut scaled).await;
         scaled.problems.extend(changed.err());
     }
     match has_moved {
@@ -117,7 +118,7 @@ pub(super) async fn scale<E: Env>(
         }
         Ok(_) => {}
         Err(problem) => {
-            // What was looked for is still to be found.
+            // Keep the status saying that there may be reassignments, so that the check is repeated.
             scaled.moves.get_or_insert_default();
             scaled.problems.push(problem);
         }
@@ -125,17 +126,17 @@ pub(super) async fn scale<E: Env>(
     scaled
 }
 
-/// Whether this operator knows of moves that it has not ended. Where a status has no `since`, the last one of the operator
-/// before may arrive while this one begins some, and say that there are none.
+/// Whether this process knows of reassignments that it has not finished. If the status has no `since`, the previous
+/// operator's last status write may land while this one starts some, and claim that there are none.
 fn has_seen_moves<E: Env>(worker: &Worker<E>, key: &Key) -> bool {
     worker.throttles.lock().contains_key(key)
 }
 
-/// Cordons the ready brokers that leave, unless too few, or too few racks, would be left: then new topics need them too.
+/// Cordons the ready brokers that are being removed, unless too few brokers or racks would remain for new topics.
 async fn cordon<E: Env>(facts: &Facts, plan: &Plan, client: &Client<E>) -> Result<(), ClientError> {
     let ready = plan::cluster::ready_brokers(facts).into_iter().map(|broker| NodeId(broker.node_id));
     let (leaving, staying): (Vec<NodeId>, Vec<NodeId>) = ready.partition(|id| facts.leaving.contains(&id.0));
-    // Who stays may have been about to leave, or have the id of one that has left.
+    // A remaining broker may be cordoned from a cancelled scale-down, or reuse the id of a removed one.
     gate::cordon(client, &staying, false).await?;
     if plan.may_scale && !leaving.is_empty() {
         let layout = gate::layout(client).await?;
@@ -146,24 +147,28 @@ async fn cordon<E: Env>(facts: &Facts, plan: &Plan, client: &Client<E>) -> Resul
     Ok(())
 }
 
-/// Gives a vote to a controller that shall have one, or takes one from a node that leaves and has no partitions any more.
-async fn change_votes<E: Env>(facts: &Facts, client: &Client<E>, scaled: &mut Scaled) -> Result<(), Problem> {
+/// Adds a controller to the quorum, or removes a voter that is being scaled away and has no replicas left.
+async fn change_voters<E: Env>(
+    facts: &Facts,
+    client: &Client<E>,
+    scaled: &mut Scaled,
+) -> Result<(), Problem> {
     let leaving = facts.leaving.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
     let held = match leaving.is_empty() {
         true => BTreeMap::new(),
         false => gate::may_leave(client, &leaving).await.map_err(|error| unreachable(&error))?.1,
     };
-    let votes = |id: &NodeId| !leaving.contains(id) || held.get(id).is_some_and(|replicas| *replicas > 0);
+    let is_voter = |id: &NodeId| !leaving.contains(id) || held.get(id).is_some_and(|replicas| *replicas > 0);
     let listener = |Address { host, port }| {
         let name = CONTROLLER_LISTENER.to_ascii_uppercase();
         ControllerListener { name, host, port }
     };
-    let wanted = plan::cluster::controllers(facts).into_iter().filter(|(id, _)| votes(id));
+    let wanted = plan::cluster::controllers(facts).into_iter().filter(|(id, _)| is_voter(id));
     let wanted = wanted.map(|(id, address)| (id, listener(address))).collect();
     match gate::change_votes(client, &wanted).await {
         Ok(None) => Ok(()),
         Ok(Some(vote)) => {
-            // Waiting is in the status; here it would be said every second.
+            // The status reports waiting; logging it would repeat every second.
             if !matches!(vote, Vote::WaitsFor(_)) {
                 tracing::info!(cluster = facts.cluster.metadata.name, "{vote}");
             }
@@ -171,17 +176,17 @@ async fn change_votes<E: Env>(facts: &Facts, client: &Client<E>, scaled: &mut Sc
             Err(Problem::passing(Reason::QuorumChanges, vote.to_string()))
         }
         Err(error) => {
-            let message = format!("the votes on metadata cannot be changed: {error}");
+            let message = format!("failed to change the voters of the metadata quorum: {error}");
             Err(Problem::passing(Reason::QuorumChanges, message))
         }
     }
 }
 
 fn unreachable(error: &ClientError) -> Problem {
-    Problem::passing(Reason::BrokerUnreachable, format!("the brokers cannot be asked: {error}"))
+    Problem::passing(Reason::BrokerUnreachable, format!("a request to the brokers failed: {error}"))
 }
 
-/// Where partitions are, with the numbers of replicas that they shall have.
+/// The replicas of each partition, with its desired replication factor.
 pub(super) fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition, Placed> {
     let placed = layout.partitions.iter().map(|(at, partition)| {
         let gate::Partition { replicas, bytes, .. } = partition;
@@ -192,7 +197,7 @@ pub(super) fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition,
     placed.collect()
 }
 
-/// Why brokers cannot leave their racks. Where a partition has not arrived yet, it has nothing to lose.
+/// The problem if the scale-down would cost a partition a rack. Only replicas from before a running reassignment count.
 fn lost_rack(facts: &Facts, layout: &Layout) -> Option<Problem> {
     let mut placed = placed(facts, layout);
     for (placed, partition) in placed.values_mut().zip(layout.partitions.values()) {
@@ -201,7 +206,7 @@ fn lost_rack(facts: &Facts, layout: &Layout) -> Option<Problem> {
     plan::cluster::lost_rack(facts, &layout.registered, &placed)
 }
 
-/// Moves some partitions, if any have to; whether all are on the brokers that shall have them.
+/// Starts the next reassignments, if any are needed. Returns whether all partitions are on their target brokers.
 async fn move_partitions<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -211,7 +216,7 @@ async fn move_partitions<E: Env>(
     scaled: &mut Scaled,
 ) -> Result<bool, Problem> {
     if !plan::cluster::are_all_ready(facts) {
-        // The pod that is not says why; partitions wait for it.
+        // Reassignments wait for all pods to be ready. A pod that is not reports its own problem.
         return Ok(false);
     }
     let layout = gate::layout(client).await.map_err(|error| unreachable(&error))?;
@@ -220,27 +225,27 @@ async fn move_partitions<E: Env>(
     let (moves, is_refused) = match moves.and_then(|moves| lost_rack(facts, &layout).map_or(Ok(moves), Err)) {
         Ok(moves) => (moves, false),
         Err(problem) if !problem.is_stalled => return Err(problem),
-        // What is under way still arrives, and loses its throttle.
+        // Running reassignments still finish, and their throttles are removed.
         Err(refusal) => {
             scaled.problems.push(refusal);
             (Moves::default(), true)
         }
     };
-    let under_way: BTreeMap<&TopicPartition, u64> =
+    let running: BTreeMap<&TopicPartition, u64> =
         layout.partitions.iter().filter_map(|(at, partition)| Some((at, partition.left_bytes?))).collect();
-    let begun: BTreeSet<&TopicPartition> =
-        under_way.keys().copied().chain(layout.relocations.keys().map(|(at, _)| at)).collect();
-    let waiting = moves.partitions().into_iter().filter(|at| !begun.contains(at));
-    let moving: Vec<&TopicPartition> = begun.iter().copied().chain(waiting).collect();
+    let in_progress: BTreeSet<&TopicPartition> =
+        running.keys().copied().chain(layout.relocations.keys().map(|(at, _)| at)).collect();
+    let waiting = moves.partitions().into_iter().filter(|at| !in_progress.contains(at));
+    let moving: Vec<&TopicPartition> = in_progress.iter().copied().chain(waiting).collect();
     if moving.is_empty() {
         if plan::cluster::is_moving(facts) || has_seen_moves(worker, key) {
             gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
         }
         worker.throttles.lock().remove(key);
-        (scaled.moves, scaled.have_arrived) = (None, !is_refused);
+        (scaled.moves, scaled.is_balanced) = (None, !is_refused);
         return Ok(!is_refused);
     }
-    let left_bytes: u64 = under_way.values().chain(layout.relocations.values()).sum();
+    let left_bytes: u64 = running.values().chain(layout.relocations.values()).sum();
     let (partitions, bytes) = (rounded(moving.len() as u64), rounded(moves.bytes + left_bytes));
     let rebalance = plan::cluster::rebalances(facts, &placed);
     let limit = facts.cluster.spec.rebalance.bytes_per_second.bytes();
@@ -254,34 +259,35 @@ async fn move_partitions<E: Env>(
         let seconds = throttle.seconds_left(limit, &transfers) + relocated_bytes_max(&layout, &moves) / limit;
         (throttle.bytes_per_second(limit), rounded(seconds), Some(since.clone()))
     };
-    // The status tells before anything moves: the next operator has to know. It has to be one of this process: the last
-    // one of another, which says that all has arrived, may be on its way, and is refused only after a newer one.
-    let is_told = scaled.moves.as_ref().is_some_and(|told| match told.since {
-        Some(_) => told.since == since,
-        // An older definition of the resource drops the field.
-        None => told.seconds.is_some(),
+    // The status announces reassignments before they start, so that the next operator knows of them. This process must
+    // have written that status: another operator's last write, which reports none, may still be in flight, and is
+    // rejected only after a newer one.
+    let is_announced = scaled.moves.as_ref().is_some_and(|reported| match reported.since {
+        Some(_) => reported.since == since,
+        // An older CRD drops the field.
+        None => reported.seconds.is_some(),
     });
     let names = plan::cluster::some_names(moving);
-    let told = MovesStatus { partitions, names, bytes, seconds: Some(seconds), rebalance, since };
-    scaled.moves = Some(steady(told, scaled.moves.as_ref()));
-    let no_room = plan::cluster::no_room(&moves, |at, broker, path| layout.has_room(at, broker, path));
-    if let Some(problem) = no_room.filter(|_| may_start && begun.is_empty()) {
-        // All else has arrived: neither throttles nor brokers that leave wait for that room.
+    let reported = MovesStatus { partitions, names, bytes, seconds: Some(seconds), rebalance, since };
+    scaled.moves = Some(with_stable_names(reported, scaled.moves.as_ref()));
+    let no_space = plan::cluster::no_room(&moves, |at, broker, path| layout.has_room(at, broker, path));
+    if let Some(problem) = no_space.filter(|_| may_start && in_progress.is_empty()) {
+        // All other reassignments have finished, so neither throttle removal nor the scale-down waits for disk space.
         gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
         scaled.problems.push(problem);
         return Ok(true);
     }
     let left = rounded(bytes.div_ceil(1 << 20));
-    let message = format!("{partitions} partition(s) move, {left} MiB are left to copy");
+    let message = format!("reassigning {partitions} partition(s); {left} MiB left to copy");
     scaled.problems.push(Problem::passing(Reason::Rebalancing, message));
-    if may_start || !begun.is_empty() {
+    if may_start || !in_progress.is_empty() {
         scaled.next = Next::AtOnce;
     }
-    if is_told && !facts.cluster.spec.paused && (may_start || !begun.is_empty()) {
-        // What is under way has to arrive in any case, at the rate that counts now.
+    if is_announced && !facts.cluster.spec.paused && (may_start || !in_progress.is_empty()) {
+        // Running reassignments must finish in any case, at the current throttle.
         let bytes_max = may_start.then(|| plan::cluster::batch_bytes(limit.min(bytes_per_second)));
-        // Which replicas a broker keeps is certain first.
-        let started = match under_way.is_empty() && moves.targets.is_empty() {
+        // Moves between brokers come first, because they decide which replicas a broker keeps.
+        let started = match running.is_empty() && moves.targets.is_empty() {
             true => relocate(facts, &layout, moves, bytes_max, limit.min(bytes_per_second), client).await,
             false => reassign(facts, &layout, moves, bytes_max, bytes_per_second, client).await,
         };
@@ -298,13 +304,13 @@ fn partition_states(layout: &Layout) -> BTreeMap<&TopicPartition, PartitionState
     states.collect()
 }
 
-/// Whether brokers have another rate by this key than they shall.
+/// Whether the throttle `key` is set on the brokers to a rate other than `bytes_per_second`.
 fn is_outdated(facts: &Facts, key: &str, bytes_per_second: u64) -> bool {
     let rate = facts.configs.as_ref().and_then(|configs| configs.defaults.get(key));
     rate.is_some_and(|rate| *rate != bytes_per_second.to_string())
 }
 
-/// Begins moves between brokers of about `bytes_max`, if that is given.
+/// Starts about `bytes_max` of reassignments between brokers, if that is given, and updates the throttle.
 async fn reassign<E: Env>(
     facts: &Facts,
     layout: &Layout,
@@ -320,13 +326,13 @@ async fn reassign<E: Env>(
         return Ok(());
     }
     let (cluster, partitions) = (&facts.cluster.metadata.name, batch.len());
-    tracing::info!(cluster, partitions, bytes_per_second, "move partitions");
+    tracing::info!(cluster, partitions, bytes_per_second, "reassigning partitions");
     arrivals.values_mut().for_each(|paths| paths.retain(|at, _| batch.contains_key(at)));
     gate::direct_replicas(client, &arrivals).await?;
     gate::start_moves(client, layout, batch, bytes_per_second).await
 }
 
-/// The same between the log directories of each broker that has ended those before.
+/// Like [`reassign`], between the log directories of each broker that has finished its previous moves.
 async fn relocate<E: Env>(
     facts: &Facts,
     layout: &Layout,
@@ -345,22 +351,22 @@ async fn relocate<E: Env>(
     }
     let (cluster, replicas) =
         (&facts.cluster.metadata.name, batch.values().map(BTreeMap::len).sum::<usize>());
-    tracing::info!(cluster, replicas, bytes_per_second, "move replicas between log directories");
+    tracing::info!(cluster, replicas, bytes_per_second, "moving replicas between log directories");
     gate::limit_relocations(client, bytes_per_second).await?;
     gate::direct_replicas(client, &batch).await
 }
 
-/// The most that one broker has to copy between its log directories.
+/// The most bytes that any one broker has to copy between its log directories.
 fn relocated_bytes_max(layout: &Layout, moves: &Moves) -> u64 {
     let of_broker = |broker: &NodeId| {
         let waiting = moves.relocations.get(broker).into_iter().flat_map(BTreeMap::keys);
-        let under_way = layout.relocations.iter().filter(|((_, at), _)| at == broker).map(|(_, left)| *left);
-        waiting.map(|at| layout.partitions[at].bytes).chain(under_way).sum()
+        let running = layout.relocations.iter().filter(|((_, at), _)| at == broker).map(|(_, left)| *left);
+        waiting.map(|at| layout.partitions[at].bytes).chain(running).sum()
     };
     layout.log_dirs.keys().map(of_broker).max().unwrap_or_default()
 }
 
-/// What is copied now, and what will be; and whether a broker lags behind where no throttle holds it back.
+/// The running and planned transfers, and whether a replica that is not throttled is out of sync.
 fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool) {
     let (mut transfers, mut is_strained) = (Transfers::new(), false);
     for (at, gate::Partition { replicas, in_sync, leader, bytes, left_bytes, .. }) in &layout.partitions {
@@ -379,8 +385,8 @@ fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool
     (transfers, is_strained)
 }
 
-/// With the names that were told `before`, while the figures are the same: which partitions fit best changes with each record.
-pub(super) fn steady(mut moves: MovesStatus, before: Option<&MovesStatus>) -> MovesStatus {
+/// Keeps the partition names of `before` while the figures are unchanged: the best candidates change with every record.
+pub(super) fn with_stable_names(mut moves: MovesStatus, before: Option<&MovesStatus>) -> MovesStatus {
     if let Some(before) =
         before.filter(|before| (before.partitions, before.bytes) == (moves.partitions, moves.bytes))
     {
@@ -389,13 +395,13 @@ pub(super) fn steady(mut moves: MovesStatus, before: Option<&MovesStatus>) -> Mo
     moves
 }
 
-/// Rounded up to two digits: a status that changed with every byte would be written all the time.
+/// Rounds up to two significant digits, so that the status is not rewritten for every byte.
 pub(super) fn rounded(number: u64) -> u64 {
     let unit = 10u64.pow(number.checked_ilog10().unwrap_or_default().saturating_sub(1));
     number.div_ceil(unit) * unit
 }
 
-/// Ends all pods of a cluster that shall not run, once every replica is in sync.
+/// Terminates all pods of a stopped cluster, once every replica is in sync.
 pub(super) async fn stop<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -413,79 +419,82 @@ pub(super) async fn stop<E: Env>(
     let allows_unavailable = facts.cluster.spec.changes.allow_unavailable.unwrap_or(false);
     match gate::may_rest(client, &nodes, allows_unavailable).await {
         Ok(proof) => {
-            tracing::info!(cluster = key.name, "end all pods");
+            tracing::info!(cluster = key.name, "stopping all pods");
             for (id, object) in ends {
                 scaled.problems.extend(reduce(worker, key, facts, &id, &object, &proof).await);
             }
         }
         Err(refusal) => {
-            let message = format!("the cluster stops later: {refusal}");
+            let message = format!("the cluster cannot stop yet: {refusal}");
             scaled.problems.push(Problem::passing(Reason::WaitingForReplicas, message));
         }
     }
     scaled
 }
 
-/// The proofs that pods may end for longer.
-trait MayEnd {}
-impl MayEnd for MayRest {}
-impl MayEnd for Vec<MayLeave> {}
+/// The proofs that pods may be terminated without being restarted.
+trait MayTerminate {}
+impl MayTerminate for MayRest {}
+impl MayTerminate for Vec<MayLeave> {}
 
-/// Gives a StatefulSet fewer pods: the one place that does.
+/// Lowers the replicas of a StatefulSet. No other function does.
 async fn reduce<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
     id: &ObjectId,
     object: &Object,
-    _proof: &impl MayEnd,
+    _proof: &impl MayTerminate,
 ) -> Option<Problem> {
     let live = facts.objects.get(id);
     let applied = worker.applied.apply(&worker.context, key, id, object, live).await;
     applied.err().map(|error| problem(&id.to_string(), &error))
 }
 
-/// Makes StatefulSets smaller by the nodes that leave, once these have nothing.
+/// Scales StatefulSets down once the nodes to be removed have no replicas and are not voters.
 async fn shrink<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts, client: &Client<E>) -> Vec<Problem> {
     let mut problems = Vec::new();
     for Shrink { id, object, nodes } in plan::cluster::shrinks(facts) {
         let (free, held) = match gate::may_leave(client, &nodes).await {
-            Ok(answer) => answer,
+            Ok(response) => response,
             Err(error) => return vec![unreachable(&error)],
         };
         if !held.is_empty() {
-            problems.push(occupied(facts, &held));
+            problems.push(still_in_use(facts, &held));
             continue;
         }
         let proven: BTreeSet<NodeId> = free.iter().map(MayLeave::node).collect();
-        assert_eq!(proven, nodes, "a proof for other brokers");
-        tracing::info!(cluster = key.name, object = %id, ?nodes, "end nodes that have nothing");
+        assert_eq!(proven, nodes, "the proofs are for other nodes");
+        tracing::info!(cluster = key.name, object = %id, ?nodes, "scaling down drained nodes");
         problems.extend(reduce(worker, key, facts, &id, &object, &free).await);
     }
     problems
 }
 
-fn occupied(facts: &Facts, held: &BTreeMap<NodeId, usize>) -> Problem {
+fn still_in_use(facts: &Facts, held: &BTreeMap<NodeId, usize>) -> Problem {
     let ids = held.keys().map(ToString::to_string).collect::<Vec<_>>().join(",");
     let count: usize = held.values().sum();
     if count == 0 {
-        return Problem::passing(Reason::QuorumChanges, format!("controller {ids} ends once it has no vote"));
+        return Problem::passing(
+            Reason::QuorumChanges,
+            format!("controller {ids} terminates once it is removed from the quorum"),
+        );
     }
     if facts.cluster.spec.rebalance.mode != RebalanceMode::Off {
         return Problem::passing(
             Reason::Rebalancing,
-            format!("broker {ids} ends once it has no replicas; {count} are left"),
+            format!("broker {ids} terminates once it has no replicas; {count} remain"),
         );
     }
     let message = format!(
-        "broker {ids} shall go, but has {count} replica(s): move them (ottla reassign execute --all-topics --without \
-         {ids}), or set spec.rebalance.mode to OnScale"
+        "broker {ids} cannot be removed, because it has {count} replica(s): reassign them (ottla reassign execute \
+        --all-topics --without {ids}), or set spec.rebalance.mode to OnScale"
     );
     Problem::stalled(Reason::BrokerInUse, message)
 }
 
-/// Removes what is left of a node that has ended for good: its registration, then its claims. Whoever comes in between finds
-/// the claim marked, and goes on. False while the node ends.
+/// Removes a scaled-away node's registration and then its PVCs. The PVCs are marked first, so that an interrupted removal
+/// can continue. Returns false while the node is still shutting down.
 async fn remove<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -497,7 +506,7 @@ async fn remove<E: Env>(
     if retired.has_served {
         match gate::standing(client, retired.node).await.map_err(|error| unreachable(&error))? {
             Standing::Serves => return Ok(false),
-            // There is no telling whether the volume was of use to this cluster: it stays.
+            // Nothing shows that the volume belonged to this cluster, so it is kept.
             Standing::Unknown if retired.is_broker => return Ok(true),
             Standing::Unknown | Standing::Silent => {}
         }
@@ -506,34 +515,34 @@ async fn remove<E: Env>(
         }
     }
     match gate::forget(client, proof).await {
-        Ok(Some(forgotten)) => {
-            // The first one last: by that one the node is found.
+        Ok(Some(unregistered)) => {
+            // Delete the first PVC last, because the node is found by it.
             for claim in retired.other_claims.iter().chain([&retired.claim]) {
-                delete_claim(worker, key, facts, claim, &forgotten).await.map_or(Ok(()), Err)?;
+                delete_pvc(worker, key, facts, claim, &unregistered).await.map_or(Ok(()), Err)?;
             }
             Ok(true)
         }
-        // Its process ends, or it has to come back.
+        // The node is still shutting down, or has to be brought back.
         Ok(None) => Ok(false),
         Err(error) => Err(unreachable(&error)),
     }
 }
 
-/// Deletes a claim of a node that nobody remembers: the one place that does.
-async fn delete_claim<E: Env>(
+/// Deletes a PVC of an unregistered node. No other function does.
+async fn delete_pvc<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     facts: &Facts,
     claim: &ObjectId,
-    forgotten: &Forgotten,
+    unregistered: &Forgotten,
 ) -> Option<Problem> {
-    assert!(claim.name.ends_with(&format!("-{}", forgotten.node())), "a proof for another broker");
+    assert!(claim.name.ends_with(&format!("-{}", unregistered.node())), "the proof is for another node");
     let uid = facts.objects.get(claim)?.meta().uid.clone()?;
     let preconditions = Some(Preconditions { uid: Some(uid), resource_version: None });
     let api = objects(&worker.context, &key.namespace, &of_kind(claim.kind));
     match api.delete(&claim.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await {
         Ok(_) => {
-            tracing::info!(cluster = key.name, object = %claim, "delete");
+            tracing::info!(cluster = key.name, object = %claim, "deleted the PVC of a removed node");
             None
         }
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => None,
@@ -546,8 +555,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_status_tells_has_two_digits() {
-        let told = [0, 7, 10, 99, 100, 101, 1_999, 123_456].map(rounded);
-        assert_eq!(told, [0, 7, 10, 99, 100, 110, 2_000, 130_000]);
+    fn figures_are_rounded_up_to_two_digits() {
+        let reported = [0, 7, 10, 99, 100, 101, 1_999, 123_456].map(rounded);
+        assert_eq!(reported, [0, 7, 10, 99, 100, 110, 2_000, 130_000]);
     }
 }

@@ -90,7 +90,7 @@ pub(super) fn is(status: &KafkaClusterStatus, condition: &str) -> bool {
     status.conditions.iter().any(|one| one.kind == condition && one.status == "True")
 }
 
-/// Writes the status if it says something new, and tells of it as an event.
+/// Writes the status if it has changed, and publishes events for notable changes.
 async fn write_status<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -106,7 +106,7 @@ async fn write_status<E: Env>(
         ready
     };
     let blocked = Concern::ALL.into_iter().filter(|concern| !is(status, concern.condition())).collect();
-    worker.note_state(key, Some(State { health: state, blocked }));
+    worker.record_state(key, Some(State { health: state, blocked }));
     worker.context.metrics.blocked_since(key, &status.conditions);
     let before = &resource.status;
     if status == before {
@@ -120,13 +120,12 @@ async fn write_status<E: Env>(
     let api = objects(context, &key.namespace, &kafka_clusters());
     match api.patch_status(&key.name, &params(), &Patch::Merge(&patch)).await {
         Ok(_) => {}
-        // It has been changed or deleted meanwhile, and is looked at again for that.
+        // The resource was changed or deleted meanwhile, which triggers another reconciliation.
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => return Ok(()),
         Err(error) => return Err(error),
     }
-    if let Some(plan) = status.plan.as_ref().filter(|plan| has_news(plan, before.plan.as_ref())) {
-        let lines: Vec<String> =
-            plan.lines().iter().map(|(what, words)| format!("{what}: {words}")).collect();
+    if let Some(plan) = status.plan.as_ref().filter(|plan| is_new_plan(plan, before.plan.as_ref())) {
+        let lines: Vec<String> = plan.lines().iter().map(|(what, text)| format!("{what}: {text}")).collect();
         let note = format!("plan {}; {}", plan.hash, lines.join("; "));
         context.events.normal(&resource.object, &kafka_clusters(), Reason::Planned.as_str(), &note).await;
     }
@@ -137,7 +136,7 @@ async fn write_status<E: Env>(
     let Some((reason, message)) = ready(status) else { return Ok(()) };
     let changes =
         |status: &KafkaClusterStatus| status.plan.clone().map(|plan| PlanStatus { moves: None, ..plan });
-    // The words about one reason change often while pods start and partitions move.
+    // The message for one reason changes often while pods start and partitions are reassigned.
     if ready(before).is_some_and(|(was, _)| was == reason) && changes(before) == changes(status) {
         return Ok(());
     }
@@ -149,13 +148,13 @@ async fn write_status<E: Env>(
     Ok(())
 }
 
-/// Whether a plan is another one than `before`, and not only what is left of that.
-fn has_news(plan: &PlanStatus, before: Option<&PlanStatus>) -> bool {
+/// Whether a plan is new, and not only the remainder of `before`.
+fn is_new_plan(plan: &PlanStatus, before: Option<&PlanStatus>) -> bool {
     let kinds = |plan: &PlanStatus| plan.lines().into_iter().map(|(what, _)| what).collect::<BTreeSet<_>>();
     !kinds(plan).is_subset(&before.filter(|before| before.hash == plan.hash).map(kinds).unwrap_or_default())
 }
 
-/// Tells the workers of topics and users what they must know; only when it changes.
+/// Updates the cluster's entry in the catalog, if it has changed.
 fn publish<E: Env>(worker: &Worker<E>, key: &Key, cluster: ClusterEntry<E>) {
     let clusters = &worker.context.clusters;
     let bootstrap =

@@ -41,25 +41,25 @@ pub(super) async fn renewed<E: Env>(
 ) -> (BTreeSet<i32>, Option<Problem>) {
     let (mut beginning_anew, mut problem) = (BTreeSet::new(), None);
     for node in plan::cluster::renewed(facts) {
-        let answer = match client {
+        let verdict = match client {
             Some(client) => gate::may_begin_anew(client, NodeId(node)).await,
-            None => {
-                Err(gate::Refusal::Unknown(client::ClientError::NotAvailable("none is ready".to_owned())))
-            }
+            None => Err(gate::Refusal::Unknown(client::ClientError::NotAvailable(
+                "no broker is ready".to_owned(),
+            ))),
         };
-        match answer {
+        match verdict {
             Ok(()) => {
                 tracing::warn!(
                     cluster = facts.cluster.metadata.name,
                     node,
-                    "a node begins anew on a new volume"
+                    "a node lost its volume; starting it with an empty one"
                 );
                 beginning_anew.insert(node);
             }
             Err(refusal) => {
                 let message = format!(
-                    "node {node} has a new volume in place of the one with its data, and waits until others have \
-                     all of it: {refusal}"
+                    "node {node} lost its volume, and cannot start with an empty one until other nodes have all of \
+                    its data: {refusal}"
                 );
                 problem.get_or_insert(Problem::stalled(Reason::VolumeLost, message).of(Concern::Storage));
             }

@@ -21,7 +21,7 @@ pub(super) async fn write<E: Env>(
 ) -> kube::Result<bool> {
     let live = facts.objects.get(id);
     if plan::cluster::ends_pods(live, wanted) {
-        tracing::error!(cluster = key.name, object = %id, "a plan would end pods; this is an error of the operator");
+        tracing::error!(cluster = key.name, object = %id, "skipped a write that would terminate pods without a safety check; this is a bug in the operator, please report it");
         return Ok(false);
     }
     let Some(written) = worker.applied.apply(&worker.context, key, id, wanted, live).await? else {
@@ -30,7 +30,7 @@ pub(super) async fn write<E: Env>(
 
     let has_changed = live.map(Object::resource_version) != Some(written.resource_version());
     if has_changed {
-        tracing::info!(cluster = key.name, object = %id, "apply");
+        tracing::info!(cluster = key.name, object = %id, "applied an object");
     }
     facts.objects.insert(id.clone(), written);
     Ok(has_changed)
@@ -48,17 +48,17 @@ pub(super) async fn remove<E: Env>(
         Some(Object::StatefulSet(set)) => set.spec.as_ref().and_then(|spec| spec.replicas) != Some(0),
         _ => !matches!(id.kind, Kind::Service | Kind::PodDisruptionBudget | Kind::Certificate),
     };
-    assert!(!has_nodes, "what has data needs a proof");
+    assert!(!has_nodes, "deleting an object with pods or data requires a proof");
     let resource_version = live.and_then(|live| live.meta().resource_version.clone());
     let preconditions = Some(Preconditions { resource_version, uid: None });
     let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
     api.delete_opt(&id.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await?;
-    tracing::info!(cluster = key.name, object = %id, "delete");
+    tracing::info!(cluster = key.name, object = %id, "deleted an object");
     facts.objects.remove(id);
     Ok(())
 }
 
-/// Changes an object that is still as it was looked at; what it has become.
+/// Patches an object if it is still as it was observed, and returns the result.
 pub(super) async fn merge<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -73,20 +73,22 @@ pub(super) async fn merge<E: Env>(
     to_object(id.kind, &api.patch(&id.name, &params(), &Patch::Merge(patch)).await?)
 }
 
-/// What the API server has against a write, in its own words: of a conflict they name the field and whose it is.
+/// The problem for a failed request, with the API server's message. For a conflict, that names the field and its manager.
 pub(super) fn problem(what: &str, error: &kube::Error) -> Problem {
     match error {
         kube::Error::Api(status) => {
-            let words = status.message.trim();
+            let cause = status.message.trim();
             let (is_stalled, reason, next) = match status.code {
-                409 if status.reason == "Conflict" && words.starts_with("Apply failed") => {
-                    (true, Reason::FieldConflict, ": set it back there, or leave the field to the operator")
-                }
-                403 if words.contains("being terminated") => (false, Reason::NamespaceTerminating, ""),
+                409 if status.reason == "Conflict" && cause.starts_with("Apply failed") => (
+                    true,
+                    Reason::FieldConflict,
+                    ": revert the change with that field manager, or leave the field to the operator",
+                ),
+                403 if cause.contains("being terminated") => (false, Reason::NamespaceTerminating, ""),
                 403 | 422 | 400 => (true, Reason::Refused, ""),
                 _ => (false, Reason::ApiServer, ""),
             };
-            let message = format!("{what}: {words}{next}");
+            let message = format!("{what}: {cause}{next}");
             if is_stalled { Problem::stalled(reason, message) } else { Problem::passing(reason, message) }
         }
         error => Problem::passing(Reason::ApiServer, format!("{what}: {error}")),

@@ -143,7 +143,7 @@ pub(super) fn resize<E: Env>(context: &Context<E>, resources: &[Arc<Resource>], 
         let to = task.new_replication_factor().and_then(|to| usize::try_from(to).ok());
         sizes.insert(task.resource.object.topic_name().to_owned(), to);
     }
-    context.clusters.resize(&first.cluster(), &sizes);
+    context.clusters.set_replication_factors(&first.cluster(), &sizes);
 }
 
 /// Validates new topics with Kafka, so that a rejected one gets no finalizer. Also rejects more replicas than brokers.
