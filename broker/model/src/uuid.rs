@@ -3,7 +3,12 @@
 use std::fmt;
 use std::str::FromStr;
 
-const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+use base64::Engine;
+use base64::alphabet::URL_SAFE;
+use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
+
+/// Like Java's decoder, this ignores the four unused bits of the last character, which hand-picked ids often set.
+const BASE64: GeneralPurpose = GeneralPurpose::new(&URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 const TEXT_LEN: usize = 22;
 
 /// A topic id, directory id, cluster id or incarnation id.
@@ -45,13 +50,7 @@ impl Uuid {
 impl fmt::Display for Uuid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut text = [0u8; TEXT_LEN];
-        let bits = u128::from_be_bytes(self.0);
-        // 128 bits are 21 characters of six bits and one of two.
-        for (index, character) in text.iter_mut().enumerate() {
-            let shift = 122i32 - 6 * index as i32;
-            let six = if shift >= 0 { bits >> shift } else { bits << -shift };
-            *character = ALPHABET[(six & 63) as usize];
-        }
+        BASE64.encode_slice(self.0, &mut text).map_err(|_| fmt::Error)?;
         f.pad(std::str::from_utf8(&text).unwrap_or_default())
     }
 }
@@ -72,12 +71,8 @@ impl FromStr for Uuid {
         if digits.len() != TEXT_LEN {
             return Err(invalid());
         }
-        let mut bits = 0u128;
-        for (index, digit) in digits.iter().enumerate() {
-            let six = ALPHABET.iter().position(|c| c == digit).ok_or_else(invalid)? as u128;
-            bits = if index + 1 < TEXT_LEN { bits << 6 | six } else { bits << 2 | six >> 4 };
-        }
-        Ok(Uuid(bits.to_be_bytes()))
+        let bytes = BASE64.decode(digits).map_err(|_| invalid())?;
+        bytes.try_into().map(Uuid).map_err(|_| invalid())
     }
 }
 
@@ -94,6 +89,40 @@ mod tests {
         assert_eq!(&id.0, b"2E78EA57052D436B");
         assert!("short".parse::<Uuid>().is_err());
         assert!("MkU3OEVBNTcwNTJENDM2Q!".parse::<Uuid>().is_err());
+    }
+
+    #[test]
+    fn trailing_bits_and_full_padding_are_accepted() {
+        let id = Uuid(0x4a1a290a_5bacb5ea_cdba66de_ace9ded2_u128.to_be_bytes());
+        for text in ["ShopClusterNumberOne0g", "ShopClusterNumberOne0k", "ShopClusterNumberOne0k=="] {
+            assert_eq!(text.parse(), Ok(id), "{text}");
+        }
+        assert_eq!(id.to_string(), "ShopClusterNumberOne0g");
+        assert_eq!("______________________".parse(), Ok(Uuid([0xff; 16])));
+        assert_eq!(Uuid([0xfb; 16]).to_string(), "-_v7-_v7-_v7-_v7-_v7-w");
+    }
+
+    #[test]
+    fn other_lengths_alphabets_and_padding_are_rejected() {
+        for text in [
+            "",
+            "ShopClusterNumberOne0",
+            "ShopClusterNumberOne0kA",
+            "ShopClusterNumberOne0kAA",
+            "ShopClusterNumberOne0k=",
+            "ShopClusterNumberOne0k===",
+            "ShopClusterNumberOne0=",
+            "ShopClusterNumberOne==",
+            "ShopClusterNumberOne====",
+            "ShopCluster=umberOne0k",
+            "ShopCluster+umberOne0k",
+            "ShopCluster/umberOne0k",
+            "ShopCluster umberOne0k",
+            "ShopClusterNumberOne0k\n",
+            "ShopClusterNumberOne\u{e9}",
+        ] {
+            assert_eq!(text.parse::<Uuid>(), Err(InvalidUuid(text.to_owned())));
+        }
     }
 
     #[test]

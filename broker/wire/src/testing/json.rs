@@ -1,5 +1,7 @@
 //! JSON of the protocol's types.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use model::Uuid;
 use serde_json::Value;
@@ -31,7 +33,8 @@ impl Json for Uuid {
 
 impl Json for Bytes {
     fn json(&self, _version: i16) -> Value {
-        Value::from(base64(self))
+        // With padding, as Java's JSON library prints bytes.
+        Value::from(STANDARD.encode(self))
     }
 }
 
@@ -53,30 +56,16 @@ impl<T: Json> Json for Option<T> {
     }
 }
 
-/// Base64 with padding, as Java's JSON library prints bytes.
-fn base64(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut text = String::new();
-    for group in bytes.chunks(3) {
-        let bits =
-            group.iter().fold(0u32, |bits, byte| bits << 8 | u32::from(*byte)) << (8 * (3 - group.len()));
-        for digit in 0..4 {
-            let six = bits >> (18 - 6 * digit) & 63;
-            text.push(if digit <= group.len() { char::from(DIGITS[six as usize]) } else { '=' });
-        }
-    }
-    text
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn base64_pads() {
+    fn bytes_are_standard_base64_with_padding() {
         let cases = [("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foob", "Zm9vYg==")];
         for (plain, encoded) in cases {
-            assert_eq!(base64(plain.as_bytes()), encoded);
+            assert_eq!(Bytes::from(plain).json(0), encoded);
         }
+        assert_eq!(Bytes::from_static(&[0xfb, 0xff]).json(0), "+/8=");
     }
 }
