@@ -79,6 +79,7 @@ impl<E: Env> Node<E> {
         let publisher = Publisher {
             node: node.clone(),
             metadata: metadata.clone(),
+            logs: logs.clone(),
             access_control,
             client_quotas,
             credentials,

@@ -11,11 +11,14 @@ use crate::handlers::{AccessControl, BrokerParts};
 use crate::logs::ShutdownState;
 use crate::network::{ClientQuotas, ScramCredentials};
 use crate::raft::{MetadataCache, MetadataLog};
+use crate::replicas::Logs;
 
 /// The parts that follow the metadata.
 pub(super) struct Publisher<E: Env> {
     pub(super) node: Arc<NodeContext<E>>,
     pub(super) metadata: Arc<MetadataCache>,
+    /// Also keeps the directories locked for as long as the metadata log may write to one of them.
+    pub(super) logs: Arc<Logs<E>>,
     pub(super) access_control: Option<Arc<AccessControl>>,
     pub(super) client_quotas: Arc<ClientQuotas<E>>,
     pub(super) credentials: Arc<ScramCredentials>,
@@ -39,7 +42,7 @@ impl<E: Env> Publisher<E> {
         let Some(BrokerParts { replicas, coordinators }) = &self.broker else {
             return self.set_image(&image);
         };
-        let _exclusive = replicas.logs.unopened.hold().await;
+        let _exclusive = self.logs.unopened.hold().await;
         if self.node.is_stopping() {
             // The logs are being closed, so none may be opened.
             return;

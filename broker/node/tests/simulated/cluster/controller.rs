@@ -272,3 +272,42 @@ fn feature_levels_change() {
         assert_eq!(error.code(), Some(ErrorCode::InvalidUpdateVersion));
     });
 }
+
+/// Goal: a node that runs without its broker role for a while keeps what its checkpoints say about its logs.
+#[test]
+fn a_former_broker_leaves_its_checkpoints_alone() {
+    let (world, hosts) = new_world(1, 120);
+    world.block_on(async {
+        for (host, node) in hosts.iter().zip(NODES) {
+            format(host, node).await;
+        }
+        let nodes = Nodes::default();
+        start(&hosts[0], 1);
+        start(&hosts[1], 2);
+        start_into(&hosts[2], 3, &nodes);
+        let client = client_of_all(&world, &NODES).await;
+        create(&client, TOPIC, 3).await;
+        write(&client, TOPIC, 0..60).await;
+        let stop = async || {
+            while nodes.lock().unwrap().is_empty() {
+                world.sleep(Duration::from_millis(100)).await;
+            }
+            let node = nodes.lock().unwrap().remove(0);
+            assert!(node.stop().await);
+            hosts[2].kill();
+            storage::OffsetCheckpoint::RecoveryPoint.read(&hosts[2].boot(), Path::new(DIR)).await.unwrap()
+        };
+        let as_broker = stop().await;
+        assert_eq!(as_broker.values().map(|offset| offset.0).sum::<i64>(), 60);
+
+        let mut controller_only = config(3);
+        controller_only.listeners.retain(|listener| listener.role == ListenerRole::Controller);
+        start_with_into(&hosts[2], controller_only, &nodes);
+        assert_eq!(stop().await, as_broker);
+
+        start(&hosts[2], 3);
+        while !is_in_sync(&client).await {
+            world.sleep(Duration::from_millis(100)).await;
+        }
+    });
+}
