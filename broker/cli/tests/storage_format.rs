@@ -96,7 +96,7 @@ fn rejected_options_write_nothing() {
         ("", "-s -r 4.4", "the supported versions are 3.7-IV2, "),
         ("", "-s -r 4.0 -f metadata.version=30", "both set metadata.version"),
         ("", "-s -r 3.9 -f eligible.leader.replicas.version=1", "requires release version 4.0-IV1"),
-        ("broker.id=2\n", "-s", "s.properties: line 6: broker.id=2 is another id than node.id=1"),
+        ("broker.id=2\n", "-s", "s.properties: line 6: broker.id=2 differs from node.id=1"),
         ("listeners=PLAINTEXT://h:9092\n", "-s", "line 6: listeners has no controller listener CONTROLLER"),
         ("", "-s -S SCRAM-SHA-256=[password=hush]", "--add-scram: the name is missing"),
         ("", "-s --cluster-id=", "--cluster-id must not be blank"),

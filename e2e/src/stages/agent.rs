@@ -247,7 +247,7 @@ fn lifecycle(context: &Context, checks: &mut Checks) -> Result<()> {
     checks.that("the broker stops", status.success(), status);
     // A kubelet does not restart a container within milliseconds.
     process::wait_for("the agent to detect that the broker exited", LIMIT, || {
-        Ok(pod.request("GET /readyz")?.1.contains("does not answer").then_some(()))
+        Ok(pod.request("GET /readyz")?.1.contains("does not respond").then_some(()))
     })?;
     let mut broker = pod.start_broker(context).context("a broker whose container alone was stopped")?;
 
@@ -318,7 +318,7 @@ fn waits_for_rack(context: &Context) -> Result<()> {
     std::fs::write(&rack_file, "")?;
     let _agent = pod.start_agent_until(context, 503)?;
     let (_, reason) = pod.request("GET /startupz")?;
-    ensure!(reason.contains("waits for its rack, the label example.com/room"), "unexpected reason: {reason}");
+    ensure!(reason.contains("waiting for the broker's rack, the label example.com/room"), "unexpected reason: {reason}");
     ensure!(!pod.properties().exists() && !pod.data().exists(), "the agent did not wait for the rack");
 
     std::fs::write(&rack_file, "b12")?;
@@ -357,9 +357,9 @@ fn pre_stop_alone(context: &Context) -> Result<()> {
         ensure!(output.stderr.contains(says), "the output lacks '{says}': {}", output.stderr);
         Ok(())
     };
-    check("the agent does not answer: ")?;
+    check("the agent does not respond: ")?;
     let unresponsive = TcpListener::bind(("127.0.0.1", pod.agent.number()))?;
-    check("the agent does not answer: ")?;
+    check("the agent does not respond: ")?;
     // Each request has its own connection, which is still in the accept queue.
     unresponsive.set_nonblocking(true)?;
     let requests = unresponsive.incoming().map_while(Result::ok).count();
@@ -380,7 +380,7 @@ const REFUSALS: &[Refusal] = &[
     Refusal {
         what: "the volume of another cluster",
         code: 12,
-        says: &["data-demo-nodes-3", "node 3 of cluster b3R0bGEtZTJlLW90aGVyMQ", CLUSTER, "give the claim"],
+        says: &["data-demo-nodes-3", "node 3 of cluster b3R0bGEtZTJlLW90aGVyMQ", CLUSTER, "bind the PVC"],
         prepare: |context, pod| format(context, pod, OTHER_CLUSTER, 3),
     },
     Refusal {

@@ -68,17 +68,17 @@ const CHANGES: &[Change] = &[
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/firstNodeId", "value": 0}]"#,
-        error: "spec.pools[0].firstNodeId: Forbidden: a node's id cannot be changed",
+        error: "spec.pools[0].firstNodeId: Forbidden: firstNodeId is immutable",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/name", "value": "others"}]"#,
-        error: "spec.pools: Forbidden: a pool has node ids of another one that was there before",
+        error: "spec.pools: Forbidden: a pool reuses the node IDs of an existing pool",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/size", "value": "1Ti"}]"#,
-        error: "spec.pools[0].storage.size: Forbidden: volumes can grow, not shrink",
+        error: "spec.pools[0].storage.size: Forbidden: volumes cannot shrink",
     },
     Change {
         resource: "okc/everything",
@@ -88,17 +88,17 @@ const CHANGES: &[Change] = &[
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "replace", "path": "/spec/pools/0/storage/class", "value": "slow"}]"#,
-        error: "spec.pools[0].storage.class: Forbidden: a volume cannot change its storage class",
+        error: "spec.pools[0].storage.class: Forbidden: the storage class is immutable",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "remove", "path": "/spec/pools/0/storage/class"}]"#,
-        error: "spec.pools[0].storage.class: Forbidden: a volume cannot change its storage class",
+        error: "spec.pools[0].storage.class: Forbidden: the storage class is immutable",
     },
     Change {
         resource: "okc/everything",
         patch: r#"[{"op": "add", "path": "/spec/pools/0/storage/volumes", "value": 3}]"#,
-        error: "spec.pools[0].storage.volumes: Forbidden: the nodes of a pool keep their number of volumes",
+        error: "spec.pools[0].storage.volumes: Forbidden: the number of volumes is immutable",
     },
     // kubectl reads `Off` as false unless the CRD quotes it.
     Change {

@@ -250,7 +250,7 @@ fn live_config(lab: &mut Lab) -> Result<()> {
     ensure!(live.is_none(), "the brokers' default is still {live:?}");
     // The second event with the same reason must not repeat the message of the first.
     let events = lab.kubectl(&["get", "events", "-o", "jsonpath={.items[*].message}"])?;
-    for value in ["3600000", "what the brokers started with"] {
+    for value in ["3600000", "the value that the brokers started with"] {
         ensure!(events.contains(&format!("config log.retention.ms becomes {value}")), "events: {events}");
     }
     Ok(())
@@ -438,7 +438,7 @@ fn foreign(lab: &mut Lab) -> Result<()> {
             .is_some_and(|all| all.iter().any(|one| one["type"] == "Stalled"))
     })?;
     let message = other["status"]["conditions"][0]["message"].as_str().unwrap_or_default();
-    ensure!(message.contains("Service other-bootstrap is there already"), "{message}");
+    ensure!(message.contains("Service other-bootstrap already exists"), "{message}");
     let after = lab.object("service", "other-bootstrap")?["metadata"]["resourceVersion"].clone();
     ensure!(before == after, "the operator changed the Service");
     // The conflict can be resolved without touching the cluster.

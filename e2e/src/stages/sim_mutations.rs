@@ -27,7 +27,7 @@ const MISTAKES: &[Mistake] = &[
 /// The percentage of mistakes that must be detected.
 const DETECTED_PERCENT_MIN: usize = 95;
 /// The prefix of the failure of a seed whose clients made too little progress. It does not count as a detection.
-const TOO_LITTLE: &str = "shows too little";
+const TOO_LITTLE: &str = "too little activity";
 
 pub fn run(context: &Context) -> Result<Tally> {
     let simulator = Simulator::build(context)?;

@@ -53,7 +53,7 @@ fn survives_restarts(context: &Context) -> Result<()> {
     let cluster = first.text("/clusterId")?;
     first.ottla(context, &["produce", "greetings"], "one\ntwo\nthree\n")?;
     let second = process::run("up", &mut up(context, &file, &data)?, LIMIT)?;
-    expect(&second, "another 'ottla up' uses ")?;
+    expect(&second, "another 'ottla up' is using ")?;
     first.stop(Signal::INT)?;
     ensure!(marker.exists(), "Ctrl-C left no clean shutdown marker");
 
@@ -184,7 +184,7 @@ const REFUSALS: &[Refusal] = &[
     Refusal {
         what: "an unknown field",
         replace: ("port: 9092,", "port: 9092, prot: 1,"),
-        says: ": spec.listeners[0].prot: unknown field: is 'port' meant?",
+        says: ": spec.listeners[0].prot: unknown field: did you mean 'port'?",
     },
     Refusal { what: "invalid YAML", replace: ("  partitions: 3", "  partitions: ]"), says: "cluster.yaml:" },
     Refusal {
@@ -195,7 +195,7 @@ const REFUSALS: &[Refusal] = &[
     Refusal {
         what: "two voters",
         replace: ("replicas: 1", "replicas: 2"),
-        says: ": spec.pools: the nodes with the role controller vote on the cluster's metadata",
+        says: ": spec.pools: the KRaft quorum needs 1, 3 or 5 nodes with the controller role",
     },
     Refusal {
         what: "client certificates without TLS",

@@ -80,7 +80,7 @@ fn transactions_are_rejected_with_a_non_retriable_error() {
             let single = FindCoordinatorRequest { key: "id".to_owned(), key_type, ..Default::default() };
             let found = connection.send(&single, 3).unwrap().wait().await.unwrap();
             assert_eq!(found.error_code, ErrorCode::InvalidRequest.code());
-            assert!(found.error_message.unwrap().contains("not built yet"));
+            assert!(found.error_message.unwrap().contains("not supported"));
             let batched = FindCoordinatorRequest {
                 coordinator_keys: vec!["id".to_owned()],
                 key_type,
@@ -88,7 +88,7 @@ fn transactions_are_rejected_with_a_non_retriable_error() {
             };
             let found = connection.send(&batched, 6).unwrap().wait().await.unwrap().coordinators.remove(0);
             assert_eq!(found.error_code, ErrorCode::InvalidRequest.code());
-            assert!(found.error_message.unwrap().contains("not built yet"));
+            assert!(found.error_message.unwrap().contains("not supported"));
         }
         let transactional = InitProducerIdRequest {
             transactional_id: Some("id".to_owned()),

@@ -143,7 +143,7 @@ fn ids() {
     assert_eq!(old.static_config["node.id"], "7");
     let both = with("broker.id=1").node;
     assert_eq!((both.node_id, both.static_config["broker.id"].as_str()), (NodeId(1), "1"));
-    assert_rejected("broker.id=2", "line 5: broker.id=2 is another id than node.id=1");
+    assert_rejected("broker.id=2", "line 5: broker.id=2 differs from node.id=1");
     assert_rejected("node.id=-1", "line 5: invalid value '-1' for node.id: must be at least 0");
     let negative = read(&format!("{without_id}broker.id=-3")).unwrap_err();
     assert_eq!(negative.to_string(), "line 4: broker.id must be at least 0");
@@ -196,7 +196,7 @@ fn unsupported_settings_are_rejected() {
         "remote.log.storage.system.enable=TRUE",
         "line 5: remote.log.storage.system.enable: tiered storage is not supported; remove this key",
     );
-    assert_rejected("log.dirs=/a,/a/b", "line 5: log.dirs names /a and /a/b; none may be in another");
+    assert_rejected("log.dirs=/a,/a/b", "line 5: log.dirs names /a and /a/b; log directories must not be nested");
     assert_rejected(
         "log.dirs=/a\nmetadata.log.dir=/b",
         "line 6: a broker does not support a metadata.log.dir that is not one of log.dirs; add it to log.dirs",

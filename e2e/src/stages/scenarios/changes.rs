@@ -38,7 +38,7 @@ pub fn previewed(lab: &Lab) -> Result<()> {
         Ok(output.success("ottla plan")?.stdout)
     };
     let same = plan(&manifest)?;
-    ensure!(same.contains("what runs stays as it is"), "{same}");
+    ensure!(same.contains("the running cluster is unchanged"), "{same}");
     let listener = "port: 9094, type: nodeport}\n";
     let config = format!("{listener}  config: {{num.partitions: 3, log.retention.ms: 86400000}}\n");
     let changed = plan(&manifest.replace(listener, &config))?;

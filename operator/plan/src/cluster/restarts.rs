@@ -63,7 +63,7 @@ impl fmt::Display for RestartReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             RestartReason::Fence => f.write_str("its broker is fenced"),
-            RestartReason::Unfence => f.write_str("its broker is fenced no more"),
+            RestartReason::Unfence => f.write_str("its broker is no longer fenced"),
             RestartReason::Volume => f.write_str("a new volume"),
             RestartReason::Image { to } => write!(f, "image {to}"),
             RestartReason::ImagePullSecrets => f.write_str("imagePullSecrets"),
@@ -74,7 +74,7 @@ impl fmt::Display for RestartReason {
             RestartReason::Pools => f.write_str("pools"),
             RestartReason::Rack => f.write_str("rack"),
             RestartReason::Resources => f.write_str("resources"),
-            RestartReason::Asked => f.write_str("somebody asked for it"),
+            RestartReason::Asked => f.write_str("requested by the restart annotation"),
         }
     }
 }

@@ -82,7 +82,7 @@ fn a_restart_can_be_requested_for_a_cluster_or_a_pod() {
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
 
     world.edit(Kind::Pod, "demo-nodes-1")["metadata"]["annotations"][names::RESTART] = json!("please");
-    assert_eq!(restarts(&world.reconcile()), ["demo-nodes-1: somebody asked for it"]);
+    assert_eq!(restarts(&world.reconcile()), ["demo-nodes-1: requested by the restart annotation"]);
     world.start_node("demo", 1);
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
 }
