@@ -362,7 +362,7 @@ async fn close(env: &Machine, consumer: Consumer<Machine>, signals: &mut Signals
     tokio::select! {
         biased;
         closed = consumer.close() => Ok(closed?),
-        () = signals.next_wish(env) => {
+        () = signals.next_distinct(env) => {
             Err(Failure::new("interrupted before leaving the group; the last offsets may not be committed", "ottla groups list"))
         }
     }

@@ -83,7 +83,7 @@ async fn request_preview(
     if kubectl.run(&["get", &name, "--ignore-not-found", "-o", "name"]).await?.trim().is_empty() {
         return Ok(None);
     }
-    let (request, of) = ::plan::cluster::question(&cluster.spec);
+    let (request, of) = ::plan::cluster::preview_annotation(&cluster.spec);
     let annotation = format!("{}={request}", ::plan::cluster::PREVIEW);
     kubectl.run(&["annotate", "--overwrite", &name, &annotation]).await?;
     let condition = format!("--for=jsonpath={{.status.preview.of}}={of}");

@@ -27,7 +27,7 @@ use crate::topics::report_outcomes;
 use file::UNCHANGED;
 use format::{Assignment, Content, Target};
 use log_dirs::Placement;
-use plan::balance::{Placed, TooFewBrokers, balance};
+use plan::balance::{PlacedPartition, TooFewBrokers, balance};
 use progress::{State, summary};
 
 /// Move partitions to other brokers, or change their replication factor.
@@ -267,10 +267,10 @@ async fn generate(
     let placed = scope.iter().map(|(tp, replicas)| {
         let replication_factor = wanted.replication_factor.map_or(replicas.len(), usize::from);
         let bytes = sizes.get(tp).and_then(|size| u64::try_from(*size).ok()).unwrap_or_default();
-        (tp.clone(), Placed { replicas: replicas.clone(), replication_factor, bytes })
+        (tp.clone(), PlacedPartition { replicas: replicas.clone(), replication_factor, bytes })
     });
     let moves = balance(&placed.collect(), &nodes);
-    let moves = moves.map_err(|TooFewBrokers { at: tp, replication_factor, brokers }| {
+    let moves = moves.map_err(|TooFewBrokers { partition: tp, replication_factor, brokers }| {
         let message =
             format!("{tp} needs {replication_factor} replicas, but only {brokers} brokers are available");
         Failure::new(message, "ottla reassign plan --all-topics --replication-factor 1")
@@ -338,7 +338,7 @@ async fn remove_throttles(client: &Client<Machine>, partitions: &Assignment) -> 
         return Ok(());
     }
     let topics: BTreeSet<&str> = partitions.keys().map(|tp| tp.topic.as_str()).collect();
-    if gate::unlimit_copies(client, topics.into_iter()).await? {
+    if gate::remove_throttles(client, topics.into_iter()).await? {
         note("throttles removed");
     }
     Ok(())
@@ -383,7 +383,7 @@ async fn cancel(client: &Client<Machine>, args: &Cancel) -> Outcome {
     let targets = moving.keys().map(|tp| (tp.clone(), None)).collect();
     let outcomes = client.alter_partition_reassignments(&targets, true).await;
     let done = report_outcomes(outcomes, |tp| format!("{tp} reverts to its original replicas"), |_, _| None)?;
-    gate::direct_replicas(client, &origins).await?;
+    gate::assign_log_dirs(client, &origins).await?;
     for (id, paths) in origins {
         for (tp, path) in paths {
             note(&format!("{tp} stays in {path} on broker {id}"));

@@ -60,7 +60,7 @@ pub async fn run(env: Machine, args: Up) -> Outcome {
         input: args.file.map_or(quickstart, Input::File),
         data_dir: args.data_dir,
         free_ports: args.free_ports,
-        ready_limit: args.ready_timeout,
+        ready_timeout: args.ready_timeout,
         verbose: args.verbose,
     };
     let format = args.output;
@@ -142,7 +142,7 @@ fn failed(error: UpError) -> Failure {
     let message = error.to_string();
     match error {
         UpError::File(errors) => file_failure(&errors, "ottla up --help"),
-        UpError::BrokerEnded { log, last_lines, .. } => {
+        UpError::BrokerExited { log, last_lines, .. } => {
             last_lines.iter().for_each(|line| note(line));
             Failure::new(message, format!("less {}", log.display()))
         }

@@ -154,7 +154,7 @@ pub fn decide_alter_configs(
 
 /// The error code and message that broker `node` returns itself instead of forwarding a config change: for loggers, and
 /// for another broker's configs. `None` if the controller decides. `key` is the first key to be changed.
-pub fn answer_of_broker(
+pub fn local_alter_config_result(
     node: NodeId,
     resource_type: i8,
     name: &str,

@@ -243,7 +243,7 @@ fn elect(
     };
     let is_satisfied = match election {
         Election::Preferred => partition.replicas.first() == Some(&partition.leader),
-        Election::Clean | Election::Unclean => partition.is_served(),
+        Election::Clean | Election::Unclean => partition.is_available(),
     };
     if is_satisfied {
         return reject(

@@ -91,7 +91,7 @@ fn clear_elr(context: &Context<'_>, topic_name: &str) -> Vec<VersionedRecord> {
     let ids = |nodes: &[NodeId]| Some(nodes.iter().map(|id| id.0).collect());
     let kept = context.image.topics.partitions().filter(|(topic, _, partition)| {
         let is_selected = topic_name.is_empty() || *topic.name == *topic_name;
-        is_selected && !partition.is_served() && !partition.last_known_elr.is_empty()
+        is_selected && !partition.is_available() && !partition.last_known_elr.is_empty()
     });
     records.extend(kept.map(|(topic, index, partition)| {
         let record = PartitionChangeRecord {

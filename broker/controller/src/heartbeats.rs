@@ -117,7 +117,7 @@ impl Heartbeats {
     }
 
     /// Ends the session of the incarnation with this epoch, whose process has exited.
-    pub fn process_ended(&mut self, id: NodeId, epoch: BrokerEpoch) {
+    pub fn process_exited(&mut self, id: NodeId, epoch: BrokerEpoch) {
         if let Some(session) = self.brokers.get_mut(&id).filter(|session| session.epoch == epoch) {
             session.has_exited = true;
         }

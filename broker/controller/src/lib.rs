@@ -36,7 +36,7 @@ pub use acls::{
     failed_acl_description,
 };
 pub use activation::{bootstrap_records, decide_activation, no_op_record};
-pub use alter_configs::{answer_of_broker, decide_alter_configs, decide_incremental_alter_configs};
+pub use alter_configs::{decide_alter_configs, decide_incremental_alter_configs, local_alter_config_result};
 pub use alter_partition::decide_alter_partition;
 pub use brokers::{
     decide_broker_heartbeat, decide_fence_stale_brokers, decide_register_broker, decide_register_controller,
@@ -55,7 +55,7 @@ pub use features::{
 pub use heartbeats::Heartbeats;
 pub use mirror::{MIRROR_FEATURE, decide_alter_mirror_topics, describe_mirror_topics};
 pub use partitions::decide_create_partitions;
-pub use periodic_elections::Upkeep;
+pub use periodic_elections::PeriodicElections;
 pub use producer_ids::{PRODUCER_ID_BLOCK_LEN, decide_allocate_producer_ids};
 pub use reassignments::{decide_alter_partition_reassignments, list_partition_reassignments};
 pub use scram::{

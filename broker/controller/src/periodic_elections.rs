@@ -10,16 +10,16 @@ use crate::{Context, Decision};
 
 /// The schedule of the periodic elections. It restarts whenever a controller becomes active.
 #[derive(Clone, Debug, Default)]
-pub struct Upkeep {
+pub struct PeriodicElections {
     /// `None` if `auto.leader.rebalance.enable` is false.
     balance_at: Option<Instant>,
     elect_at: Option<Instant>,
 }
 
-impl Upkeep {
+impl PeriodicElections {
     /// The schedule of a newly active controller.
-    pub fn at_leadership(context: &Context<'_>) -> Upkeep {
-        Upkeep {
+    pub fn at_leadership(context: &Context<'_>) -> PeriodicElections {
+        PeriodicElections {
             balance_at: context
                 .boolean("auto.leader.rebalance.enable")
                 .then(|| context.now + balance_interval(context)),

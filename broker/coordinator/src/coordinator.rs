@@ -19,7 +19,7 @@ use imbl::OrdMap;
 use model::{ErrorCode, Instant, Offset, ProducerId};
 
 use crate::config::GroupCoordinatorConfig;
-use crate::decision::{Change, Decision, Held};
+use crate::decision::{Change, Decision, PendingReplies};
 use crate::expiry::Expired;
 use crate::foreign::ForeignGroups;
 use crate::group::{Group, GroupState};
@@ -71,7 +71,7 @@ impl GroupCoordinator {
     /// Applies a record. Records must be applied in log order.
     pub fn apply(&mut self, record: &LogRecord, position: RecordPosition) {
         match record {
-            LogRecord::Served(record) => self.apply_group_record(record, position),
+            LogRecord::Supported(record) => self.apply_group_record(record, position),
             LogRecord::Foreign(record) => self.foreign.apply(record),
         }
     }
@@ -253,7 +253,7 @@ impl GroupCoordinator {
     ///
     /// # Panics
     /// When another decision was accepted since this one was made.
-    pub fn accept(&mut self, decision: Decision, first_offset: Offset) -> Held {
+    pub fn accept(&mut self, decision: Decision, first_offset: Offset) -> PendingReplies {
         assert_eq!(decision.revision, self.revision, "the decision is stale");
         self.revision += 1;
         self.change(decision.changes);
@@ -265,12 +265,12 @@ impl GroupCoordinator {
             let offset = first_offset.plus(i64::try_from(index).unwrap_or(i64::MAX));
             self.apply_group_record(record, RecordPosition { offset, producer_id: ProducerId::NONE });
         }
-        Held::new(decision.replies)
+        PendingReplies::new(decision.replies)
     }
 
     /// Discards a decision whose records could not be appended. A request gets its response from
     /// [`GroupRequest::append_failed`]; a timer is retried after a backoff.
-    pub fn refused(&mut self, decision: Decision, now: Now) {
+    pub fn abort(&mut self, decision: Decision, now: Now) {
         if let Some(timer) = decision.timer {
             self.timers.schedule(timer, now.instant + TIMER_RETRY);
         }

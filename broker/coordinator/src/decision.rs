@@ -50,13 +50,13 @@ impl Decision {
 /// Replies that wait for the commit of their own decision's records, or of earlier ones.
 #[derive(Debug, Default)]
 #[must_use = "clients wait for these replies"]
-pub struct Held {
+pub struct PendingReplies {
     replies: Vec<Reply>,
 }
 
-impl Held {
+impl PendingReplies {
     pub(crate) fn new(replies: Vec<Reply>) -> Self {
-        Held { replies }
+        PendingReplies { replies }
     }
 
     /// Whether there are no replies.

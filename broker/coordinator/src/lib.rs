@@ -30,7 +30,7 @@ mod tests;
 pub use administration::{GroupCounts, GroupOffsetsView};
 pub use config::GroupCoordinatorConfig;
 pub use coordinator::{GroupCoordinator, RecordPosition};
-pub use decision::{Decision, Held};
+pub use decision::{Decision, PendingReplies};
 pub use group::GroupState;
 pub use offsets::CommittedOffset;
 pub use record::{ForeignGroupKind, ForeignRecord, GroupRecord, LogRecord};

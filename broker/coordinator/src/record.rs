@@ -17,7 +17,7 @@ const GROUP_METADATA_VALUE_VERSION: i16 = 3;
 #[derive(Clone, Debug, PartialEq)]
 pub enum LogRecord {
     /// A record of a classic group or of a committed offset.
-    Served(GroupRecord),
+    Supported(GroupRecord),
     /// A record of a non-classic group.
     Foreign(ForeignRecord),
 }
@@ -96,7 +96,7 @@ impl LogRecord {
             Some(value) => Some(GroupRecordValue::decode(decoded.key_type(), value)?),
             None => None,
         };
-        Ok(LogRecord::Served(match (decoded, value) {
+        Ok(LogRecord::Supported(match (decoded, value) {
             (GroupRecordKey::GroupMetadata(key), value) => GroupRecord::Group {
                 group_id: key.group,
                 value: match value {

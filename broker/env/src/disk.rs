@@ -8,7 +8,7 @@ use model::TimestampMs;
 
 /// Whether a call failed because the process or the system ran out of file descriptors (`EMFILE`, `ENFILE`). This is not
 /// a disk failure.
-pub fn is_out_of_handles(error: &io::Error) -> bool {
+pub fn is_out_of_file_descriptors(error: &io::Error) -> bool {
     // Linux's numbers; the standard library has no name for them.
     matches!(error.raw_os_error(), Some(23 | 24))
 }

@@ -101,7 +101,7 @@ impl PartitionRegistration {
     }
 
     /// Whether it has a leader that clients can use.
-    pub fn is_served(&self) -> bool {
+    pub fn is_available(&self) -> bool {
         self.leader != NodeId::NONE && !self.is_comparing_logs()
     }
 

@@ -127,14 +127,14 @@ pub struct NodeConfig {
     pub rack: Option<String>,
     /// Whether a consumer is sent to a follower in its rack (KIP-392): `replica.selector.class` is Kafka's
     /// `RackAwareReplicaSelector`.
-    pub consumers_read_in_their_rack: bool,
+    pub has_rack_aware_replica_selector: bool,
     /// `listeners`, with `advertised.listeners`.
     pub listeners: Vec<ListenerConfig>,
     /// `inter.broker.listener.name`.
     pub inter_broker_listener: String,
     /// `ottla.replication.by.inter.broker.listener.only`: whether replica fetches on other listeners are rejected. A
     /// client that poses as a caught-up follower could get records committed that only the leader has.
-    pub replicates_by_own_listener: bool,
+    pub restricts_replica_fetches: bool,
     /// The first of `controller.listener.names`: the listener for requests to controllers.
     pub controller_listener: String,
     /// `log.dirs`: at least one. The first also holds the metadata log.
@@ -180,7 +180,7 @@ pub struct NodeConfig {
     pub retention_check_interval: Duration,
     /// `ottla.log.check.max.bytes.per.second`: the rate at which segments from before the last start are scrubbed; 0
     /// disables scrubbing.
-    pub log_check_bytes_per_second: u64,
+    pub scrub_bytes_per_second: u64,
     /// `ottla.produce.validation`.
     pub produce_validation: storage::ProduceValidation,
     /// The log cleaner's settings; `None` if `log.cleaner.enable` is false.
@@ -234,10 +234,10 @@ impl NodeConfig {
         Self {
             node_id,
             rack: None,
-            consumers_read_in_their_rack: false,
+            has_rack_aware_replica_selector: false,
             listeners: Vec::new(),
             inter_broker_listener: "PLAINTEXT".to_owned(),
-            replicates_by_own_listener: false,
+            restricts_replica_fetches: false,
             controller_listener: "CONTROLLER".to_owned(),
             log_dirs: vec![log_dir],
             static_config: BTreeMap::new(),
@@ -259,7 +259,7 @@ impl NodeConfig {
             connection_idle_max: 10 * minute,
             request_timeout: 30 * second,
             retention_check_interval: 5 * minute,
-            log_check_bytes_per_second: 10 << 20,
+            scrub_bytes_per_second: 10 << 20,
             produce_validation: storage::ProduceValidation::default(),
             cleaner: Some(storage::CleanerConfig::default()),
             cleaner_interval: 15 * second,
@@ -287,7 +287,7 @@ impl NodeConfig {
 
     /// Divides the process's file descriptor limit: logs get up to half and connections the rest, so that clients cannot
     /// starve the logs.
-    pub fn share_out_handles(&mut self, handle_count_max: usize) {
+    pub fn budget_file_descriptors(&mut self, handle_count_max: usize) {
         let shared = handle_count_max.saturating_sub(OTHER_HANDLE_COUNT);
         self.log_file_count_max = self.log_file_count_max.min(shared / 2).max(1);
         self.connection_count_max =

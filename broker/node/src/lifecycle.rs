@@ -35,7 +35,7 @@ use crate::raft::{
 use crate::replicas::Logs;
 use registration::Membership;
 
-pub use observe::{Belief, NodeView, PartitionView};
+pub use observe::{ClusterView, NodeView, PartitionView};
 
 /// Why a node did not start. Each message is one line.
 #[derive(Debug, thiserror::Error)]

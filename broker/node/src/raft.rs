@@ -14,4 +14,4 @@ pub use log::MetadataLogError;
 pub(crate) use log::{
     Leader, METADATA_TOPIC, MetadataLog, OpenMetadataLog, RecordError, Records, read_parts,
 };
-pub use status::{QuorumPlace, QuorumRole};
+pub use status::{QuorumRole, QuorumState};

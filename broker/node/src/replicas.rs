@@ -33,10 +33,10 @@ use throttle::ReplicationThrottle;
 use truncation::Truncations;
 
 pub(crate) use assignment::LeadershipListener;
-pub(crate) use fetch_session::{FetchContext, PartitionAnswer, PartitionFetch, SessionRequest, TopicKey};
-pub(crate) use partition::{Partition, PartitionError, Written};
+pub(crate) use fetch_session::{FetchContext, PartitionFetch, PartitionResult, SessionRequest, TopicKey};
+pub(crate) use partition::{LeaderAppend, Partition, PartitionError};
 pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST};
-pub(crate) use read::{Limits, PartitionRead, read_allowed};
+pub(crate) use read::{FetchParams, PartitionRead, read_allowed};
 
 /// The log manager of a broker, whose logs are owned by partitions.
 pub(crate) type Logs<E> = LogManager<E, Partition<E>>;

@@ -54,7 +54,7 @@ async fn format(env: &Machine, dir: &Path, feature_levels: &[(&str, i16)]) {
         log_dirs: vec![dir.to_owned()],
         metadata_log_dir: dir.to_owned(),
         feature_levels: feature_levels.iter().map(|(name, level)| ((*name).to_owned(), *level)).collect(),
-        controllers: InitialControllers::Alone(ControllerEndpoint {
+        controllers: InitialControllers::Standalone(ControllerEndpoint {
             listener: "CONTROLLER".to_owned(),
             host: "127.0.0.1".to_owned(),
             port: 9093,

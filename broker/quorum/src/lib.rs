@@ -21,7 +21,7 @@ mod voters;
 pub use control::{ControlBatch, ControlRecord};
 pub use election::{ElectionState, ReplicaKey};
 pub use machine::{
-    Action, Boot, Event, Leadership, Persist, Quorum, QuorumConfig, QuorumError, Step, Timeouts,
+    Action, Event, Leadership, Persist, Quorum, QuorumConfig, QuorumError, RecoveredState, Step, Timeouts,
 };
 pub use machine::{QuorumDescription, ReplicaDescription};
 pub use message::{ChangeStage, Fetched, LogEnd, Reply, ReplyContent, Request, RequestId, VoterChange};

@@ -39,10 +39,10 @@ pub struct QuorumConfig {
     /// Its controller listeners; empty on a node that is not a controller and so never votes.
     pub endpoints: Vec<VoterEndpoint>,
     /// `controller.quorum.auto.join.enable`: whether the node adds itself to the voter set.
-    pub joins: bool,
+    pub auto_join: bool,
     /// Placeholder ids for `controller.quorum.bootstrap.servers`, whose real ids are unknown. They are negative so that
     /// they cannot collide with a node id.
-    pub servers: Vec<NodeId>,
+    pub bootstrap_servers: Vec<NodeId>,
     /// Election and fetch timeouts.
     pub timeouts: Timeouts,
     /// When snapshots are due.
@@ -77,7 +77,7 @@ impl Default for Timeouts {
 
 /// The state recovered from disk at startup.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Boot {
+pub struct RecoveredState {
     /// `quorum-state`, if the file exists.
     pub election: Option<ElectionState>,
     /// The voters from the latest snapshot and the `KRaftVoters` records after it, or else from the configuration.
@@ -119,7 +119,7 @@ pub enum QuorumError {
     #[error(
         "the leader's metadata log diverges at offset {0}, below the committed offset {1}: a majority of voters lost data, or this log belongs to another quorum"
     )]
-    CommittedIsLost(Offset, Offset),
+    CommittedDataLost(Offset, Offset),
 }
 
 /// An input to the state machine.
@@ -175,7 +175,7 @@ pub enum Event {
     /// [`Action::InstallSnapshot`] has completed; the snapshot has these voters.
     SnapshotInstalled(SnapshotId, VoterSet),
     /// The given node's port no longer accepts connections: its process has exited.
-    ProcessEnded(NodeId),
+    ProcessExited(NodeId),
     /// A bootstrap server has named the leader of its epoch. Ignored unless that epoch is newer than this node's.
     LeaderFound {
         /// The bootstrap server's epoch.
@@ -184,16 +184,16 @@ pub enum Event {
         leader: NodeId,
     },
     /// The leader could not append for lack of disk space, and should resign.
-    NoRoom,
+    DiskFull,
     /// A request from another node has arrived.
-    Asked {
+    RequestReceived {
         /// The id to use in [`Action::Reply`].
         id: RequestId,
         /// The request.
         request: Request,
     },
     /// A request of [`Action::SendRequest`] has completed.
-    Answered {
+    ResponseReceived {
         /// The node that it was sent to.
         from: NodeId,
         /// The request's id.
@@ -225,7 +225,7 @@ pub enum Action {
         epoch: LeaderEpoch,
     },
     /// Send a request to another node, then report [`Event::ResponseReceived`].
-    Ask {
+    SendRequest {
         /// The destination.
         to: NodeId,
         /// The id to report with the response.
@@ -336,8 +336,8 @@ impl Quorum {
     ///
     /// # Errors
     /// `NoVoters` if there are neither voters nor bootstrap servers.
-    pub fn open(config: QuorumConfig, boot: Boot, now: Instant) -> Result<Quorum, QuorumError> {
-        if boot.voters.current().is_empty() && config.servers.is_empty() {
+    pub fn open(config: QuorumConfig, boot: RecoveredState, now: Instant) -> Result<Quorum, QuorumError> {
+        if boot.voters.current().is_empty() && config.bootstrap_servers.is_empty() {
             return Err(QuorumError::NoVoters);
         }
         let log = LogView::new(boot.log_start, boot.log_epochs, boot.log_end);
@@ -456,19 +456,21 @@ impl Quorum {
                 self.snapshot.installed(id, now);
                 self.finish_fetch(false, now);
             }
-            Event::ProcessEnded(node) => self.on_process_exit(node, now),
+            Event::ProcessExited(node) => self.on_process_exit(node, now),
             Event::LeaderFound { epoch, leader } => {
                 if epoch > self.election.epoch && !matches!(self.role, Role::Idle) {
                     self.adopt(epoch, Some(leader), now, actions);
                 }
             }
-            Event::NoRoom => {
+            Event::DiskFull => {
                 if matches!(self.role, Role::Leader(_)) && self.voters().len() > 1 {
                     self.resign(now, actions);
                 }
             }
-            Event::Asked { id, request } => self.handle_request(id, request, now, actions),
-            Event::Answered { from, id, reply } => self.handle_response(from, id, reply, now, actions)?,
+            Event::RequestReceived { id, request } => self.handle_request(id, request, now, actions),
+            Event::ResponseReceived { from, id, reply } => {
+                self.handle_response(from, id, reply, now, actions)?
+            }
             Event::Tick => {}
             Event::Shutdown => {
                 self.is_stopping = true;
@@ -533,7 +535,7 @@ impl Quorum {
     }
 
     /// Whether every voter that must learn of this node's resignation has acknowledged it.
-    pub fn has_said_goodbye(&self) -> bool {
+    pub fn has_announced_resignation(&self) -> bool {
         !matches!(&self.role, Role::Resigned { successors, .. } if !successors.is_empty())
     }
 

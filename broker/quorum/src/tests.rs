@@ -26,8 +26,8 @@ fn config() -> QuorumConfig {
     QuorumConfig {
         replica: key(),
         endpoints: Vec::new(),
-        joins: false,
-        servers: Vec::new(),
+        auto_join: false,
+        bootstrap_servers: Vec::new(),
         timeouts: Timeouts::default(),
         snapshot: SnapshotPolicy { record_bytes_max: 1000, interval_max: Some(Duration::from_secs(60)) },
     }
@@ -37,8 +37,8 @@ fn dynamic_voters() -> VoterSet {
     VoterSet::from_voters([voter(key())]).unwrap()
 }
 
-fn boot() -> Boot {
-    Boot {
+fn boot() -> RecoveredState {
+    RecoveredState {
         election: None,
         voters: VoterHistory::new(dynamic_voters()),
         voters_are_bootstrap: true,
@@ -142,7 +142,8 @@ fn the_first_batch_is_what_kafka_writes() {
 
     // Later epochs, and static voters, write LeaderChange alone.
     for voters in [dynamic_voters(), VoterSet::from_static([NodeId(1)])] {
-        let boot = Boot { voters: VoterHistory::new(voters), voters_are_bootstrap: false, ..boot() };
+        let boot =
+            RecoveredState { voters: VoterHistory::new(voters), voters_are_bootstrap: false, ..boot() };
         let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
         let (_, actions) = persist(&mut quorum, Event::Start, at(0));
         let Action::Append(batch) = &actions[1] else { panic!("{actions:?}") };
@@ -194,12 +195,13 @@ fn a_new_epoch_exceeds_those_of_the_log_and_of_quorum_state() {
         let election =
             election.map(|(epoch, leader, voted)| ElectionState { epoch: LeaderEpoch(epoch), leader, voted });
         let log_epochs = vec![(LeaderEpoch(last_epoch), Offset(0))];
-        let boot = Boot { election, log_epochs, log_end: Offset(1), ..boot() };
+        let boot = RecoveredState { election, log_epochs, log_end: Offset(1), ..boot() };
         let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
         assert_eq!(persist(&mut quorum, Event::Start, at(0)).0.epoch, LeaderEpoch(expected));
     }
     let last = ElectionState { epoch: LeaderEpoch(i32::MAX), leader: None, voted: None };
-    let mut quorum = Quorum::open(config(), Boot { election: Some(last), ..boot() }, at(0)).unwrap();
+    let mut quorum =
+        Quorum::open(config(), RecoveredState { election: Some(last), ..boot() }, at(0)).unwrap();
     assert_eq!(quorum.step(Event::Start, at(0)).unwrap_err(), QuorumError::EpochExhausted);
 }
 
@@ -207,7 +209,7 @@ fn a_new_epoch_exceeds_those_of_the_log_and_of_quorum_state() {
 fn invalid_voter_sets_are_rejected() {
     let none = VoterHistory::new(VoterSet::from_static([]));
     assert_eq!(
-        Quorum::open(config(), Boot { voters: none, ..boot() }, at(0)).unwrap_err(),
+        Quorum::open(config(), RecoveredState { voters: none, ..boot() }, at(0)).unwrap_err(),
         QuorumError::NoVoters
     );
     let twice = [1, 1].map(|_| Voter::new(key(), vec![]));
@@ -221,7 +223,7 @@ fn invalid_voter_sets_are_rejected() {
 fn a_bootstrap_server_can_name_the_leader_of_a_newer_epoch() {
     let other = ReplicaKey { id: NodeId(2), directory_id: Uuid([2; 16]) };
     let voters = VoterHistory::new(VoterSet::from_voters([voter(key()), voter(other)]).unwrap());
-    let mut quorum = Quorum::open(config(), Boot { voters, ..boot() }, at(0)).unwrap();
+    let mut quorum = Quorum::open(config(), RecoveredState { voters, ..boot() }, at(0)).unwrap();
     act(quorum.step(Event::Start, at(0)).unwrap());
     let found = |epoch| Event::LeaderFound { epoch: LeaderEpoch(epoch), leader: NodeId(7) };
     assert_eq!(act(quorum.step(found(0), at(0)).unwrap()), []);
@@ -237,7 +239,7 @@ fn a_bootstrap_server_can_name_the_leader_of_a_newer_epoch() {
 fn malformed_requests_change_nothing() {
     let other = ReplicaKey { id: NodeId(2), directory_id: Uuid([2; 16]) };
     let voters = VoterHistory::new(VoterSet::from_voters([voter(key()), voter(other)]).unwrap());
-    let mut quorum = Quorum::open(config(), Boot { voters, ..boot() }, at(0)).unwrap();
+    let mut quorum = Quorum::open(config(), RecoveredState { voters, ..boot() }, at(0)).unwrap();
     act(quorum.step(Event::Start, at(0)).unwrap());
     let before = *quorum.election();
     let log_end = LogEnd { epoch: LeaderEpoch(0), offset: Offset(0) };
@@ -258,7 +260,7 @@ fn malformed_requests_change_nothing() {
         Request::BeginEpoch { epoch: LeaderEpoch(1), leader: invalid_id },
         Request::EndEpoch { epoch: LeaderEpoch(1), leader: invalid_id, successors: Vec::new() },
     ] {
-        let event = Event::Asked { id: RequestId(1), request: request.clone() };
+        let event = Event::RequestReceived { id: RequestId(1), request: request.clone() };
         let actions = act(quorum.step(event, at(1)).unwrap());
         let is_rejected =
             matches!(&actions[..], [Action::Reply { reply, .. }] if reply.error == ErrorCode::InvalidRequest);

@@ -215,7 +215,7 @@ impl BatchHeader {
     }
 
     /// A batch without records, in place of one that compaction has removed at this offset.
-    pub fn of_removed(offset: Offset, leader_epoch: LeaderEpoch) -> BatchHeader {
+    pub fn empty_at(offset: Offset, leader_epoch: LeaderEpoch) -> BatchHeader {
         let header = BatchHeader {
             base_offset: offset,
             batch_length: 0,

@@ -111,10 +111,10 @@ fn node_config(
     Ok(NodeConfig {
         node_id,
         rack: entries.text("broker.rack").filter(|rack| !rack.is_empty()),
-        consumers_read_in_their_rack: consumers_read_in_their_rack(entries)?,
+        has_rack_aware_replica_selector: has_rack_aware_replica_selector(entries)?,
         listeners: listeners.own,
         inter_broker_listener: listeners.inter_broker,
-        replicates_by_own_listener: entries.own_boolean(keys::REPLICATION_ONLY)?,
+        restricts_replica_fetches: entries.own_boolean(keys::REPLICATION_ONLY)?,
         controller_listener: listeners.controller,
         log_dirs: log_dirs(entries.properties)?,
         static_config: static_config(entries),
@@ -136,7 +136,7 @@ fn node_config(
         connection_idle_max: entries.millis_or_never("connections.max.idle.ms"),
         request_timeout: entries.millis("request.timeout.ms")?,
         retention_check_interval: entries.millis("log.retention.check.interval.ms")?,
-        log_check_bytes_per_second: log_check_bytes_per_second(entries)?,
+        scrub_bytes_per_second: scrub_bytes_per_second(entries)?,
         produce_validation: produce_validation(entries)?,
         cleaner: entries.boolean("log.cleaner.enable").then(|| storage::CleanerConfig {
             key_bytes_max: u64::try_from(entries.long("log.cleaner.dedupe.buffer.size")).unwrap_or(0),
@@ -173,14 +173,14 @@ fn produce_validation(entries: &Entries<'_>) -> Result<storage::ProduceValidatio
     }
 }
 
-fn log_check_bytes_per_second(entries: &Entries<'_>) -> Result<u64, ConfigError> {
+fn scrub_bytes_per_second(entries: &Entries<'_>) -> Result<u64, ConfigError> {
     let key = keys::LOG_CHECK_BYTES;
     let value = entries.own_text(key);
     value.parse().map_err(|_| entries.error(key, format!("{key} must be a number of bytes, not '{value}'")))
 }
 
 /// `replica.selector.class`; only Kafka's built-in rack-aware selector is supported.
-fn consumers_read_in_their_rack(entries: &Entries<'_>) -> Result<bool, ConfigError> {
+fn has_rack_aware_replica_selector(entries: &Entries<'_>) -> Result<bool, ConfigError> {
     const RACK_AWARE: &str = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
     let key = "replica.selector.class";
     match entries.text(key).as_deref() {

@@ -12,7 +12,7 @@ pub trait Observed: Send + Sync + 'static {
     /// Why the node is unhealthy and should be restarted, if it is.
     fn unhealthy_because(&self) -> Option<String>;
     /// Why the node cannot serve clients now, if it cannot.
-    fn unready_because(&self) -> Option<String>;
+    fn unready_reason(&self) -> Option<String>;
 }
 
 /// Binds the endpoint. An empty host means all interfaces.
@@ -35,7 +35,7 @@ fn respond(method: &Method, path: &str, node: &impl Observed) -> Response {
     match path {
         "/metrics" => metrics(process::metrics::CONTENT_TYPE, node.metrics()),
         "/healthz" => probe(node.unhealthy_because()),
-        "/readyz" => probe(node.unready_because()),
+        "/readyz" => probe(node.unready_reason()),
         _ => text(StatusCode::NOT_FOUND, "not found; the paths are /metrics, /healthz and /readyz\n"),
     }
 }
@@ -61,7 +61,7 @@ mod tests {
             None
         }
 
-        fn unready_because(&self) -> Option<String> {
+        fn unready_reason(&self) -> Option<String> {
             Some("starting".to_owned())
         }
     }

@@ -111,7 +111,7 @@ fn broker_topics(text: &mut Text, view: &NodeView, metrics: &Metrics) {
     let all = metrics.traffic.get();
     let mut topics: BTreeMap<&str, TrafficCounts> = BTreeMap::new();
     for partition in &view.partitions {
-        *topics.entry(&partition.at.topic).or_default() += partition.traffic;
+        *topics.entry(&partition.topic_partition.topic).or_default() += partition.traffic;
     }
     for (name, help, kind) in [
         ("messagesin", "Records received from producers.", Traffic::MessagesIn),
@@ -191,11 +191,11 @@ fn is_under_replicated(view: &PartitionView) -> bool {
 }
 
 fn is_under_min_isr(view: &PartitionView) -> bool {
-    view.is_leader && view.in_sync_count < view.in_sync_count_min
+    view.is_leader && view.in_sync_count < view.min_isr
 }
 
 fn is_at_min_isr(view: &PartitionView) -> bool {
-    view.is_leader && view.in_sync_count == view.in_sync_count_min
+    view.is_leader && view.in_sync_count == view.min_isr
 }
 
 /// MBeans `kafka.cluster:Partition`. Values that only the leader knows are 0 on followers.
@@ -235,7 +235,7 @@ fn per_partition(text: &mut Text, view: &NodeView, families: &[PerPartition<'_>]
     for (name, help, value) in families {
         let mut family = text.gauge(name, help);
         for partition in &view.partitions {
-            family.sample(&partition_labels(&partition.at), value(partition));
+            family.sample(&partition_labels(&partition.topic_partition), value(partition));
         }
     }
 }
@@ -407,7 +407,7 @@ fn exporter(text: &mut Text, view: &NodeView) {
     for (name, help, value) in families {
         let mut family = text.gauge(name, help);
         for partition in view.partitions.iter().filter(|view| view.is_leader) {
-            family.sample(&partition_labels(&partition.at), value(partition));
+            family.sample(&partition_labels(&partition.topic_partition), value(partition));
         }
     }
 }
@@ -422,7 +422,9 @@ fn consumer_lag(text: &mut Text, view: &NodeView) {
         .partitions
         .iter()
         .filter(|view| view.is_leader)
-        .map(|view| ((view.at.topic.as_str(), view.at.partition.0), view.high_watermark.0))
+        .map(|view| {
+            ((view.topic_partition.topic.as_str(), view.topic_partition.partition.0), view.high_watermark.0)
+        })
         .collect();
     let mut family =
         text.gauge("kafka_consumergroup_current_offset", "A group's committed offset for a partition.");
@@ -470,7 +472,7 @@ fn raft(text: &mut Text, view: &NodeView) {
         "Metadata records that could not be applied.",
     )
     .sample(&[], view.unapplied_record_count);
-    let place = &view.place;
+    let place = &view.quorum_state;
     text.gauge(
         "kafka_server_raftmetrics_current_state",
         "Always 1; the label holds this node's state in the quorum.",

@@ -62,10 +62,10 @@ impl<E: Env> Observed for Observer<E> {
         }
     }
 
-    fn unready_because(&self) -> Option<String> {
+    fn unready_reason(&self) -> Option<String> {
         match &*self.state.read() {
             State::Starting => Some("the node is starting".to_owned()),
-            State::Running(node) => node.unready_because(),
+            State::Running(node) => node.unready_reason(),
             State::Stopping(_) => Some("the node is shutting down".to_owned()),
         }
     }

@@ -48,7 +48,7 @@ pub struct Options {
 /// If the node cannot start, fails, or does not shut down cleanly.
 pub fn run(options: Options) -> Result<(), Failure> {
     let mut settings = read_settings(&options)?;
-    settings.node.share_out_handles(raise_open_file_limit());
+    settings.node.budget_file_descriptors(raise_open_file_limit());
     machine::run(options.worker_threads, |env| serve(env, settings, options))
         .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot start threads: {error}")))?
 }

@@ -63,7 +63,7 @@ impl Place {
             log_dirs: vec![place.data()],
             metadata_log_dir: place.data(),
             feature_levels: feature_levels.iter().map(|(name, level)| ((*name).to_owned(), *level)).collect(),
-            controllers: InitialControllers::Alone(ControllerEndpoint {
+            controllers: InitialControllers::Standalone(ControllerEndpoint {
                 listener: "CONTROLLER".to_owned(),
                 host: "127.0.0.1".to_owned(),
                 port: 9093,

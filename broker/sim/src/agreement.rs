@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use image::MetadataImage;
 use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
-use node::Belief;
+use node::ClusterView;
 use parking_lot::Mutex;
 
 use crate::invariants::InvariantChecker;
@@ -50,7 +50,7 @@ impl Agreement {
     }
 
     /// Records a node's view of the cluster, and checks it against all earlier ones.
-    pub(crate) fn record_view(&self, node: NodeId, view: &Belief) {
+    pub(crate) fn record_view(&self, node: NodeId, view: &ClusterView) {
         let mut reports = self.reports.lock();
         let reports = &mut *reports;
         if let (epoch, Some(leader)) = view.quorum_leader {
@@ -60,7 +60,7 @@ impl Agreement {
                 "two leaders: nodes {other} and {leader} lead the quorum in epoch {epoch} (reported by node {node})"
             );
         }
-        for led in &view.led {
+        for led in &view.led_partitions {
             let other = *reports.partition_leaders.entry(*led).or_insert(node);
             let (topic, partition, epoch) = led;
             assert!(
@@ -162,7 +162,7 @@ impl Agreement {
 }
 
 /// Logs the partitions that changed, for debugging a failed seed.
-fn log_changes(before: &MetadataImage, view: &Belief) {
+fn log_changes(before: &MetadataImage, view: &ClusterView) {
     for (topic, index, now) in view.metadata.topics.partitions() {
         let known = before.topic(&topic.name).and_then(|topic| topic.partitions.get(&index));
         if known.is_some_and(|known| known.partition_epoch != now.partition_epoch) {

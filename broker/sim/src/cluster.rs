@@ -142,7 +142,7 @@ impl Cluster {
                 tracing::info!(node = member.id.0, reason, "the node failed; exiting");
                 return;
             }
-            let view = node.belief();
+            let view = node.cluster_view();
             self.agreement.record_view(member.id, &view);
             if member.stop.swap(false, Ordering::Relaxed) {
                 self.checker().partitions.lock().record_graceful_stop(member.id, view.broker_epoch);
@@ -249,7 +249,7 @@ fn format(plan: &Plan, node_id: NodeId) -> Format {
         .into(),
         controllers: match plan.controllers().any(|id| id == node_id) && !plan.has_static_voters {
             true => InitialControllers::Listed(plan.controllers().map(controller).collect()),
-            false => InitialControllers::Elsewhere,
+            false => InitialControllers::External,
         },
         ignore_formatted: false,
     }

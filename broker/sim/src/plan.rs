@@ -246,7 +246,7 @@ impl Plan {
             connection_count_max: 1_000,
             connection_count_per_ip_max: 1_000,
             retention_check_interval: span(500, 5_000),
-            log_check_bytes_per_second: 10 << 20,
+            scrub_bytes_per_second: 10 << 20,
             produce_validation: storage::ProduceValidation::default(),
             cleaner: Some(storage::CleanerConfig::default()),
             cleaner_interval: span(500, 15_000),

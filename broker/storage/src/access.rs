@@ -162,7 +162,7 @@ async fn flush_now<E: Env>(log: &impl LogAccess<E>) -> Result<(), LogError> {
 }
 
 /// Waits until no operation is using the log's files outside the log's lock.
-pub async fn settled<E: Env>(log: &impl LogAccess<E>) {
+pub async fn wait_for_file_io<E: Env>(log: &impl LogAccess<E>) {
     let locks = log.with(|log| log.file_locks());
     drop(locks.io.lock().await);
 }
@@ -172,7 +172,7 @@ pub async fn settled<E: Env>(log: &impl LogAccess<E>) {
 /// read earlier can still be sent.
 pub async fn retire<E: Env>(log: &impl LogAccess<E>) {
     log.with(Log::retire);
-    settled(log).await;
+    wait_for_file_io(log).await;
     log.with(|log| log.close_files());
 }
 
@@ -191,8 +191,11 @@ pub async fn delete_old_segments<E: Env>(
 }
 
 /// How much of the log is dirty; see [`Log::dirtiness`].
-pub async fn dirt<E: Env>(log: &impl LogAccess<E>, now: TimestampMs) -> Result<Option<Dirtiness>, ReadError> {
-    attempt(log, |log, pages| log.dirt(now, pages)).await
+pub async fn dirtiness<E: Env>(
+    log: &impl LogAccess<E>,
+    now: TimestampMs,
+) -> Result<Option<Dirtiness>, ReadError> {
+    attempt(log, |log, pages| log.dirtiness(now, pages)).await
 }
 
 /// Truncates the log to `offset`, unless `is_allowed`, which runs under the lock, returns false. Truncations of one log

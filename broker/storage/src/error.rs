@@ -50,7 +50,7 @@ impl StorageError {
 
     /// Whether the log is unchanged and a retry may succeed: the disk is full, or the process is out of file handles.
     pub fn is_transient(&self) -> bool {
-        self.is_log_usable && (self.is_disk_full() || env::is_out_of_handles(&self.source))
+        self.is_log_usable && (self.is_disk_full() || env::is_out_of_file_descriptors(&self.source))
     }
 
     /// Whether stored bytes could not be read. That is corruption of one file, not a failure of the log directory.

@@ -125,7 +125,7 @@ impl<E: Env> FileCache<E> {
         loop {
             match self.disk.open(path, mode) {
                 Ok(file) => return Ok(Arc::new(file)),
-                Err(error) if env::is_out_of_handles(&error) && self.close_oldest() => {}
+                Err(error) if env::is_out_of_file_descriptors(&error) && self.close_oldest() => {}
                 Err(error) => return Err(StorageError::new("open", path, error)),
             }
         }

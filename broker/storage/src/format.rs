@@ -46,11 +46,11 @@ pub struct Format {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InitialControllers {
     /// This node is the only voter, at this endpoint (`--standalone`).
-    Alone(ControllerEndpoint),
+    Standalone(ControllerEndpoint),
     /// The listed voters (`--initial-controllers`), which are all formatted with the same list.
     Listed(Vec<InitialController>),
     /// No voters are written: `controller.quorum.voters` lists them, or this node joins an existing quorum.
-    Elsewhere,
+    External,
 }
 
 /// One voter of a new quorum.
@@ -174,9 +174,9 @@ impl Format {
         let mut directory_id = Uuid::from_random(|| env.random_u64());
         if *dir == self.metadata_log_dir {
             let controllers = match &self.controllers {
-                InitialControllers::Elsewhere => Vec::new(),
+                InitialControllers::External => Vec::new(),
                 InitialControllers::Listed(controllers) => controllers.clone(),
-                InitialControllers::Alone(endpoint) => {
+                InitialControllers::Standalone(endpoint) => {
                     vec![InitialController {
                         node_id: self.node_id,
                         directory_id,

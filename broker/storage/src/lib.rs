@@ -43,9 +43,9 @@ mod verified_ranges;
 
 pub use aborted_transaction::AbortedTransaction;
 pub use access::{
-    LogAccess, append_as_follower, append_as_leader, append_mirrored, create, delete_old_segments, dirt,
-    flush, flush_all, max_timestamp_offset, offset_for_timestamp, read, read_committed, retire, settled,
-    truncate_fully_and_start_at, truncate_to,
+    LogAccess, append_as_follower, append_as_leader, append_mirrored, create, delete_old_segments, dirtiness,
+    flush, flush_all, max_timestamp_offset, offset_for_timestamp, read, read_committed, retire,
+    truncate_fully_and_start_at, truncate_to, wait_for_file_io,
 };
 pub use bootstrap_file::{read_bootstrap, write_bootstrap};
 pub use checkpoint::OffsetCheckpoint;
@@ -72,10 +72,10 @@ pub use partition_metadata::{read_partition_metadata, write_partition_metadata};
 pub use produced_batch::ProducedBatch;
 pub use producer_state::{PRODUCER_COUNT_MAX, ProducedRange, ProducerEntry, ProducerState, SnapshotError};
 pub use quorum_state_file::{read_quorum_state, write_quorum_state};
-pub use repair::{MendError, Unrecoverable, mend_segment};
+pub use repair::{RepairError, Unrecoverable, repair_segment};
 pub use small_file::FileError;
 pub use snapshot_file::{
     PartialSnapshot, SnapshotHead, SnapshotId, SnapshotReader, SnapshotWriter, list_snapshots,
     remove_snapshots_before,
 };
-pub use verification::{check_segment, verify_again};
+pub use verification::{scrub_segment, verify_again};

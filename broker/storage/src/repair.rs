@@ -28,7 +28,7 @@ const SET_ASIDE_STEP_BYTES: u64 = 64 << 10;
 
 /// Why a corrupt segment was not repaired.
 #[derive(Debug, thiserror::Error)]
-pub enum MendError {
+pub enum RepairError {
     /// The log failed.
     #[error(transparent)]
     Log(#[from] ReadError),
@@ -42,9 +42,9 @@ pub enum MendError {
     },
 }
 
-impl From<StorageError> for MendError {
+impl From<StorageError> for RepairError {
     fn from(error: StorageError) -> Self {
-        MendError::Log(error.into())
+        RepairError::Log(error.into())
     }
 }
 
@@ -67,13 +67,13 @@ enum Strategy {
 /// on. Returns whether the segment was rewritten; one of a log that is being moved or truncated is left alone.
 ///
 /// # Errors
-/// [`MendError`]. The log is as it was, unless it [failed](crate::Log::failure).
-pub async fn mend_segment<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
+/// [`RepairError`]. The log is as it was, unless it [failed](crate::Log::failure).
+pub async fn repair_segment<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
     log: &impl LogAccess<E>,
     at: Offset,
     unrecoverable: Unrecoverable,
     copy: impl Fn(Offset) -> C + Send + Sync,
-) -> Result<bool, MendError> {
+) -> Result<bool, RepairError> {
     let locks = log.with(|log| log.file_locks());
     let _rewriting = locks.rewriting.lock().await;
     let (env, aborted_path) =
@@ -83,7 +83,7 @@ pub async fn mend_segment<E: Env, C: Future<Output = Result<Bytes, String>> + Se
     }
     correct_epochs(log, at).await?;
     let outcome = match rewrite(log, at, Strategy::CopyRest, &copy).await {
-        Err(MendError::NoCopy { .. }) => rewrite(log, at, Strategy::Salvage(unrecoverable), &copy).await?,
+        Err(RepairError::NoCopy { .. }) => rewrite(log, at, Strategy::Salvage(unrecoverable), &copy).await?,
         outcome => outcome?,
     };
     if outcome != Outcome::Interrupted
@@ -139,7 +139,7 @@ async fn rewrite<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
     at: Offset,
     strategy: Strategy,
     copy: &(impl Fn(Offset) -> C + Send + Sync),
-) -> Result<Outcome, MendError> {
+) -> Result<Outcome, RepairError> {
     if !log.with(|log| log.may_repair()) {
         return Ok(Outcome::Interrupted);
     }
@@ -209,11 +209,11 @@ impl<E: Env> Output<'_, E> {
         &mut self,
         (position, offset): (u64, Offset),
         copy: &(impl Fn(Offset) -> C + Send + Sync),
-    ) -> Result<(), MendError> {
+    ) -> Result<(), RepairError> {
         let round = self.round;
         let offsets = offset..round.source.end;
         // First, so that nothing is written in vain while no replica is available.
-        let first = copy(offset).await.map_err(|reason| MendError::NoCopy { offsets, reason })?;
+        let first = copy(offset).await.map_err(|reason| RepairError::NoCopy { offsets, reason })?;
         let mut batches = IntactBatches::new(&round.unverified).await?;
         while batches.position < position
             && let Some((header, body)) = batches.next().await?
@@ -228,7 +228,7 @@ impl<E: Env> Output<'_, E> {
         &mut self,
         unrecoverable: Unrecoverable,
         copy: &(impl Fn(Offset) -> C + Send + Sync),
-    ) -> Result<(), MendError> {
+    ) -> Result<(), RepairError> {
         let round = self.round;
         let (file, epochs) = (&*round.unverified.file, &round.unverified.epochs);
         let read_failed = |error| StorageError::new("read", &round.unverified.path, error);
@@ -248,7 +248,7 @@ impl<E: Env> Output<'_, E> {
             let Piece::Corrupt(corrupt) = piece else { continue };
             let offsets = corrupt.offsets.start.max(round.log_start_offset)..corrupt.offsets.end;
             if !offsets.is_empty() && restore_header(file, &corrupt, epochs).await.is_none() {
-                copy(offsets.start).await.map_err(|reason| MendError::NoCopy { offsets, reason })?;
+                copy(offsets.start).await.map_err(|reason| RepairError::NoCopy { offsets, reason })?;
             }
         }
         let mut pieces = all_pieces();
@@ -265,7 +265,7 @@ impl<E: Env> Output<'_, E> {
                 continue;
             }
             match self.copy_until(corrupt.offsets.end, None, copy).await {
-                Err(MendError::NoCopy { offsets, .. }) if unrecoverable == Unrecoverable::SetAside => {
+                Err(RepairError::NoCopy { offsets, .. }) if unrecoverable == Unrecoverable::SetAside => {
                     self.set_aside(&corrupt, offsets).await?;
                 }
                 copied => copied?,
@@ -281,10 +281,10 @@ impl<E: Env> Output<'_, E> {
         end: Offset,
         mut fetched: Option<Bytes>,
         copy: &(impl Fn(Offset) -> C + Send + Sync),
-    ) -> Result<(), MendError> {
+    ) -> Result<(), RepairError> {
         loop {
             let (before, from) = (self.next, self.next.max(self.round.log_start_offset));
-            let no_copy = |reason: String| MendError::NoCopy { offsets: from..end, reason };
+            let no_copy = |reason: String| RepairError::NoCopy { offsets: from..end, reason };
             let bytes = match fetched.take() {
                 Some(bytes) => bytes,
                 None if from >= end => return Ok(()),
@@ -335,7 +335,7 @@ impl<E: Env> Output<'_, E> {
     }
 
     /// Completes the segment and makes it durable.
-    async fn finish(&mut self) -> Result<(), MendError> {
+    async fn finish(&mut self) -> Result<(), RepairError> {
         let round = self.round;
         let SourceSegment { base, end, .. } = round.source;
         // Recovery takes a hole between segments for the end of the log, unless it is too large for one segment. An empty
@@ -344,7 +344,7 @@ impl<E: Env> Output<'_, E> {
         if self.next < end && i32::try_from(end.0 - 1 - base.0).is_ok() {
             let last = end.plus(-1);
             let epoch = round.unverified.epochs.epoch_of(last).unwrap_or(LeaderEpoch::NONE);
-            self.append(&BatchHeader::of_removed(last, epoch), &[]).await?;
+            self.append(&BatchHeader::empty_at(last, epoch), &[]).await?;
         }
         let aborted = small_file::read(&round.env, &file_path(&round.dir, base, "txnindex")).await?;
         for aborted in entries(base, &aborted.unwrap_or_default()) {

@@ -136,7 +136,7 @@ impl<F: File> Unverified<F> {
 ///
 /// # Errors
 /// [`ReadError::Corrupt`] if a batch is corrupt.
-pub async fn check_segment<E: Env>(
+pub async fn scrub_segment<E: Env>(
     log: &impl LogAccess<E>,
     base: Offset,
     bytes_max: u64,

@@ -293,7 +293,7 @@ impl Harness {
         self.env.sleep(Duration::from_secs(20)).await;
         while ottla_storage::clean(&self.env, &*self.log, &self.cleaner).await.unwrap() {}
         self.check().await;
-        let dirt = ottla_storage::dirt(&*self.log, self.env.wall_clock()).await.unwrap();
+        let dirt = ottla_storage::dirtiness(&*self.log, self.env.wall_clock()).await.unwrap();
         assert!(dirt.is_none_or(|dirt| dirt.ratio == 0.0 && !dirt.is_due), "{dirt:?}");
         let end = self.log.lock().last_stable_offset();
         let clean_end = self.log.lock().checkpoint().first_dirty_offset;

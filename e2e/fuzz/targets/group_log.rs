@@ -31,10 +31,10 @@ fuzz_target!(init: seeds::group_log(), |input: &[u8]| {
         }
         let value = (flags & TOMBSTONE == 0).then_some(value);
         let Ok(record) = LogRecord::decode(key, value) else { continue };
-        if let LogRecord::Served(record) = &record {
+        if let LogRecord::Supported(record) = &record {
             let (key, value) = record.encode().expect("what was read can be written");
             let again = LogRecord::decode(key, value).expect("what was written can be read");
-            assert_eq!(again, LogRecord::Served(record.clone()));
+            assert_eq!(again, LogRecord::Supported(record.clone()));
         }
         let producer_id = if flags & TRANSACTIONAL != 0 { PRODUCER } else { ProducerId::NONE };
         coordinator.apply(&record, RecordPosition { offset, producer_id });

@@ -318,7 +318,10 @@ fn waits_for_rack(context: &Context) -> Result<()> {
     std::fs::write(&rack_file, "")?;
     let _agent = pod.start_agent_until(context, 503)?;
     let (_, reason) = pod.request("GET /startupz")?;
-    ensure!(reason.contains("waiting for the broker's rack, the label example.com/room"), "unexpected reason: {reason}");
+    ensure!(
+        reason.contains("waiting for the broker's rack, the label example.com/room"),
+        "unexpected reason: {reason}"
+    );
     ensure!(!pod.properties().exists() && !pod.data().exists(), "the agent did not wait for the rack");
 
     std::fs::write(&rack_file, "b12")?;

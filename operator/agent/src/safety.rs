@@ -70,7 +70,7 @@ impl SafetyChecks {
         self.watch(port).await;
         let (client, node) = (self.client.clone(), self.node);
         let reason = self.lag.result(async move {
-            match gate::lagging(&client, node).await {
+            match gate::lagging_partition(&client, node).await {
                 Ok(None) => None,
                 Ok(Some(at)) => Some(format!("the replica of {at} is not in sync yet")),
                 Err(error) => {
@@ -127,8 +127,8 @@ impl SafetyChecks {
         let client = self.client.clone();
         let stop = Stop {
             nodes: [self.node].into(),
-            keep_records: true,
-            run: true,
+            includes_brokers: true,
+            are_running: true,
             is_any_ready: true,
             // Whoever deletes the pod has already accepted that.
             allows_unavailable: true,

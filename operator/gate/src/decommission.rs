@@ -14,11 +14,11 @@ const PROPAGATION_DELAY: Duration = Duration::from_secs(2);
 
 /// The proof that a node can be removed: it has no replica, is not the target of a reassignment, and is not a voter.
 #[derive(Debug)]
-pub struct MayLeave {
+pub struct MayRemove {
     node: NodeId,
 }
 
-impl MayLeave {
+impl MayRemove {
     /// The node.
     pub fn node(&self) -> NodeId {
         self.node
@@ -27,11 +27,11 @@ impl MayLeave {
 
 /// The proof that a node is unregistered and has no replicas, so that its volumes can be deleted.
 #[derive(Debug)]
-pub struct Forgotten {
+pub struct Unregistered {
     node: NodeId,
 }
 
-impl Forgotten {
+impl Unregistered {
     /// The removed node.
     pub fn node(&self) -> NodeId {
         self.node
@@ -39,10 +39,10 @@ impl Forgotten {
 }
 
 /// Returns a proof for each of `nodes` that can be removed, and the number of replicas on each of the others.
-pub async fn may_leave<E: Env>(
+pub async fn may_remove<E: Env>(
     client: &Client<E>,
     nodes: &BTreeSet<NodeId>,
-) -> Result<(Vec<MayLeave>, BTreeMap<NodeId, usize>), ClientError> {
+) -> Result<(Vec<MayRemove>, BTreeMap<NodeId, usize>), ClientError> {
     let metadata = client.all_topics().await?;
     let voters = client.describe_quorum().await?.voters;
     let partitions = metadata.topics.values().flat_map(|topic| &topic.partitions);
@@ -54,42 +54,45 @@ pub async fn may_leave<E: Env>(
         replica_counts.entry(voter.id).or_default();
     }
     let free = nodes.iter().filter(|id| !replica_counts.contains_key(id));
-    Ok((free.map(|id| MayLeave { node: *id }).collect(), replica_counts))
+    Ok((free.map(|id| MayRemove { node: *id }).collect(), replica_counts))
 }
 
 /// A node's state in the cluster metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum NodeState {
     /// It is an unfenced broker, or an observer of the quorum that has caught up.
-    Serves,
+    Active,
     /// It is a registered broker that is fenced.
-    Silent,
+    Fenced,
     /// It is not registered.
-    Unknown,
+    Unregistered,
 }
 
 /// Looks up a node's state. A controller-only node has no broker registration, but may be an active observer.
-pub async fn standing<E: Env>(client: &Client<E>, node: NodeId) -> Result<Standing, ClientError> {
+pub async fn node_state<E: Env>(client: &Client<E>, node: NodeId) -> Result<NodeState, ClientError> {
     let brokers = client.describe_cluster().await?.brokers;
     if let Some((_, is_fenced)) = brokers.iter().find(|(broker, _)| broker.id == node) {
-        return Ok(if *is_fenced { Standing::Silent } else { Standing::Serves });
+        return Ok(if *is_fenced { NodeState::Fenced } else { NodeState::Active });
     }
     let quorum = client.describe_quorum().await?;
     let follows = quorum.observers.iter().filter(|observer| observer.id == node).any(is_caught_up(&quorum));
-    Ok(if follows { Standing::Serves } else { Standing::Unknown })
+    Ok(if follows { NodeState::Active } else { NodeState::Unregistered })
 }
 
 /// Unregisters a node, if it is registered. Returns `None` while the node is active, or if it was assigned replicas at
 /// the last moment.
-pub async fn forget<E: Env>(client: &Client<E>, proof: MayLeave) -> Result<Option<Forgotten>, ClientError> {
+pub async fn unregister<E: Env>(
+    client: &Client<E>,
+    proof: MayRemove,
+) -> Result<Option<Unregistered>, ClientError> {
     let node = proof.node;
-    match standing(client, node).await? {
-        Standing::Serves => return Ok(None),
-        Standing::Silent => client.unregister_broker(node).await?,
-        Standing::Unknown => {}
+    match node_state(client, node).await? {
+        NodeState::Active => return Ok(None),
+        NodeState::Fenced => client.unregister_broker(node).await?,
+        NodeState::Unregistered => {}
     }
     // An unregistered broker is assigned no replicas. After this delay, every broker knows of any earlier assignment.
     client.env().sleep(PROPAGATION_DELAY).await;
-    let (free, _) = may_leave(client, &[node].into()).await?;
-    Ok((!free.is_empty()).then_some(Forgotten { node }))
+    let (free, _) = may_remove(client, &[node].into()).await?;
+    Ok((!free.is_empty()).then_some(Unregistered { node }))
 }

@@ -6,7 +6,7 @@ use model::{NodeId, TopicPartition};
 
 /// Finds a partition that has a leader and an out-of-sync replica on `node`. Replicas that a reassignment is still adding
 /// do not count.
-pub async fn lagging<E: Env>(
+pub async fn lagging_partition<E: Env>(
     client: &Client<E>,
     node: NodeId,
 ) -> Result<Option<TopicPartition>, ClientError> {

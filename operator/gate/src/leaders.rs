@@ -5,6 +5,6 @@ use env::Env;
 
 /// Elects the preferred leader of every partition where it is in sync. The other partitions follow with the brokers'
 /// automatic leader rebalancing.
-pub async fn return_leaders<E: Env>(client: &Client<E>) -> Result<(), ClientError> {
+pub async fn elect_preferred_leaders<E: Env>(client: &Client<E>) -> Result<(), ClientError> {
     client.elect_leaders(ElectionType::Preferred, None).await.map(drop)
 }

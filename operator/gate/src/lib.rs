@@ -12,13 +12,16 @@ mod stop;
 mod view;
 mod voters;
 
-pub use decommission::{Forgotten, MayLeave, Standing, forget, may_leave, standing};
-pub use lag::lagging;
-pub use leaders::return_leaders;
-pub use log_dirs::{RELOCATION_RATE, direct_replicas, limit_relocations};
+pub use decommission::{MayRemove, NodeState, Unregistered, may_remove, node_state, unregister};
+pub use lag::lagging_partition;
+pub use leaders::elect_preferred_leaders;
+pub use log_dirs::{RELOCATION_RATE, assign_log_dirs, throttle_relocations};
 pub use reassignment::{
-    Layout, Partition, RATES, cordon, end_moves, layout, limit_copies, replication_factor, start_moves,
-    unlimit_copies, validate_copy_limits,
+    Layout, Partition, THROTTLE_RATES, cordon, finish_reassignments, layout, remove_throttles,
+    replication_factor, set_throttles, start_reassignments, validate_throttles,
 };
-pub use stop::{MayRest, MayStop, Obstacle, Refusal, Stop, may_begin_anew, may_rest, may_stop, unkept};
-pub use voters::{Vote, change_votes};
+pub use stop::{
+    MayShutDown, MayStop, Obstacle, Refusal, Stop, may_shut_down, may_start_empty, may_stop,
+    unavailable_partitions,
+};
+pub use voters::{VoterChange, change_voters};

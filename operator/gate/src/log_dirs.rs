@@ -12,7 +12,7 @@ use crate::reassignment::alter;
 pub const RELOCATION_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 
 /// Assigns replicas to log directories. An existing replica moves to its directory, and a future one is created there.
-pub async fn direct_replicas<E: Env>(
+pub async fn assign_log_dirs<E: Env>(
     client: &Client<E>,
     destinations: &BTreeMap<NodeId, BTreeMap<TopicPartition, String>>,
 ) -> Result<(), ClientError> {
@@ -32,7 +32,10 @@ pub async fn direct_replicas<E: Env>(
 
 /// Throttles each broker's copies between its log directories to `bytes_per_second`, until
 /// [`crate::finish_reassignments`].
-pub async fn limit_relocations<E: Env>(client: &Client<E>, bytes_per_second: u64) -> Result<(), ClientError> {
+pub async fn throttle_relocations<E: Env>(
+    client: &Client<E>,
+    bytes_per_second: u64,
+) -> Result<(), ClientError> {
     let (name, value) = (RELOCATION_RATE.to_owned(), Some(bytes_per_second.to_string()));
     let rate = AlterConfig { name, op: AlterConfigOp::Set, value };
     alter(client, &[(ConfigResource::broker(None), vec![rate])].into()).await

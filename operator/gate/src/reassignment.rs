@@ -15,7 +15,8 @@ use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 use crate::RELOCATION_RATE;
 
 /// The config keys of the leader and follower throttle rates.
-pub const RATES: [&str; 2] = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
+pub const THROTTLE_RATES: [&str; 2] =
+    ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
 const LEADER_THROTTLED_REPLICAS: &str = "leader.replication.throttled.replicas";
 const FOLLOWER_THROTTLED_REPLICAS: &str = "follower.replication.throttled.replicas";
 const CORDONED: &str = "cordoned.log.dirs";
@@ -41,7 +42,7 @@ pub struct Layout {
 
 impl Layout {
     /// Whether a broker's replica fits into one of its log directories, with 10% headroom for indexes and new records.
-    pub fn has_room(&self, at: &TopicPartition, broker: NodeId, path: &str) -> bool {
+    pub fn has_space(&self, at: &TopicPartition, broker: NodeId, path: &str) -> bool {
         let size_bytes = self.sizes.get(&(at.clone(), broker)).copied().unwrap_or_default();
         let usable = self.usable_bytes.get(&(broker, path.to_owned()));
         usable.is_none_or(|usable| size_bytes + size_bytes / 10 <= *usable)
@@ -62,7 +63,7 @@ pub struct Partition {
     /// The size of its leader's log.
     pub bytes: u64,
     /// The bytes left to copy, if it is being reassigned.
-    pub left_bytes: Option<u64>,
+    pub remaining_bytes: Option<u64>,
 }
 
 /// Reads the placement and size of all partitions.
@@ -115,13 +116,13 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
                 in_sync: partition.isr.clone(),
                 leader: partition.leader,
                 bytes,
-                left_bytes: None,
+                remaining_bytes: None,
             };
             if let Some(reassigning) = reassigning.get(&at) {
                 entry.replicas = reassigning.target();
                 entry.origin.retain(|id| !reassigning.adding.contains(id));
                 let missing = reassigning.adding.iter().filter(|id| !partition.isr.contains(id));
-                entry.left_bytes = Some(missing.map(|id| bytes.saturating_sub(size(id))).sum());
+                entry.remaining_bytes = Some(missing.map(|id| bytes.saturating_sub(size(id))).sum());
             }
             layout.partitions.insert(at, entry);
         }
@@ -150,7 +151,7 @@ pub fn replication_factor<'a>(
 
 /// Starts reassigning partitions to the `targets`, each with the preferred leader first. Throttles every broker to
 /// `bytes_per_second`, which also applies to ongoing reassignments.
-pub async fn start_moves<E: Env>(
+pub async fn start_reassignments<E: Env>(
     client: &Client<E>,
     layout: &Layout,
     targets: BTreeMap<TopicPartition, Vec<NodeId>>,
@@ -160,7 +161,7 @@ pub async fn start_moves<E: Env>(
         let Partition { origin, .. } = layout.partitions.get(at)?;
         Some((at, (origin.as_slice(), target.as_slice())))
     });
-    limit_copies(client, &copies.collect(), bytes_per_second).await?;
+    set_throttles(client, &copies.collect(), bytes_per_second).await?;
     if targets.is_empty() {
         return Ok(());
     }
@@ -175,15 +176,15 @@ pub async fn start_moves<E: Env>(
 
 /// Removes the throttles of [`start_reassignments`] and elects the preferred leaders. Call it when all reassignments are
 /// done.
-pub async fn end_moves<E: Env>(client: &Client<E>) -> Result<(), ClientError> {
+pub async fn finish_reassignments<E: Env>(client: &Client<E>) -> Result<(), ClientError> {
     let metadata = client.all_topics().await?;
-    unlimit_copies(client, metadata.topics.keys().map(String::as_str)).await?;
-    crate::return_leaders(client).await
+    remove_throttles(client, metadata.topics.keys().map(String::as_str)).await?;
+    crate::elect_preferred_leaders(client).await
 }
 
 /// Throttles what each broker sends and fetches for new replicas to `bytes_per_second`. `copies` holds the original and
 /// the target replicas of each partition.
-pub async fn limit_copies<E: Env>(
+pub async fn set_throttles<E: Env>(
     client: &Client<E>,
     copies: &BTreeMap<&TopicPartition, (&[NodeId], &[NodeId])>,
     bytes_per_second: u64,
@@ -192,7 +193,7 @@ pub async fn limit_copies<E: Env>(
 }
 
 /// Returns the errors that [`set_throttles`] would meet. Changes nothing.
-pub async fn validate_copy_limits<E: Env>(
+pub async fn validate_throttles<E: Env>(
     client: &Client<E>,
     copies: &BTreeMap<&TopicPartition, (&[NodeId], &[NodeId])>,
     bytes_per_second: u64,
@@ -223,18 +224,18 @@ fn throttle_configs(
         let lists = lists.map(|(name, list)| change(name, AlterConfigOp::Append, list.join(",")));
         (ConfigResource::topic(topic), lists.collect())
     };
-    let rates = RATES.map(|name| change(name, AlterConfigOp::Set, bytes_per_second.to_string()));
+    let rates = THROTTLE_RATES.map(|name| change(name, AlterConfigOp::Set, bytes_per_second.to_string()));
     replicas.into_iter().map(of_topic).chain([(ConfigResource::broker(None), rates.into())]).collect()
 }
 
 /// Removes the throttles of all brokers and of `topics`. Returns whether there were any.
-pub async fn unlimit_copies<E: Env>(
+pub async fn remove_throttles<E: Env>(
     client: &Client<E>,
     topics: impl Iterator<Item = &str>,
 ) -> Result<bool, ClientError> {
     let resources: Vec<ConfigResource> =
         topics.map(ConfigResource::topic).chain([ConfigResource::broker(None)]).collect();
-    let keys: Vec<String> = RATES
+    let keys: Vec<String> = THROTTLE_RATES
         .into_iter()
         .chain([LEADER_THROTTLED_REPLICAS, FOLLOWER_THROTTLED_REPLICAS, RELOCATION_RATE])
         .map(str::to_owned)

@@ -15,9 +15,9 @@ pub struct Stop {
     /// The nodes, which stop at the same time.
     pub nodes: BTreeSet<NodeId>,
     /// Whether any of them is a broker. Controllers have no partitions, and do not serve requests for topic metadata.
-    pub keep_records: bool,
+    pub includes_brokers: bool,
     /// Whether their processes are running. If not, stopping them is always safe.
-    pub run: bool,
+    pub are_running: bool,
     /// Whether any node of the cluster is ready, as far as the caller knows.
     pub is_any_ready: bool,
     /// Whether partitions that have no more replicas than `min.insync.replicas` may become unavailable.
@@ -62,7 +62,7 @@ pub enum Obstacle {
     },
     /// A partition has no more replicas than `min.insync.replicas`, so it is unavailable whenever one of its brokers
     /// stops.
-    Unkept {
+    NoSpareReplica {
         /// The first such partition.
         at: TopicPartition,
         /// Its replication factor.
@@ -71,7 +71,7 @@ pub enum Obstacle {
         count: usize,
     },
     /// A partition has out-of-sync replicas, which may be the only ones available when the cluster starts again.
-    Behind {
+    OutOfSync {
         /// The partition.
         at: TopicPartition,
         /// The replicas that are not in sync.
@@ -98,7 +98,7 @@ impl fmt::Display for Obstacle {
                 )?;
                 wait_for(f, "broker", missing)
             }
-            Obstacle::Unkept { at, replicas, count } => {
+            Obstacle::NoSpareReplica { at, replicas, count } => {
                 write!(f, "partition {at} has {replicas} replica(s), no more than min.insync.replicas")?;
                 if *count > 1 {
                     write!(f, ", as do {} other partition(s)", count - 1)?;
@@ -108,7 +108,7 @@ impl fmt::Display for Obstacle {
                      briefly unavailable",
                 )
             }
-            Obstacle::Behind { at, missing } => {
+            Obstacle::OutOfSync { at, missing } => {
                 write!(f, "not all replicas of partition {at} are in sync")?;
                 wait_for(f, "broker", missing)
             }
@@ -146,7 +146,7 @@ impl fmt::Display for Refusal {
 /// If no node is ready and none can be reached, the cluster is already down, and any node may stop.
 pub async fn may_stop<E: Env>(client: Option<&Client<E>>, stop: &Stop) -> Result<MayStop, Refusal> {
     let proof = MayStop { nodes: stop.nodes.clone() };
-    if !stop.run {
+    if !stop.are_running {
         return Ok(proof);
     }
     let unknown = || ClientError::NotAvailable("no broker is ready".to_owned());
@@ -166,31 +166,31 @@ pub async fn may_stop<E: Env>(client: Option<&Client<E>>, stop: &Stop) -> Result
 
 /// The proof that the whole cluster may be shut down.
 #[derive(Debug)]
-pub struct MayRest(());
+pub struct MayShutDown(());
 
 /// Checks whether all replicas on `nodes`, the brokers that are still running, are in sync, so that none has to catch up
 /// when the cluster starts again. The check is skipped without a `client`, or with `allows_unavailable`.
-pub async fn may_rest<E: Env>(
+pub async fn may_shut_down<E: Env>(
     client: Option<&Client<E>>,
     nodes: &BTreeSet<NodeId>,
     allows_unavailable: bool,
-) -> Result<MayRest, Refusal> {
+) -> Result<MayShutDown, Refusal> {
     if let Some(client) = client.filter(|_| !allows_unavailable) {
         let partitions = view::partitions(client, nodes).await.map_err(Refusal::Unknown)?;
         for partition in partitions {
             let missing = partition.replicas.difference(&partition.in_sync);
             let missing: BTreeSet<NodeId> = missing.filter(|id| nodes.contains(id)).copied().collect();
             if !missing.is_empty() {
-                return Err(Refusal::Obstacle(Obstacle::Behind { at: partition.at, missing }));
+                return Err(Refusal::Obstacle(Obstacle::OutOfSync { at: partition.at, missing }));
             }
         }
     }
-    Ok(MayRest(()))
+    Ok(MayShutDown(()))
 }
 
 /// Checks whether a node that lost its volume may start with an empty one: each of its partitions must have another
 /// leader, and the quorum must have a majority without it.
-pub async fn may_begin_anew<E: Env>(client: &Client<E>, node: NodeId) -> Result<(), Refusal> {
+pub async fn may_start_empty<E: Env>(client: &Client<E>, node: NodeId) -> Result<(), Refusal> {
     let metadata = client.all_topics().await.map_err(Refusal::Unknown)?;
     for (name, topic) in &metadata.topics {
         let hosted = topic.partitions.iter().filter(|partition| partition.replicas.contains(&node));
@@ -198,13 +198,13 @@ pub async fn may_begin_anew<E: Env>(client: &Client<E>, node: NodeId) -> Result<
             hosted.into_iter().find(|partition| [node, NodeId::NONE].contains(&partition.leader))
         {
             let at = TopicPartition::new(name.clone(), lost.index);
-            return Err(Refusal::Obstacle(Obstacle::Behind { at, missing: BTreeSet::new() }));
+            return Err(Refusal::Obstacle(Obstacle::OutOfSync { at, missing: BTreeSet::new() }));
         }
     }
     let stop = Stop {
         nodes: [node].into(),
-        keep_records: false,
-        run: true,
+        includes_brokers: false,
+        are_running: true,
         is_any_ready: true,
         allows_unavailable: true,
     };
@@ -213,7 +213,7 @@ pub async fn may_begin_anew<E: Env>(client: &Client<E>, node: NodeId) -> Result<
 
 /// The partitions that are unwritable whenever one of `nodes` is down, because they have no more replicas than
 /// `min.insync.replicas`.
-pub async fn unkept<E: Env>(
+pub async fn unavailable_partitions<E: Env>(
     client: &Client<E>,
     nodes: &BTreeSet<NodeId>,
 ) -> Result<Vec<TopicPartition>, ClientError> {
@@ -275,7 +275,7 @@ impl View {
             }
         }
         let first = without_spare.first().filter(|_| !stop.allows_unavailable)?;
-        Some(Obstacle::Unkept {
+        Some(Obstacle::NoSpareReplica {
             at: first.at.clone(),
             replicas: first.replicas.len(),
             count: without_spare.len(),

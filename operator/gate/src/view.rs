@@ -43,7 +43,7 @@ pub(crate) struct View {
 impl View {
     /// Reads the partitions of the nodes in `stop`, and the quorum.
     pub(crate) async fn read<E: Env>(client: &Client<E>, stop: &Stop) -> Result<View, ClientError> {
-        let partitions = match stop.keep_records {
+        let partitions = match stop.includes_brokers {
             true => partitions(client, &stop.nodes).await?,
             false => Vec::new(),
         };

@@ -11,21 +11,21 @@ use crate::view::is_caught_up;
 
 /// The outcome of one step towards the desired set of voters.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Vote {
+pub enum VoterChange {
     /// A controller was added to the quorum.
-    Given(NodeId),
+    Added(NodeId),
     /// A controller was removed from the quorum.
-    Taken(NodeId),
+    Removed(NodeId),
     /// These controllers have to catch up first.
     WaitsFor(BTreeSet<NodeId>),
 }
 
-impl fmt::Display for Vote {
+impl fmt::Display for VoterChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Vote::Given(id) => write!(f, "controller {id} was added to the quorum"),
-            Vote::Taken(id) => write!(f, "controller {id} was removed from the quorum"),
-            Vote::WaitsFor(ids) => {
+            VoterChange::Added(id) => write!(f, "controller {id} was added to the quorum"),
+            VoterChange::Removed(id) => write!(f, "controller {id} was removed from the quorum"),
+            VoterChange::WaitsFor(ids) => {
                 let ids = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
                 write!(f, "waiting for controller {ids} to catch up before changing the quorum's voters")
             }
@@ -39,22 +39,22 @@ impl fmt::Display for Vote {
 /// One voter changes at a time. Additions come first, and start only when all new controllers have caught up, because a
 /// quorum of two is less available than a quorum of one. A voter is removed only if a majority of the others has caught
 /// up.
-pub async fn change_votes<E: Env>(
+pub async fn change_voters<E: Env>(
     client: &Client<E>,
     desired: &BTreeMap<NodeId, ControllerListener>,
-) -> Result<Option<Vote>, ClientError> {
+) -> Result<Option<VoterChange>, ClientError> {
     let quorum = client.describe_quorum().await?;
     Ok(Some(match step(&quorum, &desired.keys().copied().collect()) {
         None => return Ok(None),
         Some(Step::Add(QuorumReplica { id, directory_id, .. })) => {
             client.add_voter(*id, *directory_id, &[desired[id].clone()]).await?;
-            Vote::Given(*id)
+            VoterChange::Added(*id)
         }
         Some(Step::Remove(QuorumReplica { id, directory_id, .. })) => {
             client.remove_voter(*id, *directory_id).await?;
-            Vote::Taken(*id)
+            VoterChange::Removed(*id)
         }
-        Some(Step::Wait(ids)) => Vote::WaitsFor(ids),
+        Some(Step::Wait(ids)) => VoterChange::WaitsFor(ids),
     }))
 }
 

@@ -110,7 +110,7 @@ impl Harness {
     /// The newest metadata that a node knows to be committed.
     pub fn metadata(&self) -> Arc<MetadataImage> {
         let mut newest = self.metadata.lock();
-        for view in self.nodes.lock().values().map(Node::belief) {
+        for view in self.nodes.lock().values().map(Node::cluster_view) {
             if view.metadata_end > newest.0 {
                 *newest = (view.metadata_end, view.metadata);
             }

@@ -125,7 +125,7 @@ fn check_min_isr(harness: &Harness, id: NodeId) {
 
 /// Invariant: a node or its volume is removed only if the node has no replicas and is not a voter.
 fn check_unused(harness: &Harness, id: NodeId, call: &Call) {
-    let role = harness.nodes.lock().get(&id).map(|node| node.view().place.role);
+    let role = harness.nodes.lock().get(&id).map(|node| node.view().quorum_state.role);
     assert!(
         !matches!(role, Some(QuorumRole::Leader | QuorumRole::Follower)),
         "in use: {call}, and node {id} is a voter"

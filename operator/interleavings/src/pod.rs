@@ -120,7 +120,7 @@ impl Pod {
                 feature_levels: levels.map(|(name, level)| (name.to_owned(), level)).into(),
                 controllers: match is_voter {
                     true => InitialControllers::Listed(voters.clone()),
-                    false => InitialControllers::Elsewhere,
+                    false => InitialControllers::External,
                 },
                 ignore_formatted: false,
             };
@@ -162,8 +162,9 @@ impl Pod {
             if let Some(reason) = self.harness.nodes.lock()[&id].failed().now_or_never() {
                 return reason;
             }
-            let is_node_ready = self.harness.nodes.lock()[&id].unready_because().is_none();
-            has_caught_up = has_caught_up || (is_node_ready && gate::lagging(client, id).await == Ok(None));
+            let is_node_ready = self.harness.nodes.lock()[&id].unready_reason().is_none();
+            has_caught_up =
+                has_caught_up || (is_node_ready && gate::lagging_partition(client, id).await == Ok(None));
             // A pod becomes unready after two consecutive failures.
             let had_passed = std::mem::replace(&mut has_passed, is_node_ready && has_caught_up);
             if is_ready != (has_passed || had_passed) {
@@ -175,8 +176,13 @@ impl Pod {
 
     async fn pre_stop(&self, client: &Client<SimEnv>) {
         let nodes = [self.config.node_id].into();
-        let stop =
-            gate::Stop { nodes, keep_records: true, run: true, is_any_ready: true, allows_unavailable: true };
+        let stop = gate::Stop {
+            nodes,
+            includes_brokers: true,
+            are_running: true,
+            is_any_ready: true,
+            allows_unavailable: true,
+        };
         while self.is_broker
             && matches!(gate::may_stop(Some(client), &stop).await, Err(gate::Refusal::Obstacle(_)))
         {

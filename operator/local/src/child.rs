@@ -81,7 +81,7 @@ impl ChildProcess {
             Ok(status) => status.to_string(),
             Err(error) => format!("failed to wait for the process: {error}"),
         };
-        UpError::BrokerEnded { status, log: self.log.clone(), last_lines: last_lines(&self.log) }
+        UpError::BrokerExited { status, log: self.log.clone(), last_lines: last_lines(&self.log) }
     }
 
     /// Sends SIGTERM, and SIGKILL after [`STOP_TIMEOUT`] or as soon as `force` completes. Returns false if the process

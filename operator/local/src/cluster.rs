@@ -148,7 +148,7 @@ impl LocalCluster {
 
     /// If the broker exited because it rejected a key of `spec.config`, reports the error at that key in the manifest.
     pub(crate) fn locate_config_error(&self, node: &Node, exit: UpError) -> UpError {
-        let UpError::BrokerEnded { last_lines, .. } = &exit else { return exit };
+        let UpError::BrokerExited { last_lines, .. } = &exit else { return exit };
         let properties = std::fs::read_to_string(&node.properties).unwrap_or_default();
         let rejected = last_lines.last().and_then(|line| rejected_key(line, &properties));
         match rejected {

@@ -14,7 +14,7 @@ pub enum UpError {
     File(Vec<FileError>),
     /// The broker's process exited by itself.
     #[error("the broker exited: {status}")]
-    BrokerEnded {
+    BrokerExited {
         /// Its exit status.
         status: String,
         /// Its log file.

@@ -38,7 +38,7 @@ impl Signals {
 
     /// Waits for a signal that arrives at least a second from now. A terminal, a shell and a supervisor may each forward
     /// the same request, which must count only once.
-    pub async fn next_wish(&mut self, env: &Machine) {
+    pub async fn next_distinct(&mut self, env: &Machine) {
         const DEBOUNCE: Duration = Duration::from_secs(1);
         let last = env.now();
         loop {

@@ -9,7 +9,7 @@ use api::FileError;
 use client::{AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, CreateTopic, NewPartitions};
 use env::machine::Machine;
 use model::{ErrorCode, NodeId, TopicPartition};
-use plan::balance::{self, Moves, Placed};
+use plan::balance::{self, Moves, PlacedPartition};
 use plan::topics::{self, Change, refused_by_kafka};
 
 use crate::UpError;
@@ -227,7 +227,7 @@ async fn resize(
     let layout = gate::layout(client).await?;
     let placed = layout.partitions.into_iter().map(|(at, gate::Partition { replicas, bytes, .. })| {
         let replication_factor = resizes.get(&at.topic).copied().unwrap_or(replicas.len());
-        (at, Placed { replicas, replication_factor, bytes })
+        (at, PlacedPartition { replicas, replication_factor, bytes })
     });
     let Moves { targets, .. } = balance::resize(&placed.collect(), &layout.brokers).map_err(|too_few| {
         UpError::Timeout(format!(

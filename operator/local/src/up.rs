@@ -31,7 +31,7 @@ pub struct UpOptions {
     /// Use any free ports instead of those derived from the manifest.
     pub free_ports: bool,
     /// How long it may take until everything is ready.
-    pub ready_limit: Duration,
+    pub ready_timeout: Duration,
     /// Also emit the logs of the brokers and workers.
     pub verbose: bool,
 }
@@ -157,7 +157,7 @@ pub async fn up(
     let mut brokers: Vec<ChildProcess> =
         nodes.iter().map(|(cluster, node)| cluster.start(node)).collect::<Result<_, _>>()?;
     let ready_nodes = nodes.iter().zip(&brokers).map(|((_, node), broker)| node.ready(broker)).collect();
-    let times = Times { called, started: env.now(), limit: options.ready_limit };
+    let times = Times { called, started: env.now(), limit: options.ready_timeout };
     let supervise = async {
         let mut reconciling =
             std::pin::pin!(reconcile(&env, &clusters, &mut data_dirs, &links, times, ready_nodes, emit));
@@ -197,7 +197,7 @@ pub async fn up(
         if outcome.is_ok() {
             emit(Event::Stopping);
         }
-        let force = signals.next_wish(&env).shared();
+        let force = signals.next_distinct(&env).shared();
         // The workers stop first, because they store their progress in the target.
         let workers = workers.into_iter().map(|worker| worker.process).collect();
         for (kind, processes) in [("workers", workers), ("brokers", brokers)] {

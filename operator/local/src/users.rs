@@ -145,7 +145,7 @@ pub(crate) fn secret(data_dir: &Path, id: &str) -> Result<Option<Secret>, UpErro
 
 /// What a plan has done, one line each.
 fn notes(is_new: bool, plan: &Plan) -> Vec<String> {
-    let mut notes = match (&plan.news, is_new) {
+    let mut notes = match (&plan.event, is_new) {
         (Some(news), _) => vec![news.note.clone()],
         (None, true) => return vec!["created".to_owned()],
         (None, false) => Vec::new(),

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use model::{NodeId, PartitionIndex, TopicPartition};
-use ottla_plan::balance::{Placed, balance};
+use ottla_plan::balance::{PlacedPartition, balance};
 
 const BROKERS: i32 = 100;
 const PARTITIONS: i32 = 50_000;
@@ -16,13 +16,13 @@ fn main() {
     let brokers = |ids: std::ops::Range<i32>| -> BTreeMap<NodeId, Option<String>> {
         ids.map(|id| (NodeId(id), Some(format!("rack-{}", id % RACKS)))).collect()
     };
-    let mut partitions: BTreeMap<TopicPartition, Placed> = (0..PARTITIONS)
+    let mut partitions: BTreeMap<TopicPartition, PlacedPartition> = (0..PARTITIONS)
         .map(|index| {
             let replicas = (0..3).map(|place| NodeId((index + place * (1 + index / BROKERS % 7)) % BROKERS));
             // Sizes from 1 kB to 1 GB, most of them small.
             let bytes =
                 1_000 * 10_u64.pow((index as u32).wrapping_mul(2_654_435_761) >> 16 & 7).min(1_000_000);
-            let placed = Placed { replicas: replicas.collect(), replication_factor: 3, bytes };
+            let placed = PlacedPartition { replicas: replicas.collect(), replication_factor: 3, bytes };
             (TopicPartition::new("orders", PartitionIndex(index)), placed)
         })
         .collect();

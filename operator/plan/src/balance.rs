@@ -26,7 +26,7 @@ pub const TOLERANCE_PERCENT: u64 = 10;
 
 /// A partition's current assignment, desired replication factor and size.
 #[derive(Clone, Debug)]
-pub struct Placed {
+pub struct PlacedPartition {
     /// Its replicas, the preferred leader first.
     pub replicas: Vec<NodeId>,
     /// The desired replication factor.
@@ -39,7 +39,7 @@ pub struct Placed {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TooFewBrokers {
     /// The partition.
-    pub at: TopicPartition,
+    pub partition: TopicPartition,
     /// The desired replication factor.
     pub replication_factor: usize,
     /// The number of remaining brokers.
@@ -52,7 +52,7 @@ pub struct Moves {
     /// The target replicas of each reassigned partition, the preferred leader first.
     pub targets: BTreeMap<TopicPartition, Vec<NodeId>>,
     /// The log directories of new replicas, set by [`Self::choose_log_dirs`].
-    pub arrivals: Destinations,
+    pub new_replica_dirs: Destinations,
     /// The target log directories of existing replicas that move within their broker.
     pub relocations: Destinations,
     /// The total number of bytes to copy.
@@ -61,7 +61,7 @@ pub struct Moves {
 
 /// Balances `partitions` over `brokers`, which maps each broker to its rack. Replicas on other brokers are moved off.
 pub fn balance(
-    partitions: &BTreeMap<TopicPartition, Placed>,
+    partitions: &BTreeMap<TopicPartition, PlacedPartition>,
     brokers: &BTreeMap<NodeId, Option<String>>,
 ) -> Result<Moves, TooFewBrokers> {
     let ids: Vec<NodeId> = brokers.keys().copied().collect();
@@ -77,11 +77,11 @@ pub fn balance(
 
 /// Adds or removes replicas until each partition has its replication factor. Partitions that have it already do not move.
 pub fn resize(
-    partitions: &BTreeMap<TopicPartition, Placed>,
+    partitions: &BTreeMap<TopicPartition, PlacedPartition>,
     brokers: &BTreeMap<NodeId, Option<String>>,
 ) -> Result<Moves, TooFewBrokers> {
     let ids: Vec<NodeId> = brokers.keys().copied().collect();
-    let needs_resize = |placed: &Placed| placed.replicas.len() != placed.replication_factor;
+    let needs_resize = |placed: &PlacedPartition| placed.replicas.len() != placed.replication_factor;
     check_replication_factors(partitions, ids.len(), needs_resize)?;
     let mut draft = Draft::new(partitions.values(), &ids, brokers);
     draft.resize();
@@ -89,15 +89,15 @@ pub fn resize(
 }
 
 fn check_replication_factors(
-    partitions: &BTreeMap<TopicPartition, Placed>,
+    partitions: &BTreeMap<TopicPartition, PlacedPartition>,
     brokers: usize,
-    is_included: impl Fn(&Placed) -> bool,
+    is_included: impl Fn(&PlacedPartition) -> bool,
 ) -> Result<(), TooFewBrokers> {
-    let is_impossible = |placed: &Placed| placed.replication_factor > brokers && is_included(placed);
+    let is_impossible = |placed: &PlacedPartition| placed.replication_factor > brokers && is_included(placed);
     match partitions.iter().find(|(_, placed)| is_impossible(placed)) {
         None => Ok(()),
-        Some((at, Placed { replication_factor, .. })) => {
-            Err(TooFewBrokers { at: at.clone(), replication_factor: *replication_factor, brokers })
+        Some((at, PlacedPartition { replication_factor, .. })) => {
+            Err(TooFewBrokers { partition: at.clone(), replication_factor: *replication_factor, brokers })
         }
     }
 }
@@ -141,7 +141,7 @@ impl Broker {
 
 impl Draft {
     fn new<'a>(
-        placed: impl Iterator<Item = &'a Placed>,
+        placed: impl Iterator<Item = &'a PlacedPartition>,
         ids: &[NodeId],
         racks: &BTreeMap<NodeId, Option<String>>,
     ) -> Draft {
@@ -153,7 +153,7 @@ impl Draft {
         let broker = |broker| Broker { rack: rack(broker), bytes: 0, replicas: BTreeSet::new() };
         let mut draft = Draft { partitions: Vec::new(), brokers: (0..ids.len()).map(broker).collect() };
         for (partition, placed) in placed.enumerate() {
-            let Placed { replication_factor, bytes, .. } = *placed;
+            let PlacedPartition { replication_factor, bytes, .. } = *placed;
             draft.partitions.push(Partition { replicas: Vec::new(), replication_factor, bytes });
             let remaining = placed.replicas.iter().filter_map(|id| ids.binary_search(id).ok());
             remaining.for_each(|broker| draft.add(partition, broker));
@@ -164,9 +164,9 @@ impl Draft {
     /// The reassignments that turn `partitions` into this draft, limited to those that `is_included` accepts.
     fn moves(
         &self,
-        partitions: &BTreeMap<TopicPartition, Placed>,
+        partitions: &BTreeMap<TopicPartition, PlacedPartition>,
         ids: &[NodeId],
-        is_included: impl Fn(&Placed) -> bool,
+        is_included: impl Fn(&PlacedPartition) -> bool,
     ) -> Moves {
         let mut moves = Moves::default();
         let drafted = partitions.iter().zip(&self.partitions);

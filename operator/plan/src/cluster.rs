@@ -41,28 +41,29 @@ use crate::{Kind, ObjectId, Objects, Reason};
 use conflicts::Conflicts;
 use k8s_openapi::api::apps::v1::StatefulSet;
 
-pub use approval::some_names;
-pub use batches::{PartitionState, batch_bytes, no_room, reassignment_batch, relocation_batch};
+pub use approval::summarize_partitions;
+pub use batches::{PartitionState, batch_bytes, no_disk_space, reassignment_batch, relocation_batch};
 pub use certificates::{Certificates, Issued, Step};
 pub use configuration::{BrokerConfigs, ConfigChange};
 pub use features::FeatureChange;
-pub use identity::{Identity, renewed};
+pub use identity::{Identity, nodes_with_new_volumes};
 pub use listeners::{CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling};
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
 pub use ownership::{Owner, owner};
-pub use pods::{Broker, are_all_ready, brokers, guarded_addresses, ready_brokers};
+pub use pods::{Broker, are_all_ready, brokers, internal_addresses, ready_brokers};
 pub(crate) use pods::{PodState, state as pod_state};
-pub use preview::{asked_about, preview, question};
+pub use preview::{preview, preview_annotation, preview_request};
 pub use racks::nodes_of_rackless_pods;
 pub use restarts::{Restart, RestartReason, may_restart};
-pub use roll::{together, turn};
+pub use roll::{restart_candidates, restart_group};
 pub use scale::{
-    Retired, Shrink, are_enough_left, balanced_brokers, controllers, ends, given_up, is_moving, lost_rack,
-    may_have_to_move, moves, rebalances, retired, running_brokers, shrinks,
+    Retired, Shrink, balanced_brokers, controllers, has_enough_brokers, is_reassigning, lost_rack,
+    may_need_reassignment, moves, rebalances, release_claims, retired, running_brokers, shrinks,
+    stopped_sets,
 };
-pub use stateful_set::ends_pods;
+pub use stateful_set::scales_down;
 
-pub use status::{is_whole, status, unreadable};
+pub use status::{status, unreadable, were_all_nodes_ready};
 
 /// The observed state of a cluster.
 #[derive(Clone, Debug)]
@@ -71,8 +72,8 @@ pub struct Facts {
     pub cluster: KafkaCluster,
     /// Nodes that were removed from the spec. They keep running until they have no replicas and are not voters.
     pub leaving: BTreeSet<i32>,
-    /// Nodes of [`renewed`] whose data exists on other nodes, so that they may start with an empty volume.
-    pub beginning_anew: BTreeSet<i32>,
+    /// Nodes of [`nodes_with_new_volumes`] whose data exists on other nodes, so that they may start with an empty volume.
+    pub starting_empty: BTreeSet<i32>,
     /// The resource's UID.
     pub uid: String,
     /// The resource's `metadata.generation`.
@@ -90,7 +91,7 @@ pub struct Facts {
     /// The labels of the Kubernetes nodes in [`nodes_of_rackless_pods`], if they could be read.
     pub node_labels: BTreeMap<String, BTreeMap<String, String>>,
     /// A random cluster ID, used if the cluster is new.
-    pub drawn_cluster_id: String,
+    pub new_cluster_id: String,
     /// The node certificates. No pods are created without them.
     pub certificates: Option<Certificates>,
     /// The configuration that a broker reports; `None` if no broker is reachable.
@@ -119,7 +120,7 @@ pub struct Inputs {
     pub operator_image: String,
     pub upgrades_clusters: bool,
     pub image_pull_secrets: Vec<String>,
-    pub drawn_cluster_id: String,
+    pub new_cluster_id: String,
     pub replication_factors: BTreeMap<String, usize>,
     pub now: String,
 }
@@ -136,12 +137,12 @@ impl Facts {
             operator_image: inputs.operator_image,
             upgrades_clusters: inputs.upgrades_clusters,
             image_pull_secrets: inputs.image_pull_secrets,
-            drawn_cluster_id: inputs.drawn_cluster_id,
+            new_cluster_id: inputs.new_cluster_id,
             replication_factors: inputs.replication_factors,
             now: inputs.now,
             objects,
             leaving: BTreeSet::new(),
-            beginning_anew: BTreeSet::new(),
+            starting_empty: BTreeSet::new(),
             node_labels: BTreeMap::new(),
             certificates: None,
             configs: None,
@@ -159,7 +160,7 @@ impl Facts {
 pub struct Progress {
     /// The problems that came up, beside those of the plan.
     pub problems: Vec<Problem>,
-    /// Partitions that are unavailable while one of their brokers restarts, as [`some_names`] lists them.
+    /// Partitions that are unavailable while one of their brokers restarts, as [`summarize_partitions`] lists them.
     pub unavailable: Vec<String>,
     /// The partition reassignments that are not complete.
     pub moves: Option<MovesStatus>,
@@ -248,7 +249,7 @@ impl Problem {
     }
 
     /// A transient problem.
-    pub fn passing(reason: Reason, message: impl Into<String>) -> Self {
+    pub fn transient(reason: Reason, message: impl Into<String>) -> Self {
         Self { is_stalled: false, ..Self::stalled(reason, message) }
     }
 
@@ -302,7 +303,7 @@ pub struct Plan {
     /// Whether scale-down, partition reassignment and feature updates are allowed now.
     pub may_scale: bool,
     /// Whether voters may be added to or removed from the quorum now.
-    pub may_change_votes: bool,
+    pub may_change_voters: bool,
     /// The changes that wait for approval, a maintenance window or the end of a pause. Restarts wait with them.
     pub held: Option<Held>,
     /// The problems, most important first.
@@ -368,7 +369,7 @@ fn plan_all(facts: &Facts) -> Plan {
     if !waiting.is_empty() {
         let keys = waiting.join(", ");
         let message = format!("cannot change {keys} in spec.config: no broker is reachable; retrying");
-        plan.problems.push(Problem::passing(Reason::BrokerUnreachable, message).of(Concern::Configuration));
+        plan.problems.push(Problem::transient(Reason::BrokerUnreachable, message).of(Concern::Configuration));
     }
     let (too_old, missing_files) = (security::running_image_too_old(facts), security::missing_files(facts));
     let can_start_pods = too_old.is_none() && missing_files.is_none();
@@ -378,7 +379,8 @@ fn plan_all(facts: &Facts) -> Plan {
     plan.may_scale = approval::hold(facts).is_none();
     // A controller that is not a voter reduces the quorum's fault tolerance, so only a pause defers adding it. But if
     // other controllers are being removed, all voter changes wait together: stopping halfway could leave two voters.
-    plan.may_change_votes = plan.may_scale || !(facts.cluster.spec.paused || scale::loses_controllers(facts));
+    plan.may_change_voters =
+        plan.may_scale || !(facts.cluster.spec.paused || scale::loses_controllers(facts));
     let planned = objects(facts, identity.as_ref(), &conflicts);
     let wanted: BTreeSet<ObjectId> = planned.iter().map(Object::id).collect();
     // Pod templates and the Services in front of them change together: if any part must wait, no existing object changes.

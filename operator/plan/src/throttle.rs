@@ -25,7 +25,7 @@ pub struct Transfer {
     /// The size of the leader's log.
     pub bytes: u64,
     /// The total lag of those replicas; `None` until the reassignment has started.
-    pub left_bytes: Option<u64>,
+    pub remaining_bytes: Option<u64>,
 }
 
 /// A cluster's running and pending transfers.
@@ -53,7 +53,7 @@ impl Default for Throttle {
 impl Throttle {
     /// Measures the load and adjusts the rate. `others_lag` means that unthrottled replicas are out of sync.
     pub fn adapt(&mut self, now: Instant, transfers: &Transfers, others_lag: bool) {
-        let running = transfers.iter().filter(|(_, transfer)| transfer.left_bytes.is_some());
+        let running = transfers.iter().filter(|(_, transfer)| transfer.remaining_bytes.is_some());
         self.throttled.extend(running.clone().map(|(at, _)| at.clone()));
         if let Some((then, sizes)) = &self.measured {
             let elapsed = now.saturating_since(*then);
@@ -70,7 +70,7 @@ impl Throttle {
     }
 
     /// Whether the throttle applies to a partition's lagging replicas. It does until the last reassignment has finished.
-    pub fn holds_for(&self, at: &TopicPartition) -> bool {
+    pub fn applies_to(&self, at: &TopicPartition) -> bool {
         self.throttled.contains(at)
     }
 
@@ -83,7 +83,7 @@ impl Throttle {
     pub fn seconds_left(&self, limit: u64, transfers: &Transfers) -> u64 {
         let left = transfers.values().map(|transfer| {
             let per_replica = |left: u64| left / transfer.to.len().max(1) as u64;
-            (transfer, transfer.left_bytes.map_or(transfer.bytes, per_replica))
+            (transfer, transfer.remaining_bytes.map_or(transfer.bytes, per_replica))
         });
         busiest_broker_bytes(left).div_ceil(self.share(limit))
     }
@@ -118,10 +118,13 @@ mod tests {
         Instant::from_origin(Duration::from_secs(second))
     }
 
-    fn one(to: &[i32], bytes: u64, left_bytes: Option<u64>) -> Transfers {
+    fn one(to: &[i32], bytes: u64, remaining_bytes: Option<u64>) -> Transfers {
         let to = to.iter().copied().map(NodeId).collect();
-        [(TopicPartition::new("t", PartitionIndex(0)), Transfer { from: NodeId(0), to, bytes, left_bytes })]
-            .into()
+        [(
+            TopicPartition::new("t", PartitionIndex(0)),
+            Transfer { from: NodeId(0), to, bytes, remaining_bytes },
+        )]
+        .into()
     }
 
     #[test]
@@ -138,7 +141,8 @@ mod tests {
 
     #[test]
     fn a_leader_needs_twice_as_long_for_two_copies() {
-        let left = |to, left_bytes| Throttle::default().seconds_left(LIMIT, &one(to, 8_000, left_bytes));
+        let left =
+            |to, remaining_bytes| Throttle::default().seconds_left(LIMIT, &one(to, 8_000, remaining_bytes));
         assert_eq!([left(&[1], None), left(&[1, 2], None), left(&[1, 2], Some(1_600))], [10, 20, 2]);
     }
 

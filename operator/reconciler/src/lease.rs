@@ -125,7 +125,7 @@ impl<E: Env> Lease<E> {
     }
 
     /// Renews the lease until that fails, and returns the reason.
-    pub(crate) async fn keep(&self) -> anyhow::Error {
+    pub(crate) async fn renew_until_lost(&self) -> anyhow::Error {
         let env = &self.context.env;
         let mut renewed = env.now();
         loop {

@@ -96,7 +96,7 @@ impl NodeSpec {
     }
 
     /// The default `min.insync.replicas`: 2 with three or more brokers, otherwise 1.
-    pub fn in_sync_count_min(&self) -> u32 {
+    pub fn default_min_isr(&self) -> u32 {
         self.broker_count.clamp(1, 3).saturating_sub(1).max(1)
     }
 

@@ -161,7 +161,7 @@ fn mutual_tls_entries(listener: &str, files: &CertificateFiles) -> impl Iterator
 /// also gets shorter timeouts, to detect a failed node sooner.
 fn recommended(spec: &NodeSpec) -> BTreeMap<&'static str, String> {
     let replicas = spec.broker_count.clamp(1, 3);
-    let in_sync = spec.in_sync_count_min();
+    let in_sync = spec.default_min_isr();
     let multi_broker = [
         ("default.replication.factor", replicas),
         ("min.insync.replicas", in_sync),

@@ -60,7 +60,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
         copies.filter_map(|(tp, replicas)| Some((tp, (sources.get(tp)?.as_slice(), replicas.as_slice()))));
     let copies: BTreeMap<_, _> = copies.collect();
     if let Some(rate) = args.throttle.filter(|_| !copies.is_empty()) {
-        problems.extend(gate::validate_copy_limits(client, &copies, rate).await.into_iter().map(|error| {
+        problems.extend(gate::validate_throttles(client, &copies, rate).await.into_iter().map(|error| {
             let failure = Failure::from(error);
             Failure { message: format!("--throttle cannot be set: {}", failure.message), ..failure }
         }));
@@ -78,9 +78,9 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
     before.warn_of_fenced_brokers(&reassigned);
     let started = async {
         if let Some(rate) = args.throttle {
-            gate::limit_copies(client, &copies, rate).await?;
+            gate::set_throttles(client, &copies, rate).await?;
             if !relocated.is_empty() {
-                gate::limit_relocations(client, rate).await?;
+                gate::throttle_relocations(client, rate).await?;
             }
             note(&format!("throttled to {rate} bytes per second per broker"));
         }
@@ -162,7 +162,7 @@ async fn start(
     relocated: &LogDirs,
 ) -> Result<(), Failure> {
     // Set the log directories first, so that a new replica is created in the right one and is not copied twice.
-    gate::direct_replicas(client, relocated).await?;
+    gate::assign_log_dirs(client, relocated).await?;
     let targets = reassigned.iter().map(|(tp, replicas)| (tp.clone(), Some(replicas.clone()))).collect();
     let errors: Vec<_> =
         precheck::errors(client.alter_partition_reassignments(&targets, true).await).collect();

@@ -70,7 +70,7 @@ impl QuorumArgs {
         let voters: Vec<Voter> = self.initial_controllers.into_iter().flat_map(|voters| voters.0).collect();
         if !self.standalone && voters.is_empty() {
             if self.no_initial_controllers || config.has_static_voters() || roles == Roles::Broker {
-                return Ok(InitialControllers::Elsewhere);
+                return Ok(InitialControllers::External);
             }
             return usage(
                 "specify the initial voters: --standalone for this node alone, --initial-controllers for several nodes, or \
@@ -94,7 +94,11 @@ impl QuorumArgs {
             // As in Kafka: a wildcard address cannot be connected to.
             let host =
                 if at.host.is_empty() || at.host == "0.0.0.0" { "localhost".to_owned() } else { at.host };
-            return Ok(InitialControllers::Alone(ControllerEndpoint { listener: name, host, port: at.port }));
+            return Ok(InitialControllers::Standalone(ControllerEndpoint {
+                listener: name,
+                host,
+                port: at.port,
+            }));
         }
         let mut ids = std::collections::BTreeSet::new();
         if let Some(twice) = voters.iter().find(|voter| !ids.insert(voter.node_id)) {

@@ -142,7 +142,7 @@ impl ConfigKey {
     }
 
     /// Whether it has an effect here. The other keys are accepted only for compatibility with Kafka.
-    pub fn has_meaning(&self) -> bool {
+    pub fn has_effect(&self) -> bool {
         !self.doc.is_empty()
     }
 

@@ -102,7 +102,7 @@ fn the_tables_are_consistent() {
             assert!(*factor >= 1);
             assert!(broker.kind == key.kind || *factor > 1, "{synonym} has the type of {}", key.name);
         }
-        assert!(key.internal || key.has_meaning(), "{} has no description", key.name);
+        assert!(key.internal || key.has_effect(), "{} has no description", key.name);
     }
     for key in broker_keys().chain(topic_keys()).chain(group_keys()).chain(client_metrics_keys()) {
         assert_eq!(

@@ -6,7 +6,7 @@ use super::*;
 
 impl World {
     /// Runs everything that is due, and returns the number of decisions.
-    fn run_due(&mut self, elections: &mut Upkeep) -> usize {
+    fn run_due(&mut self, elections: &mut PeriodicElections) -> usize {
         let mut count = 0;
         while elections.is_due(self.now) {
             let decision = elections.decide(&self.context());
@@ -24,7 +24,7 @@ fn leadership_returns_to_the_first_replica_by_itself() {
         world.start_broker(2, 1);
         world.file.insert("auto.leader.rebalance.enable".into(), is_enabled.to_string());
         world.create(vec![on("a", &[2, 1])], false);
-        let mut elections = Upkeep::at_leadership(&world.context());
+        let mut elections = PeriodicElections::at_leadership(&world.context());
         world.fence(2);
         world.heartbeat(&world.heartbeat_request(2));
         world.catch_up("a", &[1, 2]);
@@ -44,7 +44,7 @@ fn many_leaders_return_a_thousand_at_a_time() {
     world.fence(2);
     world.heartbeat(&world.heartbeat_request(2));
     world.catch_up("a", &[1, 2]);
-    let mut elections = Upkeep::at_leadership(&world.context());
+    let mut elections = PeriodicElections::at_leadership(&world.context());
     world.advance(300_000);
     // Broker 2 is the preferred leader of 1500, which takes two decisions; the third is the unclean election check.
     assert_eq!(world.run_due(&mut elections), 3);
@@ -60,7 +60,7 @@ fn a_partition_without_a_leader_gets_one_once_unclean_elections_are_allowed() {
     world.fence(1);
     world.heartbeat(&world.heartbeat_request(1));
     world.fence(2);
-    let mut elections = Upkeep::at_leadership(&world.context());
+    let mut elections = PeriodicElections::at_leadership(&world.context());
     assert_eq!(world.state("a").4, -1, "broker 1 may lack records");
     assert_eq!(world.set_config(2, "a", "unclean.leader.election.enable", "true"), ErrorCode::None);
     world.advance(300_000);

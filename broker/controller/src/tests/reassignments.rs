@@ -117,7 +117,7 @@ impl World {
     pub(super) fn fence(&mut self, id: i32) {
         let request = BrokerHeartbeatRequest { want_fence: true, ..self.heartbeat_request(id) };
         assert!(self.heartbeat(&request).is_fenced);
-        self.heartbeats.process_ended(NodeId(id), BrokerEpoch(request.broker_epoch));
+        self.heartbeats.process_exited(NodeId(id), BrokerEpoch(request.broker_epoch));
     }
 }
 

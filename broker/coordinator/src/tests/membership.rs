@@ -521,7 +521,7 @@ fn a_decision_that_could_not_be_appended_leaves_no_trace() {
     let token = harness.next_token();
     let decision = harness.decide(token, "client", 5, &request);
     assert_eq!(decision.records().len(), 1);
-    harness.coordinator.refused(decision, harness.now);
+    harness.coordinator.abort(decision, harness.now);
     assert_eq!(harness.state("g"), Some(GroupState::CompletingRebalance));
     let response = request.append_failed(5, ErrorCode::NotEnoughReplicas);
     assert!(
@@ -540,7 +540,7 @@ fn a_timer_is_retried_after_a_failed_append() {
     harness.now.instant = deadline;
     let decision = harness.coordinator.on_timer(harness.now).unwrap();
     assert_eq!(decision.records().len(), 1, "the group is empty now");
-    harness.coordinator.refused(decision, harness.now);
+    harness.coordinator.abort(decision, harness.now);
     assert!(harness.coordinator.on_timer(harness.now).is_none());
     assert_eq!(harness.state("g"), Some(GroupState::Stable));
     harness.advance_ms(500);

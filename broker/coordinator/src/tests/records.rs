@@ -33,7 +33,7 @@ fn kafkas_records_are_read_and_written_back_byte_for_byte() {
         (KAFKA_GROUP_KEY, Some(KAFKA_STABLE_GROUP)),
         (KAFKA_GROUP_KEY, None),
     ] {
-        let LogRecord::Served(record) = decode(key, value) else { panic!("a record of ours") };
+        let LogRecord::Supported(record) = decode(key, value) else { panic!("a record of ours") };
         assert_eq!(record.encode().unwrap(), (hex(key), value.map(hex)));
     }
 }
@@ -56,13 +56,13 @@ fn kafkas_group_is_taken_over() {
     let restarted = harness.join(Join::new("sg1x").instance("i1"));
     assert_eq!((restarted.generation_id, restarted.skip_assignment), (1, true));
     // Other than its member ids and time, what we write is what Kafka wrote.
-    let LogRecord::Served(GroupRecord::Group { value: Some(kafka), .. }) =
+    let LogRecord::Supported(GroupRecord::Group { value: Some(kafka), .. }) =
         decode(KAFKA_GROUP_KEY, Some(KAFKA_STABLE_GROUP))
     else {
         panic!("a group")
     };
     let (key, value) = harness.log.last().unwrap().clone();
-    let LogRecord::Served(GroupRecord::Group { value: Some(ours), .. }) =
+    let LogRecord::Supported(GroupRecord::Group { value: Some(ours), .. }) =
         LogRecord::decode(key, value).unwrap()
     else {
         panic!("a group")
@@ -127,7 +127,7 @@ fn flipped_bits_never_load_an_inconsistent_group() {
 
 #[test]
 fn an_inconsistent_group_record_is_repaired() {
-    let LogRecord::Served(GroupRecord::Group { group_id, value: Some(mut value) }) =
+    let LogRecord::Supported(GroupRecord::Group { group_id, value: Some(mut value) }) =
         decode(KAFKA_GROUP_KEY, Some(KAFKA_STABLE_GROUP))
     else {
         panic!("a group")
@@ -136,7 +136,7 @@ fn an_inconsistent_group_record_is_repaired() {
     value.leader = Some("nobody".to_owned());
     value.protocol = None;
     let mut harness = Harness::new();
-    let record = LogRecord::Served(GroupRecord::Group { group_id, value: Some(value) });
+    let record = LogRecord::Supported(GroupRecord::Group { group_id, value: Some(value) });
     harness.coordinator.apply(&record, RecordPosition { offset: Offset(0), producer_id: ProducerId::NONE });
     let (_, group) = harness.coordinator.group("sg1x").unwrap();
     group.check();
@@ -200,7 +200,7 @@ fn groups_of_other_kinds_are_left_alone() {
 fn transactional_offsets_wait_for_their_marker() {
     let commit = |offset: i64| {
         let key = OffsetCommitKey { group: "g".to_owned(), topic: "t".to_owned(), partition: 0 };
-        LogRecord::Served(GroupRecord::Offset {
+        LogRecord::Supported(GroupRecord::Offset {
             key,
             value: Some(OffsetCommitValue { offset, ..Default::default() }),
         })

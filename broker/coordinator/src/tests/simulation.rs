@@ -69,7 +69,7 @@ struct World {
     harness: Harness,
     /// How much of the log survives the loss of the coordinator.
     committed: usize,
-    pending: VecDeque<Held>,
+    pending: VecDeque<PendingReplies>,
     clients: Vec<Client>,
     /// Numbers the assignments, so that each is unique.
     attempts: u64,
@@ -243,7 +243,7 @@ impl World {
         self.clients[index].phase = Phase::Awaiting(token, kind);
         let decision = self.harness.decide(token, "client", version, &request);
         if !decision.records().is_empty() && !self.is_fault_free && self.random.one_in(10) {
-            self.harness.coordinator.refused(decision, self.harness.now);
+            self.harness.coordinator.abort(decision, self.harness.now);
             let response = request.append_failed(version, ErrorCode::NotEnoughReplicas);
             self.deliver(Reply { token, response });
             return;
@@ -290,7 +290,7 @@ impl World {
             self.harness.set_clock(deadline.max(self.harness.now.instant));
             while let Some(decision) = self.harness.coordinator.on_timer(self.harness.now) {
                 if !decision.records().is_empty() && !self.is_fault_free && self.random.one_in(4) {
-                    self.harness.coordinator.refused(decision, self.harness.now);
+                    self.harness.coordinator.abort(decision, self.harness.now);
                 } else {
                     self.accept(decision);
                 }

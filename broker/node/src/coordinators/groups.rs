@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use coordinator::{
     Decision, GroupCoordinator, GroupCoordinatorConfig, GroupCounts, GroupOffsetsView, GroupRequest,
-    GroupResponse, Held, LogRecord, Now, RecordPosition, Reply, RequestContext, RequestToken, TopicInfo,
-    TopicLookup,
+    GroupResponse, LogRecord, Now, PendingReplies, RecordPosition, Reply, RequestContext, RequestToken,
+    TopicInfo, TopicLookup,
 };
 use env::Env;
 use image::MetadataImage;
@@ -141,7 +141,7 @@ impl StateMachine for GroupCoordinator {
 
     type Config = Arc<GroupCoordinatorConfig>;
     type Decision = Decision;
-    type Held = Held;
+    type Held = PendingReplies;
     type Response = GroupResponse;
 
     fn empty(config: &Self::Config) -> Self {
@@ -173,15 +173,18 @@ impl StateMachine for GroupCoordinator {
         decision.records().iter().map(|record| record.encode()).collect()
     }
 
-    fn on_appended(&mut self, decision: Decision, first_offset: Offset) -> Option<Held> {
+    fn on_appended(&mut self, decision: Decision, first_offset: Offset) -> Option<PendingReplies> {
         Some(self.accept(decision, first_offset)).filter(|held| !held.is_empty())
     }
 
     fn on_append_failed(&mut self, decision: Decision, now: Now) {
-        self.refused(decision, now);
+        self.abort(decision, now);
     }
 
-    fn responses(held: Held, committed: Result<(), ErrorCode>) -> Vec<(RequestToken, GroupResponse)> {
+    fn responses(
+        held: PendingReplies,
+        committed: Result<(), ErrorCode>,
+    ) -> Vec<(RequestToken, GroupResponse)> {
         by_token(match committed {
             Ok(()) => held.release(),
             Err(_) => held.fail(ErrorCode::NotCoordinator),

@@ -254,7 +254,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             self.logs.flush(partition, end.offset).await.map_err(|error| error.code())?;
         }
         let env = &self.node.env;
-        partition.committed(env, end.epoch, end.offset, env.now() + COMMIT_TIMEOUT).await
+        partition.wait_for_commit(env, end.epoch, end.offset, env.now() + COMMIT_TIMEOUT).await
     }
 
     fn respond(&self, responses: Vec<(RequestToken, S::Response)>) {

@@ -239,7 +239,7 @@ impl<E: Env> Call<E> {
     ) -> Option<(i16, Option<String>)> {
         match self.peer.listener.role {
             ListenerRole::Broker => {
-                controller::answer_of_broker(self.node().config.node_id, resource_type, name, key)
+                controller::local_alter_config_result(self.node().config.node_id, resource_type, name, key)
             }
             ListenerRole::Controller => None,
         }

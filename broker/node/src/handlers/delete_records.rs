@@ -81,7 +81,7 @@ async fn end<E: Env>(
     let is_alive = |node: NodeId| {
         replicas.metadata.image().cluster.brokers.get(&node).is_some_and(|other| !other.fenced)
     };
-    match partition.deleted(&replicas.node.env, start, deadline, is_alive).await {
+    match partition.wait_for_low_watermark(&replicas.node.env, start, deadline, is_alive).await {
         Ok(low_watermark) => (low_watermark.0, ErrorCode::None),
         Err(error) => (start.0, error),
     }

@@ -20,8 +20,8 @@ use crate::metrics::Traffic;
 use crate::network::EncodedResponse;
 use crate::network::dispatch::{self, Outcome, RequestContext};
 use crate::replicas::{
-    FetchContext, Limits, PartitionAnswer, PartitionFetch, PartitionRead, ReplicaManager, SessionRequest,
-    TopicKey, read_allowed,
+    FetchContext, FetchParams, PartitionFetch, PartitionRead, PartitionResult, ReplicaManager,
+    SessionRequest, TopicKey, read_allowed,
 };
 
 /// The first version that names topics by id.
@@ -58,7 +58,7 @@ async fn fetch<E: Env>(
     let failure = |error: ErrorCode| FetchResponse { error_code: error.code(), ..FetchResponse::default() };
     let config = &replicas.node.config;
     let may_replicate =
-        !config.replicates_by_own_listener || peer.listener.name == config.inter_broker_listener;
+        !config.restricts_replica_fetches || peer.listener.name == config.inter_broker_listener;
     if follower.is_some() && !may_replicate {
         tracing::warn!(peer = %peer.address, replica_id, "rejected a replica fetch on a client listener");
         return reply.encode(failure(ErrorCode::ClusterAuthorizationFailed), &[]);
@@ -71,15 +71,15 @@ async fn fetch<E: Env>(
         .min(replicas.node.config.fetch_bytes_max)
         .min(quota.map_or(i32::MAX, |bytes| bytes.max(1.0) as i32));
     let may_choose = follower.is_none() && head.api_version >= REPLICA_CHOICE_VERSION;
-    let limits = Limits {
+    let limits = FetchParams {
         bytes_max: bytes_max.max(0) as u64,
         bytes_min: i64::from(request.min_bytes.min(bytes_max)),
         wait_max: Duration::from_millis(request.max_wait_ms.max(0) as u64),
         reads_committed: request.isolation_level == READ_COMMITTED,
         follower,
         reads_followers: may_choose,
-        nearer_brokers: match may_choose {
-            true => nearer_brokers(replicas, &request.rack_id, &peer.listener.name),
+        preferred_brokers: match may_choose {
+            true => preferred_brokers(replicas, &request.rack_id, &peer.listener.name),
             false => Vec::new(),
         },
     };
@@ -123,9 +123,9 @@ fn denials(
 }
 
 /// The brokers in the client's rack, if it should read from one of them instead of this broker.
-fn nearer_brokers<E: Env>(replicas: &ReplicaManager<E>, rack: &str, listener: &str) -> Vec<NodeId> {
+fn preferred_brokers<E: Env>(replicas: &ReplicaManager<E>, rack: &str, listener: &str) -> Vec<NodeId> {
     let is_in_rack = |other: &Option<String>| other.as_deref() == Some(rack);
-    if !replicas.node.config.consumers_read_in_their_rack
+    if !replicas.node.config.has_rack_aware_replica_selector
         || rack.is_empty()
         || is_in_rack(&replicas.node.config.rack)
     {
@@ -202,7 +202,7 @@ fn respond<E: Env>(
         let out = if follower.is_some() { Traffic::ReplicationBytesOut } else { Traffic::BytesOut };
         replicas.count(partition, out, read.size_bytes);
         if let (Some(follower), Some(partition), 1..) = (follower, partition, read.size_bytes) {
-            replicas.leader_throttle.copied(partition, follower, read.size_bytes);
+            replicas.leader_throttle.record(partition, follower, read.size_bytes);
         }
         let data = partition_data(fetch.partition, &read, files.len() as u32);
         files.push(read.parts);
@@ -247,8 +247,8 @@ fn partition_data<E: Env>(partition_index: i32, read: &PartitionRead<E>, file_id
 }
 
 impl<E: Env> PartitionRead<E> {
-    fn for_session(&self) -> PartitionAnswer {
-        PartitionAnswer {
+    fn for_session(&self) -> PartitionResult {
+        PartitionResult {
             error: self.error,
             high_watermark: self.high_watermark,
             log_start_offset: self.log_start_offset,

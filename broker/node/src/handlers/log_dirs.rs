@@ -43,14 +43,14 @@ pub(crate) async fn describe<E: Env>(
             let log = DescribeLogDirsPartition { partition_index, partition_size, offset_lag, is_future_key };
             described[dir].entry(topic.clone()).or_default().insert(partition_index, log);
         };
-        let wanted = log_dirs.wanted.lock().get(&partition.key()).copied();
+        let wanted = log_dirs.requested_dirs.lock().get(&partition.key()).copied();
         partition.with(|log| {
             let home = log_dirs.of(log).index;
             // The current log has no lag; only a future log has.
             add(home, log.size_bytes(), 0, false);
             if let Some(wanted) = wanted.filter(|wanted| *wanted != home) {
                 // A queued move has copied nothing yet.
-                let future = log.future().filter(|_| log_dirs.naming(log).any(|dir| dir == wanted));
+                let future = log.future().filter(|_| log_dirs.checkpoint_dirs(log).any(|dir| dir == wanted));
                 let (size_bytes, end) = future
                     .map_or((0, log.log_start_offset()), |future| (future.size_bytes, future.end_offset));
                 add(wanted, size_bytes, (log.log_end_offset().0 - end.0).max(0), true);
@@ -154,7 +154,7 @@ fn set_target_dir<E: Env>(
     let known = image.topic(topic).filter(|topic| topic.partitions.contains_key(&PartitionIndex(index)));
     let Some(topic) = known else { return ErrorCode::UnknownTopicOrPartition };
     if logs.dirs.all.len() > 1 {
-        logs.dirs.wanted.lock().insert((topic.id, index), dir.index);
+        logs.dirs.requested_dirs.lock().insert((topic.id, index), dir.index);
         logs.dirs.move_due.notify_one();
     }
     match logs.table.by_id(topic.id, index) {

@@ -164,7 +164,7 @@ async fn finish<E: Env>(
     if *is_flush_due {
         replicas.logs.flush(partition, *end).await.map_err(|error| error.code())?;
     }
-    match partition.committed(&replicas.node.env, *epoch, *end, deadline).await {
+    match partition.wait_for_commit(&replicas.node.env, *epoch, *end, deadline).await {
         // Nothing was written, and the high watermark has reached the log end.
         Err(ErrorCode::NotEnoughReplicasAfterAppend) if data.records.is_none() => {}
         committed => committed?,

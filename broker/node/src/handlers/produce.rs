@@ -21,7 +21,7 @@ use super::Call;
 use super::reply::Reply;
 use crate::metrics::Traffic;
 use crate::network::dispatch::{self, Outcome};
-use crate::replicas::{Partition, PartitionError, ReplicaManager, TopicKey, Written};
+use crate::replicas::{LeaderAppend, Partition, PartitionError, ReplicaManager, TopicKey};
 
 /// The client id with which Kafka's own admin code may write to the coordinators' topics.
 const ADMIN_CLIENT_ID: &str = "__admin_client";
@@ -44,7 +44,7 @@ enum Appended<E: Env> {
     /// The response is known.
     Done(PartitionProduceResponse),
     /// Appended; the response waits for a flush or for followers.
-    ToCommit(Arc<Partition<E>>, Written, PartitionProduceResponse),
+    ToCommit(Arc<Partition<E>>, LeaderAppend, PartitionProduceResponse),
     /// Parts of the log must be fetched before the append.
     ToAppend(Arc<Partition<E>>, ProducedBatch, i32),
     /// The records are too large to be checked at once.
@@ -185,7 +185,7 @@ fn appended<E: Env>(
     partition: Arc<Partition<E>>,
     batch: &ProducedBatch,
     index: i32,
-    written: Written,
+    written: LeaderAppend,
     policy: AckPolicy,
 ) -> Appended<E> {
     let info = written.info;
@@ -258,7 +258,7 @@ async fn finish<E: Env>(
 async fn commit<E: Env>(
     replicas: &ReplicaManager<E>,
     partition: &Arc<Partition<E>>,
-    written: Written,
+    written: LeaderAppend,
     policy: AckPolicy,
 ) -> Result<(), ErrorCode> {
     let end = written.info.last_offset.plus(1);
@@ -266,7 +266,7 @@ async fn commit<E: Env>(
         replicas.logs.flush(partition, end).await.map_err(|error| error.code())?;
     }
     match policy.needs_all && written.awaits_followers {
-        true => partition.committed(&replicas.node.env, written.epoch, end, policy.deadline).await,
+        true => partition.wait_for_commit(&replicas.node.env, written.epoch, end, policy.deadline).await,
         false => Ok(()),
     }
 }

@@ -11,13 +11,13 @@ use storage::LogAccess;
 use super::Node;
 use crate::coordinators::Groups;
 use crate::metrics::{Metrics, TrafficCounts};
-use crate::raft::QuorumPlace;
+use crate::raft::QuorumState;
 
 /// The state of one replica on this node.
 #[derive(Clone, Debug)]
 pub struct PartitionView {
     /// The topic and partition.
-    pub at: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Whether this node leads it.
     pub is_leader: bool,
     /// Its size in bytes.
@@ -39,7 +39,7 @@ pub struct PartitionView {
     /// The size of the ISR.
     pub in_sync_count: usize,
     /// The topic's `min.insync.replicas`, capped at the number of replicas.
-    pub in_sync_count_min: usize,
+    pub min_isr: usize,
     /// Whether a reassignment is in progress.
     pub is_reassigning: bool,
     /// For a follower: how many committed records it lacked at the leader's last response.
@@ -78,7 +78,7 @@ pub struct NodeView {
     /// The finalized level of `metadata.version`.
     pub metadata_version: Option<MetadataVersion>,
     /// The metadata quorum as this node sees it.
-    pub place: QuorumPlace,
+    pub quorum_state: QuorumState,
     /// The metadata quorum, while this node leads it.
     pub quorum: Option<quorum::QuorumDescription>,
     /// Metadata records that could not be applied. A healthy log has none.
@@ -87,7 +87,7 @@ pub struct NodeView {
 
 /// A node's view of its cluster. The views of a cluster's nodes must not contradict each other.
 #[derive(Clone, Debug)]
-pub struct Belief {
+pub struct ClusterView {
     /// The quorum's epoch, and its leader if known.
     pub quorum_leader: (LeaderEpoch, Option<NodeId>),
     /// The node's broker epoch; -1 before it is registered.
@@ -97,24 +97,24 @@ pub struct Belief {
     /// The metadata image at that offset.
     pub metadata: Arc<MetadataImage>,
     /// The partitions that the node leads, by topic id.
-    pub led: Vec<(Uuid, PartitionIndex, LeaderEpoch)>,
+    pub led_partitions: Vec<(Uuid, PartitionIndex, LeaderEpoch)>,
 }
 
 impl<E: Env> Node<E> {
     /// This node's view of the cluster.
-    pub fn belief(&self) -> Belief {
+    pub fn cluster_view(&self) -> ClusterView {
         let leader = *self.raft.leader().borrow();
         let (metadata_end, metadata) = self.raft.committed_image();
         let partitions = self.logs.table.all().into_iter();
         let led = partitions
             .filter_map(|led| Some((led.topic_id, led.at.partition, led.leader_epoch()?)))
             .collect();
-        Belief {
+        ClusterView {
             quorum_leader: (leader.epoch, leader.node),
             broker_epoch: self.context.epoch(),
             metadata_end,
             metadata,
-            led,
+            led_partitions: led,
         }
     }
 
@@ -149,7 +149,7 @@ impl<E: Env> Node<E> {
             let traffic = partition.traffic.get();
             let is_leader = partition.leader_epoch().is_some();
             Some(partition.with(|log| PartitionView {
-                at,
+                topic_partition: at,
                 is_leader,
                 size_bytes: log.size_bytes(),
                 log_start_offset: log.log_start_offset(),
@@ -160,7 +160,7 @@ impl<E: Env> Node<E> {
                 preferred_leader: registration.replicas.first().copied().unwrap_or(NodeId::NONE),
                 replica_count: registration.replicas.len() - registration.adding_replicas.len(),
                 in_sync_count: registration.isr.len(),
-                in_sync_count_min: isr_min.1.min(registration.replicas.len()),
+                min_isr: isr_min.1.min(registration.replicas.len()),
                 is_reassigning: registration.is_reassigning(),
                 fetch_lag: if is_leader { 0 } else { partition.fetch_lag.get() },
                 traffic,
@@ -170,7 +170,7 @@ impl<E: Env> Node<E> {
         let (mut global, mut offline, mut imbalanced) = (0, 0, 0);
         for (.., partition) in image.topics.partitions() {
             global += 1;
-            offline += usize::from(!partition.is_served());
+            offline += usize::from(!partition.is_available());
             imbalanced += usize::from(partition.replicas.first() != Some(&partition.leader));
         }
         let topic_size = |name: &Arc<str>| Some((Arc::clone(name), image.topic(name)?.partitions.len()));
@@ -192,14 +192,14 @@ impl<E: Env> Node<E> {
             groups: groups.map(Groups::counts).unwrap_or_default(),
             group_offsets: groups.map(Groups::offsets).unwrap_or_default(),
             metadata_version: image.features.metadata_version(),
-            place: self.raft.place(self.context.config.node_id),
+            quorum_state: self.raft.quorum_state(self.context.config.node_id),
             quorum: self.raft.describe(),
             unapplied_record_count: image.unapplied.count,
         }
     }
 
     /// Why the node cannot serve clients now, if it cannot.
-    pub fn unready_because(&self) -> Option<String> {
+    pub fn unready_reason(&self) -> Option<String> {
         if self.broker.is_none() {
             let has_leader = self.raft.leader().borrow().node.is_some();
             return (!has_leader).then(|| "the metadata quorum has no leader".to_owned());

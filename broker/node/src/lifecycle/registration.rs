@@ -130,7 +130,9 @@ impl<E: Env> Membership<E> {
                         return Ok(());
                     }
                 }
-                Err(error) if error.is_absence() => tracing::debug!(%error, "no active controller yet"),
+                Err(error) if error.is_controller_unavailable() => {
+                    tracing::debug!(%error, "no active controller yet")
+                }
                 Err(error) => return Err(error.into()),
             }
             self.node.env.sleep(RETRY_BACKOFF).await;
@@ -147,7 +149,7 @@ impl<E: Env> Membership<E> {
         loop {
             let result = self.controller.request(request, decide).await;
             match result.and_then(|response| from_active(error_code(&response), response)) {
-                Err(error) if error.is_absence() => {
+                Err(error) if error.is_controller_unavailable() => {
                     tracing::debug!(%error, "no active controller yet");
                     self.node.env.sleep(RETRY_BACKOFF).await;
                 }
@@ -219,7 +221,7 @@ impl<E: Env> Membership<E> {
             let has_timed_out = self.node.env.now() >= end;
             match self.heartbeat().await {
                 Ok(response) if response.should_shut_down || has_timed_out => return Ok(()),
-                Err(error) if !error.is_absence() || has_timed_out => return Err(error),
+                Err(error) if !error.is_controller_unavailable() || has_timed_out => return Err(error),
                 _ => self.node.env.sleep(RETRY_BACKOFF).await,
             }
         }

@@ -54,7 +54,7 @@ impl<E: Env> Node<E> {
     async fn leave_cluster(&self) -> bool {
         match env::timeout(&self.context.env, CONTROLLED_SHUTDOWN_TIMEOUT, self.membership.leave()).await {
             Some(Ok(())) => true,
-            Some(Err(error)) if error.is_absence() => {
+            Some(Err(error)) if error.is_controller_unavailable() => {
                 tracing::info!(%error, "stopping without a controlled shutdown: there is no active controller, as when all nodes stop");
                 true
             }

@@ -112,7 +112,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     ) -> Result<(), StorageError> {
         let offsets = || {
             let here = self.table.all().into_iter().filter_map(|partition| {
-                let is_here = |log: &Log<E>| self.dirs.naming(log).any(|index| index == dir.index);
+                let is_here = |log: &Log<E>| self.dirs.checkpoint_dirs(log).any(|index| index == dir.index);
                 let checkpoint = partition.with(|log| is_here(log).then(|| log.checkpoint()))?;
                 Some((partition.at().clone(), checkpoint))
             });

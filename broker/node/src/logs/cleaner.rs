@@ -59,7 +59,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             if !is_cleanable || uncleanable.contains_key(&partition.key()) {
                 continue;
             }
-            match storage::dirt(&*partition, now).await {
+            match storage::dirtiness(&*partition, now).await {
                 Ok(Some(dirt)) if dirt.is_due && dirt.ratio > ratio_max => {
                     ratio_max = dirt.ratio;
                     dirtiest = Some(partition);

@@ -26,9 +26,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let closing = futures::stream::iter(partitions).map(|partition| {
             let (env, log_dirs) = (self.node.env.clone(), &self.dirs);
             async move {
-                storage::settled(&*partition).await;
-                let (dirs, checkpoint) =
-                    partition.with(|log| (log_dirs.naming(log).collect::<Vec<_>>(), log.checkpoint()));
+                storage::wait_for_file_io(&*partition).await;
+                let (dirs, checkpoint) = partition
+                    .with(|log| (log_dirs.checkpoint_dirs(log).collect::<Vec<_>>(), log.checkpoint()));
                 let at = (partition.at().clone(), dirs);
                 let mut partition = partition;
                 // A request in progress may hold the partition a moment longer.

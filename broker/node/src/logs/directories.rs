@@ -28,7 +28,7 @@ pub(crate) struct Directory<E: Env> {
 pub(crate) struct LogDirs<E: Env> {
     pub(crate) all: Vec<Directory<E>>,
     /// The directories that AlterReplicaLogDirs has requested for logs that are not there yet.
-    pub(crate) wanted: Mutex<BTreeMap<PartitionKey, usize>>,
+    pub(crate) requested_dirs: Mutex<BTreeMap<PartitionKey, usize>>,
     /// A log may have to move.
     pub(crate) move_due: Notify,
     /// Notified when a log may be in another directory than the metadata says.
@@ -59,7 +59,7 @@ impl<E: Env> LogDirs<E> {
             checkpoints: Checkpoints::new(checkpointed),
         });
         let (wanted, move_due, report_due) = Default::default();
-        Self { all: all.collect(), wanted, move_due, report_due }
+        Self { all: all.collect(), requested_dirs: wanted, move_due, report_due }
     }
 
     /// The directory that a log is in.
@@ -75,7 +75,7 @@ impl<E: Env> LogDirs<E> {
     }
 
     /// The indexes of the directories whose checkpoints must list a log. During a move, a restart may find it in either.
-    pub(crate) fn naming(&self, log: &Log<E>) -> impl Iterator<Item = usize> + use<E> {
+    pub(crate) fn checkpoint_dirs(&self, log: &Log<E>) -> impl Iterator<Item = usize> + use<E> {
         std::iter::once(self.of(log).index).chain(self.future_of(log).map(|dir| dir.index))
     }
 
@@ -123,7 +123,7 @@ impl LogPlacement {
             counts
         });
         let dir = found.unwrap_or_else(|| {
-            let wanted = logs.dirs.wanted.lock().get(&(topic_id, at.partition.0)).copied();
+            let wanted = logs.dirs.requested_dirs.lock().get(&(topic_id, at.partition.0)).copied();
             let best = all.iter().min_by_key(|dir| {
                 let is_assigned = assigned == Some(dir.log_dir.directory_id());
                 (logs.is_cordoned(dir), wanted != Some(dir.index), !is_assigned, counts[dir.index])

@@ -21,7 +21,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         node.spawn_periodic("retention", config.retention_check_interval, self, |logs| async move {
             logs.apply_retention().await;
         });
-        if config.log_check_bytes_per_second > 0 {
+        if config.scrub_bytes_per_second > 0 {
             node.spawn("scrub", Arc::clone(self).scrub_loop());
         }
         if let Some(cleaner) = config.cleaner {

@@ -163,7 +163,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     fn is_redundant(&self, registration: &PartitionRegistration) -> bool {
         let own_id = self.node.config.node_id;
         self.node.is_registered_in(&self.metadata.image())
-            && registration.is_served()
+            && registration.is_available()
             && !registration.isr.contains(&own_id)
             && !registration.elr.contains(&own_id)
     }

@@ -32,7 +32,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     tracing::warn!(partition = %partition.at(), %error,
                         "failed to move the log to another log directory; the move is cancelled");
                     self.failures.storage_failed(partition.at(), &error);
-                    self.dirs.wanted.lock().remove(&partition.key());
+                    self.dirs.requested_dirs.lock().remove(&partition.key());
                 }
             }
         }
@@ -41,7 +41,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// The next log to move, and its destination. Drops the requests that are fulfilled or whose topic was deleted.
     fn next_move(&self) -> Option<(Arc<P>, usize)> {
         let (image, mut next) = (self.metadata.image(), None);
-        self.dirs.wanted.lock().retain(|(topic_id, index), to| {
+        self.dirs.requested_dirs.lock().retain(|(topic_id, index), to| {
             let Some(partition) = self.table.by_id(*topic_id, *index) else {
                 // The replica may be assigned to this broker later.
                 return image.topic_by_id(*topic_id).is_some();
@@ -86,7 +86,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 }
                 // The next start cleans up.
                 Err(LogError::Storage(error)) if !error.is_log_usable => {}
-                _ => logs.remove_later(to, relocation.give_up(&*partition), Duration::ZERO),
+                _ => logs.remove_later(to, relocation.abort(&*partition), Duration::ZERO),
             }
             finished.map(drop)
         })
@@ -94,18 +94,18 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     }
 
     fn is_requested_in(&self, partition: &P, dir: usize) -> bool {
-        self.dirs.wanted.lock().get(&partition.key()) == Some(&dir)
+        self.dirs.requested_dirs.lock().get(&partition.key()) == Some(&dir)
     }
 
     /// Waits as long as the throttle requires for `size_bytes`. Returns whether the move is still requested.
     async fn pace(&self, partition: &P, to: usize, size_bytes: u64, round_count: u32) -> bool {
-        let mut left_bytes = size_bytes as f64;
+        let mut remaining_bytes = size_bytes as f64;
         while self.is_requested_in(partition, to) {
             let bytes_per_second = match self.node.configs(&self.metadata.image()).effective_broker(RATE) {
                 Some(ConfigValue::Long(rate)) => rate.max(1) as f64 * f64::from(round_count).exp2(),
                 _ => f64::MAX,
             };
-            let seconds = left_bytes / bytes_per_second;
+            let seconds = remaining_bytes / bytes_per_second;
             let wait = Duration::from_secs_f64(seconds.min(CHECK_INTERVAL.as_secs_f64()));
             if !wait.is_zero() {
                 self.node.env.sleep(wait).await;
@@ -113,7 +113,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             if wait < CHECK_INTERVAL {
                 return true;
             }
-            left_bytes = (left_bytes - bytes_per_second * wait.as_secs_f64()).max(0.0);
+            remaining_bytes = (remaining_bytes - bytes_per_second * wait.as_secs_f64()).max(0.0);
         }
         false
     }

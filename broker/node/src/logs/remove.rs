@@ -17,7 +17,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let mut retiring = Vec::new();
         for partition in opened {
             storage::retire(&*partition).await;
-            self.dirs.wanted.lock().remove(&partition.key());
+            self.dirs.requested_dirs.lock().remove(&partition.key());
             let (dir, delay_ms) =
                 partition.with(|log| (self.dirs.of(log), log.config().file_delete_delay_ms));
             retiring.push((partition.at().clone(), dir, delay_ms));
@@ -82,7 +82,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 PartitionDirState::Deleted => self.remove_later(*index, dir, Duration::ZERO),
                 PartitionDirState::Future => match self.table.at(&dir.partition) {
                     Some(partition) if partition.with(|log| log.has_files()) => {
-                        self.dirs.wanted.lock().insert(partition.key(), *index);
+                        self.dirs.requested_dirs.lock().insert(partition.key(), *index);
                         self.remove_later(*index, dir, Duration::ZERO);
                     }
                     // It may be all that is left of a partition.

@@ -17,18 +17,18 @@ const CHECK_BYTES: u64 = 1 << 20;
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Scrubs the logs, so that corruption is found while other replicas still have the records.
     pub(super) async fn scrub_loop(self: Arc<Self>) {
-        let bytes_per_second = self.node.config.log_check_bytes_per_second as f64;
+        let bytes_per_second = self.node.config.scrub_bytes_per_second as f64;
         let mut started_at = self.node.env.now();
         loop {
             self.node.env.sleep(self.node.config.retention_check_interval).await;
             if self.node.env.now() >= started_at + SCRUB_PERIOD {
                 started_at = self.node.env.now();
-                self.table.all().iter().for_each(|partition| partition.with(|log| log.forget_checked()));
+                self.table.all().iter().for_each(|partition| partition.with(|log| log.forget_verified()));
             }
             for partition in self.table.all() {
                 let mut from = Offset(0);
-                while let Some(segment) = partition.with(|log| log.unchecked_segment_from(from)) {
-                    match storage::check_segment(&*partition, segment, CHECK_BYTES).await {
+                while let Some(segment) = partition.with(|log| log.unverified_segment_from(from)) {
+                    match storage::scrub_segment(&*partition, segment, CHECK_BYTES).await {
                         Ok(size_bytes) => {
                             let pause = Duration::from_secs_f64(size_bytes as f64 / bytes_per_second);
                             self.node.env.sleep(pause).await;

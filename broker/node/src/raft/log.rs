@@ -29,7 +29,7 @@ use storage::{AppendError, LeaderEpochs, Log, LogAccess, Pages};
 use tokio::sync::{Notify, mpsc, watch};
 use wire::MetadataRecord;
 
-use super::status::{QuorumPlace, QuorumRole};
+use super::status::{QuorumRole, QuorumState};
 use crate::raft::commit_queue::CommitQueue;
 use peers::Peers;
 use run::QuorumInput;
@@ -148,7 +148,7 @@ impl<E: Env> MetadataLog<E> {
     }
 
     /// This node's role in the quorum and its log offsets.
-    pub(crate) fn place(&self, node_id: NodeId) -> QuorumPlace {
+    pub(crate) fn quorum_state(&self, node_id: NodeId) -> QuorumState {
         let state = self.state.lock();
         let (quorum, election) = (&state.quorum, state.quorum.election());
         let voted = election.voted.map(|candidate| candidate.id);
@@ -160,7 +160,7 @@ impl<E: Env> MetadataLog<E> {
             None if voted.is_some() => QuorumRole::Voted,
             None => QuorumRole::Unattached,
         };
-        QuorumPlace {
+        QuorumState {
             role,
             leader: quorum.leader(),
             epoch: election.epoch,
@@ -352,7 +352,7 @@ impl<E: Env> State<E> {
 
 impl RecordError {
     /// Whether there is no active controller, or it is unreachable.
-    pub(crate) fn is_absence(&self) -> bool {
+    pub(crate) fn is_controller_unavailable(&self) -> bool {
         matches!(self, RecordError::NotLeader | RecordError::Controller(_))
     }
 

@@ -34,7 +34,7 @@ impl QuorumRole {
 
 /// The metadata quorum as one node sees it.
 #[derive(Clone, Copy, Debug)]
-pub struct QuorumPlace {
+pub struct QuorumState {
     /// The node's role.
     pub role: QuorumRole,
     /// The leader, if known.

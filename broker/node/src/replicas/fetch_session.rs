@@ -56,7 +56,7 @@ struct CachedPartition {
 
 /// The fields of a partition's response that decide whether an incremental response includes it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct PartitionAnswer {
+pub(crate) struct PartitionResult {
     pub(crate) error: ErrorCode,
     pub(crate) high_watermark: i64,
     pub(crate) log_start_offset: i64,
@@ -190,7 +190,7 @@ impl FetchSessions {
         context: &FetchContext,
         uses_topic_ids: bool,
         is_follower: bool,
-        results: &[PartitionAnswer],
+        results: &[PartitionResult],
         now: Instant,
         random_u64: impl FnMut() -> u64,
     ) -> (i32, Vec<bool>) {
@@ -271,7 +271,7 @@ impl Session {
     }
 
     /// Updates the cached offsets, and returns whether the response must include the partition.
-    fn update_cached(&mut self, key: &(TopicKey, i32), result: &PartitionAnswer) -> bool {
+    fn update_cached(&mut self, key: &(TopicKey, i32), result: &PartitionResult) -> bool {
         let Some(position) = self.positions.get_mut(key) else { return true };
         let Some((_, cached)) = self.order.get_mut(position) else { return true };
         let current = CachedPartition {
@@ -358,8 +358,8 @@ mod tests {
         SessionRequest { id, epoch, uses_topic_ids: false, partitions, forgotten: vec![] }
     }
 
-    fn result(high_watermark: i64, has_records: bool) -> PartitionAnswer {
-        PartitionAnswer {
+    fn result(high_watermark: i64, has_records: bool) -> PartitionResult {
+        PartitionResult {
             error: ErrorCode::None,
             high_watermark,
             log_start_offset: 0,
@@ -468,13 +468,13 @@ mod tests {
         let now = Instant::default();
         let id = open(&sessions, 1, now, 1);
         let mut epoch = 0;
-        let mut round = |result: PartitionAnswer| {
+        let mut round = |result: PartitionResult| {
             epoch += 1;
             let context = sessions.begin(request(id, epoch, vec![]), now).unwrap();
             sessions.finish(&context, false, false, &[result], now, || 1).1[0]
         };
         assert!(!round(result(0, false)));
-        assert!(round(PartitionAnswer { error: ErrorCode::KafkaStorageError, ..result(0, false) }));
+        assert!(round(PartitionResult { error: ErrorCode::KafkaStorageError, ..result(0, false) }));
         assert!(round(result(0, false)));
         assert!(!round(result(0, false)));
     }

@@ -308,7 +308,7 @@ impl<E: Env> ReplicaFetcher<E> {
             {
                 *last = Some(key);
                 let (own_id, size_bytes) = (manager.node.config.node_id, bytes.len() as u64);
-                manager.throttle.copied(partition, own_id, size_bytes);
+                manager.throttle.record(partition, own_id, size_bytes);
             }
             if let Err(reason) = process_partition(manager, connection, partition, *following, data).await {
                 fail(key, partition, *following, reason);

@@ -215,7 +215,7 @@ impl<E: Env> Partition<E> {
     }
 
     /// Waits until all live replicas have deleted the records before `start`, and returns the low watermark.
-    pub(crate) async fn deleted(
+    pub(crate) async fn wait_for_low_watermark(
         &self,
         env: &E,
         start: Offset,
@@ -272,7 +272,7 @@ impl<E: Env> Partition<E> {
     }
 
     /// Waits until the records appended before `end` in `epoch` are committed, with enough replicas in sync.
-    pub(crate) async fn committed(
+    pub(crate) async fn wait_for_commit(
         &self,
         env: &E,
         epoch: LeaderEpoch,
@@ -370,7 +370,7 @@ impl<E: Env> Partition<E> {
         &self,
         batch: &ProducedBatch,
         needs_all: bool,
-    ) -> Result<Written, PartitionError> {
+    ) -> Result<LeaderAppend, PartitionError> {
         let mut state = self.state.lock();
         let epoch = self.appending_epoch(&state.log)?;
         if needs_all && !state.has_enough_in_sync() {
@@ -386,7 +386,7 @@ impl<E: Env> Partition<E> {
         env: &E,
         batch: &ProducedBatch,
         needs_all: bool,
-    ) -> Result<Written, PartitionError> {
+    ) -> Result<LeaderAppend, PartitionError> {
         let epoch = self.with(|log| self.appending_epoch(log))?;
         if needs_all && !self.state.lock().has_enough_in_sync() {
             return Err(PartitionError::NotEnoughReplicas);
@@ -404,7 +404,7 @@ impl<E: Env> Partition<E> {
         batch: &ProducedBatch,
         info: AppendInfo,
         epoch: LeaderEpoch,
-    ) -> Written {
+    ) -> LeaderAppend {
         let visible_from = state.commit();
         let is_replicated = state.is_replicated();
         // The lock may have been released since the append.
@@ -424,7 +424,7 @@ impl<E: Env> Partition<E> {
             Some(_) => self.waiters.wake_all(),
             None => {}
         }
-        Written { info, epoch, awaits_followers }
+        LeaderAppend { info, epoch, awaits_followers }
     }
 
     /// Appends fetched records with their [epochs](storage::append_as_follower), and applies the leader's high watermark.
@@ -516,7 +516,7 @@ fn check_epoch(epoch: Option<LeaderEpoch>, client_epoch: i32) -> Result<LeaderEp
 
 /// A batch that was appended.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Written {
+pub(crate) struct LeaderAppend {
     pub(crate) info: AppendInfo,
     /// The leader epoch of the append.
     pub(crate) epoch: LeaderEpoch,

@@ -15,7 +15,7 @@ use super::{Partition, PartitionFetch, ReplicaManager};
 use crate::metrics::Metrics;
 
 /// The size limits, wait time and isolation of a fetch.
-pub(crate) struct Limits {
+pub(crate) struct FetchParams {
     pub(crate) bytes_max: u64,
     pub(crate) bytes_min: i64,
     pub(crate) wait_max: Duration,
@@ -25,7 +25,7 @@ pub(crate) struct Limits {
     /// Whether a follower may serve the fetch.
     pub(crate) reads_followers: bool,
     /// The brokers that the client prefers to read from, if they have its offset (KIP-392).
-    pub(crate) nearer_brokers: Vec<NodeId>,
+    pub(crate) preferred_brokers: Vec<NodeId>,
 }
 
 /// The result of reading one partition.
@@ -80,7 +80,7 @@ pub(crate) async fn read_allowed<E: Env, F: Future<Output = ()>>(
     memory_wanted: &impl Fn() -> F,
     partitions: &[PartitionFetch],
     denials: &[Option<ErrorCode>],
-    limits: &Limits,
+    limits: &FetchParams,
 ) -> Vec<PartitionRead<E>> {
     if denials.iter().all(Option::is_none) {
         return read_enough(replicas, memory_wanted, partitions, limits).await;
@@ -97,7 +97,7 @@ async fn read_enough<E: Env, F: Future<Output = ()>>(
     replicas: &ReplicaManager<E>,
     memory_wanted: &impl Fn() -> F,
     partitions: &[PartitionFetch],
-    limits: &Limits,
+    limits: &FetchParams,
 ) -> Vec<PartitionRead<E>> {
     let mut reads = wait_for_enough(replicas, memory_wanted, partitions, limits).await;
     for (fetch, read) in partitions.iter().zip(&mut reads) {
@@ -122,7 +122,7 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
     replicas: &ReplicaManager<E>,
     memory_wanted: &impl Fn() -> F,
     partitions: &[PartitionFetch],
-    limits: &Limits,
+    limits: &FetchParams,
 ) -> Vec<PartitionRead<E>> {
     let reads = read_all(replicas, partitions, limits).await;
     if limits.wait_max.is_zero() || is_enough(&reads, limits) {
@@ -163,7 +163,7 @@ fn size_of_all<E: Env>(reads: &[PartitionRead<E>]) -> i64 {
     reads.iter().map(|read| read.size_bytes as i64).sum()
 }
 
-fn is_enough<E: Env>(reads: &[PartitionRead<E>], limits: &Limits) -> bool {
+fn is_enough<E: Env>(reads: &[PartitionRead<E>], limits: &FetchParams) -> bool {
     let filled = || reads.iter().map(|read| read.filled_bytes as i64).sum::<i64>();
     reads.is_empty() || reads.iter().any(|read| read.ends_wait) || filled() >= limits.bytes_min
 }
@@ -171,7 +171,7 @@ fn is_enough<E: Env>(reads: &[PartitionRead<E>], limits: &Limits) -> bool {
 async fn read_all<E: Env>(
     replicas: &ReplicaManager<E>,
     partitions: &[PartitionFetch],
-    limits: &Limits,
+    limits: &FetchParams,
 ) -> Vec<PartitionRead<E>> {
     let mut reads = Vec::with_capacity(partitions.len());
     let mut bytes_left = limits.bytes_max;
@@ -188,7 +188,7 @@ async fn read_all<E: Env>(
 async fn read_one<E: Env>(
     replicas: &ReplicaManager<E>,
     fetch: &PartitionFetch,
-    limits: &Limits,
+    limits: &FetchParams,
     bytes_left: u64,
     at_least_one: bool,
 ) -> PartitionRead<E> {
@@ -204,7 +204,7 @@ async fn read_partition<E: Env>(
     replicas: &ReplicaManager<E>,
     partition: &Partition<E>,
     fetch: &PartitionFetch,
-    limits: &Limits,
+    limits: &FetchParams,
     bytes_left: u64,
     at_least_one: bool,
 ) -> PartitionRead<E> {
@@ -238,9 +238,9 @@ async fn read_partition<E: Env>(
         aborted: limits.reads_committed.then(Vec::new),
         ..PartitionRead::failed(ErrorCode::None)
     };
-    if !limits.nearer_brokers.is_empty()
+    if !limits.preferred_brokers.is_empty()
         && let Some(preferred_replica) =
-            partition.readable_follower(Offset(fetch.fetch_offset), &limits.nearer_brokers)
+            partition.readable_follower(Offset(fetch.fetch_offset), &limits.preferred_brokers)
     {
         return PartitionRead { preferred_replica, ..nothing() };
     }

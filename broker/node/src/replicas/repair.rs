@@ -13,7 +13,7 @@ use client::ClientError;
 use controller::config::ConfigValue;
 use env::Env;
 use model::{Instant, NodeId, Offset};
-use storage::{LogAccess, MendError, Unrecoverable};
+use storage::{LogAccess, RepairError, Unrecoverable};
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::{FetchRequest, Records};
 
@@ -103,7 +103,7 @@ impl<E: Env> Repairer<E> {
             false => Unrecoverable::Keep,
         };
         let copy = |offset| self.copy(&partition, offset);
-        match storage::mend_segment(&*partition, *segment, unrecoverable, copy).await {
+        match storage::repair_segment(&*partition, *segment, unrecoverable, copy).await {
             Ok(is_rewritten) => {
                 if is_rewritten {
                     self.node.metrics.repaired_segments.add(1);
@@ -111,12 +111,12 @@ impl<E: Env> Repairer<E> {
                 }
                 !partition.with(|log| log.corrupt_segments().contains(segment))
             }
-            Err(MendError::Log(error)) => {
+            Err(RepairError::Log(error)) => {
                 tracing::warn!(partition = %at, segment = segment.0, %error, "failed to repair a corrupt segment; retrying");
                 self.logs.failures.read_failed(&partition.at, &error);
                 false
             }
-            Err(error @ MendError::NoCopy { .. }) => {
+            Err(error @ RepairError::NoCopy { .. }) => {
                 let topic = &at.topic;
                 tracing::error!(partition = %at, segment = segment.0, %error,
                     "failed to repair a corrupt segment; retrying. Start a broker that has a replica of these records, or \

@@ -70,7 +70,7 @@ impl<E: Env> ReplicationThrottle<E> {
     }
 
     /// Records that `size_bytes` were replicated to node `to`. Does nothing if that replica is not throttled.
-    pub(crate) fn copied(&self, partition: &Partition<E>, to: NodeId, size_bytes: u64) {
+    pub(crate) fn record(&self, partition: &Partition<E>, to: NodeId, size_bytes: u64) {
         if self.applies_to(partition, to) {
             let mut debt = self.debt.lock();
             let (now, bytes) = remaining_debt(*debt, self.bytes_per_second_max(), self.node.env.now());

@@ -113,7 +113,7 @@ impl<E: Env> Truncations<E> {
     pub(super) async fn checkpoint(&self, truncations: Vec<Truncation<E>>) {
         let mut failed = BTreeSet::new();
         let dirs_of =
-            |Truncation(partition): &Truncation<E>| partition.with(|log| self.logs.dirs.naming(log));
+            |Truncation(partition): &Truncation<E>| partition.with(|log| self.logs.dirs.checkpoint_dirs(log));
         let dirs: BTreeMap<usize, &Truncation<E>> = truncations
             .iter()
             .rev()

@@ -85,7 +85,7 @@ async fn format_at(dirs: &[&str], host: &Host, node: i32, voters: &[i32]) {
             .map(|(name, level)| (name.to_owned(), level))
             .into(),
         controllers: match voters {
-            [] => InitialControllers::Elsewhere,
+            [] => InitialControllers::External,
             _ => InitialControllers::Listed(voters.iter().copied().map(controller).collect()),
         },
         ignore_formatted: false,
@@ -741,8 +741,8 @@ fn a_preferred_election_restores_leaders() {
             assert_eq!(sum(|node| node.metrics().unclean_leader_elections.get()), 0, "seed {seed}");
             for view in others.iter().map(Node::view) {
                 assert_eq!((view.imbalanced_partition_count, view.offline_partition_count), (0, 0));
-                assert_eq!(view.place.role == QuorumRole::Leader, view.quorum.is_some());
-                assert!(view.place.leader.is_some() && view.place.high_watermark.is_some());
+                assert_eq!(view.quorum_state.role == QuorumRole::Leader, view.quorum.is_some());
+                assert!(view.quorum_state.leader.is_some() && view.quorum_state.high_watermark.is_some());
             }
         });
     }

@@ -58,7 +58,7 @@ async fn format_dirs(host: &Host, dirs: &[&str]) {
         feature_levels: [("eligible.leader.replicas.version", 1), ("metadata.version", 30)]
             .map(|(name, level)| (name.to_owned(), level))
             .into(),
-        controllers: InitialControllers::Alone(ControllerEndpoint {
+        controllers: InitialControllers::Standalone(ControllerEndpoint {
             listener: "CONTROLLER".to_owned(),
             host: HOST.to_owned(),
             port: 9093,

@@ -129,7 +129,7 @@ fn with_cluster(change: impl Fn(&mut NodeConfig), test: impl AsyncFnOnce(&Cluste
                 controllers: if node == 1 {
                     InitialControllers::Listed(vec![voter.clone()])
                 } else {
-                    InitialControllers::Elsewhere
+                    InitialControllers::External
                 },
                 ignore_formatted: false,
             };

@@ -129,7 +129,7 @@ impl Quorum {
             // Any voter or bootstrap server may know the leader.
             Role::Unattached { .. } if !self.is_voter() && !self.is_stopping => others
                 .map(|voter| voter.id)
-                .chain(self.config.servers.iter().copied())
+                .chain(self.config.bootstrap_servers.iter().copied())
                 .map(immediately)
                 .collect(),
             Role::Idle | Role::Unattached { .. } => Vec::new(),
@@ -151,7 +151,7 @@ impl Quorum {
             let id = RequestId(self.next_request);
             self.next_request += 1;
             self.calls.insert(to, Call { id: Some(id), not_before: now });
-            actions.push(Action::Ask { to, id, request });
+            actions.push(Action::SendRequest { to, id, request });
         }
     }
 

@@ -140,7 +140,7 @@ impl Quorum {
             Fetched::Diverging(end) => {
                 let end = self.log.common_end(end);
                 if let Some(committed) = self.committed.filter(|committed| end < *committed) {
-                    return Err(QuorumError::CommittedIsLost(end, committed));
+                    return Err(QuorumError::CommittedDataLost(end, committed));
                 }
                 actions.push(Action::Truncate(end));
                 self.log.truncate(end);

@@ -155,8 +155,8 @@ impl Quorum {
                 (!known.is_equivalent(&voter)).then_some(VoterChange::Update(voter))
             }
             // The node has lost the disk that it was added with.
-            Some(lost) if config.joins => Some(VoterChange::Remove(lost.key)),
-            None if config.joins => Some(VoterChange::Add(voter)),
+            Some(lost) if config.auto_join => Some(VoterChange::Remove(lost.key)),
+            None if config.auto_join => Some(VoterChange::Add(voter)),
             _ => None,
         }
     }

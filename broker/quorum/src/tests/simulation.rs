@@ -341,7 +341,7 @@ impl World {
         if let Some(process) = &mut self.nodes[at].process {
             process.inbound.insert(id, (ADMINISTRATOR, id, 0));
             let request = Request::ChangeVoters { epoch: None, change, stage };
-            self.step(at, Event::Asked { id, request });
+            self.step(at, Event::RequestReceived { id, request });
         }
     }
 
@@ -363,7 +363,7 @@ impl World {
         let covered = disk.snapshot.map_or(0, |id| id.end_offset.0 as usize);
         let mut voters = VoterHistory::new(disk.voters_at(covered).clone());
         disk.voters_from(covered).into_iter().for_each(|(offset, set)| voters.push(offset, set));
-        let boot = Boot {
+        let boot = RecoveredState {
             election: disk.election,
             voters,
             voters_are_bootstrap: false,
@@ -377,8 +377,8 @@ impl World {
         let config = QuorumConfig {
             replica: disk.replica,
             endpoints: voter(disk.replica, 0).endpoints,
-            joins: self.joins,
-            servers: (0..node_count).map(bootstrap_id).collect(),
+            auto_join: self.joins,
+            bootstrap_servers: (0..node_count).map(bootstrap_id).collect(),
             timeouts: Timeouts::default(),
             snapshot: SnapshotPolicy { record_bytes_max: 40, interval_max: Some(Duration::from_secs(5)) },
         };
@@ -483,7 +483,7 @@ impl World {
                     _ => 0,
                 };
                 process.inbound.insert(own_id, (from, id, start));
-                self.step(to, Event::Asked { id: own_id, request });
+                self.step(to, Event::RequestReceived { id: own_id, request });
             }
             Message::Reply { from, to, id, reply, records } => {
                 let Some(process) = &mut self.nodes[to].process else { return };
@@ -492,7 +492,7 @@ impl World {
                 if let Some(sent_to) = sent_to {
                     process.in_flight.remove(&id);
                     process.fetched.insert(id, records);
-                    self.step(to, Event::Answered { from: sent_to, id, reply: Some(reply) });
+                    self.step(to, Event::ResponseReceived { from: sent_to, id, reply: Some(reply) });
                 }
             }
             Message::Timeout { node, incarnation, to, id } => {
@@ -501,9 +501,9 @@ impl World {
                     // A false report costs only time.
                     let is_wrong = self.is_failing && self.rng.one_in(4);
                     if is_wrong || self.nodes[node_of(to)].process.is_none() {
-                        self.step(node, Event::ProcessEnded(to));
+                        self.step(node, Event::ProcessExited(to));
                     }
-                    self.step(node, Event::Answered { from: to, id, reply: None });
+                    self.step(node, Event::ResponseReceived { from: to, id, reply: None });
                 }
             }
             Message::Flushed { node, incarnation, end } => {
@@ -584,7 +584,7 @@ impl World {
                 let count = self.rng.below(2);
                 events.push_back(self.append_records(at, epoch, count, Vec::new()));
             }
-            Action::Ask { to, id, request } => {
+            Action::SendRequest { to, id, request } => {
                 let to_node = node_of(to);
                 self.nodes[at].process.as_mut().unwrap().in_flight.insert(id, to);
                 self.send(at, to_node, || Message::Request {

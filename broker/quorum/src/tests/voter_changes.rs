@@ -14,7 +14,7 @@ fn step(quorum: &mut Quorum, event: Event, ms: u64) -> Vec<Action> {
 
 fn request_change(quorum: &mut Quorum, change: VoterChange, stage: ChangeStage, ms: u64) -> Vec<Action> {
     let request = Request::ChangeVoters { epoch: None, change, stage };
-    step(quorum, Event::Asked { id: RequestId(ms), request }, ms)
+    step(quorum, Event::RequestReceived { id: RequestId(ms), request }, ms)
 }
 
 fn replies(actions: &[Action]) -> Vec<ErrorCode> {
@@ -47,7 +47,7 @@ fn fetch(quorum: &mut Quorum, end: i64, ms: u64) -> Vec<Action> {
         high_watermark: None,
         wait_max: Duration::ZERO,
     };
-    step(quorum, Event::Asked { id: RequestId(ms), request }, ms)
+    step(quorum, Event::RequestReceived { id: RequestId(ms), request }, ms)
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn voters_change_one_by_one_and_a_leader_can_remove_itself() {
 
     // An observer is not notified of the next leader. It must discover it immediately, or its broker would be fenced.
     let sent = |actions: &[Action]| match actions {
-        [Action::Ask { id, request, .. }] => (*id, request.clone()),
+        [Action::SendRequest { id, request, .. }] => (*id, request.clone()),
         _ => panic!("{actions:?}"),
     };
     let (id, resignation) = sent(&step(&mut quorum, appended(5, 0), 13));
@@ -105,7 +105,7 @@ fn voters_change_one_by_one_and_a_leader_can_remove_itself() {
     let reply =
         Reply { error: ErrorCode::None, epoch: LeaderEpoch(1), leader: None, content: ReplyContent::Nothing };
     let (_, discovery) =
-        sent(&step(&mut quorum, Event::Answered { from: OTHER.id, id, reply: Some(reply) }, 14));
+        sent(&step(&mut quorum, Event::ResponseReceived { from: OTHER.id, id, reply: Some(reply) }, 14));
     assert!(matches!(discovery, Request::Fetch { .. }), "{discovery:?}");
     step(&mut quorum, Event::Tick, 10_000);
     assert_eq!((quorum.leader(), quorum.election().epoch), (None, LeaderEpoch(1)), "it never leads again");
@@ -118,7 +118,8 @@ fn a_removed_voter_can_lead_until_its_removal_is_replicated() {
     let mut voters = VoterHistory::new(VoterSet::from_voters([voter(key()), voter(OTHER)]).unwrap());
     voters.push(Offset(9), VoterSet::from_voters([voter(OTHER)]).unwrap());
     let log_epochs = vec![(LeaderEpoch(1), Offset(0))];
-    let boot = Boot { voters, voters_are_bootstrap: false, log_epochs, log_end: Offset(10), ..boot() };
+    let boot =
+        RecoveredState { voters, voters_are_bootstrap: false, log_epochs, log_end: Offset(10), ..boot() };
     let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
     step(&mut quorum, Event::Start, 0);
     // Every vote is granted.
@@ -126,11 +127,11 @@ fn a_removed_voter_can_lead_until_its_removal_is_replicated() {
     let mut sent = Vec::new();
     while quorum.leader().is_none() && ms < 3000 {
         let event = match sent.pop() {
-            Some(Action::Ask { to, id, request: Request::Vote { epoch, .. } }) => {
+            Some(Action::SendRequest { to, id, request: Request::Vote { epoch, .. } }) => {
                 granted += 1;
                 let content = ReplyContent::Vote { is_granted: true };
                 let reply = Some(Reply { error: ErrorCode::None, epoch, leader: None, content });
-                Event::Answered { from: to, id, reply }
+                Event::ResponseReceived { from: to, id, reply }
             }
             Some(_) => continue,
             None => Event::Tick,
@@ -148,17 +149,17 @@ fn a_vote_counts_though_it_names_the_old_leader() {
     let failed = ReplicaKey { id: NodeId(3), directory_id: Uuid([3; 16]) };
     let voters = VoterSet::from_voters([key(), OTHER, failed].map(voter)).unwrap();
     let election = ElectionState { epoch: LeaderEpoch(5), leader: Some(failed.id), voted: None };
-    let boot = Boot { voters: VoterHistory::new(voters), election: Some(election), ..boot() };
+    let boot = RecoveredState { voters: VoterHistory::new(voters), election: Some(election), ..boot() };
     let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
     let (mut ms, mut sent) = (0, step(&mut quorum, Event::Start, 0));
     while quorum.leader() != Some(key().id) {
         let event = match sent.pop() {
-            Some(Action::Ask { to, id, request: Request::Vote { epoch, is_pre_vote, .. } })
+            Some(Action::SendRequest { to, id, request: Request::Vote { epoch, is_pre_vote, .. } })
                 if to == OTHER.id =>
             {
                 let content = ReplyContent::Vote { is_granted: true };
                 let leader = is_pre_vote.then_some(failed.id);
-                Event::Answered {
+                Event::ResponseReceived {
                     from: to,
                     id,
                     reply: Some(Reply { error: ErrorCode::None, epoch, leader, content }),
@@ -191,10 +192,10 @@ fn a_voter_with_an_uncommitted_removal_still_campaigns() {
     let mut voters = VoterHistory::new(others.clone());
     voters.push(Offset(1), with_own);
     voters.push(Offset(2), others);
-    let boot = Boot { voters, voters_are_bootstrap: false, log_end: Offset(3), ..boot() };
+    let boot = RecoveredState { voters, voters_are_bootstrap: false, log_end: Offset(3), ..boot() };
     let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
     let mut actions = step(&mut quorum, Event::Start, 0);
     actions.extend(step(&mut quorum, Event::Tick, 1000));
-    let requests_vote = |action: &Action| matches!(action, Action::Ask { to, request: Request::Vote { .. }, .. } if *to == OTHER.id);
+    let requests_vote = |action: &Action| matches!(action, Action::SendRequest { to, request: Request::Vote { .. }, .. } if *to == OTHER.id);
     assert!(actions.iter().any(requests_vote), "{actions:?}");
 }

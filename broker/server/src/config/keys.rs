@@ -213,14 +213,14 @@ const HARMLESS: &[&str] = &["group.share.", "group.streams.", "share.coordinator
 
 /// Whether a broker key has an effect in this version.
 pub fn has_effect(key: &ConfigKey) -> bool {
-    key.has_meaning() && !NOT_YET.contains(&key.name)
+    key.has_effect() && !NOT_YET.contains(&key.name)
 }
 
 /// Whether a topic key has an effect in this version.
 pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
     let defaults: Vec<_> = key.synonyms.iter().filter_map(|(name, _)| broker_key(name)).collect();
     match defaults.is_empty() {
-        true => key.has_meaning() && !TOPICS_NOT_YET.contains(&key.name),
+        true => key.has_effect() && !TOPICS_NOT_YET.contains(&key.name),
         false => defaults.into_iter().any(has_effect),
     }
 }

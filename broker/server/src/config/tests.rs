@@ -196,7 +196,10 @@ fn unsupported_settings_are_rejected() {
         "remote.log.storage.system.enable=TRUE",
         "line 5: remote.log.storage.system.enable: tiered storage is not supported; remove this key",
     );
-    assert_rejected("log.dirs=/a,/a/b", "line 5: log.dirs names /a and /a/b; log directories must not be nested");
+    assert_rejected(
+        "log.dirs=/a,/a/b",
+        "line 5: log.dirs names /a and /a/b; log directories must not be nested",
+    );
     assert_rejected(
         "log.dirs=/a\nmetadata.log.dir=/b",
         "line 6: a broker does not support a metadata.log.dir that is not one of log.dirs; add it to log.dirs",

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use coordinator::{GroupCounts, GroupOffsetsView};
 use model::{LeaderEpoch, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition, Uuid};
-use node::{Metrics, NodeView, PartitionView, QuorumPlace, QuorumRole, Traffic, TrafficCounters};
+use node::{Metrics, NodeView, PartitionView, QuorumRole, QuorumState, Traffic, TrafficCounters};
 use quorum::{QuorumDescription, ReplicaDescription, ReplicaKey};
 use wire::ApiKey;
 
@@ -71,7 +71,7 @@ fn partition(topic: &str, index: i32, high_watermark: i64) -> PartitionView {
     traffic.add(Traffic::MessagesIn, 3);
     traffic.add(Traffic::BytesOut, 100);
     PartitionView {
-        at: TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) },
+        topic_partition: TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) },
         is_leader: true,
         size_bytes: 4096,
         log_start_offset: Offset(3),
@@ -82,7 +82,7 @@ fn partition(topic: &str, index: i32, high_watermark: i64) -> PartitionView {
         preferred_leader: NodeId(1),
         replica_count: 1,
         in_sync_count: 1,
-        in_sync_count_min: 1,
+        min_isr: 1,
         is_reassigning: false,
         fetch_lag: 0,
         traffic: traffic.get(),
@@ -101,7 +101,7 @@ fn view() -> NodeView {
             partition("orders", 0, 100),
             PartitionView {
                 replica_count: 3,
-                in_sync_count_min: 2,
+                min_isr: 2,
                 preferred_leader: NodeId(2),
                 ..partition("orders", 1, 50)
             },
@@ -128,7 +128,7 @@ fn view() -> NodeView {
             ],
         }],
         metadata_version: Some(image::MetadataVersion(29)),
-        place: QuorumPlace {
+        quorum_state: QuorumState {
             role: QuorumRole::Leader,
             leader: Some(NodeId(1)),
             epoch: LeaderEpoch(8),
@@ -227,8 +227,8 @@ fn offsets_and_lag() {
 /// Only the active controller reports cluster-wide values.
 #[test]
 fn a_node_that_is_not_the_active_controller() {
-    let place = QuorumPlace { role: QuorumRole::Follower, voted: None, ..view().place };
-    let page = page(&NodeView { quorum: None, place, ..view() }, &Metrics::default());
+    let place = QuorumState { role: QuorumRole::Follower, voted: None, ..view().quorum_state };
+    let page = page(&NodeView { quorum: None, quorum_state: place, ..view() }, &Metrics::default());
     page.check("kafka_server_raftmetrics_current_state{current_state=\"follower\"}", 1.0);
     page.check("kafka_server_raftmetrics_current_leader", 1.0);
     page.check("kafka_server_raftmetrics_current_vote", -1.0);

@@ -23,7 +23,7 @@ fn node(id: i32, cluster_id: &str, levels: &[(&str, i16)], lines: &str) -> Place
         log_dirs: vec![place.data()],
         metadata_log_dir: place.data(),
         feature_levels: levels.iter().map(|(name, level)| ((*name).to_owned(), *level)).collect(),
-        controllers: InitialControllers::Elsewhere,
+        controllers: InitialControllers::External,
         ignore_formatted: false,
     };
     machine::run(1, |env| async move { format.run(&env).await.map(drop) }).unwrap().unwrap();

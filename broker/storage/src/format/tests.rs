@@ -17,7 +17,7 @@ fn format_of(dirs: &[PathBuf]) -> Format {
         feature_levels: [("metadata.version", 30), ("transaction.version", 0)]
             .map(|(name, level)| (name.to_owned(), level))
             .into(),
-        controllers: InitialControllers::Alone(ControllerEndpoint {
+        controllers: InitialControllers::Standalone(ControllerEndpoint {
             listener: "CONTROLLER".to_owned(),
             host: "localhost".to_owned(),
             port: 19093,

@@ -67,7 +67,7 @@ pub(crate) struct LastBatch {
 
 impl<E: Env> Log<E> {
     /// How dirty the log is; `None` when it is not compacted, or too small.
-    pub fn dirt(&mut self, now: TimestampMs, pages: &Pages) -> Result<Option<Dirtiness>, ReadError> {
+    pub fn dirtiness(&mut self, now: TimestampMs, pages: &Pages) -> Result<Option<Dirtiness>, ReadError> {
         let is_compacted = self.config.cleanup_policy.compact && self.segments.len() > 1;
         if !is_compacted || self.check_mutable().is_err() {
             return Ok(None);

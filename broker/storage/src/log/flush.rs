@@ -180,7 +180,7 @@ impl<E: Env> FlushJob<E> {
 fn failed_fsync(path: &Path) -> impl FnOnce(io::Error) -> StorageError {
     move |error| {
         // Syncing a directory needs a file handle; without one, no fsync was attempted.
-        let was_tried = !env::is_out_of_handles(&error);
+        let was_tried = !env::is_out_of_file_descriptors(&error);
         let error = StorageError::new("fsync", path, error);
         if was_tried { error.fatal() } else { error }
     }

@@ -97,6 +97,6 @@ impl<E: Env> Log<E> {
 /// An empty batch for the offsets `from..to`; `None` if there are none, or more than a batch can span.
 fn gap_header(from: Offset, to: Offset, epoch: LeaderEpoch) -> Option<BatchHeader> {
     let count = i32::try_from(to.0 - from.0).ok().filter(|count| *count > 0)?;
-    let header = BatchHeader { last_offset_delta: count - 1, ..BatchHeader::of_removed(from, epoch) };
+    let header = BatchHeader { last_offset_delta: count - 1, ..BatchHeader::empty_at(from, epoch) };
     BatchHeader::parse(&header.without_records()).ok()
 }

@@ -172,7 +172,7 @@ impl<E: Env> Relocation<E> {
     }
 
     /// Cancels the move. Returns the copy's directory, which the caller removes.
-    pub fn give_up(self, log: &impl LogAccess<E>) -> PartitionDir {
+    pub fn abort(self, log: &impl LogAccess<E>) -> PartitionDir {
         log.with(|log| log.future = None);
         self.future
     }

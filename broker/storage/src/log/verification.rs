@@ -27,12 +27,12 @@ pub(crate) struct RepairRound<E: Env> {
 
 impl<E: Env> Log<E> {
     /// The base offset of the first segment with batches that this process has neither written nor verified.
-    pub fn unchecked_segment(&self) -> Option<Offset> {
-        self.unchecked_segment_from(Offset(0))
+    pub fn unverified_segment(&self) -> Option<Offset> {
+        self.unverified_segment_from(Offset(0))
     }
 
     /// Like [`Log::unverified_segment`], among the segments whose base offset is at least `from`.
-    pub fn unchecked_segment_from(&self, from: Offset) -> Option<Offset> {
+    pub fn unverified_segment_from(&self, from: Offset) -> Option<Offset> {
         // During a truncation the file still holds the truncated batches.
         let mut segments = self.segments.iter().filter(|_| matches!(self.state, LogState::Healthy));
         let unverified = segments
@@ -41,7 +41,7 @@ impl<E: Env> Log<E> {
     }
 
     /// Makes every batch unverified, so that the next scrub or read verifies it again.
-    pub fn forget_checked(&mut self) {
+    pub fn forget_verified(&mut self) {
         self.segments.iter_mut().for_each(|segment| segment.verified.truncate(0));
     }
 

@@ -25,7 +25,7 @@ impl TestLog {
     }
 
     async fn dirt(&self, now: i64) -> Option<Dirtiness> {
-        ottla_storage::dirt(&self.log, TimestampMs(now)).await.unwrap()
+        ottla_storage::dirtiness(&self.log, TimestampMs(now)).await.unwrap()
     }
 
     /// Offset and key of each record.

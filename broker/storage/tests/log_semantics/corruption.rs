@@ -1,7 +1,7 @@
 //! Detection and repair of corrupt records.
 
 use ottla_storage::Unrecoverable::Keep;
-use ottla_storage::{LeaderEpochs, MendError};
+use ottla_storage::{LeaderEpochs, RepairError};
 use records::Batches;
 
 use super::*;
@@ -80,14 +80,14 @@ fn corrupt_batches_are_copied_from_another_replica() {
             let whole = replica_contents(&env).await;
             env.disk().remove_dir_all(Path::new(DIR)).await.unwrap();
             let log = corrupt_log(&env, corrupts_header).await;
-            assert_eq!(log.log.lock().unchecked_segment(), Some(Offset(0)));
+            assert_eq!(log.log.lock().unverified_segment(), Some(Offset(0)));
             // The first batch is verified once the next one is consistent with it.
-            let found = ottla_storage::check_segment(&log.log, Offset(0), u64::MAX).await;
+            let found = ottla_storage::scrub_segment(&log.log, Offset(0), u64::MAX).await;
             assert!(matches!(found, Err(ReadError::Corrupt { .. })), "{found:?}");
 
             let no_replica = |_| async { Err("there is no other replica".to_owned()) };
-            let failed = ottla_storage::mend_segment(&log.log, Offset(4), Keep, no_replica).await;
-            assert!(matches!(failed, Err(MendError::NoCopy { .. })), "{failed:?}");
+            let failed = ottla_storage::repair_segment(&log.log, Offset(4), Keep, no_replica).await;
+            assert!(matches!(failed, Err(RepairError::NoCopy { .. })), "{failed:?}");
             assert!(matches!(read(&log, 4).await, Err(ReadError::Corrupt { .. })));
 
             let batch_bytes = whole.len() / 4;
@@ -95,15 +95,15 @@ fn corrupt_batches_are_copied_from_another_replica() {
                 let rest = whole.slice(offset.0 as usize / 3 * batch_bytes..);
                 async move { Ok(rest) }
             };
-            assert!(ottla_storage::mend_segment(&log.log, Offset(4), Keep, copy).await.unwrap());
+            assert!(ottla_storage::repair_segment(&log.log, Offset(4), Keep, copy).await.unwrap());
             assert_eq!(log.bases(), [0, 12]);
-            assert_eq!(log.log.lock().unchecked_segment(), None);
+            assert_eq!(log.log.lock().unverified_segment(), None);
             for offset in [0, 3, 4, 9] {
                 assert_eq!(read(&log, offset).await.unwrap(), Some(Offset(offset / 3 * 3)));
             }
             assert_eq!(contents(&env, LOG).await, whole);
             assert!(
-                !ottla_storage::mend_segment(&log.log, Offset(4), Keep, copy).await.unwrap(),
+                !ottla_storage::repair_segment(&log.log, Offset(4), Keep, copy).await.unwrap(),
                 "nothing is left to repair"
             );
             assert_eq!(log.append(&[7]).await.first_offset, Offset(12));
@@ -122,7 +122,7 @@ fn recovery_keeps_the_segments_after_a_repaired_one() {
             batch.push(TimestampMs(1), Some(b"key"), None, &[]);
             Ok(batch.build())
         };
-        assert!(ottla_storage::mend_segment(&log.log, Offset(4), Keep, from_replica).await.unwrap());
+        assert!(ottla_storage::repair_segment(&log.log, Offset(4), Keep, from_replica).await.unwrap());
         log.append(&[7]).await;
         log.close().await;
         let log = open(&env, &config(), START, false).await;
@@ -146,7 +146,7 @@ fn the_last_batch_of_a_repaired_segment_is_within_one_epoch() {
             batch.push(TimestampMs(1), Some(b"key"), None, &[]);
             Ok(batch.build())
         };
-        assert!(ottla_storage::mend_segment(&log.log, Offset(4), Keep, from_replica).await.unwrap());
+        assert!(ottla_storage::repair_segment(&log.log, Offset(4), Keep, from_replica).await.unwrap());
         let (repaired, epochs) = (contents(&env, LOG).await, log.log.lock().leader_epochs().clone());
         let last = Batches::new(&repaired).last().unwrap().unwrap().header;
         assert_eq!(last.next_offset(), Offset(13));

@@ -1,6 +1,6 @@
 //! Flushed records that change or become unreadable: no offset is reused, and a repair restores the bytes.
 
-use ottla_storage::{MendError, Unrecoverable};
+use ottla_storage::{RepairError, Unrecoverable};
 use records::Batches;
 use sim::Host;
 
@@ -37,16 +37,16 @@ fn position_of(whole: &Bytes, batch: u64) -> u64 {
     whole.len() as u64 / BATCH_COUNT * batch
 }
 
-async fn from_replica(log: &TestLog, whole: &Bytes) -> Result<bool, MendError> {
+async fn from_replica(log: &TestLog, whole: &Bytes) -> Result<bool, RepairError> {
     let copy = |offset: Offset| {
         std::future::ready(Ok(whole.slice(position_of(whole, offset.0 as u64 / 3) as usize..)))
     };
-    ottla_storage::mend_segment(&log.log, Offset(0), Unrecoverable::Keep, copy).await
+    ottla_storage::repair_segment(&log.log, Offset(0), Unrecoverable::Keep, copy).await
 }
 
-async fn without_replica(log: &TestLog, unrecoverable: Unrecoverable) -> Result<bool, MendError> {
+async fn without_replica(log: &TestLog, unrecoverable: Unrecoverable) -> Result<bool, RepairError> {
     let copy = |_| std::future::ready(Err("there is no other replica".to_owned()));
-    ottla_storage::mend_segment(&log.log, Offset(0), unrecoverable, copy).await
+    ottla_storage::repair_segment(&log.log, Offset(0), unrecoverable, copy).await
 }
 
 async fn read_all(log: &TestLog, offset: i64) -> Result<u64, ReadError> {
@@ -112,7 +112,7 @@ async fn flip_and_repair(host: Host, env: SimEnv, restart: Restart, (batch, byte
     if byte >= UNPROTECTED_BYTES {
         let lost = Offset(batch as i64 * 3)..Offset(batch as i64 * 3 + 3);
         assert!(
-            matches!(&repaired, Err(MendError::NoCopy { offsets, .. }) if *offsets == lost),
+            matches!(&repaired, Err(RepairError::NoCopy { offsets, .. }) if *offsets == lost),
             "{case}: {repaired:?}"
         );
         assert!(from_replica(&log, &whole).await.unwrap(), "{case}");
@@ -221,7 +221,7 @@ fn an_unreadable_segment_is_corrupt_for_every_reader() {
             log.log.lock().roll().unwrap();
             for error in [
                 read_all(&log, 6).await.unwrap_err(),
-                ottla_storage::check_segment(&log.log, Offset(0), u64::MAX).await.unwrap_err(),
+                ottla_storage::scrub_segment(&log.log, Offset(0), u64::MAX).await.unwrap_err(),
                 ottla_storage::offset_for_timestamp(&log.log, TimestampMs(22)).await.unwrap_err(),
                 ottla_storage::clean(&env, &log.log, &Default::default()).await.unwrap_err(),
             ] {
@@ -370,7 +370,7 @@ fn a_shortened_or_emptied_segment_loses_no_offset_and_is_repaired() {
                 let kept_alone = without_replica(&log, Unrecoverable::Keep).await;
                 let lost = Offset(kept as i64 * 3)..END;
                 assert!(
-                    matches!(&kept_alone, Err(MendError::NoCopy { offsets, .. }) if *offsets == lost),
+                    matches!(&kept_alone, Err(RepairError::NoCopy { offsets, .. }) if *offsets == lost),
                     "{case}: {kept_alone:?}"
                 );
                 if has_replica {

@@ -52,7 +52,7 @@ fn write(broker: &Broker) -> Result<()> {
         }
         records.extend(batch.build());
     }
-    records.extend(BatchHeader::of_removed(Offset(LAST), LeaderEpoch::NONE).without_records());
+    records.extend(BatchHeader::empty_at(Offset(LAST), LeaderEpoch::NONE).without_records());
     let records = Some(wire::Records::Bytes(records.into()));
     let partitions = vec![MirrorAppendPartition { expected_end_offset: 0, records, ..Default::default() }];
     let topics = vec![MirrorAppendTopic { name: TOPIC.to_owned(), partitions, ..Default::default() }];

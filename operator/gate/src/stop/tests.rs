@@ -19,7 +19,13 @@ fn partition(index: i32, replicas: &[i32], in_sync: &[i32], needed: usize) -> Pa
 }
 
 fn stop(nodes: &[i32]) -> Stop {
-    Stop { nodes: ids(nodes), keep_records: true, run: true, is_any_ready: true, allows_unavailable: false }
+    Stop {
+        nodes: ids(nodes),
+        includes_brokers: true,
+        are_running: true,
+        is_any_ready: true,
+        allows_unavailable: false,
+    }
 }
 
 fn verdict(view: &View, stop: &Stop) -> String {
@@ -106,7 +112,7 @@ proptest! {
         });
         let voters = caught_up.iter().enumerate().map(|(id, is)| (NodeId(id as i32), *is)).collect();
         let view = View { partitions: partitions.collect(), voters };
-        let stop = Stop { nodes: stopping.into_iter().map(NodeId).collect(), keep_records: true, run: true, is_any_ready: true, allows_unavailable };
+        let stop = Stop { nodes: stopping.into_iter().map(NodeId).collect(), includes_brokers: true, are_running: true, is_any_ready: true, allows_unavailable };
         if view.obstacle(&stop).is_none() {
             for one in &view.partitions {
                 let left = one.in_sync.difference(&stop.nodes).count();

@@ -54,7 +54,7 @@ impl Worker {
 
     /// One line about its exit, with the last line of its log.
     pub(crate) fn exited(&self, exit: &UpError) -> String {
-        let UpError::BrokerEnded { status, last_lines, .. } = exit else {
+        let UpError::BrokerExited { status, last_lines, .. } = exit else {
             return format!("{}: {exit}", self.label);
         };
         let last_line = last_lines.last().map(|line| format!(", after logging: {line}")).unwrap_or_default();

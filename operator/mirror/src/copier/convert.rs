@@ -43,7 +43,7 @@ pub(super) struct Converted {
 
 /// A batch without records that ends with `offset`.
 pub(super) fn empty_batch(offset: i64) -> Vec<u8> {
-    BatchHeader::of_removed(Offset(offset), LeaderEpoch::NONE).without_records().to_vec()
+    BatchHeader::empty_at(Offset(offset), LeaderEpoch::NONE).without_records().to_vec()
 }
 
 /// Parses a batch and checks its CRC, which is about to be replaced.

@@ -63,7 +63,7 @@ fn a_source_with_gaps_is_copied_in_both_modes() {
             }
             records.extend(batch.build());
         }
-        records.extend(BatchHeader::of_removed(Offset(FAR + 9), LeaderEpoch::NONE).without_records());
+        records.extend(BatchHeader::empty_at(Offset(FAR + 9), LeaderEpoch::NONE).without_records());
         let records = Some(wire::Records::Bytes(records.into()));
         // The log starts within the first batch.
         let partitions =

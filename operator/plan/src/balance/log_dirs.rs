@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{NodeId, TopicPartition};
 
-use super::{Moves, Placed, balance, resize};
+use super::{Moves, PlacedPartition, balance, resize};
 
 /// For each broker with several log directories: the path of each, with the replicas that are in it or moving to it.
 pub type LogDirs = BTreeMap<NodeId, BTreeMap<String, BTreeSet<TopicPartition>>>;
@@ -18,17 +18,17 @@ impl Moves {
     /// move between directories only if `rebalance` is set.
     pub fn choose_log_dirs(
         &mut self,
-        partitions: &BTreeMap<TopicPartition, Placed>,
+        partitions: &BTreeMap<TopicPartition, PlacedPartition>,
         log_dirs: &LogDirs,
         rebalance: bool,
     ) {
-        let mut hosted: BTreeMap<NodeId, BTreeMap<TopicPartition, Placed>> = BTreeMap::new();
+        let mut hosted: BTreeMap<NodeId, BTreeMap<TopicPartition, PlacedPartition>> = BTreeMap::new();
         for (at, placed) in partitions {
             for broker in self.targets.get(at).unwrap_or(&placed.replicas) {
                 let Some(dirs) = log_dirs.get(broker) else { continue };
                 let current_dir = (0..).zip(dirs.values()).find(|(_, replicas)| replicas.contains(at));
                 let replicas = current_dir.map(|(dir, _)| NodeId(dir)).into_iter().collect();
-                let replica = Placed { replicas, replication_factor: 1, bytes: placed.bytes };
+                let replica = PlacedPartition { replicas, replication_factor: 1, bytes: placed.bytes };
                 hosted.entry(*broker).or_default().insert(at.clone(), replica);
             }
         }
@@ -37,9 +37,9 @@ impl Moves {
             let place = if rebalance { balance } else { resize };
             let moves = place(&replicas, &paths.keys().map(|dir| (*dir, None)).collect());
             for (at, dirs) in moves.unwrap_or_default().targets {
-                let Placed { replicas: current_dir, bytes, .. } = &replicas[&at];
+                let PlacedPartition { replicas: current_dir, bytes, .. } = &replicas[&at];
                 let destinations = if current_dir.is_empty() {
-                    &mut self.arrivals
+                    &mut self.new_replica_dirs
                 } else {
                     self.bytes += bytes;
                     &mut self.relocations

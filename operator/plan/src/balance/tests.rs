@@ -9,7 +9,7 @@ use proptest::test_runner::RngSeed;
 
 use super::*;
 
-type Partitions = BTreeMap<TopicPartition, Placed>;
+type Partitions = BTreeMap<TopicPartition, PlacedPartition>;
 type Brokers = BTreeMap<NodeId, Option<String>>;
 
 /// Brokers with these ids; *id* is in rack *id* modulo `racks`.
@@ -26,7 +26,7 @@ fn place(sizes: &[u64], brokers: &Brokers, replication_factor: usize) -> Partiti
         let places = (0..replication_factor).map(|place| if place == 0 { 0 } else { follower(place - 1) });
         let replicas = places.map(|place| ids[(index + place) % ids.len()]).collect();
         let at = TopicPartition::new("orders", PartitionIndex(index as i32));
-        (at, Placed { replicas, replication_factor, bytes: *bytes })
+        (at, PlacedPartition { replicas, replication_factor, bytes: *bytes })
     });
     placed.collect()
 }
@@ -98,7 +98,7 @@ fn partitions_with_enough_replicas_stay_when_others_get_more() {
     assert!(replicas[2] >= NodeId(3), "{moves:?}");
     // Too few brokers is an error only for partitions whose replication factor changes.
     partitions.get_mut(&last).unwrap().replication_factor = 6;
-    assert_eq!(resize(&partitions, &all).unwrap_err().at, last);
+    assert_eq!(resize(&partitions, &all).unwrap_err().partition, last);
     partitions.get_mut(&last).unwrap().replication_factor = 2;
     assert_eq!(resize(&partitions, &brokers(0..1, 1)).unwrap(), Moves::default());
 }
@@ -203,7 +203,7 @@ proptest! {
             let excess: u64 = dirs.values().map(|held| size(held).saturating_sub(most)).sum();
             let deficit: u64 = dirs.values().map(|held| least.saturating_sub(size(held))).sum();
             needed += excess.max(deficit.saturating_sub(arriving));
-            for (at, path) in [&moves.arrivals, &moves.relocations].iter().filter_map(|of| of.get(id)).flatten() {
+            for (at, path) in [&moves.new_replica_dirs, &moves.relocations].iter().filter_map(|of| of.get(id)).flatten() {
                 dirs.values_mut().for_each(|held| held.retain(|other| other != at));
                 dirs.get_mut(path).unwrap().insert(at.clone());
             }

@@ -23,7 +23,7 @@ use crate::object::{Object, Patch, StatefulSetExt, TypedObject};
 pub(super) fn defer_if_held(facts: &Facts, planned: &[Object], plan: &mut Plan) -> bool {
     plan.restarts = restarts::restarts(facts, planned);
     let (volumes, marks) = std::mem::take(&mut plan.changes).into_iter().partition(claims::is_growth);
-    let stops = !super::ends(facts).is_empty();
+    let stops = !super::stopped_sets(facts).is_empty();
     let certificates = super::listeners::pending_sources(facts);
     let held =
         Held { configs: plan.configs.clone(), volumes, certificates, stops, leaving: facts.leaving.clone() };
@@ -35,7 +35,7 @@ pub(super) fn defer_if_held(facts: &Facts, planned: &[Object], plan: &mut Plan) 
     let changes_anything = !plan.restarts.is_empty()
         || held != Held::default()
         || !features::changes(facts).is_empty()
-        || super::is_moving(facts)
+        || super::is_reassigning(facts)
         || (facts.cluster.spec.paused && planned.iter().any(is_missing));
     plan.changes = marks;
     let problem = hold(facts);
@@ -43,11 +43,11 @@ pub(super) fn defer_if_held(facts: &Facts, planned: &[Object], plan: &mut Plan) 
     let is_closed = problem.as_ref().is_some_and(|problem| problem.reason == Reason::WaitingForWindow);
     // Changed listeners would disconnect clients from the running pods.
     let is_disturbing =
-        |restart: &Restart| !restart.fails && restart.reasons.contains(&RestartReason::Listeners);
+        |restart: &Restart| !restart.is_failing && restart.reasons.contains(&RestartReason::Listeners);
     let may_repair =
-        plan.restarts.iter().any(|restart| restart.fails) && !plan.restarts.iter().any(is_disturbing);
+        plan.restarts.iter().any(|restart| restart.is_failing) && !plan.restarts.iter().any(is_disturbing);
     if is_closed && may_repair {
-        plan.restarts.retain(|restart| restart.fails);
+        plan.restarts.retain(|restart| restart.is_failing);
         plan.configs.clear();
         return false;
     }
@@ -86,7 +86,7 @@ pub(super) fn plan_status(facts: &Facts, plan: &Plan, progress: &Progress) -> Op
 }
 
 /// Formats partitions with one entry per topic, such as `orders-0,3,4`. Long lists are truncated.
-pub fn some_names<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Vec<String> {
+pub fn summarize_partitions<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Vec<String> {
     const COUNT_MAX: usize = 10;
     let mut topics: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
     for at in partitions {
@@ -160,20 +160,20 @@ pub(super) fn hold(facts: &Facts) -> Option<Problem> {
     let (spec, metadata) = (&facts.cluster.spec, &facts.cluster.metadata);
     if spec.paused {
         let message = "spec.paused is true; status.plan lists the pending changes";
-        return Some(Problem::passing(Reason::Paused, message));
+        return Some(Problem::transient(Reason::Paused, message));
     }
     let hash = hash(facts);
     if spec.changes.mode == ChangesMode::Automatic || metadata.annotations.get(APPROVED) == Some(&hash) {
         let opening = windows::next_opening(&spec.changes.windows, &facts.now).ok()??;
         let message = format!("status.plan waits for the maintenance window that opens at {opening}");
-        return Some(Problem::passing(Reason::WaitingForWindow, message));
+        return Some(Problem::transient(Reason::WaitingForWindow, message));
     }
     let namespace = metadata.namespace.as_deref().unwrap_or("default");
     let message = format!(
         "status.plan waits for approval: kubectl annotate --overwrite -n {namespace} kafkacluster {} {APPROVED}={hash}",
         metadata.name
     );
-    Some(Problem::passing(Reason::WaitingForApproval, message))
+    Some(Problem::transient(Reason::WaitingForApproval, message))
 }
 
 /// The approval token: a hash of the spec (without the fields that need no approval), the image and the restart

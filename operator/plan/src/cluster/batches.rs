@@ -25,7 +25,7 @@ pub struct PartitionState<'a> {
     /// The size of its leader's log.
     pub bytes: u64,
     /// What is left to copy, if it is being reassigned.
-    pub left_bytes: Option<u64>,
+    pub remaining_bytes: Option<u64>,
 }
 
 /// The bytes of a batch that is copied at this rate.
@@ -41,12 +41,12 @@ pub fn reassignment_batch(
     leaving: &BTreeSet<i32>,
     bytes_max: u64,
 ) -> BTreeMap<TopicPartition, Vec<NodeId>> {
-    let in_progress = partitions.values().filter_map(|partition| partition.left_bytes);
+    let in_progress = partitions.values().filter_map(|partition| partition.remaining_bytes);
     let (mut count, mut bytes) = in_progress.fold((0, 0), |(count, all), left| (count + 1, all + left));
     let mut batch = BTreeMap::new();
     for (at, target) in targets {
         let Some(partition) = partitions.get(&at) else { continue };
-        if partition.left_bytes.is_some() {
+        if partition.remaining_bytes.is_some() {
             // A copy to a leaving broker, or for another replication factor, would be wasted: redirect it now.
             let targets_leaving = partition.replicas.iter().any(|id| leaving.contains(&id.0));
             if targets_leaving || target.len() != partition.replicas.len() {
@@ -86,7 +86,7 @@ pub fn relocation_batch(
 }
 
 /// Why no batch can begin, if only moves between log directories are left and no replica `fits` into its destination.
-pub fn no_room(moves: &Moves, fits: impl Fn(&TopicPartition, NodeId, &str) -> bool) -> Option<Problem> {
+pub fn no_disk_space(moves: &Moves, fits: impl Fn(&TopicPartition, NodeId, &str) -> bool) -> Option<Problem> {
     let all = moves.relocations.iter().flat_map(|(broker, paths)| paths.iter().map(move |to| (*broker, to)));
     let (broker, (at, path)) = all.clone().next().filter(|_| moves.targets.is_empty())?;
     let message = format!(
@@ -95,7 +95,7 @@ pub fn no_room(moves: &Moves, fits: impl Fn(&TopicPartition, NodeId, &str) -> bo
     );
     let any_fits = all.into_iter().any(|(broker, (at, path))| fits(at, broker, path));
     // Not a stall: replicas that have just moved away free their disk space a minute later.
-    (!any_fits).then(|| Problem::passing(Reason::VolumeFull, message))
+    (!any_fits).then(|| Problem::transient(Reason::VolumeFull, message))
 }
 
 #[cfg(test)]
@@ -105,8 +105,9 @@ mod tests {
     use super::*;
 
     const IDLE: PartitionState<'_> =
-        PartitionState { replicas: &[NodeId(0)], origin: &[NodeId(0)], bytes: 10, left_bytes: None };
-    const MOVING: PartitionState<'_> = PartitionState { replicas: &[NodeId(2)], left_bytes: Some(8), ..IDLE };
+        PartitionState { replicas: &[NodeId(0)], origin: &[NodeId(0)], bytes: 10, remaining_bytes: None };
+    const MOVING: PartitionState<'_> =
+        PartitionState { replicas: &[NodeId(2)], remaining_bytes: Some(8), ..IDLE };
 
     fn ids(count: usize) -> Vec<TopicPartition> {
         (0..count as i32)
@@ -157,7 +158,10 @@ mod tests {
         assert_eq!(batch(1), [(NodeId(0), paths(&ids[1..2]))].into());
 
         let moves = Moves { relocations, ..Moves::default() };
-        assert_eq!(no_room(&moves, fits), None);
-        assert_eq!(no_room(&moves, |_, _, _| false).map(|problem| problem.reason), Some(Reason::VolumeFull));
+        assert_eq!(no_disk_space(&moves, fits), None);
+        assert_eq!(
+            no_disk_space(&moves, |_, _, _| false).map(|problem| problem.reason),
+            Some(Reason::VolumeFull)
+        );
     }
 }

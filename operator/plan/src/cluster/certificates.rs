@@ -44,7 +44,7 @@ pub struct Certificates {
     /// The key store to present once all nodes trust the newest CA, and its expiry.
     pub next: Option<(String, String)>,
     /// The last value of [`RENEW_CERTIFICATES`] that was acted on.
-    pub asked: Option<String>,
+    pub renewal_request: Option<String>,
 }
 
 /// The next step of a rotation.
@@ -57,7 +57,7 @@ pub enum Step {
     /// The old ones have expired: see [`Certificates::first`].
     Replace,
     /// Probe all nodes with these credentials; once all accept them, call [`Certificates::advanced`].
-    Ask {
+    Probe {
         /// The key store that the probe presents.
         keystore: String,
         /// The CAs that the probe trusts.
@@ -69,11 +69,11 @@ impl Certificates {
     /// The first certificates of a cluster.
     pub fn first(issued: Issued, asked: Option<String>) -> Self {
         let Issued { keystore, authority, valid_until } = issued;
-        Self { keystore, authorities: vec![authority], valid_until, next: None, asked }
+        Self { keystore, authorities: vec![authority], valid_until, next: None, renewal_request: asked }
     }
 
     /// The certificates in the cluster's Secret.
-    pub fn kept(facts: &Facts) -> Option<Self> {
+    pub fn stored(facts: &Facts) -> Option<Self> {
         let id = ObjectId::new(Kind::Secret, Names(&facts.cluster).certificates());
         let secret = facts.own_as::<Secret>(&id)?;
         let data = |key: &str| {
@@ -90,7 +90,7 @@ impl Certificates {
             valid_until: secret.annotation(VALID_UNTIL).unwrap_or_default().to_owned(),
             next: data(NEXT_KEYSTORE)
                 .map(|next| (next, secret.annotation(NEXT_VALID_UNTIL).unwrap_or_default().to_owned())),
-            asked: secret.annotation(RENEW_CERTIFICATES).map(str::to_owned),
+            renewal_request: secret.annotation(RENEW_CERTIFICATES).map(str::to_owned),
         })
     }
 
@@ -100,7 +100,7 @@ impl Certificates {
     }
 
     /// Whether a rotation is in progress.
-    pub fn are_changing(&self) -> bool {
+    pub fn is_rotating(&self) -> bool {
         self.authorities.len() > 1
     }
 
@@ -112,20 +112,20 @@ impl Certificates {
             return Step::Replace;
         }
         if let Some((next, _)) = &self.next {
-            return Step::Ask { keystore: next.clone(), truststore: self.truststore() };
+            return Step::Probe { keystore: next.clone(), truststore: self.truststore() };
         }
         if let [_, .., newest] = &self.authorities[..] {
-            return Step::Ask { keystore: self.keystore.clone(), truststore: newest.clone() };
+            return Step::Probe { keystore: self.keystore.clone(), truststore: newest.clone() };
         }
         let is_due = left.is_none_or(|left| left <= RENEWED_BEFORE);
-        let is_requested = asked.is_some() && asked != self.asked.as_ref();
+        let is_requested = asked.is_some() && asked != self.renewal_request.as_ref();
         if is_due || is_requested { Step::Renew } else { Step::None }
     }
 
     /// Starts a rotation: the new CA is trusted now, and its certificate is presented later.
     pub fn renewed(mut self, issued: Issued, asked: Option<String>) -> Self {
         self.authorities.push(issued.authority);
-        Self { next: Some((issued.keystore, issued.valid_until)), asked, ..self }
+        Self { next: Some((issued.keystore, issued.valid_until)), renewal_request: asked, ..self }
     }
 
     /// Advances the rotation after all nodes have accepted the probe.
@@ -152,7 +152,7 @@ pub(super) fn secret(facts: &Facts) -> Option<Secret> {
         data.push((NEXT_KEYSTORE, next));
         annotations.push((NEXT_VALID_UNTIL, valid_until));
     }
-    annotations.extend(certificates.asked.as_deref().map(|asked| (RENEW_CERTIFICATES, asked)));
+    annotations.extend(certificates.renewal_request.as_deref().map(|asked| (RENEW_CERTIFICATES, asked)));
     let mut secret = opaque_secret(cluster, Names(cluster).certificates(), data);
     secret.metadata.annotations = Some(string_map(annotations));
     Some(secret)
@@ -160,7 +160,7 @@ pub(super) fn secret(facts: &Facts) -> Option<Secret> {
 
 /// Whether certificates are stored. Pods need them to start; any will do, as consecutive steps trust each other.
 pub(super) fn are_stored(facts: &Facts) -> bool {
-    Certificates::kept(facts).is_some()
+    Certificates::stored(facts).is_some()
 }
 
 #[cfg(test)]
@@ -182,7 +182,7 @@ mod tests {
 
         let mut steps = vec![before.clone(), before.renewed(second.clone(), None)];
         let now = "2026-06-29T00:00:01Z";
-        while let Step::Ask { keystore, truststore } = steps.last().unwrap().step(now, None) {
+        while let Step::Probe { keystore, truststore } = steps.last().unwrap().step(now, None) {
             let last = steps.last().unwrap().clone();
             // Only a node that has taken this step accepts the probe.
             let earlier = &steps[steps.len() - 2];

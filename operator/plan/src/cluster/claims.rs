@@ -74,7 +74,7 @@ pub(super) fn changes(facts: &Facts, identity: Option<&Identity>) -> Vec<ObjectC
             }
             // The remaining PVCs of a node that starts empty must not keep its new volume from being formatted.
             if !is_pod_ready
-                && facts.beginning_anew.contains(&node_id)
+                && facts.starting_empty.contains(&node_id)
                 && claim.annotation(FORMED) == Some("true")
             {
                 annotations.insert(FORMED.into(), "false".into());

@@ -145,7 +145,7 @@ pub(super) fn changes(facts: &Facts) -> Vec<ConfigChange> {
         if let Some(live) = configs.defaults.get(MIN_ISR) {
             // Adding brokers adds no replicas to existing topics, so the value never increases automatically.
             let by_count = || {
-                let count = NodeSpec::of_pool(cluster, pool).in_sync_count_min();
+                let count = NodeSpec::of_pool(cluster, pool).default_min_isr();
                 live.parse().map_or(count, |live: u32| live.min(count)).to_string()
             };
             defaults.insert(MIN_ISR.to_owned(), wanted.get(MIN_ISR).cloned().unwrap_or_else(by_count));

@@ -57,11 +57,11 @@ pub(super) fn plan(facts: &Facts, plan: &mut Plan) {
     let announced = facts.status.plan.as_ref().map_or(&[][..], |plan| &plan.without_restart);
     if facts.features.is_none() {
         let message = format!("no broker is reachable; pending: {}", descriptions.join(", "));
-        plan.problems.push(Problem::passing(Reason::BrokerUnreachable, message).of(Concern::Features));
+        plan.problems.push(Problem::transient(Reason::BrokerUnreachable, message).of(Concern::Features));
     } else if descriptions.iter().all(|change| announced.contains(change)) {
         plan.features = due;
     } else {
         plan.problems
-            .push(Problem::passing(Reason::FeaturesChange, descriptions.join(", ")).of(Concern::Features));
+            .push(Problem::transient(Reason::FeaturesChange, descriptions.join(", ")).of(Concern::Features));
     }
 }

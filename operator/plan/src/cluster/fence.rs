@@ -40,5 +40,5 @@ pub(super) fn problem(facts: &Facts) -> Option<Problem> {
     let since = agent.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0;
     let holds =
         agent.started != Some(true) && facts.now.parse::<Timestamp>().ok()?.duration_since(since) >= HELD_MIN;
-    holds.then(|| Problem::passing(Reason::Fenced, message))
+    holds.then(|| Problem::transient(Reason::Fenced, message))
 }

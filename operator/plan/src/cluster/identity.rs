@@ -56,7 +56,7 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
         // A node that was removed and is added again starts empty, like one that has lost its volume.
         let listed = |key| {
             let ids = decoded(secret, key)?;
-            let counts = |id: &i32| nodes.contains_key(id) && !facts.beginning_anew.contains(id);
+            let counts = |id: &i32| nodes.contains_key(id) && !facts.starting_empty.contains(id);
             Some(ids.split(',').filter_map(|id| id.parse().ok()).filter(counts).collect())
         };
         formed_nodes.extend(listed("formedNodes").unwrap_or(BTreeSet::new()));
@@ -69,13 +69,13 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     // The former cluster's data and identity are deleted with these PVCs.
     if let Some((id, _)) = claims.iter().find(|(_, claim)| is_being_deleted(facts, *claim)) {
         let message = format!("{id} of a previous cluster with this name is still being deleted");
-        return Err(Problem::passing(Reason::WaitingForDeletion, message));
+        return Err(Problem::transient(Reason::WaitingForDeletion, message));
     }
     let ids: BTreeSet<&str> = claims.iter().filter_map(|(_, claim)| claim.annotation(CLUSTER_ID)).collect();
     let initial_controllers = initial_controllers_of(facts, &formed_nodes);
     let identity = |cluster_id| Identity { cluster_id, formed_nodes, initial_controllers };
     match ids.len() {
-        0 => Ok(identity(facts.drawn_cluster_id.clone())),
+        0 => Ok(identity(facts.new_cluster_id.clone())),
         1 => Ok(identity(ids.into_iter().collect())),
         _ => {
             let ids: Vec<&str> = ids.into_iter().collect();
@@ -89,7 +89,7 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
 }
 
 /// The formed nodes that have a new PVC, because one with their data was deleted.
-pub fn renewed(facts: &Facts) -> BTreeSet<i32> {
+pub fn nodes_with_new_volumes(facts: &Facts) -> BTreeSet<i32> {
     let names = Names(&facts.cluster);
     let listed = secret(facts).and_then(|(_, secret)| decoded(secret, "formedNodes")).unwrap_or_default();
     let listed: BTreeSet<i32> = listed.split(',').filter_map(|id| id.parse().ok()).collect();
@@ -119,12 +119,12 @@ fn initial_controllers_of(facts: &Facts, formed_nodes: &BTreeSet<i32>) -> BTreeS
 /// The nodes that are ready or have a PVC marked as formed, except those that start with an empty volume.
 fn formed_nodes(facts: &Facts) -> impl Iterator<Item = i32> {
     let names = Names(&facts.cluster);
-    let has_served = move |(pool, id): &(&Pool, i32)| {
+    let is_formed = move |(pool, id): &(&Pool, i32)| {
         pods::find(facts, &names.pod(pool, *id)).is_some_and(pods::is_ready)
-            || !facts.beginning_anew.contains(id)
+            || !facts.starting_empty.contains(id)
                 && names.claims(pool, *id).any(|claim| facts.own(&claim).is_some_and(is_formed))
     };
-    nodes(facts).filter(has_served).map(|(_, id)| id)
+    nodes(facts).filter(is_formed).map(|(_, id)| id)
 }
 
 /// Whether the cluster ID is stored. A volume formatted with an ID that is then lost would belong to no cluster.

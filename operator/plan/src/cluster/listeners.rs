@@ -87,8 +87,9 @@ fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Res
     let (cluster, name) = (&facts.cluster, &facts.cluster.metadata.name);
     let (private_id, public_id) = (secret_id(role.private_secret(name)), secret_id(role.public_secret(name)));
     let (private, public) = (writable(facts, &private_id)?, writable(facts, &public_id)?);
-    let failed =
-        |error: PkiError| Problem::passing(Reason::IssuingFailed, format!("{private_id}: {error}; retrying"));
+    let failed = |error: PkiError| {
+        Problem::transient(Reason::IssuingFailed, format!("{private_id}: {error}; retrying"))
+    };
     let Some(private) = private else {
         let ca = Ca::new(role, cluster, now).map_err(failed)?;
         return Ok(vec![secret(facts, &private_id, ca.to_entries())]);

@@ -98,7 +98,7 @@ pub(super) fn name_taken(facts: &Facts, id: &ObjectId, live: &impl ObjectExt) ->
 /// The problem of an object that the cluster needs and that belongs to a deleted cluster of the same name.
 pub(super) fn waiting_for_deletion(facts: &Facts, id: &ObjectId) -> Problem {
     let message = format!("{id} of a previous cluster with this name is still being deleted");
-    Problem::passing(Reason::WaitingForDeletion, message).of(Concern::of_object(facts, id))
+    Problem::transient(Reason::WaitingForDeletion, message).of(Concern::of_object(facts, id))
 }
 
 /// The owner reference to the `KafkaCluster`.

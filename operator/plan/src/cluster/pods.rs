@@ -56,7 +56,7 @@ pub fn brokers(facts: &Facts) -> Vec<Broker> {
 
 /// Each node's address that requires a node certificate: the replication listener of a broker, or else the controller
 /// listener. `None` for a scheduled pod that has no IP address yet.
-pub fn guarded_addresses(facts: &Facts) -> Vec<(i32, Option<Address>)> {
+pub fn internal_addresses(facts: &Facts) -> Vec<(i32, Option<Address>)> {
     let cluster = &facts.cluster;
     let nodes = cluster.spec.pools.iter().flat_map(|pool| node_ids(pool).map(move |id| (pool, id)));
     let found = nodes.filter_map(|(pool, id)| {

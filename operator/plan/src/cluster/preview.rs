@@ -9,11 +9,11 @@ use serde_json::json;
 use super::names::PREVIEW;
 use super::{Facts, Plan, Progress, owned, services};
 use crate::Reason;
-use crate::balance::{LogDirs, Placed};
+use crate::balance::{LogDirs, PlacedPartition};
 
 /// The value of the [`PREVIEW`] annotation that requests a preview of a spec, and the checksum that identifies the
 /// response.
-pub fn question(spec: &KafkaClusterSpec) -> (String, String) {
+pub fn preview_annotation(spec: &KafkaClusterSpec) -> (String, String) {
     let question = json!(spec).to_string();
     let of = checksum(&question);
     (question, of)
@@ -24,7 +24,7 @@ fn checksum(question: &str) -> String {
 }
 
 /// The checksum of the preview request, and the facts as they would be with its spec or the error from parsing it.
-pub fn asked_about(facts: &Facts) -> Option<(String, Result<Facts, String>)> {
+pub fn preview_request(facts: &Facts) -> Option<(String, Result<Facts, String>)> {
     let question = facts.cluster.metadata.annotations.get(PREVIEW)?;
     let spec = serde_json::from_str::<KafkaClusterSpec>(question).map_err(|error| format!("spec: {error}"));
     let proposed = spec.map(|spec| {
@@ -55,7 +55,7 @@ pub fn preview(
     mut plan: Plan,
     unavailable: Vec<String>,
     brokers: &BTreeMap<NodeId, Option<String>>,
-    (partitions, log_dirs): (&BTreeMap<TopicPartition, Placed>, &LogDirs),
+    (partitions, log_dirs): (&BTreeMap<TopicPartition, PlacedPartition>, &LogDirs),
 ) -> PreviewStatus {
     // New brokers would be ready by then, in unknown racks.
     let mut all = brokers.clone();
@@ -72,7 +72,7 @@ pub fn preview(
                 let partitions = moves.partitions().len() as u64;
                 progress.moves = Some(MovesStatus {
                     partitions,
-                    names: super::some_names(moves.partitions()),
+                    names: super::summarize_partitions(moves.partitions()),
                     bytes: moves.bytes,
                     rebalance: true,
                     ..MovesStatus::default()

@@ -56,7 +56,7 @@ pub enum RestartReason {
     /// The broker's resource requests or limits.
     Resources,
     /// The restart annotation requests it.
-    Asked,
+    Requested,
 }
 
 impl fmt::Display for RestartReason {
@@ -74,7 +74,7 @@ impl fmt::Display for RestartReason {
             RestartReason::Pools => f.write_str("pools"),
             RestartReason::Rack => f.write_str("rack"),
             RestartReason::Resources => f.write_str("resources"),
-            RestartReason::Asked => f.write_str("requested by the restart annotation"),
+            RestartReason::Requested => f.write_str("requested by the restart annotation"),
         }
     }
 }
@@ -95,11 +95,11 @@ pub struct Restart {
     /// Whether the node has the controller role.
     pub is_controller: bool,
     /// Whether its broker runs, ready or not.
-    pub runs: bool,
+    pub is_running: bool,
     /// Whether the pod is ready.
     pub is_ready: bool,
     /// Whether the pod is failing or is to be unfenced.
-    pub fails: bool,
+    pub is_failing: bool,
     /// Whether its broker was the only one when it started.
     pub was_alone: bool,
     /// Whether the live StatefulSet already has the desired template.
@@ -161,9 +161,9 @@ pub(super) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Restart> {
                     node_id,
                     is_broker: pool.roles.contains(&Role::Broker),
                     is_controller: pool.roles.contains(&Role::Controller),
-                    runs: is_broker_running(pod),
+                    is_running: is_broker_running(pod),
                     is_ready: is_ready(pod),
-                    fails: matches!(state(pod), PodState::Failing { .. })
+                    is_failing: matches!(state(pod), PodState::Failing { .. })
                         || reasons.contains(&RestartReason::Unfence),
                     was_alone: running_spec(facts, &name).is_some_and(|spec| spec.broker_count <= 1),
                     has_template,
@@ -212,7 +212,7 @@ fn reasons(
     }
     let is_requested = wanted.restart.is_some() && running.restart != wanted.restart;
     if is_requested || pod.annotation(RESTART).is_some() {
-        reasons.push(RestartReason::Asked);
+        reasons.push(RestartReason::Requested);
     }
     match (is_fenced(pod, node_id), is_fenced(template, node_id)) {
         (false, true) => reasons.push(RestartReason::Fence),

@@ -16,13 +16,13 @@ use crate::object::ObjectExt;
 
 /// The candidates for the next restart, best first, or the problem that blocks them. `active_controller` is the leader of
 /// the metadata quorum, if known.
-pub fn turn<'a>(
+pub fn restart_candidates<'a>(
     facts: &Facts,
     restarts: &'a [Restart],
     active_controller: Option<i32>,
 ) -> Result<Vec<&'a Restart>, Problem> {
     let of = |may: fn(&&Restart) -> bool| restarts.iter().filter(may).collect::<Vec<_>>();
-    let down = of(|restart| !restart.runs);
+    let down = of(|restart| !restart.is_running);
     if !down.is_empty() {
         return Ok(down);
     }
@@ -42,7 +42,7 @@ pub fn turn<'a>(
 }
 
 /// The pods that may restart together with `first`, which is the first of them: up to half of its pool's brokers in its rack.
-pub fn together<'a>(
+pub fn restart_group<'a>(
     facts: &Facts,
     restarts: &[Restart],
     first: &'a Restart,
@@ -92,7 +92,7 @@ fn blocking_pod(facts: &Facts, waiting: usize, others_may_fail: bool) -> Option<
         _ => {
             let message =
                 format!("rolling restart is waiting for pod {pod} to become ready; {waiting} pod(s) left");
-            Some(Problem::passing(Reason::Restarting, message))
+            Some(Problem::transient(Reason::Restarting, message))
         }
     })
 }

@@ -18,8 +18,8 @@ use super::names::{
     CLUSTER_ID, DRAINED, FORMED, NODE_SPEC, Names, POOL, broker_pools, controller_pools, node_ids,
 };
 use super::pod_template::BrokerRequest;
-use super::{Facts, ObjectChange, Problem, claims, is_whole, pods};
-use crate::balance::{LogDirs, Moves, Placed, TooFewBrokers, balance, resize};
+use super::{Facts, ObjectChange, Problem, claims, pods, were_all_nodes_ready};
+use crate::balance::{LogDirs, Moves, PlacedPartition, TooFewBrokers, balance, resize};
 use crate::object::{Object, ObjectExt, Patch, StatefulSetExt, requested_storage, string_map};
 use crate::{Kind, ObjectId, Reason};
 
@@ -44,7 +44,7 @@ pub struct Retired {
     /// Its other PVCs.
     pub other_claims: Vec<ObjectId>,
     /// Whether the volume may hold data that is still needed.
-    pub has_served: bool,
+    pub is_formed: bool,
     /// Whether it had the broker role.
     pub is_broker: bool,
     /// The position of its pool among the cluster's.
@@ -213,14 +213,14 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
             let mut claims = Names(&facts.cluster).claims(pool, id);
             let claim = claims.find(|claim| facts.own(claim).is_some())?;
             let live = &facts.objects[&claim];
-            let has_served = live.annotation(FORMED) == Some("true");
+            let is_formed = live.annotation(FORMED) == Some("true");
             let is_broker = pool.roles.contains(&Role::Broker);
             let other_claims = claims.filter(|claim| facts.own(claim).is_some_and(is_ours)).collect();
             is_ours(live).then_some(Retired {
                 node: NodeId(id),
                 claim,
                 other_claims,
-                has_served,
+                is_formed,
                 is_broker,
                 pool: index,
             })
@@ -232,7 +232,7 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
 }
 
 /// Marks the PVCs of a removed node as safe to delete. The first PVC is patched last, so its mark implies all others.
-pub fn given_up(retired: &Retired) -> Vec<ObjectChange> {
+pub fn release_claims(retired: &Retired) -> Vec<ObjectChange> {
     let patch = Patch::annotate(FORMED, "false");
     let claims = retired.other_claims.iter().chain([&retired.claim]);
     claims.map(|id| ObjectChange { id: id.clone(), patch: patch.clone() }).collect()
@@ -260,7 +260,7 @@ pub fn shrinks(facts: &Facts) -> Vec<Shrink> {
 
 /// The StatefulSets to scale to zero for a stopped cluster; empty once that is done. Controllers stop after the brokers,
 /// which need them to shut down.
-pub fn ends(facts: &Facts) -> Vec<(ObjectId, Object)> {
+pub fn stopped_sets(facts: &Facts) -> Vec<(ObjectId, Object)> {
     let (names, spec) = (Names(&facts.cluster), &facts.cluster.spec);
     if spec.state == ClusterState::Running {
         return Vec::new();
@@ -289,9 +289,9 @@ pub fn running_brokers(facts: &Facts) -> BTreeSet<NodeId> {
 }
 
 /// Whether a reassignment may be needed, so that the partition assignments are worth fetching.
-pub fn may_have_to_move(facts: &Facts) -> bool {
-    let became_ready = || !is_whole(&facts.status) && pods::are_all_ready(facts);
-    is_moving(facts)
+pub fn may_need_reassignment(facts: &Facts) -> bool {
+    let became_ready = || !were_all_nodes_ready(&facts.status) && pods::are_all_ready(facts);
+    is_reassigning(facts)
         || !facts.replication_factors.is_empty()
         || match facts.cluster.spec.rebalance.mode {
             RebalanceMode::Off => false,
@@ -301,7 +301,7 @@ pub fn may_have_to_move(facts: &Facts) -> bool {
 }
 
 /// Whether the stored status reports a reassignment.
-pub fn is_moving(facts: &Facts) -> bool {
+pub fn is_reassigning(facts: &Facts) -> bool {
     facts.status.plan.as_ref().is_some_and(|plan| plan.moves.is_some())
 }
 
@@ -342,7 +342,7 @@ pub(super) fn desired_brokers(facts: &Facts) -> impl Iterator<Item = NodeId> {
 }
 
 /// Whether enough brokers remain for every partition's replication factor.
-pub fn are_enough_left(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) -> bool {
+pub fn has_enough_brokers(facts: &Facts, partitions: &BTreeMap<TopicPartition, PlacedPartition>) -> bool {
     let count = desired_brokers(facts).count();
     partitions.values().all(|placed| placed.replication_factor <= count)
 }
@@ -352,7 +352,7 @@ pub fn are_enough_left(facts: &Facts, partitions: &BTreeMap<TopicPartition, Plac
 pub fn lost_rack(
     facts: &Facts,
     brokers: &BTreeMap<NodeId, Option<String>>,
-    partitions: &BTreeMap<TopicPartition, Placed>,
+    partitions: &BTreeMap<TopicPartition, PlacedPartition>,
 ) -> Option<Problem> {
     if facts.cluster.spec.rebalance.mode == RebalanceMode::Off {
         return None;
@@ -374,7 +374,7 @@ pub fn lost_rack(
 }
 
 /// Whether to balance replicas across brokers now, in addition to changing replication factors.
-pub fn rebalances(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) -> bool {
+pub fn rebalances(facts: &Facts, partitions: &BTreeMap<TopicPartition, PlacedPartition>) -> bool {
     let is_in_progress = || {
         let moves = facts.status.plan.as_ref().and_then(|plan| plan.moves.as_ref());
         moves.is_some_and(|moves| moves.rebalance)
@@ -396,19 +396,19 @@ pub fn rebalances(facts: &Facts, partitions: &BTreeMap<TopicPartition, Placed>) 
 pub fn moves(
     facts: &Facts,
     brokers: &BTreeMap<NodeId, Option<String>>,
-    (partitions, log_dirs): (&BTreeMap<TopicPartition, Placed>, &LogDirs),
+    (partitions, log_dirs): (&BTreeMap<TopicPartition, PlacedPartition>, &LogDirs),
 ) -> Result<Moves, Problem> {
     let mut racks = BTreeMap::new();
     for id in desired_brokers(facts) {
         let Some(rack) = brokers.get(&id) else {
             let message = format!("partition reassignment is waiting for broker {id} to become ready");
-            return Err(Problem::passing(Reason::WaitingForBroker, message));
+            return Err(Problem::transient(Reason::WaitingForBroker, message));
         };
         racks.insert(id, rack.clone());
     }
     let should_balance = rebalances(facts, partitions);
     let place = if should_balance { balance } else { resize };
-    let mut moves = place(partitions, &racks).map_err(|TooFewBrokers { at, replication_factor, brokers }| {
+    let mut moves = place(partitions, &racks).map_err(|TooFewBrokers { partition: at, replication_factor, brokers }| {
         let message = format!(
             "partition {at} has {replication_factor} replicas, but only {brokers} broker(s) would be left: keep more \
             brokers, or lower the topic's replication factor"

@@ -22,7 +22,7 @@ pub(super) fn missing_files(facts: &Facts) -> Option<Problem> {
     let (files, security) = (Files::stored(facts), NodeSecurity::of(&facts.cluster.spec, true));
     let (listener, _) = security.files().find(|(listener, file)| files.get(listener, *file).is_none())?;
     let message = format!("no pod is created or restarted until listener {listener} has its certificates");
-    let problem = Problem::passing(Reason::WaitingForCertificate, message).of(Concern::Certificates);
+    let problem = Problem::transient(Reason::WaitingForCertificate, message).of(Concern::Certificates);
     (!facts.cluster.spec.paused).then_some(problem)
 }
 

@@ -122,7 +122,7 @@ pub(super) fn held_update(
 }
 
 /// Whether applying an object would scale a live StatefulSet down. That needs a safety check with the brokers first.
-pub fn ends_pods(live: Option<&Object>, object: &Object) -> bool {
+pub fn scales_down(live: Option<&Object>, object: &Object) -> bool {
     let Some((live, set)) = live.and_then(StatefulSet::of).zip(StatefulSet::of(object)) else { return false };
     let first = |set: &StatefulSet| set.first_ordinal().unwrap_or_default();
     live.replicas() > Some(0) && (set.replicas() < live.replicas() || first(set) != first(live))

@@ -99,7 +99,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
 }
 
 /// Whether all nodes were ready when a status was written.
-pub fn is_whole(status: &KafkaClusterStatus) -> bool {
+pub fn were_all_nodes_ready(status: &KafkaClusterStatus) -> bool {
     !status.pools.is_empty() && status.pools.iter().all(|pool| pool.ready == pool.replicas)
 }
 

@@ -59,7 +59,7 @@ impl World {
         let facts = Facts {
             cluster,
             leaving: BTreeSet::new(),
-            beginning_anew: BTreeSet::new(),
+            starting_empty: BTreeSet::new(),
             uid: "uid-1".to_owned(),
             generation: 1,
             status: KafkaClusterStatus::default(),
@@ -69,7 +69,7 @@ impl World {
             image_pull_secrets: Vec::new(),
             node_labels: BTreeMap::new(),
             objects: Objects::new(),
-            drawn_cluster_id: "AAAAAAAAAAAAAAAAAAAAAA".to_owned(),
+            new_cluster_id: "AAAAAAAAAAAAAAAAAAAAAA".to_owned(),
             certificates: Some(Certificates::first(
                 Issued {
                     keystore: "-----BEGIN KEY-----".to_owned(),
@@ -112,7 +112,7 @@ impl World {
         let plan = plan(&self.facts);
         for (id, object) in &plan.objects {
             assert!(
-                !ends_pods(self.facts.objects.get(id), object),
+                !scales_down(self.facts.objects.get(id), object),
                 "{id} loses pods, and nobody has proven anything"
             );
         }
@@ -430,7 +430,7 @@ fn a_deleted_cluster_that_is_applied_again_finds_its_data() {
 
     // Kubernetes has not deleted everything yet when it is applied again.
     world.facts.uid = "uid-2".to_owned();
-    world.facts.drawn_cluster_id = "BBBBBBBBBBBBBBBBBBBBBB".to_owned();
+    world.facts.new_cluster_id = "BBBBBBBBBBBBBBBBBBBBBB".to_owned();
     let plan = plan(&world.facts);
     assert_eq!(plan.objects, []);
     assert_eq!(plan.problems[0].reason.as_str(), "WaitingForDeletion");
@@ -460,7 +460,7 @@ fn a_new_cluster_waits_for_the_deletion_of_previous_pvcs() {
         plan.objects.iter().any(|(id, _)| id.kind == Kind::StatefulSet || id.name == "demo-identity")
     };
     world.facts.uid = "uid-2".to_owned();
-    world.facts.drawn_cluster_id = "BBBBBBBBBBBBBBBBBBBBBB".to_owned();
+    world.facts.new_cluster_id = "BBBBBBBBBBBBBBBBBBBBBB".to_owned();
     world.facts.objects.retain(|id, _| id.kind == Kind::PersistentVolumeClaim);
     assert!(!begins(&world.reconcile()));
     assert_eq!(world.health(), "False WaitingForDeletion Reconciling");
@@ -623,16 +623,16 @@ fn each_volume_of_a_node_counts() {
 
     // The second volume is replaced.
     world.facts.objects.retain(|id, _| id.kind != Kind::Pod);
-    assert_eq!(renewed(&world.facts), [].into());
+    assert_eq!(nodes_with_new_volumes(&world.facts), [].into());
     world.edit(Kind::PersistentVolumeClaim, "data1-demo-nodes-0")["metadata"]["annotations"] = json!({});
-    assert_eq!(renewed(&world.facts), [0].into());
+    assert_eq!(nodes_with_new_volumes(&world.facts), [0].into());
     let formed = |world: &World| identity::identity(&world.facts).unwrap().formed_nodes;
     world.reconcile();
     assert_eq!(formed(&world), [0].into());
-    world.facts.beginning_anew.insert(0);
+    world.facts.starting_empty.insert(0);
     world.reconcile();
-    world.facts.beginning_anew.clear();
-    assert_eq!((formed(&world), renewed(&world.facts)), ([].into(), [].into()));
+    world.facts.starting_empty.clear();
+    assert_eq!((formed(&world), nodes_with_new_volumes(&world.facts)), ([].into(), [].into()));
 
     // The cluster is deleted and recreated with three volumes, which keeps its identity; then with one.
     world.start_pod("demo");

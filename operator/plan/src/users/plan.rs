@@ -50,7 +50,7 @@ pub struct Plan {
     /// The verdict once every step has succeeded.
     pub verdict: Verdict,
     /// An event to publish after the last step.
-    pub news: Option<ResourceEvent>,
+    pub event: Option<ResourceEvent>,
     /// The parts that the resource owns after the last step.
     remaining: Vec<UserPart>,
 }
@@ -68,7 +68,7 @@ impl Plan {
     /// Reduces the plan to what does not depend on the Secret, after the Secret could not be written.
     pub fn skip_secret(&mut self, verdict: Verdict) {
         self.verdict = verdict;
-        (self.secret, self.news) = (None, None);
+        (self.secret, self.event) = (None, None);
         self.remaining = self.claim.managed.clone();
         if self.changes.set_credential.take().is_some() {
             self.changes.delete_credentials.clear();
@@ -182,7 +182,7 @@ impl KafkaUser {
             secret,
             changes,
             verdict,
-            news: event,
+            event,
             remaining: (&taken | &(&owned & &blocked)).into_iter().collect(),
         })
     }

@@ -149,7 +149,7 @@ impl World {
         if steps > 4 {
             self.user.status = self.user.status(&plan.verdict, Some(&record), "now");
         }
-        (plan.verdict.reason.as_str(), plan.news.map(|event| event.reason.as_str()))
+        (plan.verdict.reason.as_str(), plan.event.map(|event| event.reason.as_str()))
     }
 
     fn apply(&mut self, Plan { changes, secret, .. }: &Plan) {
@@ -205,7 +205,7 @@ impl World {
     /// Asserts that another reconciliation writes nothing.
     fn assert_settled(&self) {
         let plan = self.plan().unwrap();
-        assert_eq!((&plan.changes, &plan.news), (&Changes::default(), &None));
+        assert_eq!((&plan.changes, &plan.event), (&Changes::default(), &None));
         assert_eq!(plan.secret.as_ref(), self.secrets.get(&self.user.name));
         assert_eq!(plan.claim, self.user.status);
         assert_eq!(plan.record(plan.secret.as_ref().map(|secret| secret.version.as_str())), self.user.status);

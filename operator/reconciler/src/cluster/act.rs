@@ -7,7 +7,9 @@ use api::ClusterState;
 use client::{Client, ClientError};
 use env::Env;
 use plan::Reason;
-use plan::cluster::{CertificateStep, Concern, Facts, ObjectChange, Plan, Problem, Progress, is_whole};
+use plan::cluster::{
+    CertificateStep, Concern, Facts, ObjectChange, Plan, Problem, Progress, were_all_nodes_ready,
+};
 
 use super::observe::{Observed, Resource};
 use super::reconcile::Next;
@@ -80,9 +82,9 @@ pub(super) async fn act<E: Env>(
     };
     problems.extend(scaled.problems.into_iter().map(|problem| problem.of(Concern::Scale)));
 
-    let has_recovered = plan::cluster::are_all_ready(&facts) && !is_whole(&resource.status);
+    let has_recovered = plan::cluster::are_all_ready(&facts) && !were_all_nodes_ready(&resource.status);
     if let Some(client) = brokers.filter(|_| has_recovered)
-        && let Err(error) = gate::return_leaders(client).await
+        && let Err(error) = gate::elect_preferred_leaders(client).await
     {
         tracing::info!(cluster = key.name, %error, "failed to elect the preferred leaders");
     }
@@ -166,7 +168,7 @@ async fn carry_out<E: Env>(
             // A cluster that reports `Ready` under `deletionPolicy: Retain` must be safe to delete.
             Err(kube::Error::Api(status)) if status.code == 409 && change.releases(facts) => {
                 let message = format!("{id} changed while its owner reference was being removed; retrying");
-                problems.push(Problem::passing(Reason::ApiServer, message).of(Concern::Storage));
+                problems.push(Problem::transient(Reason::ApiServer, message).of(Concern::Storage));
             }
             // The object was changed or deleted meanwhile, which triggers another reconciliation.
             Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
@@ -198,7 +200,7 @@ async fn carry_out<E: Env>(
                 is_refused = true;
             }
             Err(error) => {
-                let problem = Problem::passing(Reason::BrokerUnreachable, error.to_string());
+                let problem = Problem::transient(Reason::BrokerUnreachable, error.to_string());
                 problems.push(problem.of(Concern::Configuration));
             }
         }

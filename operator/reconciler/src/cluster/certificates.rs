@@ -83,7 +83,7 @@ pub(super) async fn wanted<E: Env>(
     let requested = facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES).cloned();
     let issue = || issue(key, &facts.now);
     let known = |certificates: &Certificates| worker.identities.env(&worker.context, key, certificates);
-    let mut kept = Certificates::kept(facts);
+    let mut kept = Certificates::stored(facts);
     if let Some(Err(error)) = kept.as_ref().map(known) {
         tracing::warn!(cluster = key.name, namespace = key.namespace, %error, "the stored node certificates are unusable; replacing them");
         kept = None;
@@ -93,7 +93,7 @@ pub(super) async fn wanted<E: Env>(
     let certificates = match (kept, step) {
         (Some(kept), Step::None) => kept,
         (Some(kept), Step::Renew) => kept.renewed(issue()?, requested),
-        (Some(kept), Step::Ask { keystore, truststore }) => {
+        (Some(kept), Step::Probe { keystore, truststore }) => {
             match first_pending_node(worker, facts, tls(&keystore, &truststore)?).await {
                 None => kept.advanced(),
                 Some(node) => {
@@ -105,9 +105,9 @@ pub(super) async fn wanted<E: Env>(
         (_, _) => Certificates::first(issue()?, requested),
     };
     let env = known(&certificates)?;
-    let problem = certificates.are_changing().then(|| {
+    let problem = certificates.is_rotating().then(|| {
         let message = format!("renewing the node certificates{waits_for}");
-        Problem::passing(Reason::RenewingCertificates, message).of(Concern::Certificates)
+        Problem::transient(Reason::RenewingCertificates, message).of(Concern::Certificates)
     });
     Ok((certificates, env, problem))
 }
@@ -120,7 +120,7 @@ async fn first_pending_node<E: Env>(worker: &Worker<E>, facts: &Facts, tls: Tls)
         connect_timeout: CONNECT_TIMEOUT,
         ..ConnectionConfig::default()
     };
-    let probes = plan::cluster::guarded_addresses(facts).into_iter().map(|(node, address)| {
+    let probes = plan::cluster::internal_addresses(facts).into_iter().map(|(node, address)| {
         let (env, config) = (&env, &config);
         async move {
             let Some(Address { host, port }) = address else {

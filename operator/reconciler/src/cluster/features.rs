@@ -45,6 +45,6 @@ fn problem(error: ClientError) -> Problem {
                 format!("spec.features: {message}; see status.features for the current and supported levels"),
             )
         }
-        error => Problem::passing(Reason::BrokerUnreachable, format!("spec.features: {error}")),
+        error => Problem::transient(Reason::BrokerUnreachable, format!("spec.features: {error}")),
     }
 }

@@ -6,7 +6,7 @@ use api::{KafkaCluster, KafkaClusterSpec, KafkaClusterStatus};
 use client::Client;
 use env::Env;
 use futures::stream::{self, StreamExt, TryStreamExt};
-use gate::MayLeave;
+use gate::MayRemove;
 use k8s_openapi::api::core::v1::Node;
 use kube::Api;
 use kube::api::{DynamicObject, ListParams, ObjectMeta};
@@ -62,7 +62,7 @@ pub(super) struct Observed<E: Env> {
     /// The client of the ready brokers.
     pub(super) client: Option<Client<E>>,
     /// Nodes that were scaled away, each with the proof that its registration and PVCs can be removed.
-    pub(super) removable: Vec<(Retired, MayLeave)>,
+    pub(super) removable: Vec<(Retired, MayRemove)>,
     pub(super) problems: ObservedProblems,
 }
 
@@ -125,9 +125,9 @@ pub(super) async fn observe<E: Env>(
 
     // A node that was scaled away rejoins the facts if it still has partitions, and its volumes are then checked too.
     let (facts, removable) = scale::retired(client.as_ref(), facts).await;
-    let (beginning_anew, lost_volume) = volumes::renewed(client.as_ref(), &facts).await;
+    let (starting_empty, lost_volume) = volumes::renewed(client.as_ref(), &facts).await;
     Ok(Some(Observed {
-        facts: Facts { beginning_anew, ..facts },
+        facts: Facts { starting_empty, ..facts },
         env,
         client,
         removable,
@@ -167,7 +167,7 @@ async fn kubernetes_facts<E: Env>(
         operator_image: context.options.image.clone(),
         upgrades_clusters: context.options.upgrade_clusters,
         image_pull_secrets: context.options.image_pull_secrets.clone(),
-        drawn_cluster_id: Uuid::from_random(|| context.env.random_u64()).to_string(),
+        new_cluster_id: Uuid::from_random(|| context.env.random_u64()).to_string(),
         replication_factors: context.clusters.replication_factors(key),
         now: context.now(),
     };

@@ -11,7 +11,7 @@ use super::{roll, scale};
 
 /// The preview, if one is requested; stable for the same request. `client` is `None` when no broker is ready.
 pub(super) async fn preview<E: Env>(facts: &Facts, client: Option<&Client<E>>) -> Option<PreviewStatus> {
-    let (of, proposed) = plan::cluster::asked_about(facts)?;
+    let (of, proposed) = plan::cluster::preview_request(facts)?;
     let proposed = match proposed {
         Ok(proposed) => proposed,
         Err(problem) => return Some(PreviewStatus { of, plan: None, problems: vec![problem] }),

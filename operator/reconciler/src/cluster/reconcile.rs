@@ -5,7 +5,7 @@ use std::time::Duration;
 use api::KafkaClusterStatus;
 use env::Env;
 use plan::Reason;
-use plan::cluster::is_whole;
+use plan::cluster::were_all_nodes_ready;
 
 use super::act::{Outcome, act};
 use super::{Worker, observe, status};
@@ -24,7 +24,7 @@ pub(super) async fn reconcile<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Re
         status::report_deletion(worker, key, &resource);
         return Ok(Next::Late);
     }
-    if resource.status.upgrading_to.is_some() && !is_whole(&resource.status) {
+    if resource.status.upgrading_to.is_some() && !were_all_nodes_ready(&resource.status) {
         // The previous operator process may have begun this upgrade.
         worker.upgrading.lock().get_or_insert_with(|| key.clone());
     }

@@ -12,7 +12,7 @@ use kube::Api;
 use kube::api::{DeleteParams, EvictParams, Preconditions};
 use model::NodeId;
 use plan::Reason;
-use plan::cluster::{Facts, Plan, Problem, Restart, is_whole};
+use plan::cluster::{Facts, Plan, Problem, Restart, were_all_nodes_ready};
 
 use super::observe::Resource;
 use super::reconcile::Next;
@@ -60,7 +60,7 @@ pub(super) async fn roll<E: Env>(
         Some(client) => client.describe_quorum().await.ok().map(|quorum| quorum.leader.0),
         None => None,
     };
-    let candidates = match plan::cluster::turn(facts, &plan.restarts, active_controller) {
+    let candidates = match plan::cluster::restart_candidates(facts, &plan.restarts, active_controller) {
         Ok(candidates) => candidates,
         Err(problem) => return Rolled { problem: Some(problem), next: Next::Soon, ..rolled },
     };
@@ -78,7 +78,7 @@ pub(super) async fn roll<E: Env>(
     };
 
     // A pod whose broker is not running has nothing to lose, and must not keep other clusters waiting.
-    let needs_turn = facts.follows_operator() && first.has_new_image() && first.runs;
+    let needs_turn = facts.follows_operator() && first.has_new_image() && first.is_running;
     if needs_turn && let Err(problem) = worker.take_turn(key, first) {
         return Rolled { problem: Some(problem), next: Next::Soon, ..rolled };
     }
@@ -88,7 +88,7 @@ pub(super) async fn roll<E: Env>(
     }
     let mut refusal = None;
     for restart in &announced {
-        let mut group = plan::cluster::together(facts, &plan.restarts, restart, &announced);
+        let mut group = plan::cluster::restart_group(facts, &plan.restarts, restart, &announced);
         let mut verdict = may_stop(env, facts, &group, client).await;
         if verdict.is_err() && group.len() > 1 {
             group.truncate(1);
@@ -106,7 +106,7 @@ pub(super) async fn roll<E: Env>(
     if !rolled.has_restarted {
         rolled.next = Next::Soon;
         rolled.problem = rolled.problem.or(refusal);
-        if needs_turn && is_whole(&resource.status) {
+        if needs_turn && were_all_nodes_ready(&resource.status) {
             // Other clusters need not wait until this one can restart.
             worker.end_turn(key);
         }
@@ -118,7 +118,9 @@ pub(super) async fn roll<E: Env>(
 pub(super) async fn unavailable_partitions<E: Env>(client: &Client<E>, plan: &Plan) -> Vec<String> {
     let nodes =
         plan.restarts.iter().filter(|restart| restart.is_broker).map(|restart| NodeId(restart.node_id));
-    plan::cluster::some_names(&gate::unkept(client, &nodes.collect()).await.unwrap_or_default())
+    plan::cluster::summarize_partitions(
+        &gate::unavailable_partitions(client, &nodes.collect()).await.unwrap_or_default(),
+    )
 }
 
 /// Checks with the brokers whether the pods of `group`, which is not empty, may stop together.
@@ -134,8 +136,8 @@ async fn may_stop<E: Env>(
     let comes_back = facts.cluster.spec.fenced_broker != Some(group[0].node_id);
     let stop = Stop {
         nodes: group.iter().map(|restart| NodeId(restart.node_id)).collect(),
-        keep_records: group.iter().any(|restart| restart.is_broker),
-        run: group.iter().any(|restart| restart.runs),
+        includes_brokers: group.iter().any(|restart| restart.is_broker),
+        are_running: group.iter().any(|restart| restart.is_running),
         is_any_ready: client.is_some(),
         allows_unavailable: group.len() == 1 && changes.allow_unavailable.unwrap_or(is_alone && comes_back),
     };
@@ -146,11 +148,11 @@ async fn may_stop<E: Env>(
     gate::may_stop(client.or(unready.as_ref()), &stop).await.map_err(|refusal| {
         let message = format!("pod {} must restart, but {refusal}", group[0].pod);
         match refusal {
-            Refusal::Obstacle(Obstacle::Unkept { .. }) => {
+            Refusal::Obstacle(Obstacle::NoSpareReplica { .. }) => {
                 Problem::stalled(Reason::PartitionsUnavailable, message)
             }
-            Refusal::Obstacle(_) => Problem::passing(Reason::WaitingForReplicas, message),
-            Refusal::Unknown(_) => Problem::passing(Reason::BrokerUnreachable, message),
+            Refusal::Obstacle(_) => Problem::transient(Reason::WaitingForReplicas, message),
+            Refusal::Unknown(_) => Problem::transient(Reason::BrokerUnreachable, message),
         }
     })
 }
@@ -212,7 +214,7 @@ async fn terminate_one<E: Env>(
                 "pod {} must restart, but its PodDisruptionBudget does not allow the eviction now",
                 restart.pod
             );
-            Err(Problem::passing(Reason::WaitingForBudget, message))
+            Err(Problem::transient(Reason::WaitingForBudget, message))
         }
         // The pod has been deleted, changed or replaced.
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => Ok(false),
@@ -237,7 +239,7 @@ impl<E: Env> Worker<E> {
             None => "every cluster has been reconciled".to_owned(),
         };
         let message = format!("pod {} gets its new image once {waits_for}", restart.pod);
-        Err(Problem::passing(Reason::WaitingForUpgrade, message))
+        Err(Problem::transient(Reason::WaitingForUpgrade, message))
     }
 
     /// Lets the next cluster upgrade.

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::{MovesStatus, RebalanceMode};
 use client::{Client, ClientError, ControllerListener};
 use env::Env;
-use gate::{Forgotten, Layout, MayLeave, MayRest, Standing, Vote};
+use gate::{Layout, MayRemove, MayShutDown, NodeState, Unregistered, VoterChange};
 use kube::api::{DeleteParams, Preconditions};
 use model::{NodeId, TopicPartition};
 use plan::Reason;
-use plan::balance::{Moves, Placed};
+use plan::balance::{Moves, PlacedPartition};
 use plan::cluster::{Facts, PartitionState, Plan, Problem, Retired, Shrink};
 use plan::throttle::{Throttle, Transfer, Transfers};
 use plan::{Object, ObjectExt, ObjectId};
@@ -46,7 +46,7 @@ impl Scaled {
 pub(super) async fn retired<E: Env>(
     client: Option<&Client<E>>,
     mut facts: Facts,
-) -> (Facts, Vec<(Retired, MayLeave)>) {
+) -> (Facts, Vec<(Retired, MayRemove)>) {
     let Some((client, cluster_id)) = client.zip(facts.status.cluster_id.as_ref()) else {
         return (facts, Vec::new());
     };
@@ -55,7 +55,7 @@ pub(super) async fn retired<E: Env>(
         return (facts, Vec::new());
     }
     let ids = retired.iter().map(|retired| retired.node).collect();
-    let (free, held) = match gate::may_leave(client, &ids).await {
+    let (free, held) = match gate::may_remove(client, &ids).await {
         Ok(response) => response,
         Err(error) => {
             tracing::info!(cluster = facts.cluster.metadata.name, %error, "failed to check whether scaled-away nodes can be removed; retrying");
@@ -69,7 +69,7 @@ pub(super) async fn retired<E: Env>(
     }
     // Bringing a node back also brings back those before it in its StatefulSet.
     retired.retain(|retired| !facts.leaving.contains(&retired.node.0));
-    let mut proofs: BTreeMap<NodeId, MayLeave> =
+    let mut proofs: BTreeMap<NodeId, MayRemove> =
         free.into_iter().map(|proof| (proof.node(), proof)).collect();
     let proven =
         retired.into_iter().filter_map(|retired| proofs.remove(&retired.node).map(|proof| (retired, proof)));
@@ -83,7 +83,7 @@ pub(super) async fn scale<E: Env>(
     facts: &Facts,
     plan: &Plan,
     client: Option<&Client<E>>,
-    removable: Vec<(Retired, MayLeave)>,
+    removable: Vec<(Retired, MayRemove)>,
 ) -> Scaled {
     // Blocked scaling is retried on watch events and at the periodic reconciliation.
     let next = if plan.may_scale { Next::Soon } else { Next::Late };
@@ -103,12 +103,12 @@ pub(super) async fn scale<E: Env>(
     if facts.configs.is_some() && !facts.cluster.spec.paused {
         scaled.problems.extend(cordon(facts, plan, client).await.err().map(|error| unreachable(&error)));
     }
-    let has_moved = match plan::cluster::may_have_to_move(facts) || has_seen_moves(worker, key) {
+    let has_moved = match plan::cluster::may_need_reassignment(facts) || has_seen_moves(worker, key) {
         true => move_partitions(worker, key, facts, plan.may_scale, client, &mut scaled).await,
         false => Ok(true),
     };
     // Voter changes wait for all pods to be ready. A pod that is not reports its own problem.
-    if plan.may_change_votes && plan::cluster::are_all_ready(facts) {
+    if plan.may_change_voters && plan::cluster::are_all_ready(facts) {
         let changed = change_voters(facts, client, &mut scaled).await;
         scaled.problems.extend(changed.err());
     }
@@ -140,7 +140,7 @@ async fn cordon<E: Env>(facts: &Facts, plan: &Plan, client: &Client<E>) -> Resul
     gate::cordon(client, &staying, false).await?;
     if plan.may_scale && !leaving.is_empty() {
         let layout = gate::layout(client).await?;
-        let can_leave = plan::cluster::are_enough_left(facts, &placed(facts, &layout))
+        let can_leave = plan::cluster::has_enough_brokers(facts, &placed(facts, &layout))
             && lost_rack(facts, &layout).is_none();
         gate::cordon(client, &leaving, can_leave).await?;
     }
@@ -156,7 +156,7 @@ async fn change_voters<E: Env>(
     let leaving = facts.leaving.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
     let held = match leaving.is_empty() {
         true => BTreeMap::new(),
-        false => gate::may_leave(client, &leaving).await.map_err(|error| unreachable(&error))?.1,
+        false => gate::may_remove(client, &leaving).await.map_err(|error| unreachable(&error))?.1,
     };
     let is_voter = |id: &NodeId| !leaving.contains(id) || held.get(id).is_some_and(|replicas| *replicas > 0);
     let listener = |Address { host, port }| {
@@ -165,34 +165,34 @@ async fn change_voters<E: Env>(
     };
     let wanted = plan::cluster::controllers(facts).into_iter().filter(|(id, _)| is_voter(id));
     let wanted = wanted.map(|(id, address)| (id, listener(address))).collect();
-    match gate::change_votes(client, &wanted).await {
+    match gate::change_voters(client, &wanted).await {
         Ok(None) => Ok(()),
         Ok(Some(vote)) => {
             // The status reports waiting; logging it would repeat every second.
-            if !matches!(vote, Vote::WaitsFor(_)) {
+            if !matches!(vote, VoterChange::WaitsFor(_)) {
                 tracing::info!(cluster = facts.cluster.metadata.name, "{vote}");
             }
             scaled.next = Next::AtOnce;
-            Err(Problem::passing(Reason::QuorumChanges, vote.to_string()))
+            Err(Problem::transient(Reason::QuorumChanges, vote.to_string()))
         }
         Err(error) => {
             let message = format!("failed to change the voters of the metadata quorum: {error}");
-            Err(Problem::passing(Reason::QuorumChanges, message))
+            Err(Problem::transient(Reason::QuorumChanges, message))
         }
     }
 }
 
 fn unreachable(error: &ClientError) -> Problem {
-    Problem::passing(Reason::BrokerUnreachable, format!("a request to the brokers failed: {error}"))
+    Problem::transient(Reason::BrokerUnreachable, format!("a request to the brokers failed: {error}"))
 }
 
 /// The replicas of each partition, with its desired replication factor.
-pub(super) fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition, Placed> {
+pub(super) fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition, PlacedPartition> {
     let placed = layout.partitions.iter().map(|(at, partition)| {
         let gate::Partition { replicas, bytes, .. } = partition;
         let wanted = facts.replication_factors.get(&at.topic);
         let replication_factor = wanted.copied().unwrap_or(replicas.len());
-        (at.clone(), Placed { replicas: replicas.clone(), replication_factor, bytes: *bytes })
+        (at.clone(), PlacedPartition { replicas: replicas.clone(), replication_factor, bytes: *bytes })
     });
     placed.collect()
 }
@@ -231,22 +231,25 @@ async fn move_partitions<E: Env>(
             (Moves::default(), true)
         }
     };
-    let running: BTreeMap<&TopicPartition, u64> =
-        layout.partitions.iter().filter_map(|(at, partition)| Some((at, partition.left_bytes?))).collect();
+    let running: BTreeMap<&TopicPartition, u64> = layout
+        .partitions
+        .iter()
+        .filter_map(|(at, partition)| Some((at, partition.remaining_bytes?)))
+        .collect();
     let in_progress: BTreeSet<&TopicPartition> =
         running.keys().copied().chain(layout.relocations.keys().map(|(at, _)| at)).collect();
     let waiting = moves.partitions().into_iter().filter(|at| !in_progress.contains(at));
     let moving: Vec<&TopicPartition> = in_progress.iter().copied().chain(waiting).collect();
     if moving.is_empty() {
-        if plan::cluster::is_moving(facts) || has_seen_moves(worker, key) {
-            gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
+        if plan::cluster::is_reassigning(facts) || has_seen_moves(worker, key) {
+            gate::finish_reassignments(client).await.map_err(|error| unreachable(&error))?;
         }
         worker.throttles.lock().remove(key);
         (scaled.moves, scaled.is_balanced) = (None, !is_refused);
         return Ok(!is_refused);
     }
-    let left_bytes: u64 = running.values().chain(layout.relocations.values()).sum();
-    let (partitions, bytes) = (rounded(moving.len() as u64), rounded(moves.bytes + left_bytes));
+    let remaining_bytes: u64 = running.values().chain(layout.relocations.values()).sum();
+    let (partitions, bytes) = (rounded(moving.len() as u64), rounded(moves.bytes + remaining_bytes));
     let rebalance = plan::cluster::rebalances(facts, &placed);
     let limit = facts.cluster.spec.rebalance.bytes_per_second.bytes();
     let (bytes_per_second, seconds, since) = {
@@ -267,19 +270,20 @@ async fn move_partitions<E: Env>(
         // An older CRD drops the field.
         None => reported.seconds.is_some(),
     });
-    let names = plan::cluster::some_names(moving);
+    let names = plan::cluster::summarize_partitions(moving);
     let reported = MovesStatus { partitions, names, bytes, seconds: Some(seconds), rebalance, since };
     scaled.moves = Some(with_stable_names(reported, scaled.moves.as_ref()));
-    let no_space = plan::cluster::no_room(&moves, |at, broker, path| layout.has_room(at, broker, path));
+    let no_space =
+        plan::cluster::no_disk_space(&moves, |at, broker, path| layout.has_space(at, broker, path));
     if let Some(problem) = no_space.filter(|_| may_start && in_progress.is_empty()) {
         // All other reassignments have finished, so neither throttle removal nor the scale-down waits for disk space.
-        gate::end_moves(client).await.map_err(|error| unreachable(&error))?;
+        gate::finish_reassignments(client).await.map_err(|error| unreachable(&error))?;
         scaled.problems.push(problem);
         return Ok(true);
     }
     let left = rounded(bytes.div_ceil(1 << 20));
     let message = format!("reassigning {partitions} partition(s); {left} MiB left to copy");
-    scaled.problems.push(Problem::passing(Reason::Rebalancing, message));
+    scaled.problems.push(Problem::transient(Reason::Rebalancing, message));
     if may_start || !in_progress.is_empty() {
         scaled.next = Next::AtOnce;
     }
@@ -297,10 +301,11 @@ async fn move_partitions<E: Env>(
 }
 
 fn partition_states(layout: &Layout) -> BTreeMap<&TopicPartition, PartitionState<'_>> {
-    let states =
-        layout.partitions.iter().map(|(at, gate::Partition { replicas, origin, bytes, left_bytes, .. })| {
-            (at, PartitionState { replicas, origin, bytes: *bytes, left_bytes: *left_bytes })
-        });
+    let states = layout.partitions.iter().map(
+        |(at, gate::Partition { replicas, origin, bytes, remaining_bytes, .. })| {
+            (at, PartitionState { replicas, origin, bytes: *bytes, remaining_bytes: *remaining_bytes })
+        },
+    );
     states.collect()
 }
 
@@ -314,7 +319,7 @@ fn is_outdated(facts: &Facts, key: &str, bytes_per_second: u64) -> bool {
 async fn reassign<E: Env>(
     facts: &Facts,
     layout: &Layout,
-    Moves { targets, mut arrivals, .. }: Moves,
+    Moves { targets, new_replica_dirs: mut arrivals, .. }: Moves,
     bytes_max: Option<u64>,
     bytes_per_second: u64,
     client: &Client<E>,
@@ -322,14 +327,14 @@ async fn reassign<E: Env>(
     let batch = bytes_max.map_or_else(BTreeMap::new, |bytes_max| {
         plan::cluster::reassignment_batch(targets, &partition_states(layout), &facts.leaving, bytes_max)
     });
-    if batch.is_empty() && !is_outdated(facts, gate::RATES[0], bytes_per_second) {
+    if batch.is_empty() && !is_outdated(facts, gate::THROTTLE_RATES[0], bytes_per_second) {
         return Ok(());
     }
     let (cluster, partitions) = (&facts.cluster.metadata.name, batch.len());
     tracing::info!(cluster, partitions, bytes_per_second, "reassigning partitions");
     arrivals.values_mut().for_each(|paths| paths.retain(|at, _| batch.contains_key(at)));
-    gate::direct_replicas(client, &arrivals).await?;
-    gate::start_moves(client, layout, batch, bytes_per_second).await
+    gate::assign_log_dirs(client, &arrivals).await?;
+    gate::start_reassignments(client, layout, batch, bytes_per_second).await
 }
 
 /// Like [`reassign`], between the log directories of each broker that has finished its previous moves.
@@ -342,7 +347,7 @@ async fn relocate<E: Env>(
     client: &Client<E>,
 ) -> Result<(), ClientError> {
     let busy = layout.relocations.keys().map(|(_, broker)| *broker).collect();
-    let fits = |at: &TopicPartition, broker, path: &str| layout.has_room(at, broker, path);
+    let fits = |at: &TopicPartition, broker, path: &str| layout.has_space(at, broker, path);
     let batch = bytes_max.map_or_else(BTreeMap::new, |bytes_max| {
         plan::cluster::relocation_batch(relocations, &partition_states(layout), &busy, fits, bytes_max)
     });
@@ -352,8 +357,8 @@ async fn relocate<E: Env>(
     let (cluster, replicas) =
         (&facts.cluster.metadata.name, batch.values().map(BTreeMap::len).sum::<usize>());
     tracing::info!(cluster, replicas, bytes_per_second, "moving replicas between log directories");
-    gate::limit_relocations(client, bytes_per_second).await?;
-    gate::direct_replicas(client, &batch).await
+    gate::throttle_relocations(client, bytes_per_second).await?;
+    gate::assign_log_dirs(client, &batch).await
 }
 
 /// The most bytes that any one broker has to copy between its log directories.
@@ -369,17 +374,18 @@ fn relocated_bytes_max(layout: &Layout, moves: &Moves) -> u64 {
 /// The running and planned transfers, and whether a replica that is not throttled is out of sync.
 fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool) {
     let (mut transfers, mut is_strained) = (Transfers::new(), false);
-    for (at, gate::Partition { replicas, in_sync, leader, bytes, left_bytes, .. }) in &layout.partitions {
+    for (at, gate::Partition { replicas, in_sync, leader, bytes, remaining_bytes, .. }) in &layout.partitions
+    {
         let lacks = |id: &&NodeId| layout.brokers.contains_key(id) && !in_sync.contains(id);
-        let (target, left_bytes) = match (left_bytes, moves.targets.get(at)) {
-            (Some(_), _) => (Some(replicas), *left_bytes),
-            (None, None) if throttle.holds_for(at) => (Some(replicas), Some(0)),
+        let (target, remaining_bytes) = match (remaining_bytes, moves.targets.get(at)) {
+            (Some(_), _) => (Some(replicas), *remaining_bytes),
+            (None, None) if throttle.applies_to(at) => (Some(replicas), Some(0)),
             (None, target) => (target, None),
         };
-        is_strained |= left_bytes.is_none() && replicas.iter().any(|id| lacks(&id));
+        is_strained |= remaining_bytes.is_none() && replicas.iter().any(|id| lacks(&id));
         if let Some(target) = target {
             let to = target.iter().filter(lacks).copied().collect();
-            transfers.insert(at.clone(), Transfer { from: *leader, to, bytes: *bytes, left_bytes });
+            transfers.insert(at.clone(), Transfer { from: *leader, to, bytes: *bytes, remaining_bytes });
         }
     }
     (transfers, is_strained)
@@ -409,7 +415,7 @@ pub(super) async fn stop<E: Env>(
     plan: &Plan,
     client: Option<&Client<E>>,
 ) -> Scaled {
-    let ends = plan::cluster::ends(facts);
+    let ends = plan::cluster::stopped_sets(facts);
     let next = if plan.may_scale { Next::Soon } else { Next::Late };
     let mut scaled = Scaled::untouched(facts, next);
     if ends.is_empty() || !plan.may_scale {
@@ -417,7 +423,7 @@ pub(super) async fn stop<E: Env>(
     }
     let nodes = plan::cluster::running_brokers(facts);
     let allows_unavailable = facts.cluster.spec.changes.allow_unavailable.unwrap_or(false);
-    match gate::may_rest(client, &nodes, allows_unavailable).await {
+    match gate::may_shut_down(client, &nodes, allows_unavailable).await {
         Ok(proof) => {
             tracing::info!(cluster = key.name, "stopping all pods");
             for (id, object) in ends {
@@ -426,7 +432,7 @@ pub(super) async fn stop<E: Env>(
         }
         Err(refusal) => {
             let message = format!("the cluster cannot stop yet: {refusal}");
-            scaled.problems.push(Problem::passing(Reason::WaitingForReplicas, message));
+            scaled.problems.push(Problem::transient(Reason::WaitingForReplicas, message));
         }
     }
     scaled
@@ -434,8 +440,8 @@ pub(super) async fn stop<E: Env>(
 
 /// The proofs that pods may be terminated without being restarted.
 trait MayTerminate {}
-impl MayTerminate for MayRest {}
-impl MayTerminate for Vec<MayLeave> {}
+impl MayTerminate for MayShutDown {}
+impl MayTerminate for Vec<MayRemove> {}
 
 /// Lowers the replicas of a StatefulSet. No other function does.
 async fn reduce<E: Env>(
@@ -455,7 +461,7 @@ async fn reduce<E: Env>(
 async fn shrink<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts, client: &Client<E>) -> Vec<Problem> {
     let mut problems = Vec::new();
     for Shrink { id, object, nodes } in plan::cluster::shrinks(facts) {
-        let (free, held) = match gate::may_leave(client, &nodes).await {
+        let (free, held) = match gate::may_remove(client, &nodes).await {
             Ok(response) => response,
             Err(error) => return vec![unreachable(&error)],
         };
@@ -463,7 +469,7 @@ async fn shrink<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts, client: &C
             problems.push(still_in_use(facts, &held));
             continue;
         }
-        let proven: BTreeSet<NodeId> = free.iter().map(MayLeave::node).collect();
+        let proven: BTreeSet<NodeId> = free.iter().map(MayRemove::node).collect();
         assert_eq!(proven, nodes, "the proofs are for other nodes");
         tracing::info!(cluster = key.name, object = %id, ?nodes, "scaling down drained nodes");
         problems.extend(reduce(worker, key, facts, &id, &object, &free).await);
@@ -475,13 +481,13 @@ fn still_in_use(facts: &Facts, held: &BTreeMap<NodeId, usize>) -> Problem {
     let ids = held.keys().map(ToString::to_string).collect::<Vec<_>>().join(",");
     let count: usize = held.values().sum();
     if count == 0 {
-        return Problem::passing(
+        return Problem::transient(
             Reason::QuorumChanges,
             format!("controller {ids} terminates once it is removed from the quorum"),
         );
     }
     if facts.cluster.spec.rebalance.mode != RebalanceMode::Off {
-        return Problem::passing(
+        return Problem::transient(
             Reason::Rebalancing,
             format!("broker {ids} terminates once it has no replicas; {count} remain"),
         );
@@ -501,20 +507,20 @@ async fn remove<E: Env>(
     facts: &Facts,
     client: &Client<E>,
     retired: &Retired,
-    proof: MayLeave,
+    proof: MayRemove,
 ) -> Result<bool, Problem> {
-    if retired.has_served {
-        match gate::standing(client, retired.node).await.map_err(|error| unreachable(&error))? {
-            Standing::Serves => return Ok(false),
+    if retired.is_formed {
+        match gate::node_state(client, retired.node).await.map_err(|error| unreachable(&error))? {
+            NodeState::Active => return Ok(false),
             // Nothing shows that the volume belonged to this cluster, so it is kept.
-            Standing::Unknown if retired.is_broker => return Ok(true),
-            Standing::Unknown | Standing::Silent => {}
+            NodeState::Unregistered if retired.is_broker => return Ok(true),
+            NodeState::Unregistered | NodeState::Fenced => {}
         }
-        for mark in plan::cluster::given_up(retired) {
+        for mark in plan::cluster::release_claims(retired) {
             merge(worker, key, facts, &mark).await.map_err(|error| problem(&mark.id.to_string(), &error))?;
         }
     }
-    match gate::forget(client, proof).await {
+    match gate::unregister(client, proof).await {
         Ok(Some(unregistered)) => {
             // Delete the first PVC last, because the node is found by it.
             for claim in retired.other_claims.iter().chain([&retired.claim]) {
@@ -534,7 +540,7 @@ async fn delete_pvc<E: Env>(
     key: &Key,
     facts: &Facts,
     claim: &ObjectId,
-    unregistered: &Forgotten,
+    unregistered: &Unregistered,
 ) -> Option<Problem> {
     assert!(claim.name.ends_with(&format!("-{}", unregistered.node())), "the proof is for another node");
     let uid = facts.objects.get(claim)?.meta().uid.clone()?;

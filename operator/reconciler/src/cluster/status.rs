@@ -7,7 +7,7 @@ use api::{ClusterState, KafkaClusterStatus, PlanStatus};
 use env::Env;
 use kube::api::Patch;
 use plan::Reason;
-use plan::cluster::{Certificates, Concern, Restart, is_whole};
+use plan::cluster::{Certificates, Concern, Restart, were_all_nodes_ready};
 use plan::managed::Grants;
 use plan::users::ClusterFacts;
 use serde_json::json;
@@ -29,7 +29,7 @@ pub(super) async fn report<E: Env>(
 ) -> kube::Result<KafkaClusterStatus> {
     let Outcome { facts, plan, progress, client, .. } = outcome;
     let spec = &facts.cluster.spec;
-    let certificates = Certificates::kept(facts);
+    let certificates = Certificates::stored(facts);
     worker.context.metrics.certificates_expire(key, certificates.as_ref().map(|kept| &*kept.valid_until));
 
     let status = plan::cluster::status(facts, plan, progress);
@@ -38,7 +38,7 @@ pub(super) async fn report<E: Env>(
     let is_upgrading = outcome.has_upgrade_turn
         && facts.follows_operator()
         && spec.state == ClusterState::Running
-        && (outcome.has_restarted || has_old_image || !is_whole(&status));
+        && (outcome.has_restarted || has_old_image || !were_all_nodes_ready(&status));
     let status = KafkaClusterStatus {
         preview: preview::preview(facts, client.as_ref()).await,
         balanced_brokers: plan::cluster::balanced_brokers(facts, outcome.is_balanced),

@@ -39,10 +39,10 @@ pub(super) async fn renewed<E: Env>(
     client: Option<&Client<E>>,
     facts: &Facts,
 ) -> (BTreeSet<i32>, Option<Problem>) {
-    let (mut beginning_anew, mut problem) = (BTreeSet::new(), None);
-    for node in plan::cluster::renewed(facts) {
+    let (mut starting_empty, mut problem) = (BTreeSet::new(), None);
+    for node in plan::cluster::nodes_with_new_volumes(facts) {
         let verdict = match client {
-            Some(client) => gate::may_begin_anew(client, NodeId(node)).await,
+            Some(client) => gate::may_start_empty(client, NodeId(node)).await,
             None => Err(gate::Refusal::Unknown(client::ClientError::NotAvailable(
                 "no broker is ready".to_owned(),
             ))),
@@ -54,7 +54,7 @@ pub(super) async fn renewed<E: Env>(
                     node,
                     "a node lost its volume; starting it with an empty one"
                 );
-                beginning_anew.insert(node);
+                starting_empty.insert(node);
             }
             Err(refusal) => {
                 let message = format!(
@@ -65,5 +65,5 @@ pub(super) async fn renewed<E: Env>(
             }
         }
     }
-    (beginning_anew, problem)
+    (starting_empty, problem)
 }

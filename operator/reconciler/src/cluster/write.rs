@@ -20,7 +20,7 @@ pub(super) async fn write<E: Env>(
     wanted: &Object,
 ) -> kube::Result<bool> {
     let live = facts.objects.get(id);
-    if plan::cluster::ends_pods(live, wanted) {
+    if plan::cluster::scales_down(live, wanted) {
         tracing::error!(cluster = key.name, object = %id, "skipped a write that would terminate pods without a safety check; this is a bug in the operator, please report it");
         return Ok(false);
     }
@@ -89,9 +89,9 @@ pub(super) fn problem(what: &str, error: &kube::Error) -> Problem {
                 _ => (false, Reason::ApiServer, ""),
             };
             let message = format!("{what}: {cause}{next}");
-            if is_stalled { Problem::stalled(reason, message) } else { Problem::passing(reason, message) }
+            if is_stalled { Problem::stalled(reason, message) } else { Problem::transient(reason, message) }
         }
-        error => Problem::passing(Reason::ApiServer, format!("{what}: {error}")),
+        error => Problem::transient(Reason::ApiServer, format!("{what}: {error}")),
     }
 }
 

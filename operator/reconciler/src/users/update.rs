@@ -144,11 +144,11 @@ impl<E: Env> Shared<'_, E> {
         if let Err(error) = accounts::apply(client, &name, &plan.changes, password).await {
             return Ok(Report { observed: Some(plan.claim), ..kafka_failed(self.batch, resource, &error) });
         }
-        if plan.news.as_ref().is_some_and(|event| event.reason == Reason::Drift) {
+        if plan.event.as_ref().is_some_and(|event| event.reason == Reason::Drift) {
             context.metrics.user_drifted();
         }
         let observed = Some(plan.record(version.as_deref()));
-        Ok(Report { observed, event: plan.news, ..report(resource, plan.verdict) })
+        Ok(Report { observed, event: plan.event, ..report(resource, plan.verdict) })
     }
 }
 

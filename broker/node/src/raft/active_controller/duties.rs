@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use controller::{
-    Heartbeats, Upkeep, decide_activation, decide_fence_stale_brokers, decide_register_controller,
+    Heartbeats, PeriodicElections, decide_activation, decide_fence_stale_brokers, decide_register_controller,
     no_op_record,
 };
 use env::Env;
@@ -82,7 +82,7 @@ impl<E: Env> ActiveController<E> {
         &self,
         bootstrap: &Records,
         registration: &ControllerRegistrationRequest,
-    ) -> Result<Upkeep, RecordError> {
+    ) -> Result<PeriodicElections, RecordError> {
         let decide = |context: &controller::Context<'_>| {
             let session_timeout = self.node.config.cluster.broker_session_timeout;
             *self.heartbeats.lock() =
@@ -92,7 +92,7 @@ impl<E: Env> ActiveController<E> {
         self.activate(decide).await?;
         let register = |context: &controller::Context<'_>| {
             let decision = decide_register_controller(context, registration);
-            let response = (decision.response, Upkeep::at_leadership(context));
+            let response = (decision.response, PeriodicElections::at_leadership(context));
             controller::Decision { records: decision.records, response }
         };
         let (response, upkeep) = self.decide(register).await?;

@@ -125,7 +125,7 @@ impl<E: Env> ActiveController<E> {
             }
             if let Some(address) = self.first_refusing(addresses).await {
                 tracing::debug!(node = node.0, %address, "broker stopped accepting connections; ending its session");
-                self.heartbeats.lock().process_ended(node, epoch);
+                self.heartbeats.lock().process_exited(node, epoch);
                 if let Err(error) = self.fence_stale_brokers().await {
                     tracing::warn!(node = node.0, %error, "failed to fence a broker that has exited; retrying");
                 }

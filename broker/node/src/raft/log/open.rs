@@ -9,11 +9,11 @@ use image::MetadataImage;
 use model::{LeaderEpoch, NodeId, Offset, Uuid};
 use parking_lot::Mutex;
 use quorum::{
-    Boot, ElectionState, LogEnd, Quorum, QuorumConfig, QuorumError, ReplicaKey, RetentionPolicy,
+    ElectionState, LogEnd, Quorum, QuorumConfig, QuorumError, RecoveredState, ReplicaKey, RetentionPolicy,
     SnapshotPolicy, VoterEndpoint, VoterHistory, VoterSet,
 };
 use storage::{
-    FileCache, FileError, LeaderEpochs, LogAccess, LogConfig, MendError, OpenError, OpenLog, ReadError,
+    FileCache, FileError, LeaderEpochs, LogAccess, LogConfig, OpenError, OpenLog, ReadError, RepairError,
     StorageError, Unrecoverable, list_snapshots, read_quorum_state,
 };
 use tokio::sync::{Notify, mpsc, watch};
@@ -163,9 +163,9 @@ impl<E: Env> OpenMetadataLog<E> {
     async fn repair(&self, log: &Mutex<storage::Log<E>>) -> Result<(), MetadataLogError> {
         for segment in log.with(|log| log.corrupt_segments().clone()) {
             let no_copy = |_| std::future::ready(Err("they cannot be restored locally".to_owned()));
-            match storage::mend_segment(log, segment, Unrecoverable::Keep, no_copy).await {
+            match storage::repair_segment(log, segment, Unrecoverable::Keep, no_copy).await {
                 Ok(_) => {}
-                Err(MendError::Log(error)) => return Err(error.into()),
+                Err(RepairError::Log(error)) => return Err(error.into()),
                 Err(error) => {
                     return Err(MetadataLogError::Corrupt {
                         dir: self.dir.clone(),
@@ -205,7 +205,7 @@ impl<E: Env> OpenMetadataLog<E> {
         let servers: BTreeMap<NodeId, ControllerAddress> =
             (2..).map(|number| NodeId(-number)).zip(self.bootstrap_controllers).collect();
         let election = read_quorum_state(&self.env, &self.dir).await?;
-        let boot = Boot {
+        let boot = RecoveredState {
             election: election.map(|(state, _)| ElectionState::from_data(&state)),
             voters,
             voters_are_bootstrap: is_bootstrap,
@@ -219,8 +219,8 @@ impl<E: Env> OpenMetadataLog<E> {
         let config = QuorumConfig {
             replica,
             endpoints: self.endpoints,
-            joins: self.cluster.joins_quorum,
-            servers: servers.keys().copied().collect(),
+            auto_join: self.cluster.joins_quorum,
+            bootstrap_servers: servers.keys().copied().collect(),
             timeouts: self.cluster.quorum_timeouts,
             snapshot: self.snapshot,
         };

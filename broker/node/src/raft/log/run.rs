@@ -164,7 +164,7 @@ impl<E: Env> Driver<E> {
                 _ = stopped.wait_for(|stopped| *stopped) => break,
                 Some(input) = receiver.recv() => self.event_of(input),
                 () = log.work.notified() => match std::mem::take(&mut log.state.lock().is_append_blocked) {
-                    true => Event::NoRoom,
+                    true => Event::DiskFull,
                     false => Event::Tick,
                 },
                 () = tick => Event::Tick,
@@ -177,7 +177,7 @@ impl<E: Env> Driver<E> {
         }
         self.step(Event::Shutdown).await?;
         let resignation = async {
-            while !log.state.lock().quorum.has_said_goodbye() {
+            while !log.state.lock().quorum.has_announced_resignation() {
                 let Some(input) = receiver.recv().await else { break };
                 let event = self.event_of(input);
                 self.step(event).await?;
@@ -193,14 +193,14 @@ impl<E: Env> Driver<E> {
                 let id = RequestId(self.next_request_id);
                 self.next_request_id += 1;
                 self.pending_replies.insert(id, reply_to);
-                Event::Asked { id, request }
+                Event::RequestReceived { id, request }
             }
             QuorumInput::Response { from, id, response } => {
                 let reply = response.map(|(reply, records)| {
                     self.fetched = Some((id, records));
                     reply
                 });
-                Event::Answered { from, id, reply }
+                Event::ResponseReceived { from, id, reply }
             }
             QuorumInput::Event(event) => event,
         }
@@ -331,11 +331,11 @@ impl<E: Env> Driver<E> {
                     events.push_back(Event::SnapshotFailed(id));
                 }
             }
-            Action::Ask { to, id, request } => {
+            Action::SendRequest { to, id, request } => {
                 log.env.clone().spawn("quorum-request", async move {
                     let response = log.send_request(to, &request).await;
                     if let Err(ClientError::Connect { is_refused: true, .. }) = response {
-                        log.enqueue(QuorumInput::Event(Event::ProcessEnded(to))).await;
+                        log.enqueue(QuorumInput::Event(Event::ProcessExited(to))).await;
                     }
                     log.enqueue(QuorumInput::Response { from: to, id, response: response.ok() }).await;
                     // Injects a delayed duplicate. A duplicate fetch would block later requests on the connection.

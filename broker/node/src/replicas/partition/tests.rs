@@ -66,7 +66,7 @@ fn a_write_is_acknowledged_in_a_later_epoch_of_the_same_leader() {
         partition
             .on_follower_fetch((NodeId(2), BrokerEpoch(1)), Offset(0)..Offset(1), env.now(), || true)
             .unwrap();
-        let committed = || partition.committed(&env, written.epoch, Offset(1), env.now());
+        let committed = || partition.wait_for_commit(&env, written.epoch, Offset(1), env.now());
         assert_eq!(committed().await, Ok(()));
         partition.follow(NodeId(2), LeaderEpoch(7));
         partition.lead(NodeId(1), &registration(&[1, 2], 8), 1, env.now());
@@ -144,7 +144,7 @@ fn an_acks_all_write_fails_if_the_isr_shrinks_after_the_append() {
         let shrunk =
             PartitionRegistration { isr: vec![NodeId(1)], partition_epoch: 6, ..registration(&[1, 2], 5) };
         partition.lead(NodeId(1), &shrunk, 2, env.now());
-        let committed = partition.committed(&env, written.epoch, Offset(1), env.now()).await;
+        let committed = partition.wait_for_commit(&env, written.epoch, Offset(1), env.now()).await;
         assert_eq!(committed, Err(ErrorCode::NotEnoughReplicasAfterAppend));
     });
 }

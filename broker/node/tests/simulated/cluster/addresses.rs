@@ -51,7 +51,7 @@ impl Cluster {
             feature_levels: [("metadata.version".to_owned(), 30)].into(),
             controllers: match node as usize <= ports.len() {
                 true => InitialControllers::Listed((1..).zip(ports).map(voter).collect()),
-                false => InitialControllers::Elsewhere,
+                false => InitialControllers::External,
             },
             ignore_formatted: false,
         };

@@ -110,7 +110,7 @@ fn a_refused_port_does_not_fence_a_healthy_broker() {
             broker.reset_connections();
             world.sleep(Duration::from_secs(3)).await;
             assert!(!is_fenced(), "seed {seed}: after a connection reset");
-            let active = nodes.lock().unwrap()[0].belief().quorum_leader.1.unwrap();
+            let active = nodes.lock().unwrap()[0].cluster_view().quorum_leader.1.unwrap();
             controllers[active.0 as usize - 1].kill();
             world.sleep(Duration::from_secs(10)).await;
             assert!(!is_fenced(), "seed {seed}: after a controller failover");

@@ -33,7 +33,7 @@ fn batches(batches: &[&[i64]]) -> Bytes {
 }
 
 fn empty_batch(offsets: Range<i64>) -> Bytes {
-    let header = BatchHeader::of_removed(Offset(offsets.start), LeaderEpoch::NONE);
+    let header = BatchHeader::empty_at(Offset(offsets.start), LeaderEpoch::NONE);
     let last_offset_delta = (offsets.end - offsets.start - 1) as i32;
     BatchHeader { last_offset_delta, ..header }.without_records().to_vec().into()
 }

@@ -12,7 +12,7 @@ async fn start_in_racks(world: &World, hosts: &[Host; 3]) -> Client<SimEnv> {
     for (host, node) in hosts.iter().zip(NODES) {
         format(host, node).await;
         let rack = Some(format!("rack-{node}"));
-        start_with(host, NodeConfig { rack, consumers_read_in_their_rack: true, ..config(node) });
+        start_with(host, NodeConfig { rack, has_rack_aware_replica_selector: true, ..config(node) });
     }
     client_of_all(world, &NODES).await
 }

@@ -84,5 +84,5 @@ pub(super) fn not_issued(facts: &Facts, listener: &Listener) -> Problem {
     let ready = facts.own_as(&id).and_then(Certificate::ready_message);
     let reason = ready.unwrap_or("check that cert-manager is running");
     let message = format!("listener {} is waiting for cert-manager to issue {id}: {reason}", listener.name);
-    Problem::passing(Reason::WaitingForCertificate, message)
+    Problem::transient(Reason::WaitingForCertificate, message)
 }

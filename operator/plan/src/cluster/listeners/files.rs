@@ -146,7 +146,7 @@ impl Files {
             let issued = self.issued(facts, listener, ca.signer(), now).map_err(|error| {
                 let message =
                     format!("failed to issue the certificate of listener {}: {error}", listener.name);
-                Problem::passing(Reason::IssuingFailed, message)
+                Problem::transient(Reason::IssuingFailed, message)
             })?;
             (issued, Some(ca.bundle()))
         };

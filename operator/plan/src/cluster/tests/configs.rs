@@ -226,5 +226,5 @@ fn renews_certificates(reason: &str, hold: fn(&mut api::KafkaClusterSpec)) {
     hold(&mut world.facts.cluster.spec);
     world.facts.certificates = Some(renewed.clone());
     assert_eq!(world.reconcile().problems[0].reason.as_str(), reason);
-    assert_eq!(Certificates::kept(&world.facts), Some(renewed));
+    assert_eq!(Certificates::stored(&world.facts), Some(renewed));
 }

@@ -55,7 +55,7 @@ impl World {
         cluster.spec.pools.iter_mut().for_each(|pool| pool.storage.size = "5Gi".parse().unwrap());
         let mut world = World::new(cluster);
         world.facts.uid = format!("after {}", self.facts.uid);
-        world.facts.drawn_cluster_id = "BBBBBBBBBBBBBBBBBBBBBB".to_owned();
+        world.facts.new_cluster_id = "BBBBBBBBBBBBBBBBBBBBBB".to_owned();
         world.facts.objects = self.facts.objects.clone();
         world.facts.retain_running_nodes();
         world
@@ -65,7 +65,7 @@ impl World {
     fn reconcile_beside(&mut self, other: &World) -> Plan {
         let plan = self.reconcile();
         let smaller = shrinks(&self.facts).into_iter().map(|shrink| (shrink.id, shrink.object));
-        let objects = ends(&self.facts).into_iter().chain(smaller).collect();
+        let objects = stopped_sets(&self.facts).into_iter().chain(smaller).collect();
         self.carry_out(&Plan { objects, ..Plan::default() });
         for (id, object) in &other.facts.objects {
             assert_eq!(self.facts.objects.get(id), Some(object), "{id}");

@@ -114,7 +114,7 @@ impl Simulation {
         let before = std::mem::replace(&mut world.facts.status, now);
         let told = Facts { status: before, ..world.facts.clone() };
         if plan.held.is_none()
-            && let Ok(candidates) = turn(&told, &plan.restarts, None)
+            && let Ok(candidates) = restart_candidates(&told, &plan.restarts, None)
             && let Some(restart) = candidates.into_iter().find(|restart| may_restart(&told, restart))
         {
             // The safety check passes as long as all other pods are ready.
@@ -124,7 +124,7 @@ impl Simulation {
         }
         if plan.may_scale {
             let smaller = shrinks(&world.facts).into_iter().map(|Shrink { id, object, .. }| (id, object));
-            let objects = ends(&world.facts).into_iter().chain(smaller).collect();
+            let objects = stopped_sets(&world.facts).into_iter().chain(smaller).collect();
             world.carry_out(&Plan { objects, ..Plan::default() });
             let cluster_id = plan.cluster_id.unwrap_or_default();
             for retired in retired(&world.facts, &cluster_id) {

@@ -180,7 +180,7 @@ fn a_recreated_cluster_waits_for_the_pvcs_that_its_predecessor_owned() {
 fn a_cluster_that_was_deleted_with_cascade_orphan_is_adopted_with_its_pvcs() {
     let mut world = running(DeletionPolicy::Delete);
     world.facts.uid = "uid-2".to_owned();
-    world.facts.drawn_cluster_id = "BBBBBBBBBBBBBBBBBBBBBB".to_owned();
+    world.facts.new_cluster_id = "BBBBBBBBBBBBBBBBBBBBBB".to_owned();
     world.facts.objects.retain(|id, _| id.kind != Kind::Pod);
     world.facts.objects.values_mut().for_each(|object| object.meta_mut().owner_references = None);
     assert_eq!(world.reconcile().cluster_id.as_deref(), Some("AAAAAAAAAAAAAAAAAAAAAA"));

@@ -16,7 +16,7 @@ pub(super) fn three_nodes() -> World {
 /// The nodes that may restart next, or the reason why none may.
 fn turns(world: &World, active_controller: Option<i32>) -> Result<Vec<i32>, String> {
     let restarts = plan(&world.facts).restarts;
-    let turn = turn(&world.facts, &restarts, active_controller);
+    let turn = restart_candidates(&world.facts, &restarts, active_controller);
     turn.map(|pods| pods.iter().map(|pod| pod.node_id).collect())
         .map_err(|problem| problem.reason.to_string())
 }
@@ -136,8 +136,8 @@ fn fifty_brokers_in_five_racks_restart_in_some_ten_steps() {
         if plan.restarts.is_empty() {
             break;
         }
-        let may = turn(&world.facts, &plan.restarts, Some(100)).unwrap();
-        let group = together(&world.facts, &plan.restarts, may[0], &may);
+        let may = restart_candidates(&world.facts, &plan.restarts, Some(100)).unwrap();
+        let group = restart_group(&world.facts, &plan.restarts, may[0], &may);
         let ids: Vec<i32> = group.iter().map(|restart| restart.node_id).collect();
         assert!(ids.iter().all(|id| id % 5 == ids[0] % 5), "{ids:?}");
         for id in &ids {
@@ -256,12 +256,12 @@ fn a_cluster_can_be_stopped_and_started_again() {
     world.set_config("num.partitions", Some("4"));
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     assert_eq!(world.health(), "False Stopping Reconciling");
-    let [(id, object)] = ends(&world.facts).try_into().unwrap();
+    let [(id, object)] = stopped_sets(&world.facts).try_into().unwrap();
     assert_eq!(object.to_json()["spec"]["replicas"], 0);
     world.facts.objects.insert(id, object);
     world.facts.objects.remove(&ObjectId::new(Kind::Pod, "demo-nodes-0"));
     world.reconcile();
-    assert_eq!((world.health().as_str(), ends(&world.facts).len()), ("True Stopped -", 0));
+    assert_eq!((world.health().as_str(), stopped_sets(&world.facts).len()), ("True Stopped -", 0));
     world.facts.cluster.spec.state = api::ClusterState::Running;
     world.reconcile();
     assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"]["replicas"], 1);
@@ -289,19 +289,19 @@ fn formed_nodes_reach_the_template_while_changes_are_held() {
 #[test]
 fn a_node_with_a_new_pvc_starts_empty_once_that_is_safe() {
     let mut world = three_nodes();
-    assert_eq!(renewed(&world.facts), [].into());
+    assert_eq!(nodes_with_new_volumes(&world.facts), [].into());
 
     // The PVC and the pod were deleted and recreated, and the agent refuses the empty volume.
     world.facts.objects.remove(&ObjectId::new(Kind::PersistentVolumeClaim, "data-demo-nodes-1"));
     world.start_node("demo", 1);
     world.edit(Kind::Pod, "demo-nodes-1")["status"] = json!({"podIP": "10.0.0.8", "containerStatuses": []});
-    assert_eq!(renewed(&world.facts), [1].into());
+    assert_eq!(nodes_with_new_volumes(&world.facts), [1].into());
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
-    world.facts.beginning_anew = [1].into();
+    world.facts.starting_empty = [1].into();
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-1: a new volume"]);
     // The next reconciliation reads it from the Secret. A node that starts empty is not an initial voter.
-    world.facts.beginning_anew.clear();
-    assert_eq!(renewed(&world.facts), [].into());
+    world.facts.starting_empty.clear();
+    assert_eq!(nodes_with_new_volumes(&world.facts), [].into());
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-1: a new volume"]);
     let identity = identity::identity(&world.facts).unwrap();
     assert_eq!((identity.formed_nodes, identity.initial_controllers), ([0, 2].into(), [0, 2].into()));
@@ -335,7 +335,7 @@ fn a_cluster_is_available_while_its_partitions_have_leaders() {
         world.facts.have_leaders = have_leaders;
         world.reconcile();
         assert_eq!(world.condition("Available").unwrap().status, expected);
-        assert!(!is_whole(&world.facts.status));
+        assert!(!were_all_nodes_ready(&world.facts.status));
     }
 }
 
@@ -359,7 +359,7 @@ fn a_fenced_broker_restarts_first_and_blocks_other_restarts_but_not_certificates
     world.reconcile();
     assert_eq!(world.health(), "False Fenced Reconciling");
     assert_eq!(turns(&world, None), Err("Restarting".to_owned()));
-    assert_eq!(guarded_addresses(&world.facts).iter().map(|(id, _)| *id).collect::<Vec<_>>(), [0, 1]);
+    assert_eq!(internal_addresses(&world.facts).iter().map(|(id, _)| *id).collect::<Vec<_>>(), [0, 1]);
 
     // The next pod waits until this one is ready.
     world.facts.cluster.spec.fenced_broker = Some(1);

@@ -4,15 +4,15 @@ use api::{RebalanceMode, Role};
 use model::{NodeId, PartitionIndex, TopicPartition};
 
 use super::*;
-use crate::balance::{LogDirs, Moves, Placed};
+use crate::balance::{LogDirs, Moves, PlacedPartition};
 use crate::cluster::names::POOL;
 
 /// Partitions of `orders`, each on these brokers.
-fn partitions(replicas: &[&[i32]]) -> BTreeMap<TopicPartition, Placed> {
+fn partitions(replicas: &[&[i32]]) -> BTreeMap<TopicPartition, PlacedPartition> {
     let placed = replicas.iter().enumerate().map(|(index, ids)| {
         let replicas: Vec<NodeId> = ids.iter().copied().map(NodeId).collect();
         let at = TopicPartition::new("orders", PartitionIndex(index as i32));
-        (at, Placed { replication_factor: replicas.len(), replicas, bytes: 1 << 20 })
+        (at, PlacedPartition { replication_factor: replicas.len(), replicas, bytes: 1 << 20 })
     });
     placed.collect()
 }
@@ -170,7 +170,8 @@ fn a_topic_with_many_partitions_does_not_hide_the_others() {
         (0..count).map(move |index| TopicPartition::new(&topic, PartitionIndex(index)))
     };
     let small = (10..21).flat_map(|number| of(format!("topic{number}"), 2));
-    let names = some_names(&of("__consumer_offsets".to_owned(), 50).chain(small).collect::<Vec<_>>());
+    let names =
+        summarize_partitions(&of("__consumer_offsets".to_owned(), 50).chain(small).collect::<Vec<_>>());
     assert_eq!(names[..2], ["__consumer_offsets-0,1,2,3,4,5,6,7,8,9 and 40 more", "topic10-0,1"]);
     assert_eq!(names[9..], ["topic18-0,1", "partitions of 2 more topic(s)"]);
 }
@@ -181,7 +182,7 @@ fn skewed_brokers_are_rebalanced_only_in_mode_always() {
     let uneven = partitions(&[&[0], &[0], &[0], &[0], &[0], &[1], &[2], &[3]]);
     for (mode, count) in [(RebalanceMode::Off, 0), (RebalanceMode::OnScale, 0), (RebalanceMode::Always, 3)] {
         world.facts.cluster.spec.rebalance.mode = mode;
-        assert_eq!(may_have_to_move(&world.facts), count > 0, "{mode:?}");
+        assert_eq!(may_need_reassignment(&world.facts), count > 0, "{mode:?}");
         assert_eq!(
             moves(&world.facts, &in_racks(&["north"; 4]), (&uneven, &LogDirs::new())).unwrap().targets.len(),
             count
@@ -289,7 +290,7 @@ fn new_brokers_are_rebalanced_even_if_the_operator_missed_their_start() {
     world.reconcile();
     world.start_node("demo", 0);
     world.reconcile();
-    assert!(!may_have_to_move(&world.facts));
+    assert!(!may_need_reassignment(&world.facts));
     // The operator dies before it writes a status; the next one finds all pods ready.
     world.facts.cluster.spec.pools[0].replicas = 3;
     world.apply();
@@ -297,12 +298,12 @@ fn new_brokers_are_rebalanced_even_if_the_operator_missed_their_start() {
     let placed = partitions(&[&[0], &[0], &[0], &[0], &[1], &[2]]);
     let serving = (0..3).map(|id| (NodeId(id), None)).collect();
     for _ in 0..2 {
-        assert!(may_have_to_move(&world.facts));
+        assert!(may_need_reassignment(&world.facts));
         assert_eq!(moves(&world.facts, &serving, (&placed, &LogDirs::new())).unwrap().targets.len(), 2);
         world.reconcile();
     }
     world.facts.status.balanced_brokers = balanced_brokers(&world.facts, true);
-    assert!(!may_have_to_move(&world.facts));
+    assert!(!may_need_reassignment(&world.facts));
 }
 
 #[test]
