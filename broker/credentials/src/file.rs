@@ -27,7 +27,7 @@ pub(crate) fn ascii(bytes: &[u8]) -> String {
     text.replace("\r\n", "\n").replace('\r', "\n")
 }
 
-/// Calls `reload` for ever. An error is logged once, until it changes.
+/// Calls `reload` forever. An error is logged once, until it changes.
 pub(crate) async fn follow(what: &'static str, mut reload: impl FnMut() -> Result<(), String>) {
     let mut last = Ok(());
     loop {

@@ -17,7 +17,7 @@ const WORKER_THREADS_DEFAULT_MAX: usize = 16;
 
 /// A Kafka-compatible broker and controller.
 ///
-/// Runs until SIGTERM or SIGINT. Exit codes: 0 clean shutdown; 2 invalid command line; 10 invalid configuration; 11
+/// Runs until SIGTERM, SIGINT or SIGHUP. Exit codes: 0 clean shutdown; 2 invalid command line; 10 invalid configuration; 11
 /// address in use; 12 log directory of another cluster or node; 13 log directory not formatted; 14 feature level not
 /// supported; 15 log directory not writable; 16 log directory in use; 17 metadata unreadable; 20 failed while running; 1
 /// any other error.

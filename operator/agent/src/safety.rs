@@ -130,7 +130,7 @@ impl SafetyChecks {
             includes_brokers: true,
             are_running: true,
             is_any_ready: true,
-            // Whoever deletes the pod has already accepted that.
+            // The user who deletes the pod has already accepted that.
             allows_unavailable: true,
         };
         let blocker = self.stop.result(async move {

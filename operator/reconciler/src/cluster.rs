@@ -92,7 +92,7 @@ impl<E: Env> Worker<E> {
     }
 }
 
-/// Reconciles all clusters, for ever. The future may be dropped at any time.
+/// Reconciles all clusters, forever. The future may be dropped at any time.
 pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     let worker = Worker {
         context: Arc::clone(&context),

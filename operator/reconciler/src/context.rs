@@ -85,7 +85,7 @@ impl<E: Env> Context<E> {
         }
     }
 
-    /// Lists and then watches resources for ever, and lists again after missed events. Failures are logged and retried
+    /// Lists and then watches resources forever, and lists again after missed events. Failures are logged and retried
     /// with exponential backoff on the environment's clock.
     pub(crate) fn watch<K>(&self, api: Api<K>, config: watcher::Config) -> BoxStream<'static, Event<K>>
     where
@@ -115,7 +115,7 @@ impl<E: Env> Context<E> {
         retrying.boxed()
     }
 
-    /// Sleeps until `due`, or for ever if it is `None`.
+    /// Sleeps until `due`, or forever if it is `None`.
     pub(crate) async fn sleep_until(&self, due: Option<Instant>) {
         match due {
             Some(due) => self.env.sleep_until(due).await,

@@ -1,5 +1,5 @@
-//! TLS of the machine's connections, with certificates that change while it runs: what is connected already goes on with
-//! those that it began with.
+//! TLS for the machine's connections. Certificates can be replaced at run time; open connections keep the ones they
+//! started with.
 
 mod explain;
 mod socket;
@@ -27,57 +27,57 @@ use explain::explain;
 use socket::Socket;
 use verify::Verifier;
 
-/// How long the other side may take to show who it is.
+/// How long a handshake may take.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(30);
 
-/// What one side shows and whom it believes, in PEM.
+/// A key store and a trust store, in PEM.
 #[derive(Clone, Copy, Debug)]
 pub struct TlsIdentity<'a> {
-    /// A private key (PKCS #8, PKCS #1 or SEC 1, not encrypted) and its certificates, the own one first. A client
-    /// may have none.
+    /// A private key (PKCS #8, PKCS #1 or SEC 1, not encrypted) and its certificate chain, leaf first. A client may have
+    /// none.
     pub keystore: &'a [u8],
     /// The trusted certificates. If it is empty, no client is trusted, and a server whose name is checked is verified
     /// against the system's root certificates.
     pub truststore: &'a [u8],
 }
 
-/// Whether clients show a certificate (`ssl.client.auth`).
+/// Whether clients present a certificate (`ssl.client.auth`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ClientAuth {
-    /// They are not asked for one.
+    /// No certificate is requested.
     #[default]
     None,
-    /// They may; one that is shown must be valid.
+    /// A certificate is optional, but must be valid.
     Requested,
-    /// They must.
+    /// A valid certificate is required.
     Required,
 }
 
-/// Whom connections are made to.
+/// How peers are verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TlsPolicy {
-    /// What clients must show.
+    /// Whether clients must present a certificate.
     pub client_auth: ClientAuth,
-    /// Whether a server's certificate must be for the name by which it was found (`ssl.endpoint.identification.algorithm` is
-    /// `https`). Not needed where an authority signs for nobody else.
+    /// Whether a server's certificate must match the host name (`ssl.endpoint.identification.algorithm` is `https`). Not
+    /// needed with a CA that signs only for this cluster.
     pub checks_names: bool,
 }
 
-/// Why there is no TLS.
+/// Why TLS cannot be configured.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// No private key.
-    #[error("the keystore has no private key in PEM that is not encrypted: {0}")]
+    #[error("the keystore has no unencrypted PEM private key: {0}")]
     Key(tokio_rustls::rustls::pki_types::pem::Error),
     /// A certificate is missing, or cannot be read.
     #[error("the {0} has no certificate in PEM")]
     Certificate(&'static str),
-    /// Key and certificates do not fit each other, or are of a kind that nobody uses any more.
+    /// The key does not match the certificates, or uses an unsupported algorithm.
     #[error("{0}")]
     Unusable(String),
 }
 
-/// What connections are protected with, on both ends.
+/// The TLS configuration for both accepted and outgoing connections.
 #[derive(Debug)]
 pub struct Tls {
     policy: TlsPolicy,
@@ -100,7 +100,7 @@ impl Tls {
         Ok(Self { policy, configs: ArcSwap::from_pointee(Configs::new(policy, identity)?) })
     }
 
-    /// From now on connections are made with this identity; those that there are go on.
+    /// Uses this identity for new connections. Open connections are not affected.
     ///
     /// # Errors
     /// [`TlsError`]; then the former identity stays.
@@ -113,7 +113,7 @@ impl Tls {
         Ok(())
     }
 
-    /// The server's end of a connection. The handshake is made by whoever reads first.
+    /// The server's end of a connection. The first read performs the handshake.
     pub(super) fn accept(&self, stream: TcpStream) -> io::Result<(TlsReader, TlsWriter)> {
         let config = self
             .configs
@@ -128,7 +128,7 @@ impl Tls {
         Ok((TlsReader(Reading::Handshake(Some(handshake))), TlsWriter(Writing::Handshake(receiver))))
     }
 
-    /// The client's end of a connection, once the server has shown who it is.
+    /// The client's end of a connection, after the handshake.
     pub(super) async fn connect(&self, host: &str, stream: TcpStream) -> io::Result<(TlsReader, TlsWriter)> {
         let (reader, writer) = tokio::io::split(self.handshake(host, stream).await?);
         Ok((TlsReader(Reading::Open(reader, None)), TlsWriter(Writing::Open(writer))))
@@ -236,7 +236,7 @@ impl TlsReader {
         self.handshake().await?;
         let Reading::Open(reader, _) = &mut self.0 else { unreachable!("the handshake has succeeded") };
         match reader.read_buf(buffer).await {
-            // Frames say themselves how long they are, so that nobody gains by cutting them short.
+            // Frames carry their length, so a missing `close_notify` cannot hide a truncation.
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(0),
             read => read.map_err(explain),
         }
@@ -259,7 +259,7 @@ impl TlsReader {
         };
         let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first).cloned();
         let (reader, writer) = tokio::io::split(TlsStream::from(stream));
-        // Whoever would write may have gone.
+        // The writer may have been dropped.
         drop(handshake.writer.send(writer));
         self.0 = Reading::Open(reader, certificate);
         Ok(())
@@ -277,7 +277,7 @@ enum Writing {
 }
 
 impl TlsWriter {
-    /// Sends the buffers in order; a last one is followed by nothing for a while.
+    /// Sends the buffers in order, and flushes if `is_last`.
     pub(super) async fn send(&mut self, mut slices: &mut [io::IoSlice<'_>], is_last: bool) -> io::Result<()> {
         if let Writing::Handshake(writer) = &mut self.0 {
             let writer = writer.await.map_err(|_| io::Error::other("the TLS handshake has failed"))?;

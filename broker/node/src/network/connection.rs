@@ -37,7 +37,7 @@ const UNSENT_BYTES_MAX: usize = 1 << 20;
 /// The rate below which a client counts as not reading.
 const WRITE_BYTES_PER_SECOND_MIN: u64 = 256 << 10;
 /// How long a connection stays open after the response that refuses its login. kafka-python discards a response that
-/// it reads together with the end of the stream, and then retries for ever.
+/// it reads together with the end of the stream, and then retries forever.
 const REFUSAL_LINGER: Duration = Duration::from_secs(1);
 
 /// An encoded response; empty if the request expects none.

@@ -114,7 +114,7 @@ fn wait(bytes: f64, bytes_per_second: f64) -> Option<Duration> {
 mod tests {
     use super::*;
 
-    /// A zero wait for a rounding remainder would loop for ever, because no time passes to pay off the debt.
+    /// A zero wait for a rounding remainder would loop forever, because no time passes to pay off the debt.
     #[test]
     fn a_wait_below_one_nanosecond_is_skipped() {
         assert_eq!(wait(1e-4, 1e6), None);

@@ -30,7 +30,7 @@ use secrets::{entries, secret, secret_id, writable};
 pub struct CertificateStep {
     /// cert-manager Certificates that no listener uses.
     pub deletions: Vec<ObjectId>,
-    /// Objects as they shall be.
+    /// The desired objects.
     pub objects: Vec<(ObjectId, Object)>,
     /// What prevents a certificate from being issued, read or renewed.
     pub problems: Vec<Problem>,

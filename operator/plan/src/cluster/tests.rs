@@ -113,7 +113,7 @@ impl World {
         for (id, object) in &plan.objects {
             assert!(
                 !scales_down(self.facts.objects.get(id), object),
-                "{id} loses pods, and nobody has proven anything"
+                "{id} loses pods, without a proof"
             );
         }
         plan
@@ -254,7 +254,7 @@ fn the_quickstart_as_manifests() {
     let path = "src/cluster/quickstart.yaml";
     if std::fs::read_to_string(path).unwrap_or_default() != text {
         std::fs::write(path, text).unwrap();
-        panic!("{path} was out of date and has been written anew: look at the difference and commit it");
+        panic!("{path} was out of date and has been regenerated: review the difference and commit it");
     }
 }
 

@@ -14,7 +14,7 @@ use crate::{Conn, ConnReader, ConnWriter, Disk, Env, File, Listener, Net, OpenMo
 
 const MUTUAL: TlsPolicy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };
 
-/// A key with a certificate for `localhost`, and the authority that signed it, which signs nothing else.
+/// A key with a certificate for `localhost`, and the CA that signed only that certificate.
 struct Pem {
     keystore: String,
     truststore: String,
@@ -71,24 +71,24 @@ async fn echo(machine: &Machine) -> u16 {
     port
 }
 
-async fn ask(
+async fn round_trip(
     conn: &mut (MachineReader, MachineWriter),
-    question: Vec<Part<super::super::MachineFile>>,
+    request: Vec<Part<super::super::MachineFile>>,
 ) -> io::Result<Bytes> {
-    let size: u64 = question.iter().map(Part::size_bytes).sum();
+    let size: u64 = request.iter().map(Part::size_bytes).sum();
     let (reader, writer) = conn;
-    let mut answer = BytesMut::with_capacity(size as usize);
+    let mut response = BytesMut::with_capacity(size as usize);
     let read = async {
-        while answer.len() < size as usize {
-            if reader.read(&mut answer).await? == 0 {
+        while response.len() < size as usize {
+            if reader.read(&mut response).await? == 0 {
                 return Err(io::Error::other("closed"));
             }
         }
         Ok(())
     };
-    let (read, written) = futures::join!(read, writer.write(question));
+    let (read, written) = futures::join!(read, writer.write(request));
     read.and(written)?;
-    Ok(answer.freeze())
+    Ok(response.freeze())
 }
 
 async fn connect(machine: &Machine, host: &str, port: u16) -> io::Result<(MachineReader, MachineWriter)> {
@@ -98,8 +98,8 @@ async fn connect(machine: &Machine, host: &str, port: u16) -> io::Result<(Machin
 async fn greet(machine: &Machine, port: u16) -> io::Result<()> {
     let mut conn = connect(machine, "localhost", port).await?;
     let greeting = Bytes::from_static(b"hello");
-    let answer = ask(&mut conn, vec![Part::Bytes(greeting.clone())]).await?;
-    if answer == greeting { Ok(()) } else { Err(io::Error::other(format!("it answers {answer:?}"))) }
+    let response = round_trip(&mut conn, vec![Part::Bytes(greeting.clone())]).await?;
+    if response == greeting { Ok(()) } else { Err(io::Error::other(format!("it answers {response:?}"))) }
 }
 
 #[test]
@@ -118,14 +118,14 @@ fn memory_and_ranges_of_files_arrive_in_order() {
             vec![Part::Bytes(Bytes::from_static(b"head")), range(7, 100), range(0, 3_000_000), range(1, 1)];
 
         let mut conn = connect(&machine, "localhost", port).await.unwrap();
-        let answer = ask(&mut conn, frame).await.unwrap();
+        let response = round_trip(&mut conn, frame).await.unwrap();
         let expected = [&b"head"[..], &contents[7..107], &contents, &contents[1..2]].concat();
-        assert!(answer == expected);
+        assert!(response == expected);
     });
 }
 
 #[test]
-fn certificates_of_another_authority_are_refused() {
+fn certificates_of_another_ca_are_refused() {
     check(|machine| async move {
         let (own, sibling) = (Pem::new(), Pem::new());
         let port = echo(&machine.with_tls(own.tls(MUTUAL))).await;
@@ -138,7 +138,7 @@ fn certificates_of_another_authority_are_refused() {
         // The client refuses the server.
         let refused = refusal(&sibling).await;
         assert!(refused.contains("invalid peer certificate"), "{refused}");
-        // The server refuses the client, which believes it.
+        // The server refuses the client, although the client trusts the server.
         let impostor = Pem { truststore: own.truststore.clone(), keystore: sibling.keystore };
         let refused = refusal(&impostor).await;
         assert!(refused.contains("fatal alert"), "{refused}");
@@ -148,7 +148,7 @@ fn certificates_of_another_authority_are_refused() {
 }
 
 #[test]
-fn the_name_counts_where_it_is_to() {
+fn the_host_name_is_verified_if_the_policy_requires_it() {
     check(|machine| async move {
         let pem = Pem::new();
         let policy = TlsPolicy { client_auth: ClientAuth::None, checks_names: true };
@@ -161,17 +161,17 @@ fn the_name_counts_where_it_is_to() {
 }
 
 #[test]
-fn what_is_connected_goes_on_when_certificates_change() {
+fn open_connections_survive_a_certificate_change() {
     check(|machine| async move {
         let (before, after) = (Pem::new(), Pem::new());
         let tls = before.tls(MUTUAL);
         let machine = machine.with_tls(Arc::clone(&tls));
         let port = echo(&machine).await;
         let mut old = connect(&machine, "localhost", port).await.unwrap();
-        ask(&mut old, vec![Part::Bytes(Bytes::from_static(b"1"))]).await.unwrap();
+        round_trip(&mut old, vec![Part::Bytes(Bytes::from_static(b"1"))]).await.unwrap();
 
         tls.replace(after.identity()).unwrap();
-        ask(&mut old, vec![Part::Bytes(Bytes::from_static(b"2"))]).await.unwrap();
+        round_trip(&mut old, vec![Part::Bytes(Bytes::from_static(b"2"))]).await.unwrap();
         greet(&machine, port).await.unwrap();
         greet(&machine.with_tls(before.tls(MUTUAL)), port).await.unwrap_err();
 
@@ -185,7 +185,7 @@ fn what_is_connected_goes_on_when_certificates_change() {
 }
 
 #[test]
-fn a_client_that_says_nothing_holds_up_no_other() {
+fn an_idle_client_does_not_delay_other_handshakes() {
     check(|machine| async move {
         let protected = machine.with_tls(Pem::new().tls(MUTUAL));
         let port = echo(&protected).await;

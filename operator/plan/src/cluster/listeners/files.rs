@@ -89,7 +89,7 @@ impl Files {
         self.has_other_source(listener, file) && approval::hold(facts).is_some()
     }
 
-    /// The files as they shall be. A file whose source is unusable stays as it is, and so do those that only pods with an
+    /// The desired files. A file whose source is unusable stays as it is, and so do those that only pods with an
     /// earlier spec use.
     pub(super) fn updated(&self, facts: &Facts, now: Timestamp, problems: &mut Vec<Problem>) -> Self {
         let mut files = self.clone();
