@@ -12,6 +12,7 @@
 //!   new producer epoch (for this partition only) and restart at sequence 0. Batches before the gap complete first, under
 //!   the old epoch. Batches after it that may have been written fail too, so that they are not written twice: a broker
 //!   that has lost the producer's state accepts them despite the gap.
+//!
 //! Without idempotence, one batch per partition is in flight, so retries keep the order but may write duplicates.
 
 use std::collections::{BTreeMap, VecDeque};

@@ -90,7 +90,7 @@ pub fn no_disk_space(moves: &Moves, fits: impl Fn(&TopicPartition, NodeId, &str)
     let all = moves.relocations.iter().flat_map(|(broker, paths)| paths.iter().map(move |to| (*broker, to)));
     let (broker, (at, path)) = all.clone().next().filter(|_| moves.targets.is_empty())?;
     let message = format!(
-        "broker {broker} has no room for partition {at} in {path}; if that lasts, raise storage.size of its pool, or \
+        "broker {broker} has too little free disk space for partition {at} in {path}; if that lasts, raise storage.size of its pool, or \
          set spec.rebalance.mode to \"Off\""
     );
     let any_fits = all.into_iter().any(|(broker, (at, path))| fits(at, broker, path));

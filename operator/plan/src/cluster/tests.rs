@@ -111,10 +111,7 @@ impl World {
     fn plan(&self) -> Plan {
         let plan = plan(&self.facts);
         for (id, object) in &plan.objects {
-            assert!(
-                !scales_down(self.facts.objects.get(id), object),
-                "{id} loses pods, without a proof"
-            );
+            assert!(!scales_down(self.facts.objects.get(id), object), "{id} loses pods, without a proof");
         }
         plan
     }

@@ -42,11 +42,11 @@ impl<E: Env> ActiveController<E> {
                 }
                 while env::timeout(&self.node.env, self.next_check_delay(), led.changed()).await.is_none() {
                     if let Err(error) = self.fence_stale_brokers().await {
-                        tracing::warn!(%error, "failed to fence brokers that missed their heartbeats");
+                        tracing::warn!(%error, "failed to fence brokers that missed their heartbeats; retrying");
                     }
                     while upkeep.is_due(self.node.env.now()) {
                         if let Err(error) = self.decide(|context| upkeep.decide(context)).await {
-                            tracing::warn!(%error, "failed to run automatic partition leader elections");
+                            tracing::warn!(%error, "failed to run automatic partition leader elections; retrying");
                             break;
                         }
                     }
