@@ -158,7 +158,7 @@ spec:
                       type: object
                       x-kubernetes-validations:
                       - fieldPath: .cron
-                        message: use five fields, as in '0 2 * * sat' forevery Saturday at 02:00
+                        message: use five fields, as in '0 2 * * sat' for every Saturday at 02:00
                         reason: FieldValueForbidden
                         rule: self.cron.matches('^[^ ]+( [^ ]+){4}$')
                       - fieldPath: .duration

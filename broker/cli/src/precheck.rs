@@ -21,7 +21,7 @@ pub fn fail_on<P: Into<Failure>>(
     consequence: &str,
 ) -> Result<(), Failure> {
     let mut problems: Vec<Failure> = problems.into_iter().map(Into::into).collect();
-    // A cluster that cannot be reached gives the same error foreverything.
+    // A cluster that cannot be reached gives the same error for everything.
     problems.dedup_by(|a, b| a.message == b.message);
     let Some(last) = problems.pop() else { return Ok(()) };
     problems.iter().take(PRINTED_MAX - 1).for_each(failure::print);

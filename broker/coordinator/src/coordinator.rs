@@ -122,7 +122,7 @@ impl GroupCoordinator {
         self.timers.schedule(search, now.instant + self.config.offsets_retention_check_interval);
     }
 
-    /// Stops the coordinator, on loss of leadership or shutdown. Returns NOT_COORDINATOR forevery parked request. The
+    /// Stops the coordinator, on loss of leadership or shutdown. Returns NOT_COORDINATOR for every parked request. The
     /// caller must fail its pending replies with the same error.
     pub fn stop(self) -> Vec<Reply> {
         let mut replies = Vec::new();

@@ -30,7 +30,7 @@ impl TokenSource for UnsecuredTokens {
     }
 }
 
-/// A file that holds a token, such as a service account's. It is read forevery login.
+/// A file that holds a token, such as a service account's. It is read for every login.
 #[derive(Debug)]
 pub(crate) struct TokenFile(pub(crate) Endpoint);
 

@@ -113,7 +113,7 @@ fn check_size(size_bytes: usize, config: &LogConfig) -> Result<(), AppendError> 
     Ok(())
 }
 
-/// The rules forevery record; `None` if the header is trusted instead.
+/// The rules for every record; `None` if the header is trusted instead.
 fn record_rules(
     batch: &Batch<'_>,
     wanted: Option<BrokerCompression>,

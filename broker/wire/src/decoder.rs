@@ -33,7 +33,7 @@ impl Limits {
     /// KiB cover the exceptions, such as a Metadata request for 10,000 topics with three-letter names.
     pub const REQUEST: Limits = Limits { factor: 4, slack_bytes: 256 << 10 };
 
-    /// For responses, which come from a chosen peer: large enough forevery valid response. A test computes the largest
+    /// For responses, which come from a chosen peer: large enough for every valid response. A test computes the largest
     /// ratio of any message, that of a response with only empty elements.
     pub const RESPONSE: Limits = Limits { factor: 40, slack_bytes: 4 << 10 };
 

@@ -198,7 +198,7 @@ fn decompression(broker: &Broker, codec: Compression) -> Result<()> {
     })
 }
 
-/// Sends malformed bodies of several kinds forevery supported version of every API, one version beyond each end, and
+/// Sends malformed bodies of several kinds for every supported version of every API, one version beyond each end, and
 /// unsupported API keys.
 fn malformed_frames(broker: &Broker) -> Result<()> {
     let served = broker.probe()?.api_versions()?;

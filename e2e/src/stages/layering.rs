@@ -32,7 +32,7 @@ const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [
     ),
     (".delete_opt(", &["reconciler/src/cluster/write.rs"]),
     // Scaling down; the call in `write.rs` refuses an object that would terminate a pod.
-    ("applied.apply(", &["reconciler/src/cluster/write.rs", "reconciler/src/cluster/scale.rs"]),
+    ("applied.apply(", &["reconciler/src/cluster/scale.rs", "reconciler/src/cluster/write.rs"]),
     (".unregister_broker(", &["gate/src/decommission.rs"]),
 ];
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::Violation;
 
-/// A rule forevery `T` in a resource.
+/// A rule for every `T` in a resource.
 pub(crate) struct Rule<T> {
     /// The path of the field that a violation is reported at, relative to `T`; empty for `T` itself.
     pub(crate) field: &'static str,

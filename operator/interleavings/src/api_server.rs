@@ -77,7 +77,7 @@ impl ApiServer {
             (_, None) => return Err(NOT_FOUND),
             (Verb::Get, Some(live)) => live,
             (Verb::Delete, Some(live)) => self.remove(kind, live, body, now)?,
-            (Verb::Evict, Some(live)) => self.evict(live, &body["deleteOptions"], now)?,
+            (Verb::Evict, Some(live)) => self.handle_eviction(live, &body["deleteOptions"], now)?,
             (Verb::Replace | Verb::Apply | Verb::Merge | Verb::MergeStatus, Some(live)) => {
                 self.update(call, live)?
             }
@@ -166,7 +166,7 @@ impl ApiServer {
     }
 
     /// Evicts a pod. The PDB is charged before the preconditions are checked.
-    fn evict(&mut self, pod: Arc<Value>, options: &Value, now: Timestamp) -> ApiResult {
+    fn handle_eviction(&mut self, pod: Arc<Value>, options: &Value, now: Timestamp) -> ApiResult {
         let counts = !is_terminating(&pod) && pod["status"]["phase"] == "Running";
         if let Some(budget) = self.all(PDB).into_iter().find(|budget| counts && selects(budget, &pod)) {
             let status = &budget["status"];

@@ -149,7 +149,7 @@ async fn failed_over_by_others<E: Env>(
     names
 }
 
-/// The link's topics on the target, by their stored state. `Mirroring` stands forevery topic that is still read-only.
+/// The link's topics on the target, by their stored state. `Mirroring` stands for every topic that is still read-only.
 pub async fn switched_topics<E: Env>(
     target: &Client<E>,
     link: &str,

@@ -74,7 +74,7 @@ impl Throttle {
         self.throttled.contains(at)
     }
 
-    /// The throttle rate forevery broker, given the spec's `limit` in bytes per second.
+    /// The throttle rate for every broker, given the spec's `limit` in bytes per second.
     pub fn bytes_per_second(&self, limit: u64) -> u64 {
         self.share(limit).saturating_add(self.written_bytes_per_second)
     }

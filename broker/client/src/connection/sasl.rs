@@ -24,7 +24,7 @@ const RENEWAL_SHARE: f64 = 0.8;
 /// Brokers reject more frequent renewals.
 const RENEWAL_INTERVAL_MIN: Duration = Duration::from_millis(1100);
 
-/// Supplies OAUTHBEARER tokens. It is called forevery login, so it should cache them.
+/// Supplies OAUTHBEARER tokens. It is called for every login, so it should cache them.
 pub trait TokenSource: Debug + Send + Sync {
     /// A valid token, or why there is none.
     fn token(&self) -> BoxFuture<'_, Result<Secret, String>>;

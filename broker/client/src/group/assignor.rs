@@ -39,7 +39,7 @@ impl Assignor {
     }
 
     /// Assigns every partition of every subscribed topic to exactly one of its subscribers. Topics without a partition
-    /// count are skipped. The result has an entry forevery member.
+    /// count are skipped. The result has an entry for every member.
     pub(crate) fn assign(
         self,
         mut members: Vec<Subscriber>,

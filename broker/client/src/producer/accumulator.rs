@@ -3,7 +3,7 @@
 //!
 //! The order of a partition's records is never changed, and with idempotence no record is written twice:
 //!
-//! - A batch gets its sequence number when it is first sent, and keeps it forevery retry.
+//! - A batch gets its sequence number when it is first sent, and keeps it for every retry.
 //! - A broker accepts any sequence number from a producer that it has no state for. The first batch of a producer id and
 //!   epoch is therefore sent alone, and the next ones follow once it is acknowledged.
 //! - After a failure, nothing is sent to the partition until all its in-flight batches have a response. They are then

@@ -2,7 +2,7 @@
 //!
 //! The table [`SERVED`] is what ApiVersions advertises. A request for anything else closes the connection, as
 //! Kafka's brokers do: there is no error response that a client could read. The exception is ApiVersions itself, which
-//! returns `UNSUPPORTED_VERSION` forevery version outside its advertised range.
+//! returns `UNSUPPORTED_VERSION` for every version outside its advertised range.
 
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};

@@ -308,7 +308,7 @@ fn logs_that_cannot_be_opened_on_a_full_disk_are_kept() {
                 let refused = produce_to(&client, index).await == ErrorCode::UnknownTopicOrPartition;
                 unopened_count += usize::from(refused);
             }
-            assert!(unopened_count > 0, "there was enough space forevery log");
+            assert!(unopened_count > 0, "there was enough space for every log");
             assert_eq!(node.as_ref().unwrap().failed().now_or_never(), None);
             host.set_disk_capacity(u64::MAX);
             if is_killed_again {

@@ -38,7 +38,7 @@ pub enum Decision {
 /// The part of an ACL that is not its principal or pattern.
 #[derive(Debug, PartialEq)]
 struct Rule {
-    /// `None` forevery host.
+    /// `None` for every host.
     host: Option<Box<str>>,
     operation: Operation,
     permission: Permission,

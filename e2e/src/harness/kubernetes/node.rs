@@ -262,7 +262,7 @@ impl Node {
         let network = json!({
             "cniVersion": "1.0.0",
             "name": "pods",
-            // A veth pair forevery pod: traffic between pods of one node is routed too, so that Services work.
+            // A veth pair for every pod: traffic between pods of one node is routed too, so that Services work.
             "plugins": [{
                 "type": "ptp",
                 "ipam": {

@@ -346,7 +346,7 @@ fn list(instance: &Instance, kinds: &str) -> Result<Vec<Value>> {
     }
 }
 
-/// Spawns a thread that sends an event forevery change, until the receiver is dropped.
+/// Spawns a thread that sends an event for every change, until the receiver is dropped.
 fn watch(mut command: Command, events: SyncSender<Event>, terminated: Arc<AtomicBool>) {
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
     std::thread::spawn(move || {

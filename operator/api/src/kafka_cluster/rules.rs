@@ -307,7 +307,7 @@ pub(super) const RACK: &[Rule<Rack>] = &[Rule {
 pub(super) const WINDOW: &[Rule<Window>] = &[
     Rule {
         field: "cron",
-        message: "use five fields, as in '0 2 * * sat' forevery Saturday at 02:00",
+        message: "use five fields, as in '0 2 * * sat' for every Saturday at 02:00",
         cel: "self.cron.matches('^[^ ]+( [^ ]+){4}$')",
         holds: |window| {
             window.cron.split(' ').count() == 5 && window.cron.split(' ').all(|field| !field.is_empty())

@@ -126,7 +126,7 @@ proptest! {
 }
 
 proptest! {
-    // The balancer is greedy: the 5 % bound is observed, not proven forevery cluster.
+    // The balancer is greedy: the 5 % bound is observed, not proven for every cluster.
     #![proptest_config(ProptestConfig {
         cases: 300, max_shrink_iters: 0, rng_seed: RngSeed::Fixed(0), ..ProptestConfig::default()
     })]

@@ -63,7 +63,7 @@ impl Facts {
 
     /// The cluster's live StatefulSets.
     pub(super) fn own_stateful_sets(&self) -> impl Iterator<Item = &StatefulSet> {
-        // This runs forevery pod, so it does not scan all objects.
+        // This runs for every pod, so it does not scan all objects.
         let all = self.objects.range(ObjectId::new(Kind::StatefulSet, "")..);
         all.map_while(|(_, set)| StatefulSet::of(set)).filter(|set| owner(self, *set) == Owner::Us)
     }

@@ -341,7 +341,7 @@ pub(super) fn desired_brokers(facts: &Facts) -> impl Iterator<Item = NodeId> {
     ids.filter(|id| !facts.leaving.contains(id)).map(NodeId)
 }
 
-/// Whether enough brokers remain forevery partition's replication factor.
+/// Whether enough brokers remain for every partition's replication factor.
 pub fn has_enough_brokers(facts: &Facts, partitions: &BTreeMap<TopicPartition, PlacedPartition>) -> bool {
     let count = desired_brokers(facts).count();
     partitions.values().all(|placed| placed.replication_factor <= count)

@@ -401,7 +401,7 @@ pub(super) fn with_stable_names(mut moves: MovesStatus, before: Option<&MovesSta
     moves
 }
 
-/// Rounds up to two significant digits, so that the status is not rewritten forevery byte.
+/// Rounds up to two significant digits, so that the status is not rewritten for every byte.
 pub(super) fn rounded(number: u64) -> u64 {
     let unit = 10u64.pow(number.checked_ilog10().unwrap_or_default().saturating_sub(1));
     number.div_ceil(unit) * unit

@@ -247,7 +247,7 @@ fn report_found(resource: Arc<Resource>, found: Found, event: Option<ResourceEve
 
 fn leaderless(resource: Arc<Resource>, observed: Option<LiveTopic>) -> Report {
     let verdict =
-        Verdict::reconciling(Reason::NoLeader, "waiting forevery partition of the topic to have a leader");
+        Verdict::reconciling(Reason::NoLeader, "waiting for every partition of the topic to have a leader");
     Report { observed, ..Report::with_verdict(resource, verdict, Requeue::Failed) }
 }
 
