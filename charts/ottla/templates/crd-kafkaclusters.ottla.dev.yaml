@@ -1,6 +1,6 @@
 {{- /* Made of crds/kafkaclusters.ottla.dev.yaml by e2e/tests/chart.rs. */}}
 {{- if .Values.crds.enabled }}
-# Made from the types in operator/api: cargo run -p ottla-api --example generate-crds
+# Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -162,7 +162,7 @@ spec:
                       type: object
                       x-kubernetes-validations:
                       - fieldPath: .cron
-                        message: use five fields, as in '0 2 * * sat' for every Saturday at two
+                        message: use five fields, as in '0 2 * * sat' for every Saturday at 02:00
                         reason: FieldValueForbidden
                         rule: self.cron.matches('^[^ ]+( [^ ]+){4}$')
                       - fieldPath: .duration
@@ -427,19 +427,19 @@ spec:
                   type: object
                   x-kubernetes-validations:
                   - fieldPath: .name
-                    message: use lower-case letters and digits, a letter first
+                    message: use lower-case letters and digits, starting with a letter
                     reason: FieldValueForbidden
                     rule: self.name.matches('^[a-z][a-z0-9]*$')
                   - fieldPath: .name
-                    message: '''controller'' and ''replication'' are the nodes'' own listeners: use another name'
+                    message: '''controller'' and ''replication'' are reserved for Ottla''s own listeners: use another name'
                     reason: FieldValueForbidden
                     rule: '!(self.name in [''controller'', ''replication''])'
                   - fieldPath: .port
-                    message: '9090, 9091, 9404 and 9405 are Ottla''s own ports: use another one'
+                    message: 'ports 9090, 9091, 9404 and 9405 are reserved by Ottla: use another port'
                     reason: FieldValueForbidden
                     rule: '!(self.port in [9090, 9091, 9404, 9405])'
                   - fieldPath: .type
-                    message: 'listeners of this type are not built yet in this version of Ottla: use internal or nodeport'
+                    message: 'listeners of this type are not supported in this version of Ottla: use internal or nodeport'
                     reason: FieldValueForbidden
                     rule: self.type in ['internal', 'nodeport']
                   - fieldPath: .certificate
@@ -655,19 +655,19 @@ spec:
                       type: object
                       x-kubernetes-validations:
                       - fieldPath: .size
-                        message: 'less than 64Mi is no volume for a broker: is the unit missing, as in 10Gi?'
+                        message: 'a volume must be at least 64Mi: is the unit missing, as in 10Gi?'
                         reason: FieldValueForbidden
                         rule: '!isQuantity(string(self.size)) || quantity(string(self.size)).compareTo(quantity(''64Mi'')) >= 0'
                       - fieldPath: .size
-                        message: 'volumes can grow, not shrink: use the old size or more'
+                        message: 'volumes cannot shrink: use the previous size or a larger one'
                         reason: FieldValueForbidden
                         rule: '!isQuantity(string(self.size)) || !isQuantity(string(oldSelf.size)) || quantity(string(self.size)).compareTo(quantity(string(oldSelf.size))) >= 0'
                       - fieldPath: .class
-                        message: 'a volume cannot change its storage class: use the old one'
+                        message: 'the storage class is immutable: restore the previous value'
                         reason: FieldValueForbidden
                         rule: has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)
                       - fieldPath: .volumes
-                        message: 'the nodes of a pool keep their number of volumes: add a pool with the new one, and remove this one'
+                        message: 'the number of volumes is immutable: add a pool with the new number, then remove this pool'
                         reason: FieldValueForbidden
                         rule: '(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)'
                   required:
@@ -678,15 +678,15 @@ spec:
                   type: object
                   x-kubernetes-validations:
                   - fieldPath: .name
-                    message: use lower-case letters, digits and '-', neither first nor last
+                    message: use lower-case letters, digits and '-', starting and ending with a letter or digit
                     reason: FieldValueForbidden
                     rule: self.name.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')
                   - fieldPath: .firstNodeId
-                    message: 'a node''s id cannot be changed, its volume belongs to it: use the old one'
+                    message: 'firstNodeId is immutable, because volumes are tied to node IDs: restore the previous value'
                     reason: FieldValueForbidden
                     rule: self.firstNodeId == oldSelf.firstNodeId
                   - fieldPath: .roles
-                    message: 'other roles for nodes that are there are not built yet in this version of Ottla: use the old ones'
+                    message: 'changing the roles of an existing pool is not supported in this version of Ottla: restore the previous roles'
                     reason: FieldValueForbidden
                     rule: size(self.roles) == size(oldSelf.roles) && self.roles.all(role, role in oldSelf.roles)
                 maxItems: 16
@@ -712,7 +712,7 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .topologyKey
-                  message: 'this is no name of a label: use one that the Kubernetes nodes have, as in topology.kubernetes.io/zone'
+                  message: 'invalid label key: use a label of the Kubernetes nodes, such as topology.kubernetes.io/zone'
                   reason: FieldValueForbidden
                   rule: self.topologyKey.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$') && self.topologyKey.indexOf('/') <= 253
               rebalance:
@@ -751,7 +751,7 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .bytesPerSecond
-                  message: 'with less than 1Mi a second partitions hardly move: is the unit missing, as in 50Mi?'
+                  message: 'the replication throttle must be at least 1Mi per second: is the unit missing, as in 50Mi?'
                   reason: FieldValueForbidden
                   rule: '!isQuantity(string(self.bytesPerSecond)) || quantity(string(self.bytesPerSecond)).compareTo(quantity(''1Mi'')) >= 0'
               state:
@@ -824,43 +824,43 @@ spec:
             type: object
             x-kubernetes-validations:
             - fieldPath: .pools
-              message: 'no pool has the role broker: add it to one, somebody has to keep the records'
+              message: 'no pool has the broker role: add it to at least one pool'
               reason: FieldValueForbidden
               rule: self.pools.exists(pool, 'broker' in pool.roles)
             - fieldPath: .pools
-              message: the nodes with the role controller vote on the cluster's metadata, which needs 1, 3 or 5 of them
+              message: 'the KRaft quorum needs 1, 3 or 5 nodes with the controller role: change the replicas or roles of a pool'
               reason: FieldValueForbidden
               rule: self.pools.filter(pool, 'controller' in pool.roles).map(pool, pool.replicas).sum() in [1, 3, 5]
             - fieldPath: .pools
-              message: 'two pools have a node id in common: give one of them another firstNodeId'
+              message: 'the node IDs of two pools overlap: change the firstNodeId of one of them'
               reason: FieldValueForbidden
               rule: self.pools.all(one, self.pools.exists_one(other, other.firstNodeId < one.firstNodeId + one.replicas && one.firstNodeId < other.firstNodeId + other.replicas))
             - fieldPath: .listeners
-              message: 'two listeners have the same port: give each its own'
+              message: 'two listeners have the same port: give each listener its own port'
               reason: FieldValueForbidden
               rule: self.listeners.all(one, self.listeners.exists_one(other, other.port == one.port))
             - fieldPath: .listeners
-              message: 'no listener is of type internal: add one, brokers use it among themselves'
+              message: 'no listener is of type internal: add one, for clients inside the Kubernetes cluster'
               reason: FieldValueForbidden
               rule: self.listeners.exists(listener, listener.type == 'internal')
             - fieldPath: .config
-              message: 'settings of one listener (listener.name.…) are not built yet in this version of Ottla: remove them'
+              message: 'per-listener settings (listener.name.…) are not supported in this version of Ottla: remove them'
               reason: FieldValueForbidden
               rule: '!has(self.config) || self.config.all(key, !key.startsWith(''listener.name.''))'
             - fieldPath: .image
-              message: 'this is not the name of an image: write it as in registry.example.com/ottla:0.1.0'
+              message: 'invalid image reference: use a form such as registry.example.com/ottla:0.1.0'
               reason: FieldValueForbidden
               rule: '!has(self.image) || self.image.matches(''^[A-Za-z0-9._/:@-]+$'')'
             - fieldPath: .fencedBroker
-              message: 'no broker has this id: use the number that the name of its pod ends in'
+              message: 'no broker has this node ID: use the number at the end of the broker''s pod name'
               reason: FieldValueForbidden
               rule: '!has(self.fencedBroker) || self.pools.exists(pool, ''broker'' in pool.roles && pool.firstNodeId <= self.fencedBroker && self.fencedBroker < pool.firstNodeId + pool.replicas)'
             - fieldPath: .fencedBroker
-              message: 'this broker is the only controller too, and no other can do without it: have three controllers first'
+              message: 'this broker is also the only controller and cannot be fenced: scale to three controllers first'
               reason: FieldValueForbidden
               rule: '!has(self.fencedBroker) || self.pools.exists(pool, ''controller'' in pool.roles && (pool.replicas > 1 || pool.firstNodeId != self.fencedBroker))'
             - fieldPath: .pools
-              message: 'a pool has node ids of another one that was there before, whose volumes have data: give it another firstNodeId, or the old name'
+              message: 'a pool reuses the node IDs of an existing pool, whose volumes hold data: give it another firstNodeId, or restore the old pool name'
               reason: FieldValueForbidden
               rule: self.pools.all(pool, oldSelf.pools.all(old, old.name == pool.name || pool.firstNodeId >= old.firstNodeId + old.replicas || old.firstNodeId >= pool.firstNodeId + pool.replicas))
             - fieldPath: .config
@@ -1349,11 +1349,11 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .metadata.name
-          message: 'use at most 40 lower-case letters, digits and ''-'', a letter first: Services are named after it'
+          message: 'use at most 40 lower-case letters, digits and ''-'', starting with a letter: Services are named after it'
           reason: FieldValueForbidden
           rule: self.metadata.name.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
         - fieldPath: .spec.pools
-          message: 'the names of the cluster and of a pool have more than 51 characters together: shorten one'
+          message: 'the cluster name and a pool name have more than 51 characters together: shorten one'
           reason: FieldValueForbidden
           rule: self.spec.pools.all(pool, size(self.metadata.name) + size(pool.name) <= 51)
     served: true

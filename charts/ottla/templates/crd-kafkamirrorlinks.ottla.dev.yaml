@@ -1,6 +1,6 @@
 {{- /* Made of crds/kafkamirrorlinks.ottla.dev.yaml by e2e/tests/chart.rs. */}}
 {{- if .Values.crds.enabled }}
-# Made from the types in operator/api: cargo run -p ottla-api --example generate-crds
+# Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -170,7 +170,7 @@ spec:
                     type: string
                   separator:
                     default: .
-                    description: What stands between the alias and the topic's name.
+                    description: The separator between the alias and the topic name.
                     maxLength: 8
                     minLength: 1
                     type: string
@@ -652,10 +652,10 @@ spec:
               workers:
                 default:
                   replicas: 1
-                description: The pods that copy.
+                description: The worker pods, which copy the data.
                 properties:
                   maxBytesPerSecond:
-                    description: The most that all workers together read from the source each second.
+                    description: Limit on the bytes per second that all workers together read from the source.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -776,11 +776,11 @@ spec:
               reason: FieldValueForbidden
               rule: self.mode == 'MirrorMaker2' || !has(self.mirrorMaker2)
             - fieldPath: .mode
-              message: 'a link cannot change its mode: use the old one, or create another KafkaMirrorLink'
+              message: 'a link cannot change its mode: restore the previous value, or create another KafkaMirrorLink'
               reason: FieldValueForbidden
               rule: self.mode == oldSelf.mode
             - fieldPath: .target
-              message: 'a link cannot move to another target: use the old one, or create another KafkaMirrorLink'
+              message: 'a link cannot move to another target: restore the previous value, or create another KafkaMirrorLink'
               reason: FieldValueForbidden
               rule: '(has(self.target.cluster) ? self.target.cluster : '''') == (has(oldSelf.target.cluster) ? oldSelf.target.cluster : '''') && (has(self.target.clusterNamespace) ? self.target.clusterNamespace : '''') == (has(oldSelf.target.clusterNamespace) ? oldSelf.target.clusterNamespace : '''')'
           status:
@@ -851,7 +851,7 @@ spec:
                 format: int64
                 type: integer
               problems:
-                description: 'What keeps something from being copied or promoted: the 20 most important problems.'
+                description: Problems that block copying or promotion. Only the 20 most important are listed.
                 items:
                   description: A problem or warning of a link.
                   properties:
@@ -890,7 +890,7 @@ spec:
                     additionalProperties:
                       format: int64
                       type: integer
-                    description: The same for each topic.
+                    description: The number of such records in each topic.
                     type: object
                 required:
                 - approval
@@ -925,7 +925,7 @@ spec:
                   and `FailedOver`.
                 type: object
               warnings:
-                description: What to know before or after a switch, although it stops no copy.
+                description: Warnings that do not stop the copy, but matter before or after a promotion or failover.
                 items:
                   description: A problem or warning of a link.
                   properties:

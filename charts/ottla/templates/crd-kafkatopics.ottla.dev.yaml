@@ -1,6 +1,6 @@
 {{- /* Made of crds/kafkatopics.ottla.dev.yaml by e2e/tests/chart.rs. */}}
 {{- if .Values.crds.enabled }}
-# Made from the types in operator/api: cargo run -p ottla-api --example generate-crds
+# Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -160,7 +160,7 @@ spec:
               reason: FieldValueForbidden
               rule: '!has(self.topicName) || self.topicName.matches(''^[a-zA-Z0-9._-]*$'') && !(self.topicName in [''.'', ''..''])'
             - fieldPath: .topicName
-              message: 'this topic is Kafka''s own: use another name'
+              message: 'this is an internal topic of Kafka: use another name'
               reason: FieldValueForbidden
               rule: '!has(self.topicName) || !(self.topicName in [''__consumer_offsets'', ''__transaction_state'', ''__share_group_state''])'
           status:
@@ -236,19 +236,19 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .metadata.name
-          message: 'names of topics have at most 249 characters: give the topic a shorter one in spec.topicName'
+          message: 'a topic name has at most 249 characters: set a shorter one in spec.topicName'
           reason: FieldValueForbidden
           rule: has(self.spec.topicName) || size(self.metadata.name) <= 249
         - fieldPath: .spec.cluster
-          message: 'a topic cannot move to another cluster: use the old one, or create another KafkaTopic'
+          message: 'a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic'
           reason: FieldValueForbidden
           rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.topicId)
         - fieldPath: .spec.clusterNamespace
-          message: 'a topic cannot move to another cluster: use the old one, or create another KafkaTopic'
+          message: 'a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic'
           reason: FieldValueForbidden
           rule: '(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '''') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '''') || !has(oldSelf.status) || !has(oldSelf.status.topicId)'
         - fieldPath: .spec.topicName
-          message: 'a topic cannot be renamed: use the old name, or create another KafkaTopic'
+          message: 'a topic cannot be renamed: restore the previous name, or create another KafkaTopic'
           reason: FieldValueForbidden
           rule: '(has(self.spec.topicName) ? self.spec.topicName : self.metadata.name) == (has(oldSelf.spec.topicName) ? oldSelf.spec.topicName : self.metadata.name) || !has(oldSelf.status) || !has(oldSelf.status.topicId)'
     selectableFields:

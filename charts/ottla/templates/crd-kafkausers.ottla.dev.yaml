@@ -1,6 +1,6 @@
 {{- /* Made of crds/kafkausers.ottla.dev.yaml by e2e/tests/chart.rs. */}}
 {{- if .Values.crds.enabled }}
-# Made from the types in operator/api: cargo run -p ottla-api --example generate-crds
+# Generated from the types in operator/api: cargo run -p ottla-api --example generate-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -487,15 +487,15 @@ spec:
           reason: FieldValueForbidden
           rule: '!has(self.spec.authentication) || !has(self.spec.authentication.password) || self.spec.authentication.password.valueFrom.secretKeyRef.name != self.metadata.name'
         - fieldPath: .spec.cluster
-          message: 'a user cannot move to another cluster: use the old one, or create another KafkaUser'
+          message: 'a user cannot move to another cluster: restore the previous value, or create another KafkaUser'
           reason: FieldValueForbidden
           rule: '!has(oldSelf.status) || !has(oldSelf.status.username) || self.spec.cluster == oldSelf.spec.cluster'
         - fieldPath: .spec.clusterNamespace
-          message: 'a user cannot move to another cluster: use the old one, or create another KafkaUser'
+          message: 'a user cannot move to another cluster: restore the previous value, or create another KafkaUser'
           reason: FieldValueForbidden
           rule: '!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '''') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '''')'
         - fieldPath: .spec.userName
-          message: 'a user cannot be renamed: use the old name, or create another KafkaUser'
+          message: 'a user cannot be renamed: restore the previous name, or create another KafkaUser'
           reason: FieldValueForbidden
           rule: '!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.userName) ? self.spec.userName : self.metadata.name) == (has(oldSelf.spec.userName) ? oldSelf.spec.userName : self.metadata.name)'
         - fieldPath: .spec.authentication
