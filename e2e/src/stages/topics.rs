@@ -28,7 +28,8 @@ const DRIFT_TARGET: Duration = Duration::from_secs(80);
 const MANY: usize = 1000;
 /// 100 topics a second.
 const MANY_TARGET: Duration = Duration::from_secs(10);
-const RESIDENT_MAX: u64 = 30 << 20;
+/// Mapped code is left out: it depends on the build profile and the page cache, not on the number of topics.
+const ANONYMOUS_MAX: u64 = 12 << 20;
 
 /// How often the operator is killed.
 const KILLS: usize = 20;
@@ -38,7 +39,7 @@ type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
 
 const SCENARIOS: &[Scenario] = &[
     ("a topic waits for its cluster and then becomes ready", early),
-    ("a thousand topics at once, in 30 MiB", many),
+    ("a thousand topics at once, in 12 MiB of anonymous memory", many),
     ("partitions are added, configs are set and reset", altered),
     ("an impossible change, and one that Kafka rejects, is reported with its field", rejected),
     ("an existing topic is adopted only with spec.adopt", adopted),
@@ -252,7 +253,7 @@ fn many(lab: &mut Lab<'_>) -> Result<()> {
     let states = lab.kubectl(&["get", "kafkatopics", "-o", states])?;
     let ready = states.lines().filter(|state| *state == "True").count();
     ensure!(ready == MANY + 1, "{ready} resources are ready");
-    ensure!(memory.resident <= RESIDENT_MAX, "{} bytes resident", memory.resident);
+    ensure!(memory.anonymous <= ANONYMOUS_MAX, "{} bytes of anonymous memory", memory.anonymous);
     Ok(())
 }
 
