@@ -55,6 +55,16 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("operations", 600, "the commands of docs/operations, under load", &[Kubernetes], super::operations::run),
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("mirror-kubernetes", 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
+    Stage::extra("pods", 240, "pod templates, quotas, limit ranges and the admission rules of OpenShift", &[Kubernetes], super::pods::run),
+    Stage::extra("listeners", 300, "every type of listener with a client outside; changed addresses; network policies", &[Kubernetes], super::listeners::run),
+    Stage::extra("gitops", 180, "repeated applies, the chart as a subchart and installed twice, the example fleet", &[Kubernetes], super::gitops::run),
+    Stage::gate("health-checks", 2, "the Argo CD health checks against recorded statuses", &[], super::health_checks::run),
+    Stage::gate("alerts", 5, "the alert rules under promtool, and their runbook entries", &[], super::alerts::run),
+    Stage::extra("monitoring", 180, "dashboards and alerts against a Prometheus that scrapes a cluster; ottla status", &[Kubernetes], super::monitoring::run),
+    Stage::extra("incidents", 480, "the status and the runbooks when nodes, volumes or pods fail", &[Kubernetes], super::incidents::run),
+    Stage::extra("restores", 360, "clusters restored from backups of their objects or volumes", &[Kubernetes], super::restores::run),
+    Stage::extra("full-disks", 120, "brokers whose disks fill up, and their recovery", &[Root], super::full_disks::run),
+    Stage::extra("memory-limits", 120, "a broker in a cgroup of 64 MiB, 128 MiB and 1 GiB, under load", &[Root], super::memory_limits::run),
     Stage::extra("bench-smoke", 140, "every benchmark runs", &[Java, Cmake, Kubernetes], super::bench_smoke::run),
 ];
 

@@ -2,19 +2,19 @@
 //! scenarios that it passes to [`runner::run`].
 
 pub mod changes;
-mod clients;
+pub mod clients;
 pub mod faults;
 pub mod lab;
 pub mod links;
 pub mod neighbours;
-mod pages;
+pub mod pages;
 pub mod replicated;
 pub mod runner;
 pub mod secure;
 pub mod upgrades;
 pub mod users;
 pub mod volumes;
-mod writer;
+pub mod writer;
 
 use std::fs;
 use std::process::Command;

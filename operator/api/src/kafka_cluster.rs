@@ -6,11 +6,17 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::rule::validations;
-use crate::{ConfigValue, Quantity};
+use crate::{ConfigValue, ExtraMetadata, PodTemplate, Quantity};
 
+mod listener;
+mod listener_rules;
 mod rules;
 mod security;
 mod security_rules;
+mod storage;
+
+pub use listener::*;
+pub use storage::*;
 
 pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, violations};
 pub use security::{
@@ -44,6 +50,15 @@ pub struct KafkaClusterSpec {
     /// spreads the pods across those failure domains.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rack: Option<Rack>,
+    /// Settings of the cluster's NetworkPolicy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub network_policy: Option<NetworkPolicySettings>,
+    /// Labels and annotations of all Services of the cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub services: Option<ExtraMetadata>,
+    /// Labels and annotations of the pods' ServiceAccount.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub service_account: Option<ExtraMetadata>,
     /// Broker configuration, as keys of `server.properties`. A value is an integer or a string: put
     /// booleans, decimals and lists in quotes (`"true"`, `"0.5"`, `"a,b"`).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -146,6 +161,10 @@ pub struct Pool {
     /// CPU and memory requests and limits of each node's broker container.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
+    /// Additions to the pool's pods, such as tolerations, a node selector or the resources of the `agent`
+    /// container. A change triggers a rolling restart.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub template: Option<PodTemplate>,
 }
 
 /// Resource requests and limits, as for a Kubernetes container: `{memory: 1Gi, cpu: 500m}`.
@@ -172,76 +191,6 @@ pub enum Role {
     Broker,
     /// Is a voter in the KRaft quorum that manages the cluster metadata.
     Controller,
-}
-
-/// Persistent storage of a node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = validations(rules::STORAGE, rules::STORAGE_CHANGES)))]
-pub struct Storage {
-    /// Size of each PersistentVolumeClaim (PVC). It can be increased if the StorageClass allows volume
-    /// expansion, but not decreased.
-    pub size: Quantity,
-    /// Name of the StorageClass. If not set, the default StorageClass is used. Immutable.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1, max = 253))]
-    pub class: Option<String>,
-    /// Number of PVCs per node (JBOD). Each is a separate log directory, and the node's partitions are
-    /// distributed across them. Immutable.
-    #[serde(default = "one", skip_serializing_if = "is_one")]
-    #[schemars(range(min = 1, max = 16))]
-    pub volumes: u8,
-}
-
-const fn one() -> u8 {
-    1
-}
-
-/// The default of one volume is not serialized, so that the hashes of plans approved before the field existed stay valid.
-fn is_one(count: &u8) -> bool {
-    *count == 1
-}
-
-/// A listener that clients connect to.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = validations(rules::LISTENER, &[])))]
-pub struct Listener {
-    /// Name of the listener, unique within the cluster: lowercase letters and digits, starting with a letter.
-    #[schemars(length(min = 1, max = 11))]
-    pub name: String,
-    /// Port that the brokers listen on. Ports 9090, 9091, 9404 and 9405 are reserved by Ottla.
-    #[schemars(range(min = 1))]
-    pub port: u16,
-    /// How the listener is exposed.
-    #[serde(rename = "type")]
-    pub kind: ListenerType,
-    /// Enables TLS encryption.
-    #[serde(default)]
-    pub tls: bool,
-    /// The source of the TLS certificate. If not set, the cluster's listener CA issues it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub certificate: Option<ListenerCertificate>,
-    /// How clients authenticate. If not set, every client is the user `ANONYMOUS`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub authentication: Option<ListenerAuthentication>,
-}
-
-/// How a listener is exposed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum ListenerType {
-    /// Inside the Kubernetes cluster, through the DNS names of the pods.
-    Internal,
-    /// Inside the Kubernetes cluster, through a ClusterIP Service per broker. Not implemented yet.
-    #[serde(rename = "cluster-ip")]
-    ClusterIp,
-    /// Outside the Kubernetes cluster, through NodePort Services.
-    NodePort,
-    /// Outside the Kubernetes cluster, through LoadBalancer Services. Not implemented yet.
-    LoadBalancer,
-    /// Outside the Kubernetes cluster, through the Gateway API. Not implemented yet.
-    Gateway,
 }
 
 /// Rack awareness settings.

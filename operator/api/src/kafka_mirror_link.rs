@@ -172,6 +172,9 @@ pub struct Workers {
     /// Limit on the bytes per second that all workers together read from the source.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_bytes_per_second: Option<Quantity>,
+    /// Additions to the workers' pods, such as tolerations or a node selector.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub template: Option<crate::PodTemplate>,
 }
 
 fn one() -> u16 {
@@ -180,6 +183,6 @@ fn one() -> u16 {
 
 impl Default for Workers {
     fn default() -> Self {
-        Self { replicas: one(), resources: None, max_bytes_per_second: None }
+        Self { replicas: one(), resources: None, max_bytes_per_second: None, template: None }
     }
 }

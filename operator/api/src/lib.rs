@@ -16,6 +16,7 @@ mod resource;
 mod rule;
 mod schema;
 mod status;
+mod template;
 mod unbuilt;
 mod violation;
 mod yaml;
@@ -23,12 +24,7 @@ mod yaml;
 pub use config_value::ConfigValue;
 pub use crd::crds;
 pub use file::{Document, FileError, Manifest, ManifestFile, Place, Skipped, read_documents};
-pub use kafka_cluster::{
-    CaSource, CertificateAuthorities, Changes, ChangesMode, ClusterAuthorization, ClusterAuthorizationType,
-    ClusterState, DeletionPolicy, IssuerRef, KafkaClusterSpec, Listener, ListenerAuthentication,
-    ListenerAuthenticationType, ListenerCertificate, ListenerType, MirrorAccess, MirrorNamespace, Pool, Rack,
-    Rebalance, RebalanceMode, Resources, Role, Storage, UserNamespace, Window, security_protocol,
-};
+pub use kafka_cluster::*;
 pub use kafka_topic::{Drift, DriftMode, KafkaTopicSpec};
 pub use kafka_user::{
     AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, IssuedCertificate,
@@ -40,9 +36,7 @@ pub use quantity::{InvalidQuantity, Quantity};
 pub use resource::{
     API_VERSION, AnyResource, KafkaCluster, KafkaMirrorLink, KafkaTopic, KafkaUser, ObjectMeta, Resource,
 };
-pub use status::{
-    CaStatus, Condition, FeatureStatus, KafkaClusterStatus, KafkaTopicStatus, ListenerStatus, MovesStatus,
-    PlanStatus, PoolStatus, PreviewStatus, RestartStatus,
-};
+pub use status::*;
+pub use template::*;
 pub use unbuilt::Unbuilt;
 pub use violation::Violation;

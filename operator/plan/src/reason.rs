@@ -49,6 +49,14 @@ reasons! {
     WaitingForApproval, WaitingForBroker, WaitingForBudget, WaitingForCertificate, WaitingForReplicas,
     WaitingForUpgrade, WaitingForWindow,
 
+    // KafkaCluster: pods
+
+    // KafkaCluster: listeners
+
+    // KafkaCluster: availability and volumes
+
+    // KafkaCluster: restores
+
     // KafkaTopic
     NameCollides, NoLeader, ReplicasChange, TopicLost, TopicReplaced, TopicTaken,
 

@@ -14,7 +14,7 @@ use crate::harness::context::Context;
 use crate::harness::kubernetes::{self, Kubernetes};
 use crate::harness::process::{self, Output};
 
-/// The namespace of all test objects, with the *restricted* Pod Security profile.
+/// The namespace of the operator and of the scenarios that are not isolated, with the *restricted* Pod Security profile.
 pub const NAMESPACE: &str = "kafka";
 /// The deadline of every wait.
 pub const LIMIT: Duration = Duration::from_secs(120);
@@ -24,6 +24,8 @@ const RELEASE: &str = "ottla";
 pub struct Lab<'a> {
     pub context: &'a Context,
     pub kubernetes: &'a Kubernetes,
+    /// The namespace that the methods work in.
+    pub namespace: String,
     helm: PathBuf,
     /// Helm's own files.
     home: PathBuf,
@@ -31,7 +33,13 @@ pub struct Lab<'a> {
 
 impl<'a> Lab<'a> {
     pub fn new(context: &'a Context, kubernetes: &'a Kubernetes) -> Result<Lab<'a>> {
-        Ok(Lab { context, kubernetes, helm: kubernetes::helm(context)?, home: context.scratch("helm")? })
+        let (helm, home) = (kubernetes::helm(context)?, context.scratch("helm")?);
+        Ok(Lab { context, kubernetes, namespace: NAMESPACE.into(), helm, home })
+    }
+
+    /// The same lab in another namespace.
+    pub fn in_namespace(&self, namespace: &str) -> Lab<'a> {
+        Lab { namespace: namespace.into(), helm: self.helm.clone(), home: self.home.clone(), ..*self }
     }
 
     /// The path of the chart.
@@ -57,14 +65,14 @@ impl<'a> Lab<'a> {
     /// Runs `helm` in the namespace. It must succeed.
     pub fn helm(&self, arguments: &[&str]) -> Result<String> {
         let mut helm = Command::new(&self.helm);
-        helm.args(arguments).args(["--namespace", NAMESPACE]);
+        helm.args(arguments).args(["--namespace", &self.namespace]);
         helm.env("KUBECONFIG", self.kubernetes.kubeconfig()).env("HOME", &self.home);
         Ok(process::run("helm", &mut helm, LIMIT * 2)?.success("helm")?.text())
     }
 
     /// Runs `kubectl` in the namespace. It must succeed.
     pub fn kubectl(&self, arguments: &[&str]) -> Result<String> {
-        let all = [&["-n", NAMESPACE], arguments].concat();
+        let all = [&["-n", self.namespace.as_str()], arguments].concat();
         Ok(self.kubernetes.kubectl(&all)?.success(&format!("kubectl {}", arguments.join(" ")))?.stdout)
     }
 
@@ -92,7 +100,7 @@ impl<'a> Lab<'a> {
 
     /// An object, or `None` if it does not exist.
     pub fn find(&self, object: &str) -> Result<Option<Value>> {
-        self.kubernetes.get(&["-n", NAMESPACE, object])
+        self.kubernetes.get(&["-n", &self.namespace, object])
     }
 
     /// The bootstrap address of a cluster's external listener.
@@ -137,12 +145,13 @@ impl<'a> Lab<'a> {
 
     /// Scales the operator's Deployment, and waits for the result.
     pub fn scale_operator(&self, replicas: u32) -> Result<()> {
-        self.kubectl(&["scale", &format!("deployment/{RELEASE}"), &format!("--replicas={replicas}")])?;
+        let home = self.in_namespace(NAMESPACE);
+        home.kubectl(&["scale", &format!("deployment/{RELEASE}"), &format!("--replicas={replicas}")])?;
         match replicas {
             0 => process::wait_for_slowly("the operator to terminate", LIMIT, || {
                 Ok(self.operator().is_err().then_some(()))
             }),
-            _ => self.wait(&format!("deployment/{RELEASE}"), "condition=Available"),
+            _ => home.wait(&format!("deployment/{RELEASE}"), "condition=Available"),
         }
     }
 
@@ -150,8 +159,8 @@ impl<'a> Lab<'a> {
     pub fn versions(&self) -> Result<BTreeMap<String, String>> {
         const KINDS: &str = "kafkacluster,kafkatopic,statefulset,service,secret,serviceaccount,\
                              poddisruptionbudget,networkpolicy,persistentvolumeclaim,pod,configmap";
-        let objects = self.kubernetes.get(&["-n", NAMESPACE, "-l", "ottla.dev/cluster", KINDS])?;
-        let topics = self.kubernetes.get(&["-n", NAMESPACE, "kafkacluster,kafkatopic"])?;
+        let objects = self.kubernetes.get(&["-n", &self.namespace, "-l", "ottla.dev/cluster", KINDS])?;
+        let topics = self.kubernetes.get(&["-n", &self.namespace, "kafkacluster,kafkatopic"])?;
         let mut versions = BTreeMap::new();
         for list in [objects, topics].into_iter().flatten() {
             for object in list["items"].as_array().into_iter().flatten() {
@@ -200,7 +209,8 @@ impl<'a> Lab<'a> {
             &["logs", "-l", "app.kubernetes.io/name=ottla-operator", "--tail=20"],
             &["logs", "-l", "ottla.dev/pool", "--all-containers", "--tail=15"],
         ] {
-            let all = [&["-n", NAMESPACE], arguments].concat();
+            let is_of_operator = arguments.contains(&"app.kubernetes.io/name=ottla-operator");
+            let all = [&["-n", if is_of_operator { NAMESPACE } else { &self.namespace }], arguments].concat();
             if let Ok(output) = self.kubernetes.kubectl(&all) {
                 text +=
                     &format!("\n$ kubectl {}\n{}", arguments.join(" "), process::tail(&output.text(), 25));

@@ -1,9 +1,11 @@
-//! Runs scenarios on a three-node Kubernetes cluster. Each scenario continues from the state that the previous one left,
-//! so a failure ends the stage.
+//! Runs scenarios on a three-node Kubernetes cluster. A scenario continues from the state that the previous one left, so
+//! a failure ends the stage, unless the scenario is [`Scenario::isolated`].
+//!
+//! `OTTLA_SCENARIO=a,b` runs only those isolated scenarios whose namespaces are named `a` and `b`.
 
 use std::time::Instant;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 
 use super::lab::Lab;
 use super::neighbours::beside_quickstart;
@@ -19,14 +21,34 @@ pub struct Scenario {
     run: fn(&Lab) -> Result<()>,
     /// Whether it runs only with `--full`.
     is_extra: bool,
+    /// The namespace of an isolated scenario.
+    namespace: Option<&'static str>,
+}
+
+impl Scenario {
+    /// Runs the scenario in a new namespace with the *restricted* Pod Security profile, which is deleted afterwards. No
+    /// later scenario may depend on it.
+    pub const fn isolated(self, namespace: &'static str) -> Scenario {
+        Scenario { namespace: Some(namespace), ..self }
+    }
+
+    fn run(&self, lab: &Lab) -> Result<()> {
+        let Some(namespace) = self.namespace else { return (self.run)(lab) };
+        lab.kubectl(&["create", "namespace", namespace])?;
+        lab.kubectl(&["label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted"])?;
+        let isolated = lab.in_namespace(namespace);
+        let result = (self.run)(&isolated);
+        lab.kubectl(&["delete", "namespace", namespace, "--wait=false", "--ignore-not-found"])?;
+        result
+    }
 }
 
 pub const fn scenario(name: &'static str, run: fn(&Lab) -> Result<()>) -> Scenario {
-    Scenario { name, run, is_extra: false }
+    Scenario { name, run, is_extra: false, namespace: None }
 }
 
 pub const fn extra(name: &'static str, run: fn(&Lab) -> Result<()>) -> Scenario {
-    Scenario { name, run, is_extra: true }
+    Scenario { name, run, is_extra: true, namespace: None }
 }
 
 pub const INSTALL: Scenario =
@@ -55,12 +77,22 @@ pub fn run(context: &Context, scenarios: &[Scenario]) -> Result<Tally> {
     let lab = Lab::new(context, &kubernetes)?;
 
     let mut checks = Checks::new();
-    let mut left = scenarios.iter().filter(|scenario| context.full() || !scenario.is_extra);
+    let only = std::env::var("OTTLA_SCENARIO").ok();
+    if let Some(only) = &only {
+        let is_known = |name: &&str| scenarios.iter().any(|scenario| scenario.namespace == Some(*name));
+        if let Some(unknown) = only.split(',').find(|name| !is_known(name)) {
+            bail!("OTTLA_SCENARIO: this stage has no isolated scenario with the namespace '{unknown}'");
+        }
+    }
+    let mut left = scenarios.iter().filter(|scenario| match (&only, scenario.namespace) {
+        (Some(only), Some(namespace)) => only.split(',').any(|name| name == namespace),
+        _ => context.full() || !scenario.is_extra,
+    });
     for scenario in left.by_ref() {
         let started = Instant::now();
-        let passed = checks.check(scenario.name, (scenario.run)(&lab));
+        let passed = checks.check(scenario.name, scenario.run(&lab));
         println!("  {:5.1} s  {}", started.elapsed().as_secs_f64(), scenario.name);
-        if !passed {
+        if !passed && scenario.namespace.is_none() {
             break;
         }
     }

@@ -7,8 +7,8 @@ use std::sync::LazyLock;
 use serde_json::Value;
 
 use super::{
-    KafkaClusterSpec, Listener, ListenerAuthenticationType, ListenerType, Pool, Rack, Rebalance, Resources,
-    Role, Storage, Window, security_rules,
+    KafkaClusterSpec, ListenerType, Pool, Rack, Rebalance, Resources, Role, Window, listener_rules,
+    security_rules, storage,
 };
 use crate::quantity::thousandths;
 use crate::rule::{Rule, Transition, check, unsupported, validation, validations};
@@ -177,32 +177,6 @@ pub(super) const POOL_CHANGES: &[Transition] = &[
     },
 ];
 
-pub(super) const STORAGE: &[Rule<Storage>] = &[Rule {
-    field: "size",
-    message: "a volume must be at least 64Mi: is the unit missing, as in 10Gi?",
-    cel: "!isQuantity(string(self.size)) || quantity(string(self.size)).compareTo(quantity('64Mi')) >= 0",
-    holds: |storage| storage.size.bytes() >= 64 << 20,
-}];
-
-pub(super) const STORAGE_CHANGES: &[Transition] = &[
-    Transition {
-        field: "size",
-        message: "volumes cannot shrink: use the previous size or a larger one",
-        cel: "!isQuantity(string(self.size)) || !isQuantity(string(oldSelf.size)) || \
-              quantity(string(self.size)).compareTo(quantity(string(oldSelf.size))) >= 0",
-    },
-    Transition {
-        field: "class",
-        message: "the storage class is immutable: restore the previous value",
-        cel: "has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)",
-    },
-    Transition {
-        field: "volumes",
-        message: "the number of volumes is immutable: add a pool with the new number, then remove this pool",
-        cel: "(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)",
-    },
-];
-
 pub(super) const RESOURCES: &[Rule<Resources>] = &[Rule {
     field: "requests",
     message: "a request is larger than its limit: raise the limit",
@@ -247,51 +221,6 @@ pub(super) const AMOUNTS: &[Rule<Amounts>] = &[
         holds: |amounts| {
             let memory = amounts.get("memory").and_then(|memory| thousandths(&memory.to_string()));
             memory.is_none_or(|memory| memory >= (32 << 20) * 1000)
-        },
-    },
-];
-
-pub(super) const LISTENER: &[Rule<Listener>] = &[
-    Rule {
-        field: "name",
-        message: "use lower-case letters and digits, starting with a letter",
-        cel: "self.name.matches('^[a-z][a-z0-9]*$')",
-        holds: |listener| {
-            let name = &listener.name;
-            name.starts_with(|first: char| first.is_ascii_lowercase())
-                && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit())
-        },
-    },
-    Rule {
-        field: "name",
-        message: "'controller' and 'replication' are reserved for Ottla's own listeners: use another name",
-        cel: "!(self.name in ['controller', 'replication'])",
-        holds: |listener| !["controller", "replication"].contains(&listener.name.as_str()),
-    },
-    Rule {
-        field: "port",
-        message: "ports 9090, 9091, 9404 and 9405 are reserved by Ottla: use another port",
-        cel: "!(self.port in [9090, 9091, 9404, 9405])",
-        holds: |listener| ![9090, 9091, 9404, 9405].contains(&listener.port),
-    },
-    Rule {
-        field: "type",
-        message: unsupported!("listeners of this type are", "use internal or nodeport"),
-        cel: "self.type in ['internal', 'nodeport']",
-        holds: |listener| matches!(listener.kind, ListenerType::Internal | ListenerType::NodePort),
-    },
-    Rule {
-        field: "certificate",
-        message: "a certificate is used only with TLS: set tls: true, or remove the field",
-        cel: "self.tls || !has(self.certificate)",
-        holds: |listener| listener.tls || listener.certificate.is_none(),
-    },
-    Rule {
-        field: "authentication",
-        message: "client certificates need TLS: set tls: true",
-        cel: "self.tls || !has(self.authentication) || self.authentication.type != 'tls'",
-        holds: |listener| {
-            listener.tls || listener.authentication_type() != Some(ListenerAuthenticationType::Tls)
         },
     },
 ];
@@ -352,15 +281,13 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     for (index, pool) in spec.pools.iter().enumerate() {
         let path = format!("spec.pools[{index}]");
         check(POOL, &path, pool, violations);
-        check(STORAGE, &format!("{path}.storage"), &pool.storage, violations);
+        storage::check_storage(&format!("{path}.storage"), &pool.storage, violations);
         if let Some(resources) = &pool.resources {
             let path = format!("{path}.resources");
             check_resources(&path, resources, violations);
         }
     }
-    for (index, listener) in spec.listeners.iter().enumerate() {
-        check(LISTENER, &format!("spec.listeners[{index}]"), listener, violations);
-    }
+    listener_rules::check_listeners(cluster, violations);
     security_rules::check_spec(spec, violations);
     found
 }

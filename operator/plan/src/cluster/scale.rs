@@ -136,7 +136,10 @@ fn removed_pool(set: &StatefulSet) -> Option<Pool> {
         name: set.label(POOL).unwrap_or_default().to_owned(),
         roles: spec.roles.iter().map(role).collect(),
         replicas: 0,
+        template: None,
         storage: Storage {
+            metadata: None,
+            auto_expand: None,
             size: requested_storage(claim)?.parse().ok()?,
             class: claim.spec.as_ref()?.storage_class_name.clone(),
             volumes: u8::try_from(set.claim_templates().len()).ok()?,
