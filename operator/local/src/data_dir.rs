@@ -169,7 +169,7 @@ impl DataDir {
         let node = NodeDir { path: self.path.join(format!("node-{id}")) };
         if self.state.formatted_nodes.contains(&id.0) && !node.volume().join("meta.properties").exists() {
             let message = format!(
-                "the data of node {id} is missing from {}: restore it, or remove {} to start over",
+                "the data of node {id} is missing from {}: restore it, or use another data directory than {}",
                 node.volume().display(),
                 self.path.display()
             );

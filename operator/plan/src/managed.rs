@@ -231,7 +231,9 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
             )),
             ClusterAvailability::Deleting => Approach::Report(Verdict::reconciling(
                 Reason::ClusterDeleted,
-                format!("KafkaCluster '{name}' is being deleted: create it again, or delete this resource"),
+                format!(
+                    "KafkaCluster '{name}' is being deleted: this resource has no effect until it is created again"
+                ),
             )),
         }
     }

@@ -8,7 +8,8 @@ use records::BatchError;
 use super::convert::Failure;
 use crate::problem::{Side, of_link};
 
-pub(super) const START_AFRESH: &str = "delete the topic on the target to copy it afresh, or exclude it";
+/// The copy may have the only remaining records, so no message advises deleting it.
+pub(super) const START_AFRESH: &str = "exclude the topic, or see docs/mirroring.md#copying-a-topic-again";
 
 pub(super) fn truncated(at: &TopicPartition, offset: i64, end: i64) -> Problem {
     let range = format!("at offsets {offset} to {}", end - 1);
@@ -45,7 +46,7 @@ pub(super) fn conversion_problem(at: &TopicPartition, failure: Failure) -> Probl
         Failure::Unreadable(offset, error) => (
             Reason::CorruptRecords,
             format!(
-                "the batch at offset {offset} of {at} on the source is unreadable: {error}; repair or delete it there"
+                "the batch at offset {offset} of {at} on the source is unreadable: {error}; repair it there, or exclude the topic"
             ),
         ),
         Failure::TooLarge { offset, size_bytes, limit } => (

@@ -134,8 +134,8 @@ impl Facts<'_> {
             }
             let message = format!(
                 "topic {name} on the source is a copy from the target, made by link {other_link}, and a topic has one \
-                 origin; exclude it in one direction or use naming Prefixed, or delete topic \
-                 {ORIGINS_PREFIX}{other_link} on the source if that link is gone"
+                 origin; exclude it in one direction or use naming Prefixed; the topic \
+                 {ORIGINS_PREFIX}{other_link} on the source records that link's copies, even if the link is gone"
             );
             return refuse(Reason::TopicHasAnotherOrigin, message);
         }
@@ -156,7 +156,7 @@ impl Facts<'_> {
         if let Some((other, _)) = claims.find(|(link, _)| *link != self.config.name) {
             let message = format!(
                 "topic {name} on the target is the copy of link {other}, and a topic has one origin; exclude it from \
-                 one of the links, or delete it on the target"
+                 one of the links"
             );
             return refuse(Reason::TopicHasAnotherOrigin, message);
         }
@@ -205,8 +205,8 @@ impl Facts<'_> {
             () => return None,
         };
         let message = format!(
-            "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; delete \
-             the topic on the target to copy it afresh, or exclude it",
+            "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; \
+             exclude the topic, or see docs/mirroring.md#copying-a-topic-again",
             topic.name
         );
         Some(Decision::Refuse(of_topic(Reason::SourceChanged, &topic.name, message)))
@@ -303,7 +303,7 @@ impl Facts<'_> {
 
 pub(super) fn exists(topic: &str) -> Problem {
     let message = format!(
-        "topic {topic} exists on the target and is not a copy of the source's; delete it there, or exclude it from the link"
+        "topic {topic} exists on the target and is not a copy of the source's; exclude it from the link, or use naming Prefixed"
     );
     of_topic(Reason::TopicExists, topic, message)
 }

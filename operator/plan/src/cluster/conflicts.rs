@@ -79,8 +79,8 @@ impl Conflicts {
         });
         let of_other_id = by_id.into_iter().map(|(found, ids)| {
             format!(
-                "pool {pool} has cluster ID {}, but the data on {} has cluster ID {found}: delete the PVCs to discard \
-                 that data, or give the cluster another name",
+                "pool {pool} has cluster ID {}, but the data on {} has cluster ID {found}: give the cluster or the \
+                 pool another name; to run the cluster that the data belongs to, see docs/runbooks/restore.md",
                 cluster_id.unwrap_or_default(),
                 listed(&ids)
             )
@@ -106,9 +106,9 @@ impl Conflicts {
         let pools = first_ids.iter().map(|(pool, first)| format!("pool {pool} (firstNodeId: {first})"));
         let pools = pools.collect::<Vec<_>>().join(" and ");
         let remedy = match cluster_id {
-            None => format!(
-                "to use the data, delete the KafkaCluster, which keeps these PVCs, and create it with {pools}"
-            ),
+            None => {
+                format!("to use the data, recreate the KafkaCluster, which keeps these PVCs, with {pools}")
+            }
             Some(_) if orphans.iter().any(|claim| is_current(&claim)) => {
                 format!("to use the data, restore {pools} in spec.pools")
             }
@@ -116,7 +116,7 @@ impl Conflicts {
         };
         let ids: Vec<&ObjectId> = orphans.iter().map(|claim| claim.id).collect();
         let message = format!(
-            "no pool in spec.pools uses the data on {}: {remedy}; to discard it, delete the PVCs; to keep it unused, \
+            "no pool in spec.pools uses the data on {}: {remedy}; to keep it unused, \
              remove their label {CLUSTER}",
             listed(&ids)
         );
@@ -149,7 +149,7 @@ fn may_have_data(claim: &PersistentVolumeClaim) -> bool {
 }
 
 /// The names of PVCs for a message.
-fn listed(ids: &[&ObjectId]) -> String {
+pub(super) fn listed(ids: &[&ObjectId]) -> String {
     let names: Vec<&str> = ids.iter().take(NAME_COUNT_MAX).map(|id| id.name.as_str()).collect();
     let kind = if ids.len() == 1 { "PersistentVolumeClaim" } else { "PersistentVolumeClaims" };
     match ids.len() - names.len() {

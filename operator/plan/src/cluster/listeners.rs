@@ -96,7 +96,7 @@ fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Res
     };
     let ca = Ca::from_entries(role, &entries(private)).map_err(|error| {
         let message = format!(
-            "{private_id} holds no usable CA: {error}: restore it, or delete it to create a new CA without an overlap"
+            "{private_id} holds no usable CA: {error}: restore it from a backup; without one, see docs/runbooks/restore.md"
         );
         Problem::stalled(Reason::InvalidCertificate, message)
     })?;

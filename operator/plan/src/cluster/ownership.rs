@@ -89,7 +89,7 @@ pub(super) fn name_taken(facts: &Facts, id: &ObjectId, live: &impl ObjectExt) ->
              cluster, pool or listener name"
         ),
         None => {
-            format!("{id} already exists and has another owner: delete it, or give the cluster another name")
+            format!("{id} already exists and has another owner: use another cluster, pool or listener name")
         }
     };
     Problem::stalled(Reason::NameTaken, message).of(Concern::of_object(facts, id))

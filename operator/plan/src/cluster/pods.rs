@@ -134,8 +134,8 @@ pub(super) fn stuck_terminating(facts: &Facts, name: &str) -> Option<String> {
     (now.duration_since(due) > TERMINATION_TIMEOUT).then(|| {
         format!(
             "pod {name} should have terminated at {due}, but Kubernetes node {} has not confirmed it: if that node is \
-            permanently lost, run kubectl delete pod {name} --force --grace-period=0, and delete the pod's PVC if its \
-            volume is lost too",
+            permanently lost, run kubectl delete pod {name} --force --grace-period=0; if its volume is lost too, \
+            see docs/operations/replace-a-volume.md",
             pod.node_name().unwrap_or_default()
         )
     })

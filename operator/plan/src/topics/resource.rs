@@ -177,8 +177,8 @@ impl KafkaTopic {
         let name = self.name_of(rival);
         if topic == theirs {
             let message = format!(
-                "KafkaTopic '{name}' already claims the topic '{topic}': delete one of the two, or give this one \
-                 another spec.topicName"
+                "KafkaTopic '{name}' already claims the topic '{topic}': change that resource instead, or give this \
+                 one another spec.topicName"
             );
             return Verdict::stalled(Reason::TopicTaken, message);
         }

@@ -93,7 +93,7 @@ impl KafkaUser {
     /// The verdict on a resource whose principal `owner` owns.
     pub fn taken_by(&self, owner: &KafkaUser) -> Verdict {
         let message = format!(
-            "KafkaUser '{}' already owns the principal User:{}: delete one of the two, or set another spec.userName",
+            "KafkaUser '{}' already owns the principal User:{}: set another spec.userName, or change that resource instead",
             self.name_of(owner),
             self.principal_name()
         );

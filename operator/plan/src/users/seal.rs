@@ -108,7 +108,7 @@ impl KafkaUser {
     pub fn unsealed(&self) -> Verdict {
         let message = format!(
             "the status is not the one that the operator wrote last, or the Secret '{}' in {} is lost, so this resource has no \
-             effect: restore that Secret, or delete this resource and have an administrator delete its user in Kafka",
+             effect: restore that Secret, or see docs/runbooks/restore.md",
             SealKey::secret_name(&self.spec.cluster),
             self.cluster_location()
         );
