@@ -1,5 +1,6 @@
 //! A node's static configuration, as plain values. `server` reads it from `server.properties`.
 
+mod peer_domain;
 mod security;
 
 use std::collections::BTreeMap;
@@ -7,6 +8,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use model::NodeId;
+pub use peer_domain::PeerDomain;
 
 pub use self::security::{ListenerSecurity, QuotaWindows, SecurityConfig};
 
@@ -135,6 +137,8 @@ pub struct NodeConfig {
     /// `ottla.replication.by.inter.broker.listener.only`: whether replica fetches on other listeners are rejected. A
     /// client that poses as a caught-up follower could get records committed that only the leader has.
     pub restricts_replica_fetches: bool,
+    /// `ottla.peer.domain`.
+    pub peer_domain: PeerDomain,
     /// The first of `controller.listener.names`: the listener for requests to controllers.
     pub controller_listener: String,
     /// `log.dirs`: at least one. The first also holds the metadata log.
@@ -238,6 +242,7 @@ impl NodeConfig {
             listeners: Vec::new(),
             inter_broker_listener: "PLAINTEXT".to_owned(),
             restricts_replica_fetches: false,
+            peer_domain: PeerDomain::default(),
             controller_listener: "CONTROLLER".to_owned(),
             log_dirs: vec![log_dir],
             static_config: BTreeMap::new(),

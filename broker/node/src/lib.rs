@@ -27,7 +27,7 @@ mod replicas;
 
 pub use config::{
     ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole,
-    ListenerSecurity, NodeConfig, QuotaWindows, REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig,
+    ListenerSecurity, NodeConfig, PeerDomain, QuotaWindows, REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig,
     SecurityProtocol,
 };
 pub use lifecycle::{ClusterView, Node, NodeView, PartitionView, RecordFailure, StartError};

@@ -130,6 +130,7 @@ impl<E: Env> Node<E> {
             static_voters: config.static_voters.clone(),
             bootstrap_controllers: config.bootstrap_controllers.clone(),
             cluster: config.cluster,
+            peer_domain: config.peer_domain.clone(),
             login: config.security.controller_login.clone(),
             snapshot: config.metadata_snapshot,
             retention: config.metadata_retention,

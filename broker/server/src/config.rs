@@ -115,6 +115,7 @@ fn node_config(
         listeners: listeners.own,
         inter_broker_listener: listeners.inter_broker,
         restricts_replica_fetches: entries.own_boolean(keys::REPLICATION_ONLY)?,
+        peer_domain: node::PeerDomain::new(entries.own_text(keys::PEER_DOMAIN)),
         controller_listener: listeners.controller,
         log_dirs: log_dirs(entries.properties)?,
         static_config: static_config(entries),

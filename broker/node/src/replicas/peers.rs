@@ -27,6 +27,12 @@ pub(super) async fn connect<E: Env>(
     let endpoint = endpoint.ok_or_else(|| {
         ClientError::Invalid(format!("broker {other} has no inter-broker listener registered"))
     })?;
+    if !node.config.peer_domain.contains(&endpoint.host) {
+        let host = &endpoint.host;
+        return Err(ClientError::Invalid(format!(
+            "broker {other} is registered at {host}, outside ottla.peer.domain"
+        )));
+    }
     let config = ConnectionConfig {
         client_id: format!("broker-{}-fetcher-0", node.config.node_id),
         sasl: node.config.security.broker_login.clone(),

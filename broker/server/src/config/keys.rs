@@ -9,6 +9,7 @@ use crate::properties::{Place, Properties, Property};
 
 pub(super) const HTTP_LISTENER: &str = "ottla.http.listener";
 pub(super) const REPLICATION_ONLY: &str = "ottla.replication.by.inter.broker.listener.only";
+pub(super) const PEER_DOMAIN: &str = "ottla.peer.domain";
 pub(super) const LOG_CHECK_BYTES: &str = "ottla.log.check.max.bytes.per.second";
 pub(super) const PRODUCE_VALIDATION: &str = "ottla.produce.validation";
 pub(super) const SUPER_USERS: &str = "super.users";
@@ -60,6 +61,14 @@ pub const OWN_KEYS: &[OwnKey] = &[
         doc: "If `true`, replica fetches are accepted only on the inter-broker listener. When that listener \
               requires client certificates, this stops a client on another listener from impersonating a \
               replica.",
+    },
+    OwnKey {
+        name: PEER_DOMAIN,
+        is_per_listener: false,
+        default: "",
+        doc: "If set, the node connects only to the configured controllers and to nodes whose host name is in \
+              this DNS domain. A cluster that starts on a copy of another one's data then never connects to the \
+              original, whose addresses are in the metadata log.",
     },
     OwnKey {
         name: LOG_CHECK_BYTES,

@@ -23,7 +23,7 @@ use super::peers::Peers;
 use super::replay::Replayed;
 use super::{Leader, MetadataLog, State};
 use crate::config::ClusterConfig;
-use crate::config::ControllerAddress;
+use crate::config::{ControllerAddress, PeerDomain};
 use crate::raft::commit_queue::CommitQueue;
 
 /// The capacity of the quorum task's channel. Each node has one request in flight at a time.
@@ -103,6 +103,7 @@ pub(crate) struct OpenMetadataLog<E: Env> {
     /// `controller.quorum.bootstrap.servers`.
     pub(crate) bootstrap_controllers: Vec<ControllerAddress>,
     pub(crate) cluster: ClusterConfig,
+    pub(crate) peer_domain: PeerDomain,
     /// How to log in to other controllers.
     pub(crate) login: Option<client::Sasl>,
     pub(crate) snapshot: SnapshotPolicy,
@@ -248,6 +249,7 @@ impl<E: Env> OpenMetadataLog<E> {
                 self.env.clone(),
                 Identity { cluster_id: self.cluster_id.clone(), replica },
                 self.static_voters.into_iter().chain(servers).collect(),
+                self.peer_domain,
                 self.login,
             ),
             env: self.env,

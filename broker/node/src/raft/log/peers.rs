@@ -17,7 +17,7 @@ use model::{ErrorCode, NodeId};
 use parking_lot::Mutex;
 
 use super::identity::Identity;
-use crate::config::ControllerAddress;
+use crate::config::{ControllerAddress, PeerDomain};
 
 /// `controller.quorum.request.timeout.ms`: how long another controller may take to respond.
 pub(super) const REQUEST_LIMIT: Duration = Duration::from_secs(2);
@@ -41,6 +41,8 @@ pub(super) struct Peers<E: Env> {
     config: ConnectionConfig,
     /// Static voters, and bootstrap servers under negative IDs.
     configured: BTreeMap<NodeId, ControllerAddress>,
+    /// Other addresses than the configured ones are used only within this domain.
+    domain: PeerDomain,
     learned: Mutex<BTreeMap<NodeId, ControllerAddress>>,
     outcomes: Mutex<BTreeMap<NodeId, Outcome>>,
     connections: Mutex<BTreeMap<(NodeId, ConnectionKind), Connected<E>>>,
@@ -58,6 +60,7 @@ impl<E: Env> Peers<E> {
         env: E,
         identity: Identity,
         configured: BTreeMap<NodeId, ControllerAddress>,
+        domain: PeerDomain,
         sasl: Option<client::Sasl>,
     ) -> Self {
         let config = ConnectionConfig {
@@ -71,6 +74,7 @@ impl<E: Env> Peers<E> {
             identity,
             config,
             configured,
+            domain,
             learned: Mutex::default(),
             outcomes: Mutex::default(),
             connections: Mutex::default(),
@@ -105,11 +109,15 @@ impl<E: Env> Peers<E> {
         let learned = self.learned.lock().get(&node).cloned();
         let mut addresses = Vec::new();
         for address in [learned, recorded, self.configured.get(&node).cloned()].into_iter().flatten() {
-            if !addresses.contains(&address) {
+            if !addresses.contains(&address) && self.may_connect(&address) {
                 addresses.push(address);
             }
         }
         addresses
+    }
+
+    fn may_connect(&self, address: &ControllerAddress) -> bool {
+        self.domain.contains(&address.host) || self.configured.values().any(|known| known == address)
     }
 
     /// Records the address that another node has reported for `node`, or at which `node` was found.
@@ -135,6 +143,9 @@ impl<E: Env> Peers<E> {
 
     /// A new connection to whichever node listens at `address`. It is not shared.
     pub(super) async fn connect(&self, address: &ControllerAddress) -> Result<Connection<E>, ClientError> {
+        if !self.may_connect(address) {
+            return Err(ClientError::Invalid(format!("{address} is outside ottla.peer.domain")));
+        }
         Connection::connect(&self.env, &address.host, address.port, &self.config).await
     }
 
