@@ -395,7 +395,7 @@ const REFUSALS: &[Refusal] = &[
     Refusal {
         what: "an empty volume of a cluster that was already formed",
         code: 21,
-        says: &["data-demo-nodes-3 is empty", CLUSTER, "delete the KafkaCluster"],
+        says: &["data-demo-nodes-3 is empty", CLUSTER, "replace-a-volume.md"],
         prepare: |_, pod| pod.annotate("placement", &json!({"formedNodes": [3]})),
     },
     Refusal {

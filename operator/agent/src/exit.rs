@@ -21,6 +21,8 @@ pub enum ExitCode {
     DataMissing = 21,
     /// The volume holds files that do not belong to a broker.
     ForeignFiles = 22,
+    /// The pod only had to report the contents of its volumes.
+    Inspected = 23,
 }
 
 /// An exit code with its one-line message.

@@ -13,6 +13,7 @@ mod listeners;
 mod metrics;
 mod pre_stop;
 mod rack;
+mod restore;
 mod run;
 mod safety;
 mod volume;

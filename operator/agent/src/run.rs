@@ -23,6 +23,7 @@ use crate::endpoint::Endpoint;
 use crate::exit::{ExitCode, Failure};
 use crate::listeners;
 use crate::rack::{self, RackSource};
+use crate::restore::Origin;
 use crate::safety::SafetyChecks;
 use crate::volume::{Decision, ExpectedOwner, Owner, Volume};
 
@@ -40,7 +41,8 @@ const FENCED: &str =
 ///
 /// Exit codes: 0 shut down on request; 2 invalid command line; 10 invalid pod annotations; 11 port in use; 12 volume
 /// belongs to another cluster or node; 15 volume cannot be read, written or formatted; 21 volume is empty although the
-/// node has been running before; 22 volume holds unrelated files; 1 any other failure. The reason is written as one line
+/// node has been running before; 22 volume holds unrelated files; 23 the volumes were only to be inspected; 1 any other
+/// failure. The reason is written as one line
 /// to standard error and to the container's termination message. A rejected volume is not written to.
 #[derive(Debug, clap::Args)]
 pub struct Run {
@@ -85,6 +87,8 @@ pub struct Run {
     /// File that also receives the reason for a failure, if it exists.
     #[arg(long, value_name = "FILE", default_value = "/dev/termination-log", env = "OTTLA_TERMINATION_LOG")]
     termination_log: PathBuf,
+    #[command(flatten)]
+    origin: Origin,
     #[command(flatten)]
     log: LogOptions,
 }
@@ -150,12 +154,13 @@ impl Run {
         };
         let mut configuration = Configuration::read(&self.node_spec, &self.placement, &pod)?;
         let Configuration { placement, facts, .. } = &configuration;
+        let volumes = (0..=u8::MAX).zip(&self.data_dir).map(|(number, dir)| Volume::new(number, dir));
+        let volumes = volumes.collect::<Result<Vec<_>, _>>()?;
+        self.origin.check(placement, &volumes).await?;
         if placement.fenced_node == Some(facts.node_id.0) {
             tracing::info!("{FENCED}");
             return self.block_startup(FENCED.to_owned(), std::future::pending()).await;
         }
-        let volumes = (0..=u8::MAX).zip(&self.data_dir).map(|(number, dir)| Volume::new(number, dir));
-        let volumes = volumes.collect::<Result<Vec<_>, _>>()?;
         let expected = ExpectedOwner {
             pod_name: &self.pod_name,
             owner: Owner { cluster_id: placement.cluster_id.clone(), node_id: facts.node_id.0 },
@@ -195,6 +200,7 @@ impl Run {
             let voters = if is_voter { placement.initial_controllers.as_slice() } else { &[] };
             volume.format(&expected.owner, voters).await?;
         }
+        self.origin.record_image(&volumes);
         let http_port = placement.http_port;
         let is_broker = configuration.spec.roles.contains(&NodeRole::Broker);
         let port = if is_broker { placement.replication_port } else { placement.controller_port };

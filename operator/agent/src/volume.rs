@@ -72,26 +72,19 @@ impl ExpectedOwner<'_> {
                 ExitCode::DataMissing,
                 format_args!(
                     "the volume of PVC {pvc} is empty, but cluster {cluster_id} has been in use, so the data of \
-                     node {node_id} is elsewhere or lost: bind the PVC to the volume that has it. If it is lost, delete \
-                     the PVC and the pod: the node starts empty as soon as other nodes have all its data. Without other \
-                     nodes, to start over without the data, delete the KafkaCluster and its PVCs, and apply it again"
+                     node {node_id} is elsewhere or lost: bind the PVC to the volume that has it. If no such volume \
+                     is left, see docs/operations/replace-a-volume.md"
                 ),
             )),
-            Contents::Logs(found) => {
-                let or_start_empty = match self.is_formed {
-                    true => "",
-                    false => ", or delete the PVC and the pod to start with an empty volume",
-                };
-                Err(Failure::new(
-                    ExitCode::Identity,
-                    format_args!(
-                        "the volume of PVC {pvc} belongs to node {} of cluster {}, but this is node {node_id} of \
-                         cluster {cluster_id}; nothing was written to it: bind the PVC to the volume of this \
-                         node{or_start_empty}",
-                        found.node_id, found.cluster_id
-                    ),
-                ))
-            }
+            Contents::Logs(found) => Err(Failure::new(
+                ExitCode::Identity,
+                format_args!(
+                    "the volume of PVC {pvc} belongs to node {} of cluster {}, but this is node {node_id} of \
+                     cluster {cluster_id}; nothing was written to it: bind the PVC to the volume of this node; to run \
+                     the cluster that is on the volume, see docs/runbooks/restore.md",
+                    found.node_id, found.cluster_id
+                ),
+            )),
             Contents::Foreign(file) => Err(Failure::new(
                 ExitCode::ForeignFiles,
                 format_args!(
@@ -158,7 +151,7 @@ impl Volume {
     /// Finds a file that does not belong to a broker, in the log directory or at the root of the volume, where other
     /// programs put theirs.
     fn foreign_file(&self) -> io::Result<Option<String>> {
-        let own = [self.dir.clone(), self.staging_dir(), self.rack()];
+        let own = [self.dir.clone(), self.staging_dir(), self.rack(), self.image()];
         for dir in [Some(&*self.dir), self.dir.parent()].into_iter().flatten() {
             let entries = match fs::read_dir(dir) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
@@ -178,6 +171,11 @@ impl Volume {
     /// The file that caches the broker's last rack.
     pub fn rack(&self) -> PathBuf {
         self.dir.with_file_name("rack")
+    }
+
+    /// The file that records the image of the last pod that used the volume.
+    pub fn image(&self) -> PathBuf {
+        self.dir.with_file_name("image")
     }
 
     /// The directory that is formatted and then renamed to the log directory.
@@ -270,7 +268,7 @@ mod tests {
                 Contents::Nothing,
                 true,
                 ExitCode::DataMissing,
-                vec!["is empty", "cluster ours", "delete the KafkaCluster"],
+                vec!["is empty", "cluster ours", "replace-a-volume.md"],
             ),
             (
                 logs("theirs", 0),
@@ -278,7 +276,7 @@ mod tests {
                 ExitCode::Identity,
                 vec!["cluster theirs", "cluster ours", "the volume of this node"],
             ),
-            (logs("theirs", 0), false, ExitCode::Identity, vec!["or delete the PVC and the pod"]),
+            (logs("theirs", 0), false, ExitCode::Identity, vec!["docs/runbooks/restore.md"]),
             (logs("ours", 7), false, ExitCode::Identity, vec!["belongs to node 7", "this is node 0"]),
             (foreign, false, ExitCode::ForeignFiles, vec!["'PG_VERSION'", "an empty one"]),
         ] {
@@ -287,7 +285,7 @@ mod tests {
             for part in fragments {
                 assert!(text.contains(part) && text.contains("PVC data-demo-nodes-0"), "{text}");
             }
-            assert!(!text.contains('\n') && !text.contains("  "), "{text}");
+            assert!(!text.contains('\n') && !text.contains("  ") && !text.contains("delete"), "{text}");
         }
     }
 }

@@ -328,6 +328,7 @@ fn facts(
         (name.clone(), ListenerFacts { bind: address.clone(), advertised: address })
     };
     Ok(LocalFacts {
+        peer_domain: None,
         certificates: security.nodes.as_ref().map(|(files, _)| files.clone()),
         listener_paths: security.paths.clone(),
         node_id: id,

@@ -4,6 +4,7 @@
 //! until nothing is left to write. A step that needs the outcome of another (the StatefulSet needs the node ports
 //! allocated to the Services) appears only in a later plan.
 
+mod adoption;
 mod approval;
 mod batches;
 mod budgets;
@@ -27,7 +28,9 @@ mod retention;
 mod roll;
 mod scale;
 mod security;
+mod service_account;
 mod services;
+mod stale;
 mod stateful_set;
 mod status;
 mod windows;
@@ -61,6 +64,7 @@ pub use scale::{
     may_need_reassignment, moves, rebalances, release_claims, retired, running_brokers, shrinks,
     stopped_sets,
 };
+pub use stale::is_stale;
 pub use stateful_set::scales_down;
 
 pub use status::{status, unreadable, were_all_nodes_ready};
@@ -322,6 +326,8 @@ pub fn plan(facts: &Facts) -> Plan {
         }
     }
     plan.changes.extend(security::refreshes(facts));
+    plan.changes.extend(image::changes(facts));
+    stale::replace(facts, &mut plan);
     // Certificates are renewed even if the spec is invalid: nodes with expired ones cannot connect to each other.
     if let Some(secret) = certificates::secret(facts).filter(|_| certificates::are_stored(facts)) {
         let secret = owned(facts, secret);
@@ -357,7 +363,9 @@ fn plan_all(facts: &Facts) -> Plan {
         identity.filter(|identity| conflicts.problems.is_empty() || identity::is_stored(facts, identity));
     plan.problems.extend_from_slice(&conflicts.problems);
     plan.cluster_id = identity.as_ref().map(|identity| identity.cluster_id.clone());
+    plan.cluster_id.take_if(|id| *id == render::UNKNOWN_CLUSTER_ID);
     plan.changes = claims::changes(facts, identity.as_ref());
+    plan.changes.extend(adoption::changes(facts, &mut plan.problems));
     plan.changes.extend(racks::changes(facts, &mut plan.problems));
     plan.configs = configuration::changes(facts);
     let refused = configuration::refused(facts);
@@ -432,7 +440,7 @@ fn is_never_held(kind: Kind) -> bool {
 fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) -> Vec<Object> {
     let cluster = &facts.cluster;
     let mut objects: Vec<Object> =
-        identity.map(|identity| services::identity(cluster, identity).into()).into_iter().collect();
+        identity.map(|identity| identity::to_secret(facts, identity).into()).into_iter().collect();
     objects.extend(certificates::secret(facts).map(Object::from));
     objects.push(services::service_account(cluster).into());
     objects.extend([services::pods(cluster), services::bootstrap(cluster)].map(Object::from));
@@ -446,6 +454,7 @@ fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) ->
         let sets = pools.filter_map(|pool| stateful_set::stateful_set(facts, pool, identity, conflicts));
         objects.extend(sets.map(Object::from));
     }
+    service_account::avoid_conflict(facts, &mut objects);
     objects
 }
 

@@ -14,6 +14,7 @@ pub mod pki;
 mod pod_spec;
 mod reason;
 pub mod security_names;
+pub mod takeover;
 pub mod throttle;
 pub mod topics;
 pub mod users;

@@ -5,6 +5,7 @@
 
 mod access;
 mod connection;
+mod restore;
 mod rights;
 mod scope;
 mod status;
@@ -19,6 +20,7 @@ use crate::Reason;
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
 pub use access::Access;
 pub use connection::{CREDENTIALS_LABEL, Connection, Files};
+pub use restore::HOME_NAMESPACE;
 pub use status::{Observed, Outcome, Stored};
 pub(crate) use user::user_denial;
 pub use user::{LINK_UID, LinkUser, UserStep};

@@ -266,6 +266,21 @@ impl CertificateInfo {
     }
 }
 
+/// Whether the first certificate of `text` has a valid signature of a CA that [`CertifiedKey::new_ca`] made.
+pub(crate) fn is_signed_by(text: &str, ca: &CertifiedKey) -> bool {
+    use aws_lc_rs::signature::{ECDSA_P256_SHA256_ASN1, UnparsedPublicKey};
+    let verified = || {
+        let der = blocks(text, CERTIFICATE).ok()?.into_iter().next()?;
+        let (_, certificate) = x509_parser::parse_x509_certificate(&der).ok()?;
+        let key = UnparsedPublicKey::new(
+            &ECDSA_P256_SHA256_ASN1,
+            CertificateInfo::parse(&ca.certificate).ok()?.public_key,
+        );
+        key.verify(certificate.tbs_certificate.as_ref(), &certificate.signature_value.data).ok()
+    };
+    verified().is_some()
+}
+
 fn host(name: &GeneralName<'_>) -> Option<String> {
     match name {
         GeneralName::DNSName(name) => Some((*name).to_owned()),

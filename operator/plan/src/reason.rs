@@ -56,6 +56,7 @@ reasons! {
     // KafkaCluster: availability and volumes
 
     // KafkaCluster: restores
+    InspectingVolumes, WaitingForAdoption,
 
     // KafkaTopic
     NameCollides, NoLeader, ReplicasChange, TopicLost, TopicReplaced, TopicTaken,
@@ -66,6 +67,7 @@ reasons! {
     SecretRefused, StatusUnverified, UserExists, UserTaken,
 
     // KafkaMirrorLink
+    CopiedLink,
     AclSyncFailed, ApiServerFails, ApiServerRefuses, CorruptRecords, Diverged, FailedOver, FailingOver,
     GroupSyncFailed, InvalidConfig, NameConflict, NoTopics, OpenTransaction, Promoted, Promoting,
     RecordTooLarge, RecordsLost, RecordsSkipped, SameCluster, SecretForbidden, SecretInvalid,

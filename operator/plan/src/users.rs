@@ -11,6 +11,7 @@ mod grants;
 mod plan;
 pub mod refused;
 mod resource;
+mod restore;
 mod seal;
 pub(crate) mod secret;
 

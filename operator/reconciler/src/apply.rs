@@ -1,7 +1,9 @@
 //! Writes planned objects, and skips those that are unchanged.
 //!
 //! Objects are written by server-side apply, without taking fields from another field manager: a conflict is an error
-//! that names the field and the manager. Hashes of each request and its result are cached, so an unchanged object is not
+//! that names the field and the manager. Only an object that a restore has created is taken over ([`plan::takeover`]).
+//!
+//! Hashes of each request and its result are cached, so an unchanged object is not
 //! written again, whatever the API server has added to it. After a restart the cache is empty, and an annotation
 //! identifies most unchanged objects.
 //!
@@ -16,7 +18,7 @@ use kube::Api;
 use kube::api::{ApiResource, DynamicObject, Patch, PatchParams, ValidationDirective};
 use parking_lot::Mutex;
 use plan::{Kind, Object, ObjectId};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::catalog::Key;
 use crate::context::Context;
@@ -170,6 +172,11 @@ async fn write<T: Manifest>(
         for field in ["uid", "resourceVersion"] {
             patch["metadata"][field] = live["metadata"][field].clone();
         }
+        // Without `managedFields`, the API server would attribute all fields to a manager that it invents.
+        params.force |= live["metadata"]["managedFields"].is_null();
+        if let Some(version) = take_over(api, name, live, &patch).await? {
+            patch["metadata"]["resourceVersion"] = version.into();
+        }
     }
     let mut outcome = api.patch(name, &params, &Patch::Apply(&patch)).await;
     for _ in 0..RETRY_COUNT_MAX {
@@ -188,6 +195,26 @@ async fn write<T: Manifest>(
         outcome = api.patch(name, &params, &Patch::Apply(&patch)).await;
     }
     wanted.read(&outcome?)
+}
+
+/// Makes the operator the field manager of a restored object. Returns its new resource version; `None` for other objects.
+async fn take_over(
+    api: &Api<DynamicObject>,
+    name: &str,
+    live: &Value,
+    wanted: &Value,
+) -> kube::Result<Option<String>> {
+    let Some(fields) = plan::takeover::managed_fields(FIELD_MANAGER, live, wanted) else { return Ok(None) };
+    let patch = json!({"metadata": {"resourceVersion": live["metadata"]["resourceVersion"], "managedFields": fields}});
+    let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
+    let written = api.patch(name, &params, &Patch::Merge(patch)).await?.metadata;
+    tracing::info!(
+        kind = wanted["kind"].as_str(),
+        namespace = written.namespace,
+        name,
+        "took over a restored object"
+    );
+    Ok(written.resource_version)
 }
 
 /// The objects of a kind in a namespace.
@@ -243,8 +270,6 @@ fn hash_of(value: &Value) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

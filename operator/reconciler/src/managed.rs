@@ -31,7 +31,7 @@ pub(crate) use queue::{INTERVAL, Item, Requeue};
 pub(crate) use report::{Report, publish_event};
 pub(crate) use resource::Resource;
 pub(crate) use scope::visible;
-pub(crate) use write::{add_finalizer, set_status};
+pub(crate) use write::{add_finalizer, record_namespace, set_status};
 
 /// Reconciles all resources of a kind, forever. May be dropped at any moment.
 pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {

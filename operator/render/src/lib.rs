@@ -12,6 +12,7 @@ mod node_spec;
 mod placement;
 mod security;
 mod server_properties;
+mod volume_report;
 
 pub use initial_controllers::initial_controllers;
 pub use local_facts::{Address, CertificateFiles, ListenerFacts, LocalFacts};
@@ -24,3 +25,4 @@ pub use security::{
     admin_client_properties,
 };
 pub use server_properties::{RenderError, server_properties};
+pub use volume_report::{UNKNOWN_CLUSTER_ID, VolumeContents, VolumeReport};

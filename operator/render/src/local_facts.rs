@@ -88,6 +88,8 @@ pub struct LocalFacts {
     pub listeners: BTreeMap<String, ListenerFacts>,
     /// The controllers of the cluster, as this node reaches them.
     pub controllers: Vec<Address>,
+    /// The DNS domain of all nodes of the cluster, if they have one. Addresses outside it are those of another cluster.
+    pub peer_domain: Option<String>,
     /// The node's certificate files. `None` for an unsecured cluster on one machine, whose nodes connect in plaintext and
     /// whose brokers replicate over a client listener.
     pub certificates: Option<CertificateFiles>,

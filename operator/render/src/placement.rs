@@ -155,6 +155,7 @@ impl Placement {
             log_dirs: pod.log_dirs.iter().map(|dir| (*dir).to_owned()).collect(),
             listeners,
             controllers: controllers.collect::<Result<_, _>>()?,
+            peer_domain: Some(self.domain.clone()),
             certificates: Some(pod.certificates.clone()),
             listener_paths: crate::ListenerPaths::of_pod(),
             rack: None,

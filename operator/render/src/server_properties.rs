@@ -125,6 +125,7 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
         ("controller.quorum.bootstrap.servers", list(facts.controllers.iter().map(ToString::to_string))),
         ("log.dirs", facts.log_dirs.join(",")),
     ]);
+    entries.extend(facts.peer_domain.clone().map(|domain| ("ottla.peer.domain", domain)));
     if let Some(http) = &facts.http {
         entries.push(("ottla.http.listener", http.to_string()));
     }

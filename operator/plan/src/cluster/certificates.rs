@@ -6,16 +6,18 @@
 //! trusted alongside the old one. Once all nodes trust it, they present the new certificate. Once all present it, the old
 //! CA is dropped.
 //!
-//! Only an expired certificate, which no node trusts anyway, is replaced in one step.
+//! Only an expired certificate, which no node trusts anyway, is replaced in one step. So is one that was copied from
+//! another cluster, whose nodes would accept it.
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Secret;
 use render::CertificateFiles;
 
-use super::Facts;
 use super::names::{NEXT_VALID_UNTIL, Names, RENEW_CERTIFICATES, VALID_UNTIL};
 use super::services::opaque_secret;
+use super::{Facts, pods, stale};
 use crate::object::{ObjectExt, secret_bytes, string_map};
+use crate::pki::CertificateInfo;
 use crate::{Kind, ObjectId};
 
 /// A newly issued certificate. All texts are PEM.
@@ -83,11 +85,18 @@ impl Certificates {
         const BEGIN: &str = "-----BEGIN";
         let authorities = data(TRUSTSTORE)?;
         let authorities = authorities.split(BEGIN).skip(1).map(|rest| format!("{BEGIN}{rest}"));
+        let keystore = data(KEYSTORE)?;
+        // A copied certificate is dropped at once, unless this cluster's nodes already depend on it.
+        let is_copied = is_of_other_cluster(facts, &keystore);
+        if is_copied && !pods::all(facts).any(|(_, pod)| pods::is_ready(pod) && !stale::is_copied(facts, pod))
+        {
+            return None;
+        }
         Some(Self {
-            keystore: data(KEYSTORE)?,
+            keystore,
             authorities: authorities.collect(),
             // Without a recorded expiry, a renewal is due.
-            valid_until: secret.annotation(VALID_UNTIL).unwrap_or_default().to_owned(),
+            valid_until: secret.annotation(VALID_UNTIL).filter(|_| !is_copied).unwrap_or_default().to_owned(),
             next: data(NEXT_KEYSTORE)
                 .map(|next| (next, secret.annotation(NEXT_VALID_UNTIL).unwrap_or_default().to_owned())),
             renewal_request: secret.annotation(RENEW_CERTIFICATES).map(str::to_owned),
@@ -135,6 +144,18 @@ impl Certificates {
             None => Self { authorities: self.authorities.split_off(self.authorities.len() - 1), ..self },
         }
     }
+}
+
+/// Whether a key store was issued for a cluster with another namespace or name. Its subject is `nodes of NAMESPACE/NAME since
+/// TIME`.
+fn is_of_other_cluster(facts: &Facts, keystore: &str) -> bool {
+    let Ok(info) = CertificateInfo::parse(keystore) else { return false };
+    let cluster =
+        info.common_name.strip_prefix("nodes of ").and_then(|rest| rest.split(' ').next()?.split_once('/'));
+    let metadata = &facts.cluster.metadata;
+    cluster.is_some_and(|(namespace, name)| {
+        Some(namespace) != metadata.namespace.as_deref() || name != metadata.name
+    })
 }
 
 /// The Secret's keys. Pods mount the first two, but not the next key store.

@@ -1,18 +1,23 @@
 //! The Kafka identity of a cluster.
 //!
 //! The cluster ID is generated once and stored in a Secret and on each PVC. A cluster that is deleted and recreated finds
-//! its PVCs and takes their ID.
+//! its PVCs and takes their ID. If they have none, it looks at their volumes: see [`super::adoption`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::Pool;
+use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
+use render::UNKNOWN_CLUSTER_ID;
 
 use super::names::{CLUSTER_ID, FORMED, Names, controller_pools, node_ids};
 use super::ownership::is_being_deleted;
-use super::{Facts, Owner, Problem, claims, owner, pods};
-use crate::object::{ObjectExt, TypedObject, secret_bytes};
+use super::{Facts, Owner, Problem, adoption, claims, image, owner, pods, services, stale};
+use crate::object::{ObjectExt, StatefulSetExt, TypedObject, secret_bytes};
 use crate::{Kind, ObjectId, Reason};
+
+/// The key of the identity Secret with the image that all nodes were last ready with.
+const IMAGE_KEY: &str = "image";
 
 /// The identity of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,8 +44,8 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     });
     if let Some((id, pool)) = beyond {
         let message = format!(
-            "{id} has partitions, but pool {} has only {} volume(s) per node: delete the KafkaCluster and recreate it \
-            with its previous storage.volumes, or delete the PVC to discard its data",
+            "{id} has partitions, but pool {} has only {} volume(s) per node: recreate the KafkaCluster with its \
+            previous storage.volumes",
             pool.name, pool.storage.volumes
         );
         return Err(Problem::stalled(Reason::ForeignVolume, message));
@@ -49,10 +54,13 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     if let Some((id, secret)) = secret(facts) {
         let Some(cluster_id) = decoded(secret, "clusterId").filter(|id| !id.is_empty()) else {
             let message = format!(
-                "{id} has no clusterId: delete it to restore the cluster ID from the PVCs' annotations"
+                "{id} has no clusterId: set that key to the value of the annotation {CLUSTER_ID} on the cluster's PVCs"
             );
             return Err(Problem::stalled(Reason::IdentityLost, message));
         };
+        if cluster_id == UNKNOWN_CLUSTER_ID {
+            return Ok(adoption::next_identity(facts));
+        }
         // A node that was removed and is added again starts empty, like one that has lost its volume.
         let listed = |key| {
             let ids = decoded(secret, key)?;
@@ -60,6 +68,10 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
             Some(ids.split(',').filter_map(|id| id.parse().ok()).filter(counts).collect())
         };
         formed_nodes.extend(listed("formedNodes").unwrap_or(BTreeSet::new()));
+        // The PVCs of a new cluster were bound to volumes with data.
+        if formed_nodes.is_empty() && adoption::has_rejected_volume(facts) {
+            return Ok(adoption::unknown(facts));
+        }
         let initial_controllers = listed("initialControllers");
         let initial_controllers =
             initial_controllers.unwrap_or_else(|| initial_controllers_of(facts, &formed_nodes));
@@ -71,25 +83,67 @@ pub(super) fn identity(facts: &Facts) -> Result<Identity, Problem> {
         let message = format!("{id} of a previous cluster with this name is still being deleted");
         return Err(Problem::transient(Reason::WaitingForDeletion, message));
     }
-    let ids: BTreeSet<&str> = claims.iter().filter_map(|(_, claim)| claim.annotation(CLUSTER_ID)).collect();
+    let mut ids: BTreeSet<&str> =
+        claims.iter().filter_map(|(_, claim)| claim.annotation(CLUSTER_ID)).collect();
+    // A StatefulSet that was restored without the Secret has the identity too.
+    let mut placements = facts.own_stateful_sets().filter_map(|set| stale::placement(set.template()?));
+    let restored = placements.find(|placement| ids.is_empty() && !placement.formed_nodes.is_empty());
+    if let Some(placement) = &restored {
+        ids.insert(&placement.cluster_id);
+        formed_nodes.extend(&placement.formed_nodes);
+    }
+    let may_have_data =
+        !claims.is_empty() || facts.cluster.metadata.annotations.contains_key(adoption::ADOPT_VOLUMES);
+    if ids.contains(UNKNOWN_CLUSTER_ID) || (ids.is_empty() && may_have_data) {
+        return Ok(adoption::unknown(facts));
+    }
     let initial_controllers = initial_controllers_of(facts, &formed_nodes);
     let identity = |cluster_id| Identity { cluster_id, formed_nodes, initial_controllers };
     match ids.len() {
-        0 => Ok(identity(facts.new_cluster_id.clone())),
+        0 => Ok(of_new_cluster(facts)),
         1 => Ok(identity(ids.into_iter().collect())),
         _ => {
-            let ids: Vec<&str> = ids.into_iter().collect();
+            let describe = |id: &str| {
+                let of_id = claims.iter().filter(|(_, claim)| claim.annotation(CLUSTER_ID) == Some(id));
+                format!(
+                    "{id} on {}",
+                    super::conflicts::listed(&of_id.map(|(name, _)| name).collect::<Vec<_>>())
+                )
+            };
+            let ids: Vec<String> = ids.into_iter().map(describe).collect();
             let message = format!(
-                "the PVCs have different cluster IDs ({}): delete the PVCs that do not belong to this cluster",
-                ids.join(", ")
+                "the PVCs have different cluster IDs ({}): restore the PVCs of one cluster under these names; see \
+                 docs/runbooks/restore.md",
+                ids.join("; ")
             );
             Err(Problem::stalled(Reason::ForeignVolume, message))
         }
     }
 }
 
+/// The identity of a cluster that has no data.
+pub(super) fn of_new_cluster(facts: &Facts) -> Identity {
+    Identity {
+        cluster_id: facts.new_cluster_id.clone(),
+        formed_nodes: BTreeSet::new(),
+        initial_controllers: initial_controllers_of(facts, &BTreeSet::new()),
+    }
+}
+
+/// The identity Secret. It also has the cluster's image, because a backup has no status.
+pub(super) fn to_secret(facts: &Facts, identity: &Identity) -> Secret {
+    let mut secret = services::identity(&facts.cluster, identity);
+    if let Some(image) = image::last_ready_image(facts).or_else(|| stored_image(facts)) {
+        secret.data.get_or_insert_default().insert(IMAGE_KEY.to_owned(), ByteString(image.into_bytes()));
+    }
+    secret
+}
+
 /// The formed nodes that have a new PVC, because one with their data was deleted.
 pub fn nodes_with_new_volumes(facts: &Facts) -> BTreeSet<i32> {
+    if adoption::is_pending(facts) {
+        return BTreeSet::new();
+    }
     let names = Names(&facts.cluster);
     let listed = secret(facts).and_then(|(_, secret)| decoded(secret, "formedNodes")).unwrap_or_default();
     let listed: BTreeSet<i32> = listed.split(',').filter_map(|id| id.parse().ok()).collect();
@@ -102,7 +156,8 @@ pub fn nodes_with_new_volumes(facts: &Facts) -> BTreeSet<i32> {
     nodes(facts).filter(is_new).map(|(_, id)| id).filter(|id| listed.contains(id)).collect()
 }
 
-fn nodes(facts: &Facts) -> impl Iterator<Item = (&Pool, i32)> {
+/// All nodes, each with its pool.
+pub(super) fn nodes(facts: &Facts) -> impl Iterator<Item = (&Pool, i32)> {
     facts.cluster.spec.pools.iter().flat_map(|pool| node_ids(pool).map(move |id| (pool, id)))
 }
 
@@ -129,11 +184,21 @@ fn formed_nodes(facts: &Facts) -> impl Iterator<Item = i32> {
 
 /// Whether the cluster ID is stored. A volume formatted with an ID that is then lost would belong to no cluster.
 pub(super) fn is_stored(facts: &Facts, identity: &Identity) -> bool {
-    stored_id(facts).as_ref() == Some(&identity.cluster_id)
+    stored_text(facts).as_ref() == Some(&identity.cluster_id)
 }
 
-/// The cluster ID in the identity Secret.
+/// The cluster ID in the identity Secret, once it is known.
 pub(super) fn stored_id(facts: &Facts) -> Option<String> {
+    stored_text(facts).filter(|id| id != UNKNOWN_CLUSTER_ID)
+}
+
+/// The image in the identity Secret.
+pub(super) fn stored_image(facts: &Facts) -> Option<String> {
+    secret(facts).and_then(|(_, secret)| decoded(secret, IMAGE_KEY)).filter(|image| !image.is_empty())
+}
+
+/// The cluster ID in the identity Secret, which may be [`UNKNOWN_CLUSTER_ID`].
+pub(super) fn stored_text(facts: &Facts) -> Option<String> {
     secret(facts).and_then(|(_, secret)| decoded(secret, "clusterId")).filter(|id| !id.is_empty())
 }
 

@@ -1,19 +1,28 @@
 //! Which image a cluster's pods have (docs/decisions/0012).
 
-use render::Placement;
+use render::UNKNOWN_CLUSTER_ID;
 
-use super::names::PLACEMENT;
+use super::claims::{self, Claim};
+use super::names::{CLUSTER_ID, FORMED};
 use super::pod_template::BrokerRequest;
-use super::{Facts, pods};
-use crate::object::{ObjectExt, StatefulSetExt};
+use super::{Facts, ObjectChange, adoption, identity, pods, stale};
+use crate::object::{ObjectExt, Patch, StatefulSetExt};
+
+/// On a PVC: the image that all nodes were last ready with.
+pub(super) const IMAGE: &str = "ottla.dev/image";
 
 impl Facts {
     /// The desired image: `spec.image`, or else the image that the cluster was last ready with, so that neither an
     /// operator upgrade nor removing `spec.image` rolls out an untested one. A cluster that has never been ready, or that
     /// [follows the operator](Self::follows_operator), gets the operator's image.
     pub fn image(&self) -> String {
+        // Older agents cannot report the contents of their volumes.
+        if adoption::is_pending(self) {
+            return self.operator_image.clone();
+        }
         let last_ready = || {
-            self.status.image.clone().or_else(|| ready_images(self).next()).or_else(|| template_image(self))
+            let observed = self.status.image.clone().or_else(|| ready_images(self).next());
+            observed.or_else(|| recorded_image(self)).or_else(|| template_image(self))
         };
         let kept = || last_ready().filter(|_| !self.follows_operator());
         self.cluster.spec.image.clone().or_else(kept).unwrap_or_else(|| self.operator_image.clone())
@@ -36,6 +45,34 @@ pub(super) fn last_ready_image(facts: &Facts) -> Option<String> {
     }
 }
 
+/// The image in the identity Secret or on the PVCs, which outlast the status in a backup.
+fn recorded_image(facts: &Facts) -> Option<String> {
+    let on_claims =
+        || claims_with_data(facts).find_map(|claim| claim.object.annotation(IMAGE)).map(str::to_owned);
+    identity::stored_image(facts).or_else(on_claims)
+}
+
+/// The patches that record the image on the PVCs.
+pub(super) fn changes(facts: &Facts) -> Vec<ObjectChange> {
+    let Some(image) = last_ready_image(facts) else { return Vec::new() };
+    let outdated =
+        claims_with_data(facts).filter(|claim| claim.object.annotation(IMAGE) != Some(image.as_str()));
+    outdated
+        .map(|claim| ObjectChange { id: claim.id.clone(), patch: Patch::annotate(IMAGE, &image) })
+        .collect()
+}
+
+/// The PVCs on which a node of this cluster has been ready.
+fn claims_with_data(facts: &Facts) -> impl Iterator<Item = Claim<'_>> {
+    let cluster_id = identity::stored_id(facts);
+    claims::all(facts).filter(move |Claim { object, .. }| {
+        object.annotation(FORMED) == Some("true")
+            && cluster_id.is_some()
+            && object.annotation(CLUSTER_ID) == cluster_id.as_deref()
+            && !object.is_terminating()
+    })
+}
+
 /// The images of the ready pods in the spec.
 fn ready_images(facts: &Facts) -> impl Iterator<Item = String> {
     pods::desired_pods(facts).flatten().filter(|pod| pods::is_ready(pod)).filter_map(requested)
@@ -45,7 +82,8 @@ fn ready_images(facts: &Facts) -> impl Iterator<Item = String> {
 fn template_image(facts: &Facts) -> Option<String> {
     facts.own_stateful_sets().find_map(|set| {
         let template = set.template()?;
-        let placement = Placement::from_json(template.annotation(PLACEMENT)?).ok()?;
+        let placement =
+            stale::placement(template).filter(|placement| placement.cluster_id != UNKNOWN_CLUSTER_ID)?;
         requested(template).filter(|_| !placement.formed_nodes.is_empty())
     })
 }

@@ -209,6 +209,7 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
         ObjectId::new(Kind::Secret, names.identity()),
         ObjectId::new(Kind::Secret, names.certificates()),
         ObjectId::new(Kind::ServiceAccount, name),
+        super::service_account::fallback(cluster),
         ObjectId::new(Kind::Service, names.pods()),
         ObjectId::new(Kind::Service, names.bootstrap()),
         ObjectId::new(Kind::PodDisruptionBudget, name),

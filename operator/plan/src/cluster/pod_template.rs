@@ -113,6 +113,10 @@ fn agent(pool: &Pool, image: &str, start_seconds_max: i32) -> Container {
         value_from: Some(EnvVarSource { field_ref: Some(field(path)), ..Default::default() }),
     };
     let mut env = vec![from_field("POD_NAME", "metadata.name"), from_field("HOST_IP", "status.hostIP")];
+    env.extend([
+        from_field("POD_NAMESPACE", "metadata.namespace"),
+        from_field("OTTLA_BROKER", &format!("metadata.annotations['{BROKER}']")),
+    ]);
     let mut mounts = data_mounts(pool);
     if mounts.len() > 1 {
         let dirs: Vec<String> = mounts.iter().map(|mount| format!("{}/data", mount.mount_path)).collect();

@@ -325,6 +325,14 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: status.hostIP
+        - name: POD_NAMESPACE
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.namespace
+        - name: OTTLA_BROKER
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.annotations['ottla.dev/broker']
         image: ottla:1
         imagePullPolicy: IfNotPresent
         name: agent

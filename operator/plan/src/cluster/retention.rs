@@ -11,7 +11,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use super::claims::{self, Claim};
 use super::names::{CLUSTER, CLUSTER_ID};
 use super::ownership::{is_being_deleted, owner_reference};
-use super::{Facts, ObjectChange, conflicts, identity, stateful_set};
+use super::{Facts, ObjectChange, adoption, conflicts, identity, stateful_set};
 
 use crate::object::{ObjectExt, Patch, StatefulSetExt, StringMap};
 
@@ -74,7 +74,7 @@ fn is_deleted_with_cluster(facts: &Facts, claim: &Claim<'_>, cluster_id: Option<
     if claim.object.is_owned_by(&facts.uid) {
         return !conflicts::is_orphaned(facts, claim);
     }
-    let Some(set) = claim.stateful_set(facts) else { return false };
+    let Some(set) = claim.stateful_set(facts).filter(|_| !adoption::is_pending(facts)) else { return false };
     let cluster_id = cluster_id.or_else(|| set.claim_templates().first()?.annotation(CLUSTER_ID));
     let has_own_data = match claim.object.annotation(CLUSTER_ID) {
         Some(found) => Some(found) == cluster_id,

@@ -6,6 +6,7 @@ mod configs;
 mod conflicts;
 mod interleavings;
 mod json;
+mod restores;
 mod retention;
 mod rolls;
 mod scaling;
@@ -697,7 +698,7 @@ fn the_status_reports_why_a_pod_fails() {
         ),
         (
             json!({"initContainerStatuses": [{"name": "agent", "state": {"waiting": {"reason": "CrashLoopBackOff"}},
-                "lastState": {"terminated": {"exitCode": 12, "message": "the volume is that of node 3"}}}]}),
+                "lastState": {"terminated": {"exitCode": 15, "message": "the volume is that of node 3"}}}]}),
             "False CrashLoopBackOff Stalled",
             "pod demo-nodes-0: agent: the volume is that of node 3",
         ),

@@ -74,9 +74,9 @@ impl WorkerObjects {
         }
     }
 
-    /// Like [`Self::get`], but only if the link with this UID owns the object.
+    /// Like [`Self::get`], but only if the link with this UID owns the object, or may take it over after a restore.
     pub fn own(&self, kind: Kind, uid: &str) -> Option<&Object> {
-        self.get(kind).filter(|object| object.is_owned_by(uid))
+        self.get(kind).filter(|object| object.is_owned_by(uid) || super::restore::is_restored(*object))
     }
 
     /// The Deployment, if the link with this UID owns it.
@@ -170,7 +170,7 @@ impl KafkaMirrorLink {
 
     pub(super) fn conflict(&self, object: &str) -> Verdict {
         let message = format!(
-            "{object} does not belong to this link and is not overwritten: delete it, or give the link another name"
+            "{object} does not belong to this link and is not overwritten: give the link another name"
         );
         Verdict::stalled(Reason::NameConflict, message)
     }

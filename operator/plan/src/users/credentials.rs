@@ -45,7 +45,11 @@ impl KafkaUser {
         mut certificates: Vec<IssuedCertificate>,
     ) -> Result<Credentials, Verdict> {
         let live = facts.secret.filter(|secret| secret.owners.iter().any(|uid| uid == facts.uid));
+        let live = live.or_else(|| self.restored_secret(facts));
         let mut wanted = Secret::blank(self, live);
+        if live.is_some_and(|live| live.owners.is_empty()) {
+            wanted.owners.push(facts.uid.to_owned());
+        }
         if !self.has_credentials() {
             // The operator may not delete Secrets, so one that is left from another type of authentication is emptied.
             revoke(&mut certificates);
@@ -181,13 +185,14 @@ impl KafkaUser {
             self.requests_renewal(live)
                 || live.annotations.get(secret::FORCE_RENEW).is_some_and(|value| value == "true")
         });
-        // Anyone who can edit the Secret can put another user's certificate there, so only the status is trusted.
+        // Anyone who can edit the Secret can put another user's certificate there, so only the status is trusted,
+        // and the certificate that a restored user was verified to have.
         let current = live.and_then(|live| {
             let key = CertifiedKey::parse(live.text(secret::USER_CERTIFICATE)?, live.text(secret::USER_KEY)?)
                 .ok()?;
             let info = CertificateInfo::parse(&key.certificate).ok()?;
-            let is_own =
-                self.status.certificates.iter().any(|one| one.serial_number == info.serial && !one.revoking);
+            let mut known = self.status.certificates.iter().chain(issued.iter());
+            let is_own = known.any(|one| one.serial_number == info.serial && !one.revoking);
             is_own.then_some((key, info))
         });
         let ca_info = CertificateInfo::parse(&ca.certificate)?;

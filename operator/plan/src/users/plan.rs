@@ -96,12 +96,14 @@ impl KafkaUser {
         // A new resource must not inherit rights either, so even the parts that it does not declare count.
         let mut foreign = &account.parts() - &owned;
         foreign.retain(|part| !self.is_owner() || declared.contains(part));
-        let adopts = self.spec.adopt && !self.is_foreign();
+        let is_restored = self.is_restored(facts);
+        let adopts = is_restored || (self.spec.adopt && !self.is_foreign());
         let conflict = (!foreign.is_empty() && !adopts).then(|| self.exists(&foreign));
         let mut taken = if conflict.is_some() { &declared - &foreign } else { declared };
 
         let (rules, ungranted) = self.granted_rules(facts.grants);
-        let certificates = self.unexpired_certificates(facts.now);
+        let mut certificates = self.unexpired_certificates(facts.now);
+        certificates.extend(self.restored_certificate(facts));
         let credentials = match conflict.as_ref().filter(|_| foreign.contains(&UserPart::Credentials)) {
             Some(conflict) => Err(conflict.clone()),
             None => self.credentials(facts, certificates.clone()),
@@ -141,7 +143,13 @@ impl KafkaUser {
         let problem = problem.or_else(|| {
             (account.acls.is_none() && !rules.is_empty()).then(|| self.without_authorizer(facts.cluster))
         });
-        let event = if !foreign.is_empty() && adopts {
+        let has_new_password = facts.secret.is_none()
+            && self.spec.password_ref().is_none()
+            && secret.as_ref().and_then(Secret::password).is_some();
+        let event = if is_restored && has_new_password {
+            let note = format!("User:{name} was restored without its Secret, and has a new password");
+            Some(ResourceEvent { is_warning: true, reason: Reason::PasswordChanged, note })
+        } else if !foreign.is_empty() && adopts {
             let note = format!("User:{name} already existed in Kafka and is managed by this resource");
             Some(ResourceEvent { is_warning: false, reason: Reason::Adopted, note })
         } else if self.is_ready() && problem.is_none() && changes != Changes::default() {
@@ -218,8 +226,8 @@ impl KafkaUser {
         });
         let advice = match self.is_foreign() {
             true => {
-                "spec.adopt works only in the cluster's own namespace, so use another name, or have an \
-                     administrator delete them"
+                "spec.adopt works only in the cluster's own namespace, so use another name, or ask the \
+                     cluster's administrator who uses them"
             }
             false => "set spec.adopt to true to take them over, or use another name",
         };

@@ -3,6 +3,7 @@
 mod certificates;
 mod ownership;
 mod passwords;
+mod restores;
 mod rights;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -142,7 +142,7 @@ fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
     let (from, until) = (after(-SKEW_DAYS)?, after(VALID_DAYS)?);
     let params = |what: &str| -> anyhow::Result<CertificateParams> {
         let mut params = CertificateParams::default();
-        // Two CAs of a cluster must not have the same name.
+        // Two CAs of a cluster must not have the same name. `plan` recognizes a copied certificate by it.
         let name = format!("{what} of {}/{} since {now}", key.namespace, key.name);
         params.distinguished_name.push(DnType::CommonName, name);
         params.distinguished_name.push(DnType::OrganizationName, "Ottla");

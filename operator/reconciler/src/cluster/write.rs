@@ -36,7 +36,7 @@ pub(super) async fn write<E: Env>(
     Ok(has_changed)
 }
 
-/// Deletes an object without pods or data, if it is still as it was observed, and removes it from `facts`.
+/// Deletes an object without brokers or data, if it is still as it was observed, and removes it from `facts`.
 pub(super) async fn remove<E: Env>(
     worker: &Worker<E>,
     key: &Key,
@@ -48,7 +48,11 @@ pub(super) async fn remove<E: Env>(
         Some(Object::StatefulSet(set)) => set.spec.as_ref().and_then(|spec| spec.replicas) != Some(0),
         _ => !matches!(id.kind, Kind::Service | Kind::PodDisruptionBudget | Kind::Certificate),
     };
-    assert!(!has_nodes, "deleting an object with pods or data requires a proof");
+    if has_nodes && !plan::cluster::is_stale(facts, id) {
+        let message = "the operator refused its own plan to delete it without a safety check; this is a bug, please report it";
+        let status = kube::core::Status { code: 400, message: message.to_owned(), ..Default::default() };
+        return Err(kube::Error::Api(status.boxed()));
+    }
     let resource_version = live.and_then(|live| live.meta().resource_version.clone());
     let preconditions = Some(Preconditions { resource_version, uid: None });
     let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));

@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, Preconditions};
 use plan::Reason;
-use plan::links::{Files, LINK, LINK_UID, WorkerObjects};
+use plan::links::{Files, LINK, WorkerObjects};
 use plan::managed::Verdict;
 use plan::{Kind, Object, ObjectExt};
 use serde_json::Value;
@@ -101,7 +101,8 @@ pub(super) async fn stop_workers<E: Env>(
     Ok(())
 }
 
-/// Deletes the link's users in all namespaces, except those of the `kept` sides. Returns the clusters of the deleted
+/// Deletes the link's users in all namespaces, except those of the `kept` sides, and those that it had before it was
+/// restored from a backup. Returns the clusters of the deleted
 /// users that still exist and are not stalled.
 pub(super) async fn delete_users<E: Env>(
     context: &Context<E>,
@@ -109,7 +110,7 @@ pub(super) async fn delete_users<E: Env>(
     kept: &[Side],
 ) -> kube::Result<Vec<Key>> {
     let link = &resource.object;
-    let labelled = ListParams::default().labels(&format!("{LINK_UID}={}", resource.uid));
+    let labelled = ListParams::default().labels(&format!("{LINK}={}", resource.key.name));
     let mut clusters = Vec::new();
     for api in context.watched::<DynamicObject>(&kafka_users()) {
         let users = match api.list(&labelled).await {
@@ -119,6 +120,13 @@ pub(super) async fn delete_users<E: Env>(
         };
         for user in users.into_iter().flatten() {
             let namespace = user.metadata.namespace.clone().unwrap_or_default();
+            if link.is_former_user(&resource.uid, user.metadata.name()) {
+                // Its credentials are deleted in Kafka only once it owns them again.
+                if user.data["status"]["username"].is_string() {
+                    delete(&objects(context, &namespace, &kafka_users()), &user.metadata).await?;
+                }
+                continue;
+            }
             let is_named = |side: &Side| user.metadata.name == Some(link.user_name(&resource.uid, *side));
             let Some(side) = Side::BOTH.into_iter().find(is_named) else { continue };
             if kept.contains(&side) && link.cluster_of(side).is_some_and(|(wanted, _)| wanted == namespace) {

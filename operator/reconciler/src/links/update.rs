@@ -14,7 +14,7 @@ use plan::managed::Verdict;
 
 use super::{Report, Resource, objects, reports, sides};
 use crate::context::Context;
-use crate::managed::{Requeue, add_finalizer, check_cluster, publish_event};
+use crate::managed::{Requeue, add_finalizer, check_cluster, publish_event, record_namespace};
 
 /// How long a target may take to list the link's topics. One that is down must not delay revocations.
 const READ_TIME_MAX: Duration = Duration::from_secs(3);
@@ -27,7 +27,8 @@ pub(super) async fn reconcile<E: Env>(
     if resource.object.is_deleting {
         return delete(context, resource).await.publish(context).await;
     }
-    let resource = match add_finalizer(context, resource).await {
+    let claimed = async { record_namespace(context, add_finalizer(context, resource).await?).await };
+    let resource = match claimed.await {
         Ok(resource) => resource,
         Err(report) => return (report.resource, Requeue::Blocked),
     };
@@ -81,8 +82,8 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Out
         Ok(live) if is_finished => finish(context, resource, live).await.map(|()| None),
         Ok(live) => run(context, resource, live, stored.as_ref()).await,
     };
-    // The users of a side that the spec had before are found only by a list.
-    if link.status.observed_generation != link.generation
+    // The users of a side that the spec had before, and those from a backup, are found only by a list.
+    if (link.status.observed_generation != link.generation || !(link.is_ready() || is_finished))
         && let Err(error) = objects::delete_users(context, resource, &Side::BOTH).await
     {
         tracing::warn!(%resource, %error, "failed to delete the former users of a link; retrying");
@@ -163,6 +164,11 @@ async fn run<E: Env>(
     stored: Option<&Stored>,
 ) -> kube::Result<Option<Verdict>> {
     let (link, uid) = (&resource.object, resource.uid.as_str());
+    if let Some(verdict) = resource.home_namespace.as_deref().and_then(|home| link.copied_from(home)) {
+        objects::stop_workers(context, resource, live).await?;
+        live.deployment = None;
+        return Ok(Some(verdict));
+    }
     let (source, target) = futures::join!(
         sides::prepare(context, resource, Side::Source, stored),
         sides::prepare(context, resource, Side::Target, stored)

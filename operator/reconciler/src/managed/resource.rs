@@ -19,6 +19,8 @@ pub(crate) struct Resource<K: Kind> {
     pub(super) version: u64,
     /// All finalizers, including those of other controllers.
     pub(super) finalizers: Vec<String>,
+    /// The annotation [`plan::links::HOME_NAMESPACE`].
+    pub(crate) home_namespace: Option<String>,
     pub(crate) object: Object<K>,
 }
 
@@ -35,6 +37,10 @@ impl<K: Kind> Resource<K> {
         let finalizers = metadata.finalizers.unwrap_or_default();
         Some(Resource {
             uid: metadata.uid?,
+            home_namespace: metadata
+                .annotations
+                .as_ref()
+                .and_then(|all| all.get(plan::links::HOME_NAMESPACE).cloned()),
             version: metadata.resource_version?.parse().ok()?,
             object: Managed {
                 namespace: namespace.clone(),

@@ -23,6 +23,19 @@ pub(crate) async fn add_finalizer<E: Env, K: Kind>(
     set_finalizer(context, resource, true).await
 }
 
+/// Records the resource's namespace on it unless it has that record, so that a copy in another namespace is recognized.
+pub(crate) async fn record_namespace<E: Env, K: Kind>(
+    context: &Context<E>,
+    resource: Arc<Resource<K>>,
+) -> Written<K> {
+    if resource.home_namespace.is_some() {
+        return Ok(resource);
+    }
+    let body = json!({"metadata": {"annotations": {(plan::links::HOME_NAMESPACE): resource.key.namespace}}});
+    let outcome = patch(context, &resource, false, body).await;
+    written(resource, outcome)
+}
+
 /// Adds or removes the finalizer.
 pub(super) async fn set_finalizer<E: Env, K: Kind>(
     context: &Context<E>,

@@ -47,7 +47,12 @@ pub(super) async fn write<E: Env>(
         Some(live) if live == wanted => return Ok(live.version.clone()),
         Some(live) => {
             let params = PatchParams { field_manager, ..PatchParams::default() };
-            api.patch(&resource.key.name, &params, &Patch::Merge(wanted.to_patch(live))).await?
+            let mut patch = wanted.to_patch(live);
+            if live.owners.is_empty() {
+                let owners = wanted.to_object(&resource.object, &resource.uid).metadata.owner_references;
+                patch["metadata"]["ownerReferences"] = serde_json::json!(owners);
+            }
+            api.patch(&resource.key.name, &params, &Patch::Merge(patch)).await?
         }
         None => {
             let object = wanted.to_object(&resource.object, &resource.uid);

@@ -49,6 +49,7 @@ inter.broker.listener.name=REPLICATION
 controller.listener.names=CONTROLLER
 controller.quorum.bootstrap.servers=demo-nodes-0.demo-pods.ns.svc:9090
 log.dirs=/var/lib/ottla/data
+ottla.peer.domain=demo-pods.ns.svc
 ottla.http.listener=:9404
 ottla.replication.by.inter.broker.listener.only=true
 ottla.internal.listeners=REPLICATION,CONTROLLER

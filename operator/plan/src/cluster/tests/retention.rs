@@ -196,6 +196,7 @@ fn a_pvc_that_a_user_created_is_left_alone_until_a_broker_serves_from_it() {
     world.put(Kind::PersistentVolumeClaim, CLAIM, claim);
     let claim = world.get(Kind::PersistentVolumeClaim, CLAIM);
     world.reconcile();
+    super::restores::report(&mut world, &[&[render::VolumeContents::Empty]], None);
     assert_eq!(world.get(Kind::PersistentVolumeClaim, CLAIM), claim);
 
     world.start_pod("demo");

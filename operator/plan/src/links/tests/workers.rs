@@ -161,3 +161,26 @@ fn only_the_present_pods_of_the_deployment_are_polled_and_reported() {
         "worker pod worker is not running (ImagePullBackOff): mirror: no such tag"
     );
 }
+
+#[test]
+fn a_restored_link_takes_over_its_objects_and_recognizes_its_former_users() {
+    let mut live = running();
+    for object in [&mut live.secret, &mut live.network_policy, &mut live.deployment].into_iter().flatten() {
+        object.meta_mut().owner_references = None;
+    }
+    let taken = objects("", "first", &live, &RUNTIME).unwrap();
+    assert!(crate::ObjectExt::is_owned_by(taken.deployment.as_ref().unwrap(), UID));
+
+    let (link, former) = (link(EXTERNAL), "00000000-0000-0000-0000-00000000000f");
+    let name = link.user_name(former, Side::Target);
+    assert!(link.is_former_user(UID, &name) && !link.is_former_user(former, &name));
+    assert!(!link.is_former_user(UID, &format!("{name}-of-another-namespace")));
+}
+
+#[test]
+fn a_link_from_another_namespace_waits_if_it_shares_a_side_with_the_original() {
+    let shared = link(EXTERNAL);
+    assert_eq!(shared.copied_from(&shared.namespace), None);
+    assert_eq!(shared.copied_from("elsewhere").unwrap().reason.as_str(), "CopiedLink");
+    assert_eq!(link("source: {cluster: main}").copied_from("elsewhere"), None);
+}

@@ -43,7 +43,7 @@ fn a_secret_that_the_resource_does_not_own_is_never_written() {
             assert_eq!(World::new(user("kafka", name, spec)).reconcile().0, "SecretExists", "{name}");
         }
         let mut world = World::ready(spec);
-        world.edit_secret(|secret| secret.owners.clear());
+        world.edit_secret(|secret| secret.owners = vec!["another controller".to_owned()]);
         let plan = world.plan().unwrap();
         assert_eq!(
             (plan.verdict.reason.as_str(), plan.secret, plan.changes),

@@ -42,7 +42,14 @@ fn resource(name: &str, version: u64, generation: i64) -> Resource {
         spec,
         status: KafkaTopicStatus::default(),
     };
-    Resource { key: key(name), uid: format!("uid-{name}"), version, finalizers: Vec::new(), object }
+    Resource {
+        key: key(name),
+        uid: format!("uid-{name}"),
+        version,
+        finalizers: Vec::new(),
+        home_namespace: None,
+        object,
+    }
 }
 
 /// The resource after a successful batch: owned and ready.

@@ -1,0 +1,61 @@
+//! Users that are restored without their status.
+
+use security::quota::QuotaKind;
+
+use super::*;
+use crate::pki::Usage;
+
+/// A ready user and its Secret, as a backup tool restores them.
+fn restored(namespace: &str, authentication: &str) -> World {
+    let rule = acls("{resource: {type: topic, name: shop.a}, operations: [Read]}");
+    let mut world = World::new(user(namespace, "shop.app", &format!("{authentication}, {rule}")));
+    assert_eq!(world.reconcile().0, "Ready");
+    world.user.status = KafkaUserStatus::default();
+    world.edit_secret(|secret| secret.owners.clear());
+    world
+}
+
+#[test]
+fn a_restored_user_keeps_its_password_or_certificate() {
+    for (namespace, authentication) in [("kafka", SCRAM), ("kafka", TLS), ("shop", SCRAM), ("shop", TLS)] {
+        for steps in 1..=5 {
+            let mut world = restored(namespace, authentication);
+            let before = (world.secret().data.clone(), world.account.clone(), world.password.clone());
+            assert_eq!(world.plan().unwrap().secret.unwrap().owners, [UID]);
+            world.reconcile_steps(steps);
+            assert_eq!(world.reconcile().0, "Ready", "{namespace} {authentication}");
+            assert!((world.secret().data.clone(), world.account.clone(), world.password.clone()) == before);
+            assert_eq!(world.user.status.certificates.len(), usize::from(authentication == TLS));
+            world.assert_settled();
+        }
+    }
+}
+
+#[test]
+fn a_user_that_is_restored_without_its_secret_reports_its_new_password() {
+    let mut world = restored("kafka", SCRAM);
+    world.secrets.clear();
+    assert_eq!(world.reconcile(), ("Ready", Some("PasswordChanged")));
+    assert_eq!(world.password, Some(world.text("password")));
+}
+
+#[test]
+fn a_forged_restore_takes_nothing_over() {
+    let mut world = restored("shop", SCRAM);
+    world.account.quotas.insert(QuotaKind::Fetch, 5.0);
+    assert_eq!(world.reconcile().0, "UserExists");
+
+    let mut world = restored("shop", SCRAM);
+    world.account.credentials.values_mut().for_each(|iterations| *iterations = 4096);
+    assert_eq!(world.reconcile().0, "UserExists");
+
+    // The name of the CA is right, but not its key.
+    let mut world = restored("shop", TLS);
+    let ca = CertifiedKey::new_ca("clients", world.now, 10).unwrap();
+    let forged = ca.issue("shop.app", Usage::Client, world.now, 10).unwrap();
+    world.edit_secret(|secret| {
+        secret.set("user.crt", forged.certificate.as_str());
+        secret.set("user.key", forged.key.as_str());
+    });
+    assert_eq!(world.reconcile().0, "UserExists");
+}
