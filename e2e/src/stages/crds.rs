@@ -233,7 +233,6 @@ impl Api<'_> {
             (&cluster, "/spec/changes/mode", "Automatic".into()),
             (&cluster, "/spec/deletionPolicy", "Retain".into()),
             (&cluster, "/status/observedGeneration", (-1).into()),
-            (&topic, "/spec/partitions", 1.into()),
             (&topic, "/status/observedGeneration", (-1).into()),
         ] {
             ensure!(object.pointer(field) == Some(&expected), "{field} is not {expected}: {object}");
@@ -305,6 +304,7 @@ impl Api<'_> {
 fn manifests(dir: &Path) -> Result<Vec<PathBuf>> {
     let files = std::fs::read_dir(dir).with_context(|| dir.display().to_string())?;
     let mut files: Vec<PathBuf> = files.map(|file| Ok(file?.path())).collect::<Result<_>>()?;
+    files.retain(|file| file.is_file());
     files.sort();
     Ok(files)
 }

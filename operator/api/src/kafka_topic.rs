@@ -31,8 +31,9 @@ pub struct KafkaTopicSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 249))]
     pub topic_name: Option<String>,
-    /// Number of partitions. It can be increased, but not decreased.
-    #[serde(default = "one_partition")]
+    /// Number of partitions. It can be increased, but not decreased. Without it, a new topic gets the cluster's
+    /// `num.partitions`, and an existing topic keeps its partitions.
+    #[serde(default = "default_partitions", skip_serializing_if = "is_default_partitions")]
     #[schemars(range(min = 1, max = 100_000))]
     pub partitions: i32,
     /// Replication factor. Defaults to the cluster's `default.replication.factor`, which is 3 in a cluster of
@@ -101,8 +102,17 @@ fn is_delete(policy: &DeletionPolicy) -> bool {
     *policy == delete()
 }
 
-const fn one_partition() -> i32 {
-    1
+impl KafkaTopicSpec {
+    /// The value of `partitions` in a spec that does not set it. As in Kafka's protocol, it leaves the number to the brokers.
+    pub const DEFAULT_PARTITIONS: i32 = -1;
+}
+
+const fn default_partitions() -> i32 {
+    KafkaTopicSpec::DEFAULT_PARTITIONS
+}
+
+fn is_default_partitions(partitions: &i32) -> bool {
+    *partitions == default_partitions()
 }
 
 pub(crate) const TOPIC: &[Rule<KafkaTopic>] = &[Rule {

@@ -4,6 +4,7 @@
 //! Invariant: only this crate can construct a proof. Each is valid for one action; the next action needs a new check.
 
 mod decommission;
+mod defaults;
 mod lag;
 mod leaders;
 mod log_dirs;
@@ -13,6 +14,7 @@ mod view;
 mod voters;
 
 pub use decommission::{MayRemove, NodeState, Unregistered, may_remove, node_state, unregister};
+pub use defaults::default_partition_count;
 pub use lag::lagging_partition;
 pub use leaders::elect_preferred_leaders;
 pub use log_dirs::{RELOCATION_RATE, assign_log_dirs, throttle_relocations};

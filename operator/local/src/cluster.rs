@@ -20,7 +20,7 @@ use crate::binaries::Binaries;
 use crate::child::{self, ChildProcess};
 use crate::data_dir::{DataDir, NodeDir};
 use crate::ports::{HOST, Ports};
-use crate::resources::{Resources, Topic};
+use crate::resources::Resources;
 use crate::security::{self, Security};
 use crate::up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, millis};
 use crate::{UpError, topics, users};
@@ -231,17 +231,14 @@ impl LocalCluster {
             sasl_mechanism: listener.sasl_mechanism(),
             ca_file: self.security.ca_file(&listener.name),
         };
-        let topic = |(name, topic): (&String, &Topic)| ReadyTopic {
-            name: name.clone(),
-            partitions: topic.desired.partition_count,
-        };
+        let counts = topics::partition_counts(&client, &self.resources.topics).await?;
         Ok(Ready {
             cluster: self.spec.cluster_name.clone(),
             cluster_id: data_dir.state.cluster_id.clone(),
             bootstrap,
             listeners: self.resources.cluster.spec.listeners.iter().map(listener).collect(),
             nodes,
-            topics: self.resources.topics.iter().map(topic).collect(),
+            topics: counts.into_iter().map(|(name, partitions)| ReadyTopic { name, partitions }).collect(),
             users,
             admin_properties,
             data_dir: data_dir.path().to_owned(),

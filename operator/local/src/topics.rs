@@ -53,6 +53,19 @@ pub(crate) async fn reconcile(
     Ok(desired.keys().cloned().chain(orphaned).collect())
 }
 
+/// The number of partitions of each of these topics.
+pub(crate) async fn partition_counts(
+    client: &Client<Machine>,
+    desired: &BTreeMap<String, Topic>,
+) -> Result<BTreeMap<String, i32>, UpError> {
+    let metadata = client.all_topics().await?;
+    let count = |(name, topic): (&String, &Topic)| {
+        let found = metadata.topics.get(name).and_then(|found| i32::try_from(found.partitions.len()).ok());
+        (name.clone(), topic.desired.requested_partitions().or(found).unwrap_or_default())
+    };
+    Ok(desired.iter().map(count).collect())
+}
+
 /// The desired topics that exist.
 async fn observe(
     client: &Client<Machine>,
@@ -129,12 +142,14 @@ impl TopicsPlan {
         let desired = &topic.desired;
         self.creations.push(CreateTopic {
             name: name.to_owned(),
-            partition_count: Some(desired.partition_count),
+            partition_count: desired.requested_partitions(),
             replication_factor: desired.replication_factor,
             assignments: Vec::new(),
             configs: desired.configs.clone(),
         });
-        self.notes.push(format!("topic {name}: created, {}", topics::partitions(desired.partition_count)));
+        let count = desired.requested_partitions().map(topics::partitions);
+        let count = count.as_deref().unwrap_or("with the cluster's num.partitions");
+        self.notes.push(format!("topic {name}: created, {count}"));
     }
 
     fn change(&mut self, name: &str, changes: Vec<Change>) {
@@ -170,8 +185,13 @@ async fn apply(
 ) -> Result<(), UpError> {
     let mut failed: Vec<(String, ClientError)> = Vec::new();
     let partitions = |count: i32| usize::try_from(count).unwrap_or_default();
-    let records =
-        |topic: &CreateTopic| 1 + partitions(topic.partition_count.unwrap_or(1)) + topic.configs.len();
+    let default_count = match plan.creations.iter().any(|topic| topic.partition_count.is_none()) {
+        true => gate::default_partition_count(client).await,
+        false => 1,
+    };
+    let records = |topic: &CreateTopic| {
+        1 + partitions(topic.partition_count.unwrap_or(default_count)) + topic.configs.len()
+    };
     for creations in batches(&plan.creations, records) {
         let outcomes = client.create_topics(creations, false).await;
         failed.extend(outcomes.into_iter().filter_map(|(name, outcome)| Some((name, outcome.err()?))));

@@ -15,7 +15,7 @@ pub use resource::{FINALIZER, KafkaTopic, LiveTopic, TopicAction, drifted, ready
 /// The desired or actual state of a topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Topic {
-    /// The number of partitions.
+    /// The number of partitions. A desired state may leave it open; see [`Topic::requested_partitions`].
     pub partition_count: i32,
     /// The replication factor. In an actual state, `None` means that the partitions differ. In a desired state it accepts
     /// any number, and a new topic gets the brokers' default.
@@ -35,6 +35,11 @@ impl From<&KafkaTopicSpec> for Topic {
 }
 
 impl Topic {
+    /// The desired number of partitions. `None` accepts any number, and a new topic gets the brokers' default.
+    pub fn requested_partitions(&self) -> Option<i32> {
+        Some(self.partition_count).filter(|count| *count != KafkaTopicSpec::DEFAULT_PARTITIONS)
+    }
+
     /// This topic, with the values of `live` for each key that `follows` selects: a config key, `partitions` or
     /// `replicas`.
     fn with_live_values(&self, live: &Topic, follows: impl Fn(&str) -> bool) -> Topic {
@@ -121,14 +126,14 @@ pub fn partitions(count: i32) -> String {
 /// # Errors
 /// If a change is impossible. The topic must then be left unchanged.
 pub fn changes(wanted: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> {
-    let (has, wants) = (live.partition_count, wanted.partition_count);
+    let (has, wants) = (live.partition_count, wanted.requested_partitions().unwrap_or(live.partition_count));
     if wants < has {
         let message = format!("the topic has {has} partitions, which can grow but not shrink to {wants}");
         return Err(Violation { path: "spec.partitions".to_owned(), message });
     }
     let mut changes = Vec::new();
-    if wanted.partition_count > live.partition_count {
-        changes.push(Change::Grow { from: live.partition_count, to: wanted.partition_count });
+    if wants > has {
+        changes.push(Change::Grow { from: has, to: wants });
     }
     if let Some(to) =
         wanted.replication_factor.filter(|_| wanted.replication_factor != live.replication_factor)

@@ -97,3 +97,11 @@ fn requests_stay_within_the_controllers_limit() {
     assert_eq!(sizes(&[10; 2500]), [1000, 1000, 500]);
     assert_eq!(sizes(&[20_000, 1, 1, 20_000]), [1, 2, 1]);
 }
+
+#[test]
+fn a_topic_without_partitions_gets_the_default_or_keeps_its_own() {
+    let desired = Resources::parse("f.yaml", &file().replace("partitions: 3, ", "")).unwrap().topics;
+    let planned = |existing| plan(&desired, &existing, &["orders".to_owned()].into(), 1).unwrap();
+    assert_eq!(planned(BTreeMap::new()).creations[0].partition_count, None);
+    assert_eq!(planned(existing(6, 1, &[("retention.ms", "5")])), TopicsPlan::default());
+}

@@ -3,6 +3,9 @@
 //! A resource owns its topic while it has the [`FINALIZER`]. The finalizer is added before the topic is created, and only
 //! if Kafka has no topic of that name or the spec adopts it. It is removed once the topic is deleted. So the operator can
 //! be killed between any two steps: a resource with the finalizer continues, and one without it has changed nothing yet.
+//!
+//! `kubectl replace` drops the finalizer but not the status. A resource whose status has the id of the topic in Kafka
+//! therefore gets the finalizer back.
 
 use api::{Condition, DeletionPolicy, DriftMode, KafkaTopicSpec, KafkaTopicStatus};
 
@@ -168,8 +171,8 @@ impl KafkaTopic {
     }
 
     /// Of several resources for one topic name, the smallest comes first.
-    fn precedence(&self) -> (bool, i64, &str, &str) {
-        (!self.has_finalizer, self.created_at, &self.namespace, &self.name)
+    fn precedence(&self) -> (bool, bool, i64, &str, &str) {
+        (!self.has_finalizer, self.status.topic_id.is_none(), self.created_at, &self.namespace, &self.name)
     }
 
     fn taken_by(&self, rival: &KafkaTopic) -> Verdict {
@@ -189,11 +192,19 @@ impl KafkaTopic {
         Verdict::stalled(Reason::NameCollides, message)
     }
 
+    /// The desired state. If the spec has no partition count, a lost topic gets the one that it had.
+    pub fn wanted(&self, live: Option<&LiveTopic>) -> Topic {
+        let wanted = Topic::from(&self.spec);
+        let former = self.status.partitions.filter(|_| live.is_none());
+        let partition_count = wanted.requested_partitions().or(former).unwrap_or(wanted.partition_count);
+        Topic { partition_count, ..wanted }
+    }
+
     /// The second step. `live` is the topic in Kafka, if it exists.
     pub fn next(&self, live: Option<&LiveTopic>) -> TopicAction {
         let name = self.topic_name();
         let Some(live) = live else {
-            let existed = self.has_finalizer && self.status.topic_id.is_some();
+            let existed = self.status.topic_id.is_some();
             return TopicAction::Create(existed.then(|| ResourceEvent {
                 is_warning: true,
                 reason: Reason::TopicLost,
@@ -202,7 +213,8 @@ impl KafkaTopic {
                 ),
             }));
         };
-        if !self.has_finalizer && !self.spec.adopt {
+        let is_owner = self.has_finalizer || self.status.topic_id.as_ref() == Some(&live.id);
+        if !is_owner && !self.spec.adopt {
             let message = format!(
                 "Kafka has a topic '{name}' that this resource did not create: set spec.adopt to true to adopt it \
                  with this spec, or use another spec.topicName"
@@ -223,7 +235,7 @@ impl KafkaTopic {
             Ok(changes) => changes,
             Err(refused) => return TopicAction::Refuse(Verdict::refused(Reason::NotPossible, &refused)),
         };
-        if !self.has_finalizer {
+        if !is_owner {
             let note = format!("topic '{name}' already existed in Kafka and is now managed by this resource");
             TopicAction::Change(
                 changes,
@@ -237,6 +249,8 @@ impl KafkaTopic {
                 changes,
                 Some(ResourceEvent { is_warning: true, reason: Reason::TopicReplaced, note }),
             )
+        } else if changes.is_empty() && !self.has_finalizer {
+            TopicAction::Change(changes, None)
         } else if changes.is_empty() {
             TopicAction::Keep(self.drift(&wanted, &live.topic))
         } else {

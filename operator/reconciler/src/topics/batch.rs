@@ -69,8 +69,8 @@ pub(super) async fn reconcile<E: Env>(
     let mut tasks = Vec::new();
     let all = resources.clone();
     for resource in resources {
-        let wanted = Topic::from(&resource.object.spec);
         let found = found.remove(resource.object.topic_name());
+        let wanted = resource.object.wanted(found.as_ref().map(|found| &found.live));
         let next = resource.object.next(found.as_ref().map(|found| &found.live));
         match (next, found) {
             (TopicAction::Keep(drift), Some(found)) => {

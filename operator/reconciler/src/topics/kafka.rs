@@ -140,11 +140,15 @@ pub(super) async fn create<E: Env>(
     validate_only: bool,
 ) -> BTreeMap<String, Failure> {
     let mut failures = BTreeMap::new();
+    let default_count = match wanted.iter().any(|(_, topic)| topic.requested_partitions().is_none()) {
+        true => gate::default_partition_count(client).await,
+        false => 1,
+    };
     let mut rest = wanted;
     while !rest.is_empty() {
         let mut partitions = 0;
         let fits = rest.iter().take_while(|(_, topic)| {
-            partitions += i64::from(topic.partition_count);
+            partitions += i64::from(topic.requested_partitions().unwrap_or(default_count));
             partitions <= CREATED_PARTITIONS_MAX
         });
         // A topic that is too large for any request is sent alone, and Kafka rejects it.
@@ -152,7 +156,7 @@ pub(super) async fn create<E: Env>(
         rest = later;
         let creation = |(name, topic): &Wanted<'_>| CreateTopic {
             name: (*name).to_owned(),
-            partition_count: Some(topic.partition_count),
+            partition_count: topic.requested_partitions(),
             replication_factor: topic.replication_factor,
             assignments: Vec::new(),
             configs: topic.configs.clone(),

@@ -256,3 +256,33 @@ fn the_prefixes_of_a_grant_limit_the_topics_of_its_namespace() {
         );
     }
 }
+
+fn without_partitions(mut topic: KafkaTopic) -> KafkaTopic {
+    topic.spec = serde_json::from_str(r#"{"cluster": "demo", "config": {"retention.ms": 5}}"#).unwrap();
+    topic
+}
+
+#[test]
+fn a_spec_without_partitions_changes_no_existing_topic() {
+    let mut new = without_partitions(resource("a", 0));
+    assert_eq!(new.wanted(None).requested_partitions(), None);
+    assert!(serde_json::to_value(&new.spec).unwrap().get("partitions").is_none());
+    new.spec.adopt = true;
+    assert_eq!(next(&new, Some(&live("x", 6, "5"))), ("own", Some("Adopted")));
+    let owner = without_partitions(settled("a"));
+    for count in [1, 3, 12] {
+        assert_eq!(next(&owner, Some(&live("a", count, "5"))), ("keep", None));
+    }
+    assert_eq!(owner.wanted(None).requested_partitions(), Some(3), "a lost topic is recreated as it was");
+}
+
+#[test]
+fn a_replaced_resource_keeps_the_topic_of_its_status() {
+    let replaced = KafkaTopic { has_finalizer: false, created_at: 5, ..settled("a") };
+    assert_eq!(next(&replaced, Some(&live("a", 3, "5"))), ("own", None));
+    assert_eq!(next(&replaced, Some(&live("a", 3, "6"))), ("change", Some("Drift")));
+    assert_eq!(next(&replaced, Some(&live("other", 3, "5"))), ("refuse", Some("TopicExists")));
+    let older = with_topic_name("a", resource("b", 1));
+    assert_eq!(approach(&replaced, ClusterAvailability::Reachable, &[&older]), "reconcile");
+    assert_eq!(approach(&older, ClusterAvailability::Reachable, &[&replaced]), "TopicTaken");
+}

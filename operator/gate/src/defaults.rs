@@ -1,0 +1,19 @@
+//! The brokers' defaults for new topics.
+
+use client::{Client, CreateTopic};
+use env::Env;
+
+/// How many partitions a new topic gets if its request has no number; 1 if the brokers do not say. The controller limits
+/// the partitions of one request, so callers size their requests by this.
+pub async fn default_partition_count<E: Env>(client: &Client<E>) -> i32 {
+    let probe = CreateTopic {
+        name: "ottla-default-partitions-probe".to_owned(),
+        partition_count: None,
+        replication_factor: Some(1),
+        assignments: Vec::new(),
+        configs: Default::default(),
+    };
+    // Only validated, never created.
+    let outcomes = client.create_topics(&[probe], true).await;
+    outcomes.into_iter().find_map(|(_, outcome)| outcome.ok()).map_or(1, |topic| topic.partition_count.max(1))
+}
