@@ -70,5 +70,8 @@ nodes:
 # In the operator's own namespace: the lease by which one of several operators leads.
 own:
 - apiGroups: [coordination.k8s.io]
-  resources: [leases]                             # delete: given up, and nothing left by an operator that goes
+  resources: [leases]                             # delete: OpenShift requires it to change an object's owner
   verbs: [get, create, update, delete]
+- apiGroups: [apps]
+  resources: [deployments]                        # its own, as the owner of the lease
+  verbs: [get]

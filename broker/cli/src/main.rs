@@ -110,6 +110,12 @@ struct Completion {
 }
 
 fn main() -> ExitCode {
+    // Otherwise a panic would end only its task.
+    let report = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |info| {
+        report(info);
+        std::process::abort();
+    }));
     let cli = match Cli::try_parse() {
         Ok(cli) => cli,
         Err(error) => return usage(&error),

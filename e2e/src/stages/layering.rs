@@ -18,7 +18,7 @@ const FRAME_USERS: [&str; 3] = ["wire", "client", "node"];
 const MACHINE_USERS: [&str; 9] =
     ["process", "credentials", "server", "cli", "local", "reconciler", "agent", "mirror", "e2e"];
 /// The calls that remove something from a cluster, and the only files of the operator that make them, once each. There they
-/// need a proof from `gate`, except for the operator's own Lease and Services.
+/// need a proof from `gate`, except for the operator's own Services.
 const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [
     (".evict(", &["reconciler/src/cluster/roll.rs"]),
     (
@@ -26,7 +26,6 @@ const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [
         &[
             "reconciler/src/cluster/roll.rs",
             "reconciler/src/cluster/scale.rs",
-            "reconciler/src/lease.rs",
             "reconciler/src/links/objects.rs",
         ],
     ),

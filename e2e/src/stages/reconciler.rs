@@ -511,13 +511,11 @@ fn leader_election(lab: &mut Lab) -> Result<()> {
         Ok(http::get(second.http_address(), "/readyz").is_ok().then_some(()))
     })?;
     ensure!(leads(&second)? == 0.0, "both lead");
-    let lease = lab.object("lease", "ottla-operator")?["metadata"]["uid"].clone();
     lab.fixture.stop_operator()?;
     let started = Instant::now();
     process::wait_for("the second operator to lead", LIMIT, || Ok((leads(&second)? == 1.0).then_some(())))?;
     timing::record("operator: leader handover after SIGTERM", started.elapsed(), HANDOVER_TARGET);
-    // A released lease is deleted and created again; an expired one is updated in place.
-    let is_released = lab.object("lease", "ottla-operator")?["metadata"]["uid"] != lease;
+    let is_released = !std::fs::read_to_string(lab.fixture.log())?.contains("lease has expired");
     ensure!(is_released, "the first operator did not release its lease; the second waited for it to expire");
 
     // The leader is killed without releasing its lease, so the other operator waits until it expires.

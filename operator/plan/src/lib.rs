@@ -7,6 +7,7 @@ pub mod balance;
 pub mod ca;
 pub mod cluster;
 mod conditions;
+pub mod interruption;
 pub mod links;
 pub mod managed;
 mod object;

@@ -58,6 +58,9 @@ reasons! {
     // KafkaCluster: restores
     InspectingVolumes, WaitingForAdoption,
 
+    // Reconciliations that did not finish
+    InternalError, ReconcileTimeout,
+
     // KafkaTopic
     NameCollides, NoLeader, ReplicasChange, TopicLost, TopicReplaced, TopicTaken,
 

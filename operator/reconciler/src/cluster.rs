@@ -8,6 +8,7 @@ mod act;
 mod brokers;
 mod certificates;
 mod features;
+mod interrupted;
 mod listeners;
 mod observe;
 
@@ -45,6 +46,8 @@ use roll::Announcements;
 
 /// How long a reconciliation is delayed after a watch event, because events arrive in bursts.
 const DEBOUNCE: Duration = Duration::from_millis(20);
+/// How long the report of an interrupted reconciliation may take.
+const REPORT_LIMIT: Duration = Duration::from_secs(10);
 /// The most clusters that are reconciled concurrently.
 const CONCURRENCY_MAX: usize = 8;
 
@@ -149,13 +152,30 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
 async fn reconcile_and_record<E: Env>(worker: &Worker<E>, key: Key) -> (Key, Next) {
     let env = &worker.context.env;
     let started = env.now();
-    let outcome = reconcile(worker, &key).await;
+    let work = Box::pin(reconcile(worker, &key));
+    let outcome = worker.context.supervisor.run(env, "KafkaCluster", &key, work).await;
     let took = env.now().saturating_since(started);
-    worker.context.metrics.reconciled("KafkaCluster", outcome.is_ok(), took);
+    worker.context.metrics.reconciled("KafkaCluster", matches!(outcome, Ok(Ok(_))), took);
     let next = match outcome {
-        Ok(next) => next,
-        Err(error) => {
+        Ok(Ok(next)) => next,
+        Ok(Err(error)) => {
             tracing::warn!(cluster = key.name, namespace = key.namespace, %error, "failed to reconcile a cluster; retrying");
+            Next::Soon
+        }
+        Err(interruption) => {
+            let plan::managed::Verdict { health, message, .. } = interruption.verdict();
+            tracing::error!(
+                cluster = key.name,
+                namespace = key.namespace,
+                "failed to reconcile a cluster: {message}"
+            );
+            let [_, reconciling, stalled] = STATES;
+            let health = if health == plan::Health::Stalled { stalled } else { reconciling };
+            let blocked = worker.states.lock().remove(&key).map(|state| state.blocked).unwrap_or_default();
+            worker.record_state(&key, Some(State { health, blocked }));
+            // If this fails too, the log has the cause.
+            let report = interrupted::report(&worker.context, &key, &interruption);
+            drop(env::timeout(env, REPORT_LIMIT, report).await);
             Next::Soon
         }
     };

@@ -18,6 +18,7 @@ use crate::catalog::ClusterCatalog;
 use crate::events::Events;
 use crate::metrics::Metrics;
 use crate::options::Options;
+use crate::supervisor::Supervisor;
 
 /// The page size of list requests, which bounds their memory.
 const PAGE_SIZE: u32 = 500;
@@ -42,6 +43,8 @@ pub struct Context<E: Env> {
     pub(crate) events: Events,
     /// The clusters, as published to the other controllers.
     pub(crate) clusters: ClusterCatalog<E>,
+    /// Runs each reconciliation with a deadline.
+    pub(crate) supervisor: Supervisor,
 }
 
 impl<E: Env> Context<E> {
@@ -57,7 +60,13 @@ impl<E: Env> Context<E> {
         let name = options.name.clone();
         let events = Events::new(kube.clone(), name);
         let (metrics, clusters) = (Metrics::default(), ClusterCatalog::new());
-        Arc::new(Self { env, with_tls, kube, kube_once, options, metrics, events, clusters })
+        let supervisor = Supervisor::new(Duration::from_secs(options.reconcile_timeout_seconds));
+        Arc::new(Self { env, with_tls, kube, kube_once, options, metrics, events, clusters, supervisor })
+    }
+
+    /// Installs a panic hook: a panic in a reconciliation fails only its resource, and any other aborts the process.
+    pub fn isolate_panics(&self) {
+        self.supervisor.isolate_panics();
     }
 
     /// The environment whose connections use `tls`.

@@ -37,8 +37,8 @@ fn respond<E: Env>(method: &Method, path: &str, context: &Context<E>) -> Respons
         "/metrics" => {
             metrics("application/openmetrics-text; version=1.0.0; charset=utf-8", context.metrics.text())
         }
-        // The operator has a single thread, so any response proves that it is not stuck.
-        "/healthz" => probe(None),
+        // The operator has a single thread, so a reconciliation that blocks it prevents any response.
+        "/healthz" => probe(context.supervisor.failure(context.env.now())),
         "/readyz" => {
             let is_started = context.metrics.is_started();
             probe((!is_started).then(|| "the API server has not responded yet".to_owned()))

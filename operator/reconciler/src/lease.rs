@@ -3,23 +3,30 @@
 //! The leader renews the Lease. A standby acquires it once it has been released, or has not been renewed for its whole
 //! duration by the standby's own clock, so clocks need not agree. A leader that cannot renew exits well before a standby
 //! may take over, so two replicas never write at once.
+//!
+//! The Lease belongs to the operator's Deployment and never to a pod: a force-deleted pod may still be running.
 
+mod name;
+
+use std::future::poll_fn;
+use std::pin::pin;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
 use env::Env;
+use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::coordination::v1 as coordination;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, ObjectMeta, OwnerReference};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, OwnerReference};
 use kube::Api;
-use kube::api::{DeleteParams, PostParams, Preconditions};
+use kube::api::PostParams;
 use model::Instant;
 use parking_lot::Mutex;
 
 use crate::apply::FIELD_MANAGER;
 use crate::context::Context;
+use crate::managed::visible;
 
-/// The lease's name.
-const NAME: &str = "ottla-operator";
 /// How long the lease stays valid without a renewal.
 const DURATION: Duration = Duration::from_secs(15);
 /// How often a leader renews.
@@ -46,13 +53,15 @@ pub(crate) struct Lease<E: Env> {
 struct ObservedLease {
     version: Option<String>,
     since: Instant,
+    holder: String,
+    duration: Duration,
 }
 
 impl<E: Env> Lease<E> {
     /// A lease that is not held yet.
     pub(crate) fn new(context: &Arc<Context<E>>) -> Self {
         let api = Api::namespaced(context.kube.clone(), &context.options.lease_namespace);
-        let random_name = || format!("{NAME}-{:016x}", context.env.random_u64());
+        let random_name = || format!("ottla-operator-{:016x}", context.env.random_u64());
         let holder = context.options.name.clone().unwrap_or_else(random_name);
         Self { context: Arc::clone(context), api, holder, held: Mutex::default() }
     }
@@ -62,13 +71,19 @@ impl<E: Env> Lease<E> {
         &self.holder
     }
 
-    /// Waits until this replica is the leader.
-    pub(crate) async fn acquire(&self) {
+    /// The name of the lease that this replica holds.
+    pub(crate) fn name(&self) -> String {
+        self.held.lock().as_ref().and_then(|lease| lease.metadata.name.clone()).unwrap_or_default()
+    }
+
+    /// Waits until this replica is the leader. Returns a time from before its write.
+    pub(crate) async fn acquire(&self) -> Instant {
         let mut seen = None;
         let mut logged_leader = None;
         loop {
+            let tried = self.context.env.now();
             match self.with_timeout(REQUEST_LIMIT, self.try_acquire(&mut seen)).await {
-                Ok(None) => return,
+                Ok(None) => return tried,
                 Ok(Some(other)) => {
                     self.context.metrics.set_started();
                     if logged_leader.as_ref() != Some(&other) {
@@ -85,32 +100,65 @@ impl<E: Env> Lease<E> {
         }
     }
 
+    /// The name of the lease to compete for, and that lease if it exists.
+    async fn find(&self) -> kube::Result<(String, Option<coordination::Lease>)> {
+        let options = &self.context.options;
+        let (None, Some(deployment)) = (&options.lease_name, &options.deployment) else {
+            let name = options.lease_name.as_deref().unwrap_or(name::SHARED);
+            return Ok((name.to_owned(), self.api.get_opt(name).await?));
+        };
+        let own = name::own(deployment);
+        if let Some(found) = self.api.get_opt(&own).await? {
+            return Ok((own, Some(found)));
+        }
+        Ok(match self.api.get_opt(name::SHARED).await? {
+            Some(shared) if name::is_foreign(&shared, deployment) => (own, None),
+            shared => (name::SHARED.to_owned(), shared),
+        })
+    }
+
     /// Acquires the lease if it is free; otherwise returns its holder.
     async fn try_acquire(&self, seen: &mut Option<ObservedLease>) -> kube::Result<Option<String>> {
-        let Some(found) = self.api.get_opt(NAME).await? else {
-            let new = coordination::Lease {
-                metadata: ObjectMeta { name: Some(NAME.to_owned()), ..ObjectMeta::default() },
-                spec: None,
-            };
-            return self.take(self.api.create(&params(), &self.claimed(new)).await);
-        };
-        let spec = found.spec.clone().unwrap_or_default();
-        let other = spec.holder_identity.filter(|holder| !holder.is_empty() && *holder != self.holder);
-        if let Some(other) = other {
-            let now = self.context.env.now();
-            let version = found.metadata.resource_version.clone();
-            let since = match seen {
-                Some(seen) if seen.version == version => seen.since,
-                _ => seen.insert(ObservedLease { version, since: now }).since,
-            };
-            let duration =
-                Duration::from_secs(spec.lease_duration_seconds.unwrap_or(0).max(0).unsigned_abs().into());
-            if now.saturating_since(since) < duration {
-                return Ok(Some(other));
+        let (name, found) = self.find().await?;
+        let now = self.context.env.now();
+        match (&found, found.as_ref().and_then(holder).filter(|holder| **holder != self.holder)) {
+            (Some(found), Some(other)) => {
+                let version = found.metadata.resource_version.clone();
+                if seen.as_ref().is_none_or(|seen| seen.version != version) {
+                    let seconds = found.spec.as_ref().and_then(|spec| spec.lease_duration_seconds);
+                    let duration = Duration::from_secs(seconds.unwrap_or(0).max(0).unsigned_abs().into());
+                    *seen = Some(ObservedLease { version, since: now, holder: other.clone(), duration });
+                }
             }
-            tracing::info!(former = other, "the leader election lease has expired; trying to acquire it");
+            (Some(_), None) => *seen = None,
+            // The holder of a deleted lease may still be acting, and may have renewed it since it was last read.
+            (None, _) => {
+                if let Some(seen) = seen.as_mut().filter(|seen| seen.version.is_some()) {
+                    (seen.version, seen.since) = (None, now);
+                }
+            }
         }
-        self.take(self.api.replace(NAME, &params(), &self.claimed(found)).await)
+        if let Some(seen) = seen {
+            if now.saturating_since(seen.since) < seen.duration {
+                return Ok(Some(seen.holder.clone()));
+            }
+            tracing::info!(
+                former = seen.holder,
+                "the leader election lease has expired; trying to acquire it"
+            );
+        }
+        let exists = found.is_some();
+        let mut lease = self.claimed(found.unwrap_or_default());
+        let metadata = &mut lease.metadata;
+        metadata.name = Some(name.clone());
+        metadata.owner_references = self.deployment().await?.map(|owner| vec![owner]);
+        let annotations = metadata.annotations.get_or_insert_default();
+        annotations
+            .extend(self.context.options.deployment.clone().map(|own| (name::DEPLOYMENT.to_owned(), own)));
+        self.take(match exists {
+            true => self.api.replace(&name, &params(), &lease).await,
+            false => self.api.create(&params(), &lease).await,
+        })
     }
 
     fn take(&self, written: kube::Result<coordination::Lease>) -> kube::Result<Option<String>> {
@@ -124,69 +172,78 @@ impl<E: Env> Lease<E> {
         }
     }
 
-    /// Renews the lease until that fails, and returns the reason.
-    pub(crate) async fn renew_until_lost(&self) -> anyhow::Error {
+    /// Renews the lease, which was last written after `renewed`, until that fails. Returns the reason.
+    pub(crate) async fn renew_until_lost(&self, mut renewed: Instant) -> anyhow::Error {
         let env = &self.context.env;
-        let mut renewed = env.now();
         loop {
-            env.sleep(RENEW_INTERVAL).await;
-            loop {
-                let tried = env.now();
-                let held = self.held.lock().clone().unwrap_or_default();
-                let limit = RENEW_LIMIT.saturating_sub(tried.saturating_since(renewed));
-                let renewal = async {
-                    self.with_timeout(REQUEST_LIMIT, async {
-                        self.api.replace(NAME, &params(), &self.claimed(held)).await
-                    })
-                    .await
-                };
-                let outcome = tokio::select! {
-                    biased;
-                    outcome = renewal => outcome,
-                    () = env.sleep(limit) => return anyhow::anyhow!("failed to renew the leader election lease within {RENEW_LIMIT:?}"),
-                };
-                match outcome {
-                    Ok(lease) => {
-                        *self.held.lock() = Some(lease);
-                        renewed = tried;
-                        break;
-                    }
-                    Err(error) if is_conflict(&error) => {
-                        // Our own write may have succeeded although its response was lost.
-                        match self.with_timeout(REQUEST_LIMIT, self.api.get_opt(NAME)).await {
-                            Ok(Some(found)) if holder(&found) == Some(&self.holder) => {
-                                *self.held.lock() = Some(found);
-                            }
-                            Ok(found) => {
-                                *self.held.lock() = None;
-                                let holder = found.as_ref().and_then(holder).map_or("none", String::as_str);
-                                return anyhow::anyhow!(
-                                    "lost the leader election lease (current holder: {holder})"
-                                );
-                            }
-                            Err(error) => {
-                                tracing::warn!(%error, "failed to read the leader election lease; retrying");
-                                env.sleep(RETRY_INTERVAL).await;
-                            }
-                        }
-                    }
-                    Err(error) => {
-                        tracing::warn!(%error, "failed to renew the leader election lease; retrying");
-                        env.sleep(RETRY_INTERVAL).await;
-                    }
-                }
+            let deadline = renewed + RENEW_LIMIT;
+            let mut timer = pin!(env.sleep_until(deadline));
+            // After the process was suspended, the clock is ahead of the timers.
+            let expired = poll_fn(|context| match env.now() >= deadline {
+                true => Poll::Ready(()),
+                false => timer.as_mut().poll(context),
+            });
+            let outcome = tokio::select! {
+                biased;
+                () = expired => Err(anyhow::anyhow!("failed to renew the leader election lease within {RENEW_LIMIT:?}")),
+                outcome = self.renew(renewed + RENEW_INTERVAL) => outcome,
+            };
+            match outcome {
+                Ok(at) => renewed = at,
+                Err(error) => return error,
             }
         }
     }
 
-    /// Deletes the lease, so that a successor need not wait and nothing is left behind without one.
+    /// Renews the lease once it is `due`, with retries. Returns a time from before the write.
+    async fn renew(&self, due: Instant) -> anyhow::Result<Instant> {
+        let (env, name) = (&self.context.env, self.name());
+        env.sleep_until(due).await;
+        loop {
+            let tried = env.now();
+            let renewal = self.claimed(self.held.lock().clone().unwrap_or_default());
+            let error =
+                match self.with_timeout(REQUEST_LIMIT, self.api.replace(&name, &params(), &renewal)).await {
+                    Ok(lease) => {
+                        *self.held.lock() = Some(lease);
+                        return Ok(tried);
+                    }
+                    // Our own write may have succeeded although its response was lost.
+                    Err(error) if is_conflict(&error) => {
+                        match self.with_timeout(REQUEST_LIMIT, self.api.get_opt(&name)).await {
+                            Ok(Some(found)) if holder(&found) == Some(&self.holder) => {
+                                *self.held.lock() = Some(found);
+                                continue;
+                            }
+                            Ok(found) => {
+                                let holder = found.as_ref().and_then(holder).map_or("none", String::as_str);
+                                anyhow::bail!("lost the leader election lease (current holder: {holder})");
+                            }
+                            Err(error) => error,
+                        }
+                    }
+                    Err(error) => error,
+                };
+            tracing::warn!(%error, "failed to renew the leader election lease; retrying");
+            env.sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    /// Clears the lease's holder, so that a successor need not wait.
     pub(crate) async fn release(&self) {
-        let Some(lease) = self.held.lock().take() else { return };
-        // Only if this replica still holds it.
-        let preconditions =
-            Preconditions { uid: lease.metadata.uid, resource_version: lease.metadata.resource_version };
-        let params = DeleteParams { preconditions: Some(preconditions), ..DeleteParams::default() };
-        if let Err(error) = self.with_timeout(RELEASE_LIMIT, self.api.delete(NAME, &params)).await {
+        let name = self.name();
+        if name.is_empty() {
+            return;
+        }
+        let released = async {
+            let found = self.api.get_opt(&name).await?;
+            let Some(mut lease) = found.filter(|lease| holder(lease) == Some(&self.holder)) else {
+                return Ok(());
+            };
+            lease.spec.get_or_insert_default().holder_identity = None;
+            self.api.replace(&name, &params(), &lease).await.map(drop)
+        };
+        if let Err(error) = self.with_timeout(RELEASE_LIMIT, released).await {
             tracing::warn!(%error, "failed to release the leader election lease; a successor may have to wait until it expires");
         }
     }
@@ -211,25 +268,27 @@ impl<E: Env> Lease<E> {
         }
         spec.lease_duration_seconds = i32::try_from(DURATION.as_secs()).ok();
         spec.renew_time = Some(now);
-        lease.metadata.owner_references = self.pod().map(|pod| vec![pod]);
         lease
     }
 
-    /// The pod as the lease's owner. Kubernetes then deletes the lease with the pod, even if the operator could not
-    /// because it was killed or `helm uninstall` had removed its permissions first.
-    fn pod(&self) -> Option<OwnerReference> {
-        Some(OwnerReference {
-            api_version: "v1".to_owned(),
-            kind: "Pod".to_owned(),
-            name: self.holder.clone(),
-            uid: self.context.options.pod_uid.clone()?,
+    /// The Deployment as the lease's owner, so that uninstalling the operator leaves no lease behind.
+    async fn deployment(&self) -> kube::Result<Option<OwnerReference>> {
+        let options = &self.context.options;
+        let Some(name) = &options.deployment else { return Ok(None) };
+        let api: Api<Deployment> = Api::namespaced(self.context.kube.clone(), &options.lease_namespace);
+        let uid = visible(api.get_metadata_opt(name).await)?.and_then(|found| found.metadata.uid);
+        Ok(uid.map(|uid| OwnerReference {
+            api_version: "apps/v1".to_owned(),
+            kind: "Deployment".to_owned(),
+            name: name.clone(),
+            uid,
             ..OwnerReference::default()
-        })
+        }))
     }
 }
 
 fn holder(lease: &coordination::Lease) -> Option<&String> {
-    lease.spec.as_ref()?.holder_identity.as_ref()
+    lease.spec.as_ref()?.holder_identity.as_ref().filter(|holder| !holder.is_empty())
 }
 
 fn params() -> PostParams {

@@ -6,6 +6,7 @@
 //!
 //! Invariant: holds no decision that `plan` could hold.
 
+pub mod api_client;
 mod apply;
 mod catalog;
 mod cluster;
@@ -18,6 +19,8 @@ mod managed;
 mod metrics;
 mod options;
 mod resources;
+mod secret_access;
+mod supervisor;
 mod topics;
 mod users;
 
@@ -35,25 +38,26 @@ pub use crate::options::Options;
 /// If the lease is lost. The process must then exit.
 pub async fn run<E: Env>(context: Arc<Context<E>>, shutdown: impl Future<Output = ()>) -> anyhow::Result<()> {
     let lease = Lease::new(&context);
-    let outcome = tokio::select! {
+    tokio::select! {
         biased;
-        () = shutdown => Ok(()),
-        error = lead(&context, &lease) => Err(error),
-    };
+        () = shutdown => {}
+        // The lease is left to expire, which gives requests that are still in flight time to finish.
+        error = lead(&context, &lease) => return Err(error),
+    }
     // The controllers were dropped with their future, so a successor may take over.
     lease.release().await;
     tracing::info!("stopped");
-    outcome
+    Ok(())
 }
 
 /// Returns only when the lease is lost.
 async fn lead<E: Env>(context: &Arc<Context<E>>, lease: &Lease<E>) -> anyhow::Error {
-    lease.acquire().await;
+    let acquired = lease.acquire().await;
     context.metrics.set_leading();
-    tracing::info!(name = lease.holder(), "became the leader");
+    tracing::info!(name = lease.holder(), lease = lease.name(), "became the leader");
     tokio::select! {
         biased;
-        error = lease.renew_until_lost() => error,
+        error = lease.renew_until_lost(acquired) => error,
         () = cluster::run(Arc::clone(context)) => anyhow::anyhow!("the cluster controller stopped unexpectedly"),
         () = managed::run::<E, topics::Topics>(Arc::clone(context)) => anyhow::anyhow!("the topic controller stopped unexpectedly"),
         () = managed::run::<E, users::Users>(Arc::clone(context)) => anyhow::anyhow!("the user controller stopped unexpectedly"),

@@ -44,14 +44,23 @@ impl Kind for Links {
         link.id()
     }
 
-    /// The plan provides the complete status.
+    /// The plan provides the complete status, unless the reconciliation was interrupted.
     fn status(
         link: &KafkaMirrorLink,
-        _verdict: &Verdict,
+        verdict: &Verdict,
         status: Option<&KafkaMirrorLinkStatus>,
-        _now: &str,
+        now: &str,
     ) -> KafkaMirrorLinkStatus {
-        status.unwrap_or(&link.status).clone()
+        status.cloned().unwrap_or_else(|| KafkaMirrorLinkStatus {
+            // The observed generation stays: a new one has work that is done only once.
+            conditions: plan::interruption::unobserved(
+                &link.status.conditions,
+                verdict,
+                link.generation,
+                now,
+            ),
+            ..link.status.clone()
+        })
     }
 
     fn count(metrics: &Metrics, state: &'static str, count: i64) {

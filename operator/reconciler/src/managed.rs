@@ -6,6 +6,7 @@
 //! cluster never run at once.
 
 mod batch;
+mod interrupted;
 mod kind;
 mod queue;
 mod report;
@@ -72,8 +73,14 @@ async fn reconcile<E: Env, K: Kind>(
     items: Vec<Item<K>>,
 ) -> FinishedBatch<K> {
     let started = context.env.now();
-    let outcomes = K::act(context, cluster.as_deref(), is_complete, items).await;
-    let is_success = outcomes.iter().all(|(_, requeue)| *requeue != Requeue::Failed);
+    let resources = items.iter().map(|item| Arc::clone(&item.resource)).collect();
+    let work = Box::pin(K::act(context, cluster.as_deref(), is_complete, items));
+    let outcomes = match context.supervisor.run(&context.env, K::NAME, &key, work).await {
+        Ok(outcomes) => outcomes,
+        Err(interruption) => interrupted::outcomes(context, resources, &interruption).await,
+    };
+    let is_success =
+        outcomes.iter().all(|(_, requeue)| !matches!(requeue, Requeue::Failed | Requeue::Interrupted));
     let took = context.env.now().saturating_since(started);
     context.metrics.reconciled(K::NAME, is_success, took);
     tracing::debug!(kind = K::NAME, cluster = key.name, count = outcomes.len(), ?took, "reconciled a batch");

@@ -30,13 +30,30 @@ pub struct Options {
     /// The namespace of the leader election Lease.
     #[arg(long, env = "POD_NAMESPACE", default_value = "default")]
     pub(crate) lease_namespace: String,
+    /// The name of the leader election Lease. The default is ottla-operator, or DEPLOYMENT-leader if another Deployment
+    /// has that Lease.
+    #[arg(long, env = "OTTLA_LEASE_NAME")]
+    pub(crate) lease_name: Option<String>,
+    /// The operator's own Deployment, in the namespace of the Lease. The Lease is deleted with it.
+    #[arg(long, env = "OTTLA_DEPLOYMENT")]
+    pub(crate) deployment: Option<String>,
     /// This replica's identity in leader election. It must be unique.
     #[arg(long, env = "POD_NAME")]
     pub(crate) name: Option<String>,
-    /// The UID of the operator's pod. If it is set, the Lease is deleted with the pod.
-    #[arg(long, env = "POD_UID", requires = "name")]
-    pub(crate) pod_uid: Option<String>,
+    /// Accepted for compatibility, and ignored: the Lease outlives the leader's pod.
+    #[arg(long = "pod-uid", env = "POD_UID", value_name = "POD_UID")]
+    _pod_uid: Option<String>,
+    /// How long a request to the API server may take, retries included.
+    #[arg(long, env = "OTTLA_REQUEST_TIMEOUT_SECONDS", default_value_t = 30, value_parser = seconds())]
+    pub request_timeout_seconds: u64,
+    /// How long a reconciliation may take before it is cancelled and retried.
+    #[arg(long, env = "OTTLA_RECONCILE_TIMEOUT_SECONDS", default_value_t = 180, value_parser = seconds())]
+    pub(crate) reconcile_timeout_seconds: u64,
     /// The logging options.
     #[command(flatten)]
     pub log: LogOptions,
+}
+
+fn seconds() -> clap::builder::RangedU64ValueParser {
+    clap::value_parser!(u64).range(1..=3600)
 }

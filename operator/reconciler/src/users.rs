@@ -88,6 +88,10 @@ impl InKafka for Users {
         user.is_owner()
     }
 
+    fn has_lost_finalizer(user: &KafkaUser) -> bool {
+        user.is_owner() && !user.has_finalizer
+    }
+
     fn approach(
         user: &KafkaUser,
         cluster: ClusterAvailability,

@@ -171,7 +171,8 @@ fn read<'a>(
 /// Of the Secrets that the operator writes, only that of an ordinary `KafkaUser` is meant for clients.
 fn is_protected(secret: &Secret) -> bool {
     let is_generated = secret.labels.get(MANAGED_BY.0).is_some_and(|manager| manager == MANAGED_BY.1);
-    is_generated && !secret.data.contains_key(CLIENT_PROPERTIES)
+    // The values of a Secret without the label are not read.
+    is_generated && !secret.data.is_empty() && !secret.data.contains_key(CLIENT_PROPERTIES)
         || [crate::cluster::CLUSTER, LINK].iter().any(|label| secret.labels.contains_key(*label))
         || secret.kind == "kubernetes.io/service-account-token"
         || secret.data.contains_key(CA_KEY)

@@ -168,7 +168,9 @@ async fn terminate<E: Env>(
     proof: MayStop,
 ) -> Option<Problem> {
     for (index, restart) in group.iter().enumerate() {
-        assert!(proof.nodes().contains(&NodeId(restart.node_id)), "the proof is for another pod");
+        if !proof.nodes().contains(&NodeId(restart.node_id)) {
+            return Some(super::interrupted::unproven(&format!("restart pod {}", restart.pod)));
+        }
         match terminate_one(worker, key, resource, restart, restart.is_ready && index == 0).await {
             Ok(true) => {}
             Ok(false) => return None,

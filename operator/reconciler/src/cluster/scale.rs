@@ -259,7 +259,8 @@ async fn move_partitions<E: Env>(
             throttles.entry(key.clone()).or_insert_with(|| (now.to_string(), Throttle::default()));
         let (transfers, is_strained) = load(&layout, &moves, throttle);
         throttle.adapt(worker.context.env.now(), &transfers, is_strained);
-        let seconds = throttle.seconds_left(limit, &transfers) + relocated_bytes_max(&layout, &moves) / limit;
+        let seconds =
+            throttle.seconds_left(limit, &transfers) + relocated_bytes_max(&layout, &moves) / limit.max(1);
         (throttle.bytes_per_second(limit), rounded(seconds), Some(since.clone()))
     };
     // The status announces reassignments before they start, so that the next operator knows of them. This process must
@@ -470,7 +471,10 @@ async fn shrink<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts, client: &C
             continue;
         }
         let proven: BTreeSet<NodeId> = free.iter().map(MayRemove::node).collect();
-        assert_eq!(proven, nodes, "the proofs are for other nodes");
+        if proven != nodes {
+            problems.push(super::interrupted::unproven(&format!("scale down {id}")));
+            continue;
+        }
         tracing::info!(cluster = key.name, object = %id, ?nodes, "scaling down drained nodes");
         problems.extend(reduce(worker, key, facts, &id, &object, &free).await);
     }
@@ -542,7 +546,9 @@ async fn delete_pvc<E: Env>(
     claim: &ObjectId,
     unregistered: &Unregistered,
 ) -> Option<Problem> {
-    assert!(claim.name.ends_with(&format!("-{}", unregistered.node())), "the proof is for another node");
+    if !claim.name.ends_with(&format!("-{}", unregistered.node())) {
+        return Some(super::interrupted::unproven(&format!("remove {claim}")));
+    }
     let uid = facts.objects.get(claim)?.meta().uid.clone()?;
     let preconditions = Some(Preconditions { uid: Some(uid), resource_version: None });
     let api = objects(&worker.context, &key.namespace, &of_kind(claim.kind));

@@ -12,7 +12,7 @@ use plan::managed::Approach;
 
 use super::queue::{Item, Requeue};
 use super::scope::BatchScope;
-use super::{InKafka, Outcomes, Report, Resource};
+use super::{InKafka, Outcomes, Report, Resource, add_finalizer};
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
 
@@ -64,6 +64,17 @@ pub(crate) async fn act_in_kafka<E: Env, K: InKafka>(
             });
             continue;
         }
+        let resource = match K::has_lost_finalizer(&resource.object) {
+            true => add_finalizer(context, resource).await,
+            false => Ok(resource),
+        };
+        let resource = match resource {
+            Ok(resource) => resource,
+            Err(report) => {
+                reports.push(*report);
+                continue;
+            }
+        };
         rivals.retain(|rival| !unverified.contains_key(&rival.key));
         // A denied resource blocks only those that hold nothing themselves.
         let holds = |resource: &Resource<K>| K::holds_claim_while_denied(&resource.object);

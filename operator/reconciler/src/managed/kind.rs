@@ -100,6 +100,12 @@ pub(crate) trait InKafka: Kind {
         false
     }
 
+    /// Whether a resource owns something although it lacks the finalizer, as after `kubectl replace`. It then gets the
+    /// finalizer back even while its brokers are down.
+    fn has_lost_finalizer(_object: &Object<Self>) -> bool {
+        false
+    }
+
     /// What to do about a resource. `Reconcile` and `Delete` require a cluster that is `Reachable`.
     fn approach(
         object: &Object<Self>,

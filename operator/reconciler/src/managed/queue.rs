@@ -45,6 +45,8 @@ pub(crate) enum Requeue {
     Refused,
     /// A transient failure.
     Failed,
+    /// Its batch timed out or panicked, so it is reconciled alone until a reconciliation finishes.
+    Interrupted,
 }
 
 /// All resources of a kind, and their schedule.
@@ -293,13 +295,20 @@ impl<K: Kind> WorkQueue<K> {
         let (cluster, group) = self.clusters.iter_mut().find(|(_, group)| !group.is_busy && is_due(group))?;
         let cluster = cluster.clone();
         group.is_busy = true;
+        let is_suspect = |key: &Arc<Key>| {
+            self.resources.get(key).is_some_and(|entry| entry.requeue == Requeue::Interrupted)
+        };
+        let is_alone = group.queue.first().is_some_and(|(_, key)| is_suspect(key));
         let is_wanted = |due: Instant, key: &Arc<Key>| {
             let is_settled = self.resources.get(key).is_some_and(|entry| entry.requeue == Requeue::Settled);
-            due <= now || is_settled
+            (due <= now || is_settled) && is_suspect(key) == is_alone
         };
         let soon = group.queue.iter().take_while(|(due, _)| *due <= now + BATCHING_SLACK);
-        let taken: Vec<(Instant, Arc<Key>)> =
-            soon.filter(|(due, key)| is_wanted(*due, key)).take(BATCH_MAX).cloned().collect();
+        let taken: Vec<(Instant, Arc<Key>)> = soon
+            .filter(|(due, key)| is_wanted(*due, key))
+            .take(if is_alone { 1 } else { BATCH_MAX })
+            .cloned()
+            .collect();
         for slot in &taken {
             group.queue.remove(slot);
         }
@@ -334,9 +343,7 @@ impl<K: Kind> WorkQueue<K> {
             entry.requeue = requeue;
             entry.failures = match requeue {
                 Requeue::Settled => 0,
-                Requeue::InProgress | Requeue::Blocked | Requeue::Refused | Requeue::Failed => {
-                    entry.failures + 1
-                }
+                _ => entry.failures.saturating_add(1),
             };
             let delay = if entry.is_triggered || is_outdated {
                 LINGER
@@ -377,7 +384,7 @@ fn delay(requeue: Requeue, failures: u32, interval: Duration) -> Duration {
         Requeue::Settled => interval,
         Requeue::Blocked => backoff.min(interval),
         Requeue::Refused => backoff.min(REFUSED_RETRY_MAX),
-        Requeue::InProgress | Requeue::Failed => backoff.min(RETRY_MAX),
+        Requeue::InProgress | Requeue::Failed | Requeue::Interrupted => backoff.min(RETRY_MAX),
     }
 }
 

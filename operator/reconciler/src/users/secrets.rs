@@ -11,6 +11,7 @@ use plan::users::Secret;
 use super::Resource;
 use crate::apply::FIELD_MANAGER;
 use crate::context::Context;
+use crate::secret_access::get_if;
 
 pub(super) fn api<E: Env>(context: &Context<E>, namespace: &str) -> Api<v1::Secret> {
     Api::namespaced(context.kube.clone(), namespace)
@@ -25,14 +26,38 @@ pub(crate) async fn get<E: Env>(
     Ok(api(context, namespace).get_opt(name).await?.map(Secret::from))
 }
 
-/// The Secret with this name in the resource's namespace; `None` also without a name.
-pub(super) async fn read<E: Env>(
+/// The Secret that has the user's name, if the plan needs it. One that belongs to another owner has no values.
+pub(super) async fn own<E: Env>(context: &Context<E>, resource: &Resource) -> kube::Result<Option<Secret>> {
+    let user = &resource.object;
+    if user.status.secret.is_some() {
+        return get(context, &user.namespace, &user.name).await;
+    }
+    if !user.uses_secret() {
+        return Ok(None);
+    }
+    // A restored Secret has the operator's label, and no owner.
+    let may_use = |secret: &Secret| {
+        secret.owners.contains(&resource.uid) || is_generated(secret) && !is_of_cluster(secret)
+    };
+    get_if(context, &user.namespace, &user.name, may_use).await
+}
+
+/// The Secret that the spec takes the password from. One that the operator wrote has no values.
+pub(super) async fn password<E: Env>(
     context: &Context<E>,
     resource: &Resource,
-    name: Option<&str>,
 ) -> kube::Result<Option<Secret>> {
-    let Some(name) = name else { return Ok(None) };
-    get(context, &resource.key.namespace, name).await
+    let Some(source) = resource.object.spec.password_ref() else { return Ok(None) };
+    let may_use = |secret: &Secret| !is_generated(secret) && !is_of_cluster(secret);
+    get_if(context, &resource.key.namespace, &source.name, may_use).await
+}
+
+fn is_generated(secret: &Secret) -> bool {
+    secret.labels.get("app.kubernetes.io/managed-by").is_some_and(|manager| manager == FIELD_MANAGER)
+}
+
+fn is_of_cluster(secret: &Secret) -> bool {
+    secret.labels.contains_key(plan::cluster::CLUSTER)
 }
 
 /// Makes the user's Secret `wanted`, and returns its version. Fails if the Secret is not `live` any more.

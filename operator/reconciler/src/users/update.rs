@@ -87,10 +87,8 @@ impl<E: Env> Shared<'_, E> {
             Err(_) if user.is_ready() => return Ok(Report::unchanged(resource, Requeue::Failed)),
             Err(error) => return Ok(kafka_failed(self.batch, resource, &error)),
         };
-        let read = futures::try_join!(
-            secrets::read(context, &resource, user.uses_secret().then_some(&user.name)),
-            secrets::read(context, &resource, user.spec.password_ref().map(|source| source.name.as_str())),
-        );
+        let read =
+            futures::try_join!(secrets::own(context, &resource), secrets::password(context, &resource));
         let (live, password_secret) = match read {
             Ok(secrets) => secrets,
             Err(error) => {

@@ -172,3 +172,18 @@ fn a_resource_missing_from_a_new_list_is_removed() {
     queue.remove(&key("b"), after(3));
     assert_eq!((queue.next_due(), queue.clusters()), (None, Vec::new()), "nothing is left of a cluster");
 }
+
+#[test]
+fn the_resources_of_an_interrupted_batch_are_retried_alone() {
+    let mut queue = WorkQueue::default();
+    queue.put(resource("a", 1, 1), 0, START);
+    queue.put(resource("b", 2, 1), 0, START);
+    let (cluster, items) = queue.take_batch(after(1)).unwrap();
+    let outcomes = items.into_iter().map(|item| (item.resource, Requeue::Interrupted));
+    queue.finish(&cluster, outcomes.collect(), after(1));
+    queue.put(resource("c", 3, 1), 0, after(1));
+    queue.put(resource("d", 4, 1), 0, after(1));
+    let batches = [(); 3].map(|()| settle(&mut queue, after(5)));
+    assert_eq!(batches, [vec!["c", "d"], vec!["a"], vec!["b"]]);
+    assert_eq!(settle(&mut queue, after(100)), ["a", "b", "c", "d"]);
+}
