@@ -22,7 +22,7 @@ use crate::harness::broker::Kind;
 use crate::harness::context::{Context, Depth};
 use crate::harness::programs::Build;
 use crate::harness::{compat, kubernetes, process, timing};
-use crate::packaging::{dist, image};
+use crate::packaging::{dist, image, index};
 
 #[derive(Debug, Parser)]
 #[command(name = "ottla-e2e", about = "End-to-end checks of Ottla", version)]
@@ -108,6 +108,9 @@ enum Command {
         /// Its name in a registry; docker.io/library/ottla:VERSION by default
         #[arg(long)]
         reference: Option<String>,
+        /// Build nothing, and merge these archives of different architectures into one multi-platform image
+        #[arg(long, value_name = "ARCHIVE", num_args = 1..)]
+        merge: Vec<PathBuf>,
     },
     /// Write a release: a tarball of the static programs, the image, the packaged chart, and their checksums
     Dist {
@@ -195,7 +198,11 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             fleet::run(&Context::new(Build::Release, programs)?.with_depth(Depth::Full), size)?;
             Ok(true)
         }
-        Command::Image { output, reference } => {
+        Command::Image { output, reference, merge } if !merge.is_empty() => {
+            index::command(&merge, reference, &output)?;
+            Ok(true)
+        }
+        Command::Image { output, reference, .. } => {
             image::command(&Context::new(Build::Release, programs)?, reference, &output)?;
             Ok(true)
         }

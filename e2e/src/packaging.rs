@@ -2,4 +2,5 @@
 
 pub mod dist;
 pub mod image;
+pub mod index;
 pub mod previous;

@@ -1,4 +1,4 @@
-//! Reproducible tar archives: regular files in the ustar format, owned by root, with a modification time of zero.
+//! Reproducible tar archives: regular files and symbolic links in the ustar format, owned by root, with a modification time of zero.
 
 use anyhow::{Context as _, Result};
 use tar::{Builder, EntryType, Header};
@@ -14,8 +14,25 @@ impl Default for Archive {
 impl Archive {
     /// Adds a file. Its parent directories get no entries; readers create them.
     pub fn add(&mut self, name: &str, mode: u32, content: &[u8]) -> Result<()> {
+        self.append(EntryType::Regular, Header::new_ustar(), name, mode, content)
+    }
+
+    /// Adds a symbolic link to `target`.
+    pub fn link(&mut self, name: &str, target: &str) -> Result<()> {
         let mut header = Header::new_ustar();
-        header.set_entry_type(EntryType::Regular);
+        header.set_link_name(target)?;
+        self.append(EntryType::Symlink, header, name, 0o777, &[])
+    }
+
+    fn append(
+        &mut self,
+        kind: EntryType,
+        mut header: Header,
+        name: &str,
+        mode: u32,
+        content: &[u8],
+    ) -> Result<()> {
+        header.set_entry_type(kind);
         header.set_mode(mode);
         header.set_uid(0);
         header.set_gid(0);

@@ -41,6 +41,17 @@ pub struct Written {
 impl Image<'_> {
     /// Writes the image as one file.
     pub fn write(&self, to: &Path) -> Result<Written> {
+        let architecture = match std::env::consts::ARCH {
+            "x86_64" => "amd64",
+            "aarch64" => "arm64",
+            "powerpc64" if cfg!(target_endian = "little") => "ppc64le",
+            other => other,
+        };
+        self.write_for(architecture, to)
+    }
+
+    /// Like [`Image::write`], for programs of an architecture that is given by its OCI name.
+    pub fn write_for(&self, architecture: &str, to: &Path) -> Result<Written> {
         let layer = self.layer()?;
         let compressed = gzip(&layer)?;
         let labels: serde_json::Map<String, Value> = self
@@ -49,11 +60,7 @@ impl Image<'_> {
             .map(|(name, value)| (format!("org.opencontainers.image.{name}"), json!(value)))
             .collect();
         let config = json!({
-            "architecture": match std::env::consts::ARCH {
-                "x86_64" => "amd64",
-                "aarch64" => "arm64",
-                other => other,
-            },
+            "architecture": architecture,
             "os": "linux",
             "config": {"User": USER, "Entrypoint": self.entrypoint, "Env": ["PATH=/usr/bin"], "Labels": labels},
             "rootfs": {"type": "layers", "diff_ids": [format!("sha256:{}", sha256(&layer))]},
@@ -101,6 +108,9 @@ impl Image<'_> {
             let name = program.file_name().context("a program without a name")?.to_string_lossy();
             let bytes = fs::read(program).with_context(|| program.display().to_string())?;
             layer.add(&format!("usr/bin/{name}"), 0o755, &bytes)?;
+            if name == "ottla" {
+                layer.link("usr/bin/kubectl-ottla", "ottla")?;
+            }
         }
         Ok(layer.finish())
     }

@@ -33,6 +33,8 @@ pub fn from_tarball(context: &Context) -> Result<()> {
     let file_count = std::fs::read_dir(&downloads)?.count();
     ensure!(verified.lines().count() == file_count - 1, "not every file has a checksum:\n{verified}");
     process::unpack(&release.tarball, &installed)?;
+    let plugin = installed.join(dist::tarball_directory()).join("kubectl-ottla");
+    process::run("kubectl-ottla", Command::new(plugin).arg("--version"), LIMIT)?.success("kubectl-ottla")?;
     use_programs(context, &installed.join(dist::tarball_directory()))
 }
 
