@@ -1,3 +1,9 @@
+# For a parent chart's `condition: ottla.enabled`. This chart does not read it.
+enabled: true
+# Name of the operator's Deployment and prefix of the chart's other objects. Defaults to a name made of the
+# release name and the chart name or alias.
+fullnameOverride: ""
+
 # Image of the operator, and of new clusters that do not set spec.image.
 image:
   repository: docker.io/library/ottla
@@ -17,6 +23,9 @@ watchNamespaces: []
 # With watchNamespaces, adds a ClusterRole that only allows the operator to get Nodes and CRDs. Clusters with
 # spec.rack require it. Without watchNamespaces, the operator always has these permissions.
 readNodes: false
+# Adds Ottla's resources to Kubernetes' view, edit and admin roles. Defaults to true, and to false with
+# watchNamespaces.
+aggregateRoles: null
 
 crds:
   # Installs the CRDs. They are upgraded with the chart and kept on uninstall. Set to false if you manage the
@@ -26,6 +35,15 @@ crds:
 # Number of operator pods. One is elected leader; a standby takes over within seconds if the leader's node
 # fails.
 replicas: 1
+# Name of the leader election Lease. By default the first operator in a namespace uses ottla-operator, and
+# any other uses <its Deployment>-leader.
+leaseName: ""
+
+timeouts:
+  # A request to the API server fails after this time.
+  requestSeconds: 30
+  # A reconciliation is cancelled and retried after this time.
+  reconcileSeconds: 180
 
 # Log filter: a level, or comma-separated target=level pairs.
 log: info

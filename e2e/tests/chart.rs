@@ -33,7 +33,7 @@ fn crds_are_up_to_date() {
         assert_eq!(text.matches(metadata).count(), 1, "{name} must contain one CRD");
         let kept = text.replace(metadata, "\nmetadata:\n  annotations:\n    helm.sh/resource-policy: keep\n");
         let template = format!(
-            "{{{{- /* Made of crds/{name} by e2e/tests/chart.rs. */}}}}\n{{{{- if .Values.crds.enabled }}}}\n{kept}{{{{- end }}}}\n"
+            "{{{{- /* Made of crds/{name} by e2e/tests/chart.rs. */}}}}\n{{{{- if include \"ottla.installsCrds\" . }}}}\n{kept}{{{{- end }}}}\n"
         );
         let name = format!("crd-{name}");
         ensure_fresh(&templates.join(&name), &template);

@@ -164,7 +164,8 @@ fn every_example_file_is_listed_and_printed_without_a_checkout() {
     let list = ottla(dir.path(), &["example"]).stdout;
     let listed: Vec<&str> = text(&list).lines().filter_map(|line| line.split(' ').next()).collect();
     let examples = Path::new("../../examples");
-    assert_eq!(listed.len(), std::fs::read_dir(examples).unwrap().count(), "{listed:?}");
+    let files = std::fs::read_dir(examples).unwrap().flatten().filter(|entry| entry.path().is_file());
+    assert_eq!(listed.len(), files.count(), "{listed:?}");
     for name in listed {
         let file = std::fs::read_to_string(examples.join(format!("{name}.yaml"))).unwrap();
         assert_eq!(text(&ottla(dir.path(), &["example", name]).stdout), file);

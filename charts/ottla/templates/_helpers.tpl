@@ -1,8 +1,12 @@
+{{- /* In a subchart, .Chart.Name is the alias, which may have capitals and underscores. */}}
 {{- define "ottla.fullname" -}}
-{{- if contains .Chart.Name .Release.Name -}}
+{{- $chart := .Chart.Name | lower | replace "_" "-" -}}
+{{- if .Values.fullnameOverride -}}
+{{- .Values.fullnameOverride -}}
+{{- else if contains $chart .Release.Name -}}
 {{- .Release.Name | trunc 50 | trimSuffix "-" -}}
 {{- else -}}
-{{- printf "%s-%s" .Release.Name .Chart.Name | trunc 50 | trimSuffix "-" -}}
+{{- printf "%s-%s" .Release.Name $chart | trunc 50 | trimSuffix "-" -}}
 {{- end -}}
 {{- end -}}
 
@@ -11,9 +15,35 @@
 {{ include "ottla.fullname" . }}-of-{{ .Release.Namespace }}
 {{- end -}}
 
-{{- define "ottla.selector" -}}
+{{- /* The selector of a Deployment is immutable, so this one gains no label. */}}
+{{- define "ottla.deploymentSelector" -}}
 app.kubernetes.io/name: ottla-operator
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- /* Also tells apart two aliases of this chart in one release. */}}
+{{- define "ottla.selector" -}}
+{{ include "ottla.deploymentSelector" . }}
+ottla.dev/operator: {{ include "ottla.fullname" . | quote }}
+{{- end -}}
+
+{{- /* Not empty if this release installs the CRDs. It leaves them to another release that owns them and still exists.
+Without access to the cluster, as in `helm template`, only crds.enabled decides. */}}
+{{- define "ottla.installsCrds" -}}
+{{- if .Values.crds.enabled -}}
+{{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "kafkaclusters.ottla.dev" -}}
+{{- $release := dig "metadata" "annotations" "meta.helm.sh/release-name" "" $crd -}}
+{{- $namespace := dig "metadata" "annotations" "meta.helm.sh/release-namespace" "" $crd -}}
+{{- $isTaken := false -}}
+{{- if and $release $namespace (or (ne $release .Release.Name) (ne $namespace .Release.Namespace)) -}}
+{{- range (lookup "apps/v1" "Deployment" $namespace "").items -}}
+{{- $name := dig "metadata" "labels" "app.kubernetes.io/name" "" . -}}
+{{- $instance := dig "metadata" "labels" "app.kubernetes.io/instance" "" . -}}
+{{- $isTaken = or $isTaken (and (eq $name "ottla-operator") (eq $instance $release)) -}}
+{{- end -}}
+{{- end -}}
+{{- if not $isTaken -}}true{{- end -}}
+{{- end -}}
 {{- end -}}
 
 {{- define "ottla.labels" -}}

@@ -9,7 +9,7 @@ spec:
   replicas: {{ .Values.replicas }}
   selector:
     matchLabels:
-      {{- include "ottla.selector" . | nindent 6 }}
+      {{- include "ottla.deploymentSelector" . | nindent 6 }}
   template:
     metadata:
       labels:
@@ -50,10 +50,18 @@ spec:
         {{- with .Values.watchNamespaces }}
         - {name: OTTLA_NAMESPACES, value: {{ join "," . | quote }}}
         {{- end }}
+        - {name: OTTLA_DEPLOYMENT, value: {{ include "ottla.fullname" . | quote }}}
+        {{- with .Values.leaseName }}
+        - {name: OTTLA_LEASE_NAME, value: {{ . | quote }}}
+        {{- end }}
+        {{- with (.Values.timeouts).requestSeconds }}
+        - {name: OTTLA_REQUEST_TIMEOUT_SECONDS, value: {{ . | quote }}}
+        {{- end }}
+        {{- with (.Values.timeouts).reconcileSeconds }}
+        - {name: OTTLA_RECONCILE_TIMEOUT_SECONDS, value: {{ . | quote }}}
+        {{- end }}
         - name: POD_NAME
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
-        - name: POD_UID
-          valueFrom: {fieldRef: {fieldPath: metadata.uid}}
         - name: POD_NAMESPACE
           valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
         ports:

@@ -18,6 +18,14 @@ pub const NODE_GRACE_SECONDS: u32 = 16;
 /// How long a pod stays bound to a node that is not Ready or not reachable.
 const TOLERATION_SECONDS: u32 = 20;
 
+/// The log `audit` lists the requests of service accounts for Secrets, without their content.
+const AUDIT_POLICY: &str = "apiVersion: audit.k8s.io/v1
+kind: Policy
+omitStages: [RequestReceived]
+rules:
+- {level: Metadata, userGroups: ['system:serviceaccounts'], resources: [{group: '', resources: [secrets]}]}
+";
+
 /// Starts the control plane's processes one by one.
 #[derive(Debug)]
 pub struct ControlPlane<'a> {
@@ -52,6 +60,8 @@ impl ControlPlane<'_> {
         let services = format!("{}/17", slot.services());
         let host = host.to_string();
         let toleration = TOLERATION_SECONDS.to_string();
+        let policy = self.instance.dir().join("audit-policy.yaml");
+        std::fs::write(&policy, AUDIT_POLICY)?;
         let api_server = self.start_kube(
             "kube-apiserver",
             &[
@@ -72,6 +82,8 @@ impl ControlPlane<'_> {
                 ("authorization-mode", "Node,RBAC"),
                 ("enable-admission-plugins", "NodeRestriction"),
                 ("allow-privileged", "true"),
+                ("audit-policy-file", &policy.display().to_string()),
+                ("audit-log-path", &self.instance.log_of("audit").display().to_string()),
                 ("default-not-ready-toleration-seconds", &toleration),
                 ("default-unreachable-toleration-seconds", &toleration),
             ],

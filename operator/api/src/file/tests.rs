@@ -187,6 +187,9 @@ fn local_validation_accepts_what_the_api_server_accepts() {
     for dir in ["e2e/valid", "examples"] {
         for entry in std::fs::read_dir(format!("../../{dir}")).unwrap() {
             let file = entry.unwrap().path();
+            if file.is_dir() {
+                continue;
+            }
             let name = file.display().to_string();
             read_documents(&name, &std::fs::read_to_string(&file).unwrap()).unwrap();
         }

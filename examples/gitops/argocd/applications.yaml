@@ -1,0 +1,48 @@
+# The operator, and one application for each environment of ../fleet. Replace the repository and the image.
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata:
+  name: ottla-operator
+  namespace: argocd
+spec:
+  project: default
+  source:
+    repoURL: https://git.example.com/platform/ottla.git
+    targetRevision: main
+    path: charts/ottla
+    helm:
+      releaseName: ottla
+      valuesObject:
+        image: {repository: registry.example.com/ottla}
+  destination: {server: https://kubernetes.default.svc, namespace: ottla}
+  syncPolicy:
+    automated: {selfHeal: true}       # no pruning: a pruned CRD takes all its resources with it
+    syncOptions: [CreateNamespace=true]
+---
+apiVersion: argoproj.io/v1alpha1
+kind: ApplicationSet
+metadata:
+  name: kafka
+  namespace: argocd
+spec:
+  generators:
+  - list:
+      elements:
+      - {environment: development}
+      - {environment: staging}
+      - {environment: production}
+  syncPolicy:
+    preserveResourcesOnDeletion: true # removing an environment here does not delete its cluster and topics
+  template:
+    metadata:
+      name: "kafka-{{environment}}"
+    spec:
+      project: default
+      source:
+        repoURL: https://git.example.com/platform/ottla.git
+        targetRevision: main
+        path: "examples/gitops/fleet/{{environment}}"
+      destination: {server: https://kubernetes.default.svc, namespace: "kafka-{{environment}}"}
+      syncPolicy:
+        automated: {selfHeal: true}   # no pruning: a pruned KafkaTopic deletes its records
+        retry: {limit: 10}            # the first sync may precede the CRDs

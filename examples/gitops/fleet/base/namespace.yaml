@@ -1,0 +1,5 @@
+# Each environment's `namespace` renames it.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: kafka
