@@ -52,7 +52,10 @@ fn objects(lab: &Lab) -> Result<()> {
         apiVersion: ottla.dev/v1alpha1\nkind: KafkaMirrorLink\nmetadata: {name: l}\n\
         spec: {source: {cluster: c}, target: {cluster: d}, mode: OffsetPreserving}\n";
     let listeners = format!("{SCRAM}, {{name: external, port: 9094, type: nodeport}}");
-    lab.apply(&(cluster("d", 1, "") + MORE))?;
+    // The link needs a user for this target.
+    let target = cluster("d", 1, "")
+        .replace("type: internal", "type: internal, authentication: {type: scram-sha-512}");
+    lab.apply(&(target + MORE))?;
     let backup = Backup::of_new_cluster(lab, 1, &listeners, || {
         ["kafkauser/app", "kafkamirrorlink/l"].iter().try_for_each(|resource| lab.wait_ready(resource))
     })?;
@@ -62,6 +65,11 @@ fn objects(lab: &Lab) -> Result<()> {
     backup.check(lab)?;
     ["kafkauser/app", "kafkamirrorlink/l"].iter().try_for_each(|resource| lab.wait_ready(resource))?;
     ensure!(lab.get("secret/app")?["data"]["password"] == password, "the user has a new password");
+    process::wait_for_slowly("the deletion of the link's former user", LIMIT, || {
+        let users = lab.kubectl(&["get", "kafkauser", "-l", "ottla.dev/mirror-link", "-o", "name"])?;
+        let uid = text(&lab.get("kafkamirrorlink/l")?, "/metadata/uid").to_owned();
+        Ok((!users.is_empty() && users.lines().all(|user| user.contains(&uid))).then_some(()))
+    })?;
     for object in ["secret/app", "deployment/l-mirror", "statefulset/c-nodes", "service/c-external-0"] {
         ensure!(lab.get(object)?["metadata"]["ownerReferences"].is_array(), "{object} has no owner");
     }
@@ -107,6 +115,11 @@ fn beside_original(lab: &Lab) -> Result<()> {
     copy.apply(&cluster(CLUSTER, 3, ""))?;
     let backup = Backup::of_new_cluster(lab, 3, "", || copy.wait_ready("kafkacluster/c"))?;
     copy.kubectl(&["delete", "kafkacluster/c", "--cascade=foreground"])?;
+    process::wait_for_slowly("the deletion of the provisioning cluster's objects", LIMIT, || {
+        let kinds = "statefulset,pod,secret,service,serviceaccount,pdb,networkpolicy";
+        let left = copy.kubectl(&["get", kinds, "-l", "ottla.dev/cluster", "-o", "name"])?;
+        Ok(left.is_empty().then_some(()))
+    })?;
     let (mut resources, mut others) = (Vec::new(), Vec::new());
     for item in backup.items()? {
         let name = text(&item, "/metadata/name");
