@@ -15,7 +15,7 @@ use crate::{Context, Decision, VersionedRecord};
 
 /// Applies the ISR changes that a leader requests; each partition succeeds or fails independently. A request from a
 /// broker that is not the leader, or with a stale epoch, is rejected. If the change completes a reassignment that moves
-/// leadership, the response is NEW_LEADER_ELECTED.
+/// leadership, or the leader removes itself from the ISR, the response is NEW_LEADER_ELECTED.
 pub fn decide_alter_partition(
     context: &Context<'_>,
     request: &AlterPartitionRequest,
@@ -119,8 +119,13 @@ fn alter(
     let hands_over = partition.is_comparing_logs()
         && requested.leader_recovery_state == LEADER_RECOVERING
         && isr.iter().all(|id| partition.last_known_elr.contains(id));
+    let rules = TopicRules::of(context, &topic.name);
+    // A leader whose disk is full leaves the ISR to members that can commit records without it.
+    let steps_down = partition.leader_recovery_state == LEADER_RECOVERED
+        && isr.len() >= rules.isr_min.max(1)
+        && isr.iter().all(|id| partition.isr.contains(id));
     if is_repeated
-        || !(isr.contains(&leader) || hands_over)
+        || !(isr.contains(&leader) || hands_over || steps_down)
         || isr.iter().any(|id| !partition.replicas.contains(id))
     {
         return Err(ErrorCode::InvalidRequest);
@@ -150,7 +155,6 @@ fn alter(
     });
     let moved = moved.collect();
     let target = PartitionTarget { isr, recovery_state, moved, ..PartitionTarget::of(partition) };
-    let rules = TopicRules::of(context, &topic.name);
     let can_lead = |id| can_lead(context, partition, id);
     let record =
         change_partition(context, (topic, index), partition, target, (rules, rules.election), can_lead);

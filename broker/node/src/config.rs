@@ -143,6 +143,9 @@ pub struct NodeConfig {
     pub controller_listener: String,
     /// `log.dirs`: at least one. The first also holds the metadata log.
     pub log_dirs: Vec<PathBuf>,
+    /// `ottla.log.dir.reserved.bytes`: the free space of each log directory that records may not use; `None` derives it
+    /// from the size of the volume.
+    pub log_dir_reserve_bytes: Option<u64>,
     /// The keys of `server.properties` as given, for DescribeConfigs and as defaults of topics.
     pub static_config: BTreeMap<String, String>,
     /// `auto.create.topics.enable`.
@@ -245,6 +248,7 @@ impl NodeConfig {
             peer_domain: PeerDomain::default(),
             controller_listener: "CONTROLLER".to_owned(),
             log_dirs: vec![log_dir],
+            log_dir_reserve_bytes: None,
             static_config: BTreeMap::new(),
             auto_create_topics: true,
             delete_topics: true,

@@ -30,6 +30,6 @@ pub use config::{
     ListenerSecurity, NodeConfig, PeerDomain, QuotaWindows, REQUEST_MEMORY_BYTES_DEFAULT, SecurityConfig,
     SecurityProtocol,
 };
-pub use lifecycle::{ClusterView, Node, NodeView, PartitionView, RecordFailure, StartError};
+pub use lifecycle::{ClusterView, LogDirView, Node, NodeView, PartitionView, RecordFailure, StartError};
 pub use metrics::{ApiMetrics, Counter, Durations, Gauge, Metrics, Traffic, TrafficCounters, TrafficCounts};
 pub use raft::{MetadataLogError, QuorumRole, QuorumState};

@@ -22,12 +22,14 @@ use controller::{UnsupportedFeature, check_finalized_features};
 use env::{Env, Listener, Net};
 use model::{BrokerEpoch, ErrorCode, NodeId};
 use quorum::VoterEndpoint;
-use storage::{FileCache, FileError, LogConfig, LogDirError, metadata_partition_dir};
+use storage::{
+    FileCache, FileError, LogAccess, LogConfig, LogDirError, ReserveAccess, metadata_partition_dir,
+};
 
 use crate::config::{ListenerRole, NodeConfig};
 use crate::context::NodeContext;
 use crate::handlers::BrokerParts;
-use crate::logs::{LogDirs, ShutdownState, lock_directories};
+use crate::logs::{LogDirs, ShutdownState, lock_directories, prepare_space};
 use crate::network::{BoundListener, ListenerOf, SocketServer};
 use crate::raft::{
     ControllerChannel, MetadataCache, MetadataLog, MetadataLogError, OpenMetadataLog, RecordError,
@@ -35,7 +37,7 @@ use crate::raft::{
 use crate::replicas::Logs;
 use registration::Membership;
 
-pub use observe::{ClusterView, NodeView, PartitionView};
+pub use observe::{ClusterView, LogDirView, NodeView, PartitionView};
 
 /// Why a node did not start. Each message is one line.
 #[derive(Debug, thiserror::Error)]
@@ -112,9 +114,10 @@ impl<E: Env> Node<E> {
     ///
     /// # Errors
     /// If the node cannot start. No acknowledged data is lost in that case.
-    pub async fn start(env: E, config: NodeConfig) -> Result<Self, StartError> {
+    pub async fn start(env: E, mut config: NodeConfig) -> Result<Self, StartError> {
         let (sockets, listeners) = bind(&env, &config).await?;
         let log_dirs = lock_directories(&env, &config.log_dirs, config.node_id).await?;
+        prepare_space(&env, &log_dirs, &mut config).await;
         let log_dir = &log_dirs[0];
         let bootstrap = bootstrap::Bootstrap::read(&env, &config, log_dir).await?;
         let files = FileCache::new(&env, config.log_file_count_max);
@@ -136,6 +139,7 @@ impl<E: Env> Node<E> {
             retention: config.metadata_retention,
         };
         let raft = raft.open::<StartError>(|image| bootstrap.check(image)).await?;
+        raft.with(|log| log.set_space(Arc::clone(log_dir.space()), ReserveAccess::All));
         let shutdown_state = ShutdownState::read_and_clear(&log_dirs).await?;
         let context = Arc::new(NodeContext::new(env, config, log_dir.cluster_id().to_owned()));
         let log_dirs = LogDirs::new(log_dirs, &shutdown_state);
@@ -143,6 +147,7 @@ impl<E: Env> Node<E> {
         publisher.credentials.set_formatted(&bootstrap.records);
         let (previous_epoch, is_clean) = (shutdown_state.previous_epoch, shutdown_state.is_clean);
         node.context.env.spawn("metadata", publisher.run(Arc::clone(&node.raft), shutdown_state));
+        node.logs.start_measuring();
         // Controllers must reach each other before they can elect a leader.
         let of_controllers = |socket: &(_, BoundListener)| socket.1.role == ListenerRole::Controller;
         let (controllers, brokers): (Vec<_>, Vec<_>) = sockets.into_iter().partition(of_controllers);

@@ -15,6 +15,7 @@ mod relocation;
 mod remove;
 mod scrub;
 mod shutdown_state;
+mod space;
 mod table;
 mod topic_config;
 mod unopened;
@@ -35,6 +36,7 @@ pub(crate) use directories::{Directory, LogDirs, LogPlacement, lock_directories}
 pub(crate) use failure::{CorruptSegment, DiskFailures};
 pub(crate) use open::{Opening, create_files};
 pub(crate) use shutdown_state::ShutdownState;
+pub(crate) use space::prepare_space;
 
 /// A topic id and a partition index. A topic that is deleted and created again has other keys.
 pub(crate) type PartitionKey = (Uuid, i32);

@@ -5,11 +5,15 @@
 //! while fewer than `min.insync.replicas` are in sync. A follower leaves the ISR if it has not caught up for
 //! `replica.lag.time.max.ms`, and rejoins once it has reached both the high watermark and the start of the leader epoch.
 
+mod full_disks;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
 use model::{BrokerEpoch, Instant, NodeId, Offset};
+
+use full_disks::FullDisks;
 
 /// A partition's replicas and ISR, as the controller has committed them.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,6 +57,7 @@ pub struct LeaderView {
     /// Whether the outcome of an earlier AlterPartition request is unknown.
     has_unknown_outcome: bool,
     followers: BTreeMap<NodeId, Follower>,
+    full: FullDisks,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -87,6 +92,7 @@ impl LeaderView {
             pending_isr: BTreeSet::new(),
             is_request_in_flight: false,
             has_unknown_outcome: false,
+            full: FullDisks::default(),
         }
     }
 
@@ -162,7 +168,8 @@ impl LeaderView {
         let has_caught_up =
             self.followers.get(&id).is_some_and(|follower| self.has_caught_up_with(follower, high_watermark));
         let is_outside = !self.assignment.isr.contains(&id) && !self.is_request_in_flight;
-        is_outside && has_caught_up && may_join() && self.pending_isr.insert(id)
+        let has_space = !self.full.followers.contains(&id);
+        is_outside && has_caught_up && has_space && may_join() && self.pending_isr.insert(id)
     }
 
     /// Whether a follower has reached the high watermark and the start of the leader epoch.
@@ -213,7 +220,8 @@ impl LeaderView {
     /// The ISR to request from the controller and the current partition epoch, if a request is needed. Each replica has
     /// the broker epoch of its last fetch, or -1 if there is none. Returns `None` until that request has an outcome:
     /// [`LeaderView::on_isr_confirmed`], [`LeaderView::on_isr_rejected`] or [`LeaderView::on_isr_outcome_unknown`]. The
-    /// controller accepts or rejects the whole ISR, so followers that fail `may_join` are left out.
+    /// controller accepts or rejects the whole ISR, so followers that fail `may_join` are left out. An ISR without the
+    /// leader asks the controller to elect another one.
     pub fn next_isr(
         &mut self,
         high_watermark: Offset,
@@ -238,6 +246,7 @@ impl LeaderView {
             }
         };
         let mut isr: Vec<NodeId> = self.assignment.replicas.iter().filter(belongs).copied().collect();
+        self.apply_full_disks(&mut isr, high_watermark, (lag_max, now), &may_join);
         // Sorted like Apache Kafka's, so that tools print the same.
         isr.sort_unstable();
         let is_same =

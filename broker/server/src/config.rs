@@ -137,6 +137,7 @@ fn node_config(
         connection_idle_max: entries.millis_or_never("connections.max.idle.ms"),
         request_timeout: entries.millis("request.timeout.ms")?,
         retention_check_interval: entries.millis("log.retention.check.interval.ms")?,
+        log_dir_reserve_bytes: log_dir_reserve_bytes(entries)?,
         scrub_bytes_per_second: scrub_bytes_per_second(entries)?,
         produce_validation: produce_validation(entries)?,
         cleaner: entries.boolean("log.cleaner.enable").then(|| storage::CleanerConfig {
@@ -172,6 +173,13 @@ fn produce_validation(entries: &Entries<'_>) -> Result<storage::ProduceValidatio
         "header" => Ok(storage::ProduceValidation::Header),
         value => Err(entries.error(key, format!("{key} must be records or header, not '{value}'"))),
     }
+}
+
+fn log_dir_reserve_bytes(entries: &Entries<'_>) -> Result<Option<u64>, ConfigError> {
+    let key = keys::LOG_DIR_RESERVE;
+    let value = entries.own_text(key);
+    let parsed = (!value.is_empty()).then(|| value.parse()).transpose();
+    parsed.map_err(|_| entries.error(key, format!("{key} must be a number of bytes or empty, not '{value}'")))
 }
 
 fn scrub_bytes_per_second(entries: &Entries<'_>) -> Result<u64, ConfigError> {

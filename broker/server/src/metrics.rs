@@ -15,6 +15,7 @@ use wire::ApiKey;
 
 use ::process::metrics::{Labels, Text};
 
+mod log_dirs;
 mod process;
 #[cfg(test)]
 mod tests;
@@ -76,6 +77,7 @@ pub fn render(sources: &Sources<'_>) -> String {
     replica_manager(&mut text, view, metrics);
     partitions(&mut text, view);
     logs(&mut text, view, metrics);
+    log_dirs::write(&mut text, view);
     controller(&mut text, view, metrics);
     requests(&mut text, metrics);
     network(&mut text, view, metrics, idle);

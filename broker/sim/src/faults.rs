@@ -12,7 +12,7 @@ use model::{Instant, NodeId};
 
 use crate::cluster::{Cluster, LOG_DIR, Member};
 use crate::invariants::InvariantChecker;
-use crate::plan::{Flush, Plan};
+use crate::plan::{Flush, Plan, RESERVE_BYTES};
 use crate::rng::Rng;
 use crate::{DiskFault, Host, World};
 
@@ -48,7 +48,10 @@ pub(crate) enum Fault {
     SlowNetwork,
     SlowDisk,
     HungDisk,
+    /// Another program takes the free space of a disk, including the reserve.
     FullDisk,
+    /// Records fill the disks of one or all nodes up to the reserve.
+    LowDiskSpace,
     DiskErrors(DiskFault),
     /// A bit flips in an index file.
     BitRot,
@@ -60,7 +63,7 @@ pub(crate) enum Fault {
 }
 
 /// All faults, with the important ones repeated to give them more weight.
-pub(crate) const FAULTS: [Fault; 31] = [
+pub(crate) const FAULTS: [Fault; 32] = [
     Fault::Kill,
     Fault::Kill,
     Fault::KillAll,
@@ -86,6 +89,7 @@ pub(crate) const FAULTS: [Fault; 31] = [
     Fault::SlowDisk,
     Fault::HungDisk,
     Fault::FullDisk,
+    Fault::LowDiskSpace,
     Fault::DiskErrors(DiskFault::Write),
     Fault::DiskErrors(DiskFault::Sync),
     Fault::BitRot,
@@ -395,6 +399,14 @@ fn start_fault(
         Fault::FullDisk => {
             host.set_disk_capacity(host.disk_used_bytes() + rng.below(64 << 10));
             return Box::new(move || host.set_disk_capacity(u64::MAX));
+        }
+        Fault::LowDiskSpace => {
+            let mut hosts = if rng.one_in(3) { others() } else { Vec::new() };
+            hosts.push(host);
+            for host in &hosts {
+                host.set_disk_capacity(host.disk_used_bytes() + RESERVE_BYTES + rng.below(32 << 10));
+            }
+            return Box::new(move || hosts.iter().for_each(|host| host.set_disk_capacity(u64::MAX)));
         }
         Fault::DiskErrors(kind) => {
             host.fail_disk(kind, rng.range(1..4) as u32);

@@ -28,6 +28,9 @@ const CONTROLLERS_COUNT: i32 = 3;
 /// few busy ones.
 const TARGET_RATES: [u64; 8] = [110, 110, 110, 110, 110, 110, 200, 400];
 
+/// The reserve of a log directory: small, so that a full disk still makes writes fail.
+pub(crate) const RESERVE_BYTES: u64 = 128 << 10;
+
 /// The choices for [`Plan::pause_factor`].
 const PAUSE_FACTORS: [u32; 12] = [1, 4, 4, 8, 8, 8, 8, 16, 16, 16, 16, 16];
 
@@ -235,6 +238,7 @@ impl Plan {
             },
             static_config,
             log_dirs: self.log_dirs.iter().map(PathBuf::from).collect(),
+            log_dir_reserve_bytes: Some(RESERVE_BYTES),
             auto_create_topics: false,
             replication_factor_default: self.replicas_count,
             offsets_topic_partition_count: 4,

@@ -22,6 +22,7 @@ mod relocation;
 mod replacement;
 mod retention;
 mod scan;
+mod space;
 mod truncate;
 mod verification;
 
@@ -44,14 +45,14 @@ pub use cleaning::Dirtiness;
 pub(crate) use cleaning::{CleaningRound, LastBatch, SourceSegment};
 pub(crate) use corruption::rebuild_derived_state;
 pub use open::OpenLog;
-pub(crate) use open::parse_offset;
+pub(crate) use open::{is_leftover, parse_offset};
 pub(crate) use read::FoundBatch;
 pub use read::{ReadRequest, ReadSlice};
 pub(crate) use relocation::SUPERSEDES_FILE_NAME;
 pub use relocation::{FutureLog, Relocation};
 pub(crate) use replacement::{commit_cleaned, drop_cleaned, finish_committed};
 pub use retention::Removal;
-pub(crate) use retention::scan_for_unset_timestamps;
+pub(crate) use retention::{ignore_missing, scan_for_unset_timestamps};
 pub(crate) use verification::RepairRound;
 
 /// A marker for the next recovery: an fsync of this log failed, or the fsync of a truncation did not complete.
@@ -163,6 +164,11 @@ impl<E: Env> Log<E> {
     /// The log's directory.
     pub fn dir(&self) -> &Path {
         &self.location.dir
+    }
+
+    /// The environment that the log runs in.
+    pub fn env(&self) -> &E {
+        &self.env
     }
 
     /// The settings.

@@ -4,17 +4,20 @@
 //! renamed, which takes it out of use immediately and survives a crash, and is removed later, when nothing reads from it
 //! any more.
 
+mod ballast;
 mod partition_dir;
 
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use env::{DirEntry, Disk, Env};
 use model::{BrokerEpoch, NodeId, Offset, TopicPartition, Uuid};
 
 use crate::checkpoint::OffsetCheckpoint;
 use crate::clean_shutdown::CleanShutdown;
+use crate::disk_space::DiskSpace;
 use crate::error::StorageError;
 use crate::log::SUPERSEDES_FILE_NAME;
 use crate::meta_properties::MetaProperties;
@@ -113,6 +116,7 @@ pub struct LogDir<E: Env> {
     path: PathBuf,
     cluster_id: String,
     directory_id: Uuid,
+    space: Arc<DiskSpace>,
     _lock: <E::Disk as Disk>::Lock,
 }
 
@@ -159,7 +163,14 @@ impl<E: Env> LogDir<E> {
                 directory_id
             }
         };
-        Ok(Self { env: env.clone(), path: dir, cluster_id: meta.cluster_id, directory_id, _lock: lock })
+        Ok(Self {
+            env: env.clone(),
+            path: dir,
+            cluster_id: meta.cluster_id,
+            directory_id,
+            space: Arc::default(),
+            _lock: lock,
+        })
     }
 
     /// The directory's path.
@@ -175,6 +186,11 @@ impl<E: Env> LogDir<E> {
     /// The directory id.
     pub fn directory_id(&self) -> Uuid {
         self.directory_id
+    }
+
+    /// The free space of its volume, which the caller keeps up to date.
+    pub fn space(&self) -> &Arc<DiskSpace> {
+        &self.space
     }
 
     /// Where the log of a partition is.

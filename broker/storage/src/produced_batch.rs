@@ -34,6 +34,11 @@ pub struct ProducedBatch {
 }
 
 impl ProducedBatch {
+    /// The header, before the log has assigned offsets.
+    pub fn header(&self) -> &BatchHeader {
+        &self.header
+    }
+
     /// Validates the records that a client produced to one partition at `now`, with this version of the Produce request.
     ///
     /// Errors: `LargeRecords` if that would block the task for too long; see [`crate::validate_large`].

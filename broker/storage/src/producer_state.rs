@@ -126,6 +126,12 @@ impl ProducerState {
         if batch.base_sequence == expected { Ok(None) } else { Err(out_of_order(last_sequence)) }
     }
 
+    /// Whether an earlier batch of the producer may be missing: `batch` is out of order, or its producer is unknown.
+    pub fn may_leave_gap(&self, batch: &BatchHeader) -> bool {
+        !self.producers.contains_key(&batch.producer_id)
+            || matches!(self.check(batch), Err(AppendError::OutOfOrderSequence { .. }))
+    }
+
     /// Applies a batch whose offsets are assigned. `body` is needed for control batches. Returns the transaction that the
     /// batch aborts, if any.
     pub fn apply(&mut self, batch: &BatchHeader, body: &[u8]) -> Option<AbortedTransaction> {

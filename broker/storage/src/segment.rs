@@ -17,6 +17,7 @@ use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
 
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
+use crate::disk_space::{DiskSpace, NEW_SEGMENT_BYTES, ReserveAccess};
 use crate::error::{ReadError, StorageError};
 use crate::file_cache::{FileCache, FileKind};
 use crate::index_file::{Entry, IndexFile, OffsetEntry, Stored, TimeEntry};
@@ -45,6 +46,9 @@ pub(crate) struct LogLocation<E: Env> {
     pub dir: PathBuf,
     /// The temporary suffix of the file names, while the files are not part of the log.
     pub temporary_suffix: &'static str,
+    /// The free space of the log directory, and how much of its reserve appends may use.
+    pub space: Arc<DiskSpace>,
+    pub reserve_access: ReserveAccess,
 }
 
 impl<E: Env> Clone for LogLocation<E> {
@@ -54,6 +58,8 @@ impl<E: Env> Clone for LogLocation<E> {
             log: self.log,
             dir: self.dir.clone(),
             temporary_suffix: self.temporary_suffix,
+            space: Arc::clone(&self.space),
+            reserve_access: self.reserve_access,
         }
     }
 }
@@ -224,6 +230,7 @@ impl Segment {
                 file.set_size(0).map_err(of)?;
             }
         }
+        location.space.count_written(NEW_SEGMENT_BYTES);
         Ok(Self::empty(base))
     }
 
@@ -371,7 +378,12 @@ impl Segment {
         }
         let file = self.log_file(location)?;
         let size_bytes: u64 = batches.iter().map(|batch| batch.size_bytes).sum();
-        self.reserve(&*file, config, size_bytes);
+        if !location.temporary_suffix.is_empty() && location.reserve_access != ReserveAccess::All {
+            // Compaction frees space, so it goes on in a full log directory.
+            location.space.check(ReserveAccess::Half, size_bytes, &location.dir)?;
+        }
+        location.space.count_written(size_bytes);
+        self.reserve(&*file, &location.space, config, size_bytes);
         if let Err(source) = file.write_at(buffers, self.size_bytes) {
             self.reserved_bytes = self.size_bytes;
             let error = StorageError::new("append to", &location.path(self.base, "log"), source);
@@ -431,7 +443,7 @@ impl Segment {
         }
     }
 
-    fn reserve(&mut self, file: &impl File, config: &LogConfig, size_bytes: u64) {
+    fn reserve(&mut self, file: &impl File, space: &DiskSpace, config: &LogConfig, size_bytes: u64) {
         let needed = self.size_bytes + size_bytes;
         if needed <= self.reserved_bytes {
             return;
@@ -444,7 +456,12 @@ impl Segment {
             }
             false => return,
         };
-        self.reserved_bytes = reserved_bytes.max(needed);
+        let extra_bytes = reserved_bytes.saturating_sub(needed);
+        if !space.may_preallocate(extra_bytes) {
+            return;
+        }
+        space.count_written(extra_bytes);
+        self.reserved_bytes = needed + extra_bytes;
         file.reserve(self.reserved_bytes);
     }
 
@@ -485,6 +502,11 @@ impl Segment {
         }
         self.index_largest();
         self.write_indexes(location)?;
+        self.release_preallocated(location)
+    }
+
+    /// Releases the disk space that was preallocated beyond the last batch.
+    pub fn release_preallocated<E: Env>(&mut self, location: &LogLocation<E>) -> Result<(), StorageError> {
         if self.reserved_bytes > self.size_bytes {
             let file = self.log_file(location)?;
             file.set_size(self.size_bytes)

@@ -91,7 +91,9 @@ fn configure(
     let facts = LocalFacts { rack, ..placement.local_facts(&pod).expect("a valid placement") };
     let text = render::server_properties(spec, &facts).expect("a valid spec");
     let properties = server::properties::parse(text.as_bytes()).expect("properties");
-    Settings::from_properties(&properties).expect("a valid broker configuration").node
+    let config = Settings::from_properties(&properties).expect("a valid broker configuration").node;
+    // Simulated volumes hold a few mebibytes, and tests set their free space exactly.
+    NodeConfig { log_dir_reserve_bytes: Some(0), ..config }
 }
 
 impl Pod {

@@ -56,6 +56,13 @@ fn a_leader_shrinks_and_expands_the_isr() {
 }
 
 #[test]
+fn a_leader_hands_over_by_leaving_the_isr() {
+    let mut world = three_replicas();
+    assert_eq!(world.alter_isr(1, &[2, 3], (0, 0)), ErrorCode::NewLeaderElected);
+    assert_eq!(world.state("a"), (vec![1, 2, 3], vec![2, 3], vec![], vec![], 2, 1));
+}
+
+#[test]
 fn a_replica_that_caught_up_on_a_new_disk_may_lead() {
     let mut world = three_replicas();
     world.fence(3);
@@ -77,7 +84,8 @@ fn stale_and_invalid_requests_change_nothing() {
         (1, &[1], (0, 2), ErrorCode::NotController),
         (1, &[1], (1, 1), ErrorCode::NotController),
         (2, &[2], (0, 1), ErrorCode::InvalidRequest),
-        (1, &[2], (0, 1), ErrorCode::InvalidRequest),
+        (1, &[3], (0, 1), ErrorCode::InvalidRequest),
+        (1, &[], (0, 1), ErrorCode::InvalidRequest),
         (1, &[1, 1], (0, 1), ErrorCode::InvalidRequest),
         (1, &[1, 9], (0, 1), ErrorCode::InvalidRequest),
     ] {

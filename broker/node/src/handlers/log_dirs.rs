@@ -103,7 +103,7 @@ async fn result<E: Env>(
             })
             .collect(),
         total_bytes: usage.map_or(-1, |usage| usage.total_bytes as i64),
-        usable_bytes: usage.map_or(-1, |usage| usage.usable_bytes as i64),
+        usable_bytes: usage.map_or(-1, |usage| dir.log_dir.space().usable_of(usage.usable_bytes) as i64),
         is_cordoned: logs.is_cordoned(dir),
     }
 }

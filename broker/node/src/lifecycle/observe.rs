@@ -1,5 +1,6 @@
 //! Read-only views of a running node: ports, readiness and the data for metrics.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use controller::config::ConfigValue;
@@ -48,11 +49,28 @@ pub struct PartitionView {
     pub traffic: TrafficCounts,
 }
 
+/// The disk space of one log directory.
+#[derive(Clone, Debug)]
+pub struct LogDirView {
+    /// The directory.
+    pub path: PathBuf,
+    /// The size of its volume.
+    pub total_bytes: u64,
+    /// The free space of its volume, including the reserve.
+    pub free_bytes: u64,
+    /// The free space that records may not use.
+    pub reserve_bytes: u64,
+    /// Whether it rejects records.
+    pub is_full: bool,
+}
+
 /// The state of the whole node, for metrics.
 #[derive(Clone, Debug)]
 pub struct NodeView {
     /// The logs, in order.
     pub partitions: Vec<PartitionView>,
+    /// The log directories, in order.
+    pub log_dirs: Vec<LogDirView>,
     /// The name and partition count of each topic in the cluster.
     pub topics: Vec<(Arc<str>, usize)>,
     /// Partitions in the cluster.
@@ -175,8 +193,19 @@ impl<E: Env> Node<E> {
         }
         let topic_size = |name: &Arc<str>| Some((Arc::clone(name), image.topic(name)?.partitions.len()));
         let fenced_broker_count = brokers.values().filter(|broker| broker.fenced).count();
+        let log_dirs = self.logs.dirs.all.iter().map(|dir| {
+            let space = dir.log_dir.space();
+            LogDirView {
+                path: dir.log_dir.path().to_owned(),
+                total_bytes: space.total_bytes(),
+                free_bytes: space.free_bytes(),
+                reserve_bytes: space.reserve_bytes(),
+                is_full: space.is_full(),
+            }
+        });
         NodeView {
             partitions: partitions.collect(),
+            log_dirs: log_dirs.collect(),
             topics: image.topics.by_name.keys().filter_map(topic_size).collect(),
             global_partition_count: global,
             offline_partition_count: offline,

@@ -19,6 +19,9 @@ const CHECK_INTERVAL_MIN: Duration = Duration::from_millis(10);
 /// The backoff for a log that could not be cleaned.
 const RETRY_BACKOFF: Duration = Duration::from_secs(3600);
 
+/// The backoff for a log whose cleaned segment did not fit on the disk.
+const DISK_FULL_BACKOFF: Duration = Duration::from_secs(10);
+
 /// The logs that could not be cleaned, by topic id and partition, and the end of their backoff.
 type Uncleanable = BTreeMap<(Uuid, i32), Instant>;
 
@@ -33,6 +36,12 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     Ok(true) => self.checkpoint(OffsetCheckpoint::Cleaner).await,
                     // The log has changed or was deleted meanwhile.
                     Ok(false) | Err(ReadError::NotLeader) => break,
+                    // Another log may fit, and free the space for this one.
+                    Err(ReadError::Storage(error)) if error.is_transient() && error.is_disk_full() => {
+                        tracing::warn!(partition = %partition.at(), %error,
+                            "failed to compact the log for lack of disk space; it keeps all its records, retrying later");
+                        uncleanable.insert(partition.key(), self.node.env.now() + DISK_FULL_BACKOFF);
+                    }
                     Err(ReadError::Storage(error)) => {
                         self.failures.storage_failed(partition.at(), &error);
                         break;

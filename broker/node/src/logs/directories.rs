@@ -1,7 +1,7 @@
 //! The log directories of a node (`log.dirs`), and the placement of logs in them. The first also has the metadata log.
 //!
-//! A new log is placed in the directory that was requested for it, or else in the one with the fewest logs. Logs
-//! [move](crate::logs::relocation) only on request.
+//! A new log is placed in the directory that was requested for it, or else in the one with the fewest logs that is not
+//! full. Logs [move](crate::logs::relocation) only on request.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -22,6 +22,8 @@ pub(crate) struct Directory<E: Env> {
     pub(crate) index: usize,
     pub(crate) log_dir: LogDir<E>,
     pub(super) checkpoints: Checkpoints,
+    /// Notified after each measurement that finds little free space.
+    pub(super) space_low: Notify,
 }
 
 /// All log directories, and the pending moves between them.
@@ -33,6 +35,8 @@ pub(crate) struct LogDirs<E: Env> {
     pub(crate) move_due: Notify,
     /// Notified when a log may be in another directory than the metadata says.
     pub(crate) report_due: Notify,
+    /// Notified when a directory has too little free space to wait for the next retention check.
+    pub(super) retention_due: Notify,
 }
 
 /// Locks the directories of a node, and cleans up after moves between them that a crash interrupted.
@@ -57,9 +61,10 @@ impl<E: Env> LogDirs<E> {
             index,
             log_dir,
             checkpoints: Checkpoints::new(checkpointed),
+            space_low: Notify::new(),
         });
-        let (wanted, move_due, report_due) = Default::default();
-        Self { all: all.collect(), requested_dirs: wanted, move_due, report_due }
+        let (wanted, move_due, report_due, retention_due) = Default::default();
+        Self { all: all.collect(), requested_dirs: wanted, move_due, report_due, retention_due }
     }
 
     /// The directory that a log is in.
@@ -126,7 +131,13 @@ impl LogPlacement {
             let wanted = logs.dirs.requested_dirs.lock().get(&(topic_id, at.partition.0)).copied();
             let best = all.iter().min_by_key(|dir| {
                 let is_assigned = assigned == Some(dir.log_dir.directory_id());
-                (logs.is_cordoned(dir), wanted != Some(dir.index), !is_assigned, counts[dir.index])
+                (
+                    logs.is_cordoned(dir),
+                    wanted != Some(dir.index),
+                    !is_assigned,
+                    dir.log_dir.space().is_full(),
+                    counts[dir.index],
+                )
             });
             best.expect("a node has a log directory")
         });

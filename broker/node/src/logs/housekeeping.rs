@@ -18,9 +18,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         if self.dirs.all.len() > 1 {
             node.spawn("move-logs", Arc::clone(self).move_logs());
         }
-        node.spawn_periodic("retention", config.retention_check_interval, self, |logs| async move {
-            logs.apply_retention().await;
-        });
+        node.spawn("retention", Arc::clone(self).retention_loop());
         if config.scrub_bytes_per_second > 0 {
             node.spawn("scrub", Arc::clone(self).scrub_loop());
         }
@@ -43,18 +41,26 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
+    async fn retention_loop(self: Arc<Self>) {
+        let interval = self.node.config.retention_check_interval;
+        loop {
+            env::timeout(&self.node.env, interval, self.dirs.retention_due.notified()).await;
+            self.apply_retention().await;
+        }
+    }
+
     /// Deletes the segments that exceed the retention time or size.
-    async fn apply_retention(&self) {
+    async fn apply_retention(self: &Arc<Self>) {
         for partition in self.table.all() {
             let now = self.node.env.wall_clock();
             match storage::delete_old_segments(&self.node.env, &*partition, now).await {
                 Ok(removal) if removal.is_empty() => {}
                 Ok(removal) => {
                     let delay = Duration::from_millis(removal.delay_ms.max(0) as u64);
-                    let env = self.node.env.clone();
+                    let (logs, dir) = (Arc::clone(self), partition.with(|log| self.dirs.of(log).index));
                     self.node.spawn("remove-segments", async move {
-                        env.sleep(delay).await;
-                        if let Err(error) = removal.purge(env.disk()).await {
+                        logs.delay_deletion(dir, delay).await;
+                        if let Err(error) = removal.purge(logs.node.env.disk()).await {
                             tracing::warn!(%error, "failed to delete expired segment files; retrying at the next start");
                         }
                     });

@@ -9,11 +9,12 @@ use futures::{StreamExt, stream};
 use image::{PartitionRegistration, TopicImage};
 use model::{Offset, PartitionIndex, TopicPartition};
 use storage::{
-    FileError, Log, LogConfig, OpenError, OpenLog, PartitionDirState, RetireError, StorageError,
-    read_partition_metadata, write_partition_metadata,
+    FileError, Log, LogConfig, OpenError, OpenLog, PartitionDirState, ReserveAccess, RetireError,
+    StorageError, read_partition_metadata, write_partition_metadata,
 };
 
 use super::checkpoints::Offsets;
+use super::remove::delete_now;
 use super::shutdown_state::Checkpointed;
 use super::{LogManager, LogOwner, LogPlacement, ShutdownState};
 use crate::context::spawn_detached;
@@ -94,7 +95,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let on_disk = read_partition_metadata(&self.node.env, &dir).await?;
         let is_other_topic = on_disk.is_some_and(|id| id != opening.topic.id);
         mistakes::inject!(NewTopicTakesAnOldLog => let is_other_topic = false);
-        if is_other_topic {
+        if is_other_topic && self.must_delete_stray(&home.log_dir, on_disk) {
+            delete_now(&home.log_dir, at).await?;
+        } else if is_other_topic {
             // The topic was deleted and created again while this node was down.
             let retired =
                 home.log_dir.retire(at, PartitionDirState::Stray).await.map_err(|error| error.source)?;
@@ -122,6 +125,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             first_dirty_offset: offset(|of| &of.first_dirty_offsets),
         };
         let mut log = log.open().await?;
+        // Consumers can go on reading and committing when all brokers are full.
+        let access =
+            if model::is_internal_topic(&at.topic) { ReserveAccess::Half } else { ReserveAccess::None };
+        log.set_space(Arc::clone(home.log_dir.space()), access);
         if !is_known && log.log_end_offset() == Offset(0) {
             log.set_topic(opening.topic.id);
         } else if !is_known {
@@ -201,6 +208,7 @@ pub(crate) async fn create_files<E: Env>(
     if partition.with(|log| log.has_files()) {
         return Ok(());
     }
+    partition.with(|log| log.check_space(0))?;
     let partition = Arc::clone(partition);
     spawn_detached(env, "create-log", async move { storage::create(&*partition).await }).await
 }

@@ -64,7 +64,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             for which in OffsetCheckpoint::ALL {
                 self.try_checkpoint(dir, which).await?;
             }
-            let throttle = |size_bytes, round_count| self.pace(partition, to, size_bytes, round_count);
+            let throttle = |size_bytes, round_count| {
+                dir.log_dir.space().count_written(size_bytes);
+                self.pace(partition, to, size_bytes, round_count)
+            };
             relocation.catch_up(&**partition, throttle).await
         };
         let caught_up = caught_up.await;
@@ -97,10 +100,11 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         self.dirs.requested_dirs.lock().get(&partition.key()) == Some(&dir)
     }
 
-    /// Waits as long as the throttle requires for `size_bytes`. Returns whether the move is still requested.
+    /// Waits as long as the throttle requires for `size_bytes`. Returns whether the move is still requested, and its
+    /// destination is not full.
     async fn pace(&self, partition: &P, to: usize, size_bytes: u64, round_count: u32) -> bool {
         let mut remaining_bytes = size_bytes as f64;
-        while self.is_requested_in(partition, to) {
+        while self.is_requested_in(partition, to) && !self.dirs.all[to].log_dir.space().is_full() {
             let bytes_per_second = match self.node.configs(&self.metadata.image()).effective_broker(RATE) {
                 Some(ConfigValue::Long(rate)) => rate.max(1) as f64 * f64::from(round_count).exp2(),
                 _ => f64::MAX,

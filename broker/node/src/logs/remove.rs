@@ -7,9 +7,16 @@ use std::time::Duration;
 
 use env::Env;
 use model::TopicPartition;
-use storage::{PartitionDir, PartitionDirState, RetireError};
+use storage::{LogDir, PartitionDir, PartitionDirState, RetireError, StorageError, read_partition_metadata};
 
 use super::{Directory, LogManager, LogOwner};
+
+/// Deletes the unopened log of a topic that was deleted while this node was down.
+pub(super) async fn delete_now<E: Env>(log_dir: &LogDir<E>, at: &TopicPartition) -> Result<(), StorageError> {
+    tracing::info!(partition = %at, "deleting the log of a deleted topic, because the log directory needs the space");
+    let retired = log_dir.retire(at, PartitionDirState::Deleted).await.map_err(|error| error.source)?;
+    log_dir.remove(&retired).await
+}
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Renames the directories of logs that were taken out of the table, and deletes their files later.
@@ -49,11 +56,12 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
-    /// Deletes a renamed partition directory from the log directory with this index, after `delay`.
+    /// Deletes a renamed partition directory from the log directory with this index, after `delay` or once its space is
+    /// needed.
     pub(super) fn remove_later(self: &Arc<Self>, index: usize, dir: PartitionDir, delay: Duration) {
         let logs = Arc::clone(self);
         self.node.spawn("remove-partition", async move {
-            logs.node.env.sleep(delay).await;
+            logs.delay_deletion(index, delay).await;
             if let Err(error) = logs.dirs.all[index].log_dir.remove(&dir).await {
                 tracing::warn!(dir = %dir.name, %error, "failed to delete a partition directory; retrying at the next start");
             }
@@ -95,6 +103,14 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 PartitionDirState::Current
                     if self.table.at(&dir.partition).is_none() && !self.unopened.contains(&dir.partition) =>
                 {
+                    let path = log_dir.partition_path(&dir.partition);
+                    let topic_id = read_partition_metadata(&self.node.env, &path).await.ok().flatten();
+                    if self.must_delete_stray(log_dir, topic_id) {
+                        if let Err(error) = delete_now(log_dir, &dir.partition).await {
+                            self.failures.storage_failed(&dir.partition, &error);
+                        }
+                        continue;
+                    }
                     match log_dir.retire(&dir.partition, PartitionDirState::Stray).await {
                         Ok(stray) => {
                             tracing::warn!(partition = %dir.partition, dir = %stray.name,

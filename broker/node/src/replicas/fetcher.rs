@@ -28,7 +28,7 @@ use wire::{FetchRequest, Records};
 
 use super::Logs;
 use super::partition::{FollowedLeader, Partition};
-use super::peers::connect;
+use super::peers::{FULL_FOLLOWER_BYTES_MAX, connect};
 use super::throttle::ReplicationThrottle;
 use super::truncation::{Truncation, Truncations};
 use crate::context::NodeContext;
@@ -45,7 +45,7 @@ const BACKOFF_MIN: Duration = Duration::from_millis(20);
 /// How long the leader may wait for new records (`replica.fetch.wait.max.ms`).
 const WAIT_MAX: Duration = Duration::from_millis(500);
 /// The size limits for a partition and a response (`replica.fetch.max.bytes`, `replica.fetch.response.max.bytes`).
-const PARTITION_BYTES_MAX: i32 = 1 << 20;
+pub(super) const PARTITION_BYTES_MAX: i32 = 1 << 20;
 const RESPONSE_BYTES_MAX: i32 = 10 << 20;
 
 /// The errors of a leader whose fetch session is lost or out of step. The next request is a full fetch.
@@ -230,15 +230,21 @@ impl<E: Env> ReplicaFetcher<E> {
         let rotated = requested.iter().filter(|(key, _)| is_after_last(key));
         let rotated = rotated.chain(requested.iter().filter(|(key, _)| !is_after_last(key)));
         let fetch = rotated.map(|(key, RequestedPartition { partition, following })| {
-            let (fetch_offset, epoch, log_start) = partition
-                .with(|log| (log.log_end_offset(), log.leader_epochs().latest(), log.log_start_offset()));
+            let (fetch_offset, epoch, log_start, is_full) = partition.with(|log| {
+                (
+                    log.log_end_offset(),
+                    log.leader_epochs().latest(),
+                    log.log_start_offset(),
+                    log.space().is_full(),
+                )
+            });
             let fetch = FetchPartition {
                 partition: key.1,
                 current_leader_epoch: following.epoch.0,
                 fetch_offset: fetch_offset.0,
                 last_fetched_epoch: epoch.unwrap_or(LeaderEpoch::NONE).0,
                 log_start_offset: log_start.0,
-                partition_max_bytes: PARTITION_BYTES_MAX,
+                partition_max_bytes: if is_full { FULL_FOLLOWER_BYTES_MAX } else { PARTITION_BYTES_MAX },
                 ..FetchPartition::default()
             };
             (*key, fetch)

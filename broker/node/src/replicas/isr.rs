@@ -65,7 +65,8 @@ impl<E: Env> IsrUpdater<E> {
                 topic.partitions.iter().map(of_partition)
             });
             let results: HashMap<(Uuid, i32), (ErrorCode, i32)> = results.collect();
-            for IsrChange { partition, partition_epoch, .. } in &changes {
+            for IsrChange { partition, partition_epoch, isr, .. } in &changes {
+                let hands_over = isr.iter().all(|(id, _)| *id != self.node.config.node_id);
                 let result = results.get(&(partition.topic_id, partition.at.partition.0)).copied();
                 let result = match result {
                     // Apache Kafka's controllers write no record if the ISR was and remains only the leader.
@@ -74,6 +75,18 @@ impl<E: Env> IsrUpdater<E> {
                         continue;
                     }
                     Some((ErrorCode::None, _)) => continue,
+                    Some((ErrorCode::NewLeaderElected, _)) if hands_over => {
+                        tracing::info!(partition = %partition.at,
+                            "handed the leadership over and left the ISR, because the log directory is full");
+                        continue;
+                    }
+                    Some((ErrorCode::InvalidRequest, _)) if hands_over => {
+                        tracing::warn!(partition = %partition.at,
+                            "the controller refused to take the leadership from this broker, whose log directory is full; \
+                            retrying later. Free disk space, or upgrade the controllers");
+                        partition.isr_not_changed(|view| view.on_handover_refused(self.node.env.now()));
+                        continue;
+                    }
                     result => result.map(|(error, _)| error),
                 };
                 self.node.metrics.isr_updates_failed.add(1);

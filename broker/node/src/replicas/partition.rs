@@ -1,6 +1,7 @@
 //! One partition on this node: its log, whether this node leads or follows, and the requests that wait for it.
 
 mod mirror;
+mod refusals;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -24,6 +25,7 @@ use super::read_positions::ReadPositions;
 use crate::logs::{LogOwner, PartitionKey, create_files};
 use crate::metrics::{Gauge, TrafficCounters};
 use crate::raft::read_parts;
+use refusals::Refusals;
 
 /// The read size of a scan of the whole log.
 const VISIT_BYTES: u64 = 1 << 20;
@@ -61,6 +63,7 @@ struct PartitionState<E: Env> {
     role: Role,
     /// `min.insync.replicas`.
     isr_min: usize,
+    refusals: Refusals,
 }
 
 /// This node's role for the partition.
@@ -107,7 +110,12 @@ impl<E: Env> Partition<E> {
         Self {
             at,
             topic_id,
-            state: Mutex::new(PartitionState { log, role: Role::Idle, isr_min: 1 }),
+            state: Mutex::new(PartitionState {
+                log,
+                role: Role::Idle,
+                isr_min: 1,
+                refusals: Refusals::default(),
+            }),
             leader_epoch: AtomicI32::new(NOT_LEADING),
             led_since: AtomicI32::new(NOT_LEADING),
             followed_epoch: AtomicI32::new(NOT_LEADING),
@@ -184,12 +192,12 @@ impl<E: Env> Partition<E> {
         self.commit(state);
     }
 
-    /// Records a fetch from a follower whose log covers `log`. Returns whether that added it to the maximal ISR, or
-    /// `None` if it is not a replica or its broker epoch is stale.
+    /// Records a fetch from a follower whose log covers `log`, and whose log directory may be full. Returns whether that
+    /// added it to the maximal ISR, or `None` if it is not a replica or its broker epoch is stale.
     pub(crate) fn on_follower_fetch(
         &self,
         follower: (NodeId, BrokerEpoch),
-        log: Range<Offset>,
+        (log, is_full): (Range<Offset>, bool),
         now: Instant,
         may_join: impl FnOnce() -> bool,
     ) -> Option<bool> {
@@ -197,6 +205,7 @@ impl<E: Env> Partition<E> {
         let (high_watermark, leader_end) = (state.log.high_watermark(), state.log.log_end_offset());
         let Role::Leader(view) = &mut state.role else { return None };
         let has_start_changed = view.on_fetch(follower, log, leader_end, now)?;
+        view.set_follower_full(follower.0, is_full);
         let joins = view.add_to_maximal_isr(follower.0, high_watermark, may_join);
         self.commit(state);
         if has_start_changed {
@@ -240,7 +249,10 @@ impl<E: Env> Partition<E> {
     ) -> Option<(Vec<(NodeId, BrokerEpoch)>, i32)> {
         let mut state = self.state.lock();
         let (high_watermark, log_end) = (state.log.high_watermark(), state.log.log_end_offset());
+        let (is_full, isr_min) = (state.log.space().is_full(), state.isr_min);
+        state.refusals.remove_expired(now);
         let Role::Leader(view) = &mut state.role else { return None };
+        view.set_leader_full(is_full, isr_min, now);
         let next = view.next_isr(high_watermark, log_end, lag_max, now, may_join);
         // The maximal ISR may have shrunk.
         self.commit(state);
@@ -248,7 +260,7 @@ impl<E: Env> Partition<E> {
     }
 
     /// Records the outcome of an AlterPartition request that is not known to have changed the ISR.
-    pub(crate) fn isr_not_changed(&self, outcome: fn(&mut LeaderView)) {
+    pub(crate) fn isr_not_changed(&self, outcome: impl FnOnce(&mut LeaderView)) {
         let mut state = self.state.lock();
         if let Role::Leader(view) = &mut state.role {
             outcome(view);
@@ -372,12 +384,34 @@ impl<E: Env> Partition<E> {
         needs_all: bool,
     ) -> Result<LeaderAppend, PartitionError> {
         let mut state = self.state.lock();
-        let epoch = self.appending_epoch(&state.log)?;
-        if needs_all && !state.has_enough_in_sync() {
-            return Err(PartitionError::NotEnoughReplicas);
+        let appended = self
+            .admit(&state, batch, needs_all)
+            .and_then(|epoch| Ok((state.log.append_as_leader(batch, epoch, &Pages::default())?, epoch)));
+        match appended {
+            Ok((info, epoch)) => Ok(self.appended(state, batch, info, epoch)),
+            Err(error @ PartitionError::Append(AppendError::Missing(_))) => Err(error),
+            Err(error) => Err(state.refused(batch, error)),
         }
-        let info = state.log.append_as_leader(batch, epoch, &Pages::default())?;
-        Ok(self.appended(state, batch, info, epoch))
+    }
+
+    /// The epoch in which this node may append `batch` as leader.
+    fn admit(
+        &self,
+        state: &PartitionState<E>,
+        batch: &ProducedBatch,
+        needs_all: bool,
+    ) -> Result<LeaderEpoch, PartitionError> {
+        let epoch = self.appending_epoch(&state.log)?;
+        if needs_all {
+            state.check_replicas()?;
+        }
+        if !state.refusals.is_empty()
+            && let Some(code) =
+                state.refusals.error_for(batch.header(), state.log.producers(), state.log.env().now())
+        {
+            return Err(PartitionError::BehindRefusedBatch(code));
+        }
+        Ok(epoch)
     }
 
     /// Appends as leader, waiting for disk I/O if necessary.
@@ -387,14 +421,14 @@ impl<E: Env> Partition<E> {
         batch: &ProducedBatch,
         needs_all: bool,
     ) -> Result<LeaderAppend, PartitionError> {
-        let epoch = self.with(|log| self.appending_epoch(log))?;
-        if needs_all && !self.state.lock().has_enough_in_sync() {
-            return Err(PartitionError::NotEnoughReplicas);
-        }
-        create_files(env, self).await.map_err(AppendError::from)?;
-        let same_epoch = || self.leader_epoch().filter(|now| *now == epoch);
-        let info = storage::append_as_leader(&**self, batch, same_epoch).await?;
-        Ok(self.appended(self.state.lock(), batch, info, epoch))
+        let append = async {
+            let epoch = self.admit(&self.state.lock(), batch, needs_all)?;
+            create_files(env, self).await.map_err(AppendError::from)?;
+            let same_epoch = || self.leader_epoch().filter(|now| *now == epoch);
+            let info = storage::append_as_leader(&**self, batch, same_epoch).await?;
+            Ok(self.appended(self.state.lock(), batch, info, epoch))
+        };
+        append.await.map_err(|error| self.state.lock().refused(batch, error))
     }
 
     /// Advances the high watermark after an append, and wakes the waiting requests.
@@ -436,10 +470,14 @@ impl<E: Env> Partition<E> {
         high_watermark: Offset,
         log_start: Offset,
     ) -> Result<Option<AppendInfo>, AppendError> {
-        let mut info = None;
+        let mut info = Ok(None);
         if !records.is_empty() {
             let may_append = || self.follows(following) && !self.is_truncating();
-            info = Some(storage::append_as_follower(self, records, epochs, may_append).await?);
+            info = match storage::append_as_follower(self, records, epochs, may_append).await {
+                // Retention needs the leader's offsets to free space.
+                Err(AppendError::Storage(error)) if error.is_transient() => Err(error.into()),
+                appended => Ok(Some(appended?)),
+            };
         }
         let mut state = self.state.lock();
         if !self.follows(following) {
@@ -452,13 +490,13 @@ impl<E: Env> Partition<E> {
             self.waiters.wake_all();
             state = self.state.lock();
         }
-        mistakes::inject!(DeletedRecordsStayAtFollowers => return Ok(info));
+        mistakes::inject!(DeletedRecordsStayAtFollowers => return info);
         // Follow the leader's log start offset, up to the high watermark.
         let start = log_start.min(state.log.high_watermark());
         if start > state.log.log_start_offset() {
             let _ = state.log.delete_records(Some(start));
         }
-        Ok(info)
+        info
     }
 
     /// Reads records, waiting for disk I/O if necessary.
@@ -529,6 +567,25 @@ impl<E: Env> PartitionState<E> {
         matches!(&self.role, Role::Leader(view) if view.has_min_isr(self.isr_min))
     }
 
+    /// Checks that enough replicas are in sync, and have disk space, to commit a new record.
+    fn check_replicas(&self) -> Result<(), PartitionError> {
+        match &self.role {
+            _ if !self.has_enough_in_sync() => Err(PartitionError::NotEnoughReplicas),
+            Role::Leader(view) if view.lacks_space_in_isr(self.isr_min) && !self.log.may_use_reserve() => {
+                Err(PartitionError::FollowersFull)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Remembers a refused batch for those that its producer has sent behind it, and returns `error`.
+    fn refused(&mut self, batch: &ProducedBatch, error: PartitionError) -> PartitionError {
+        if !matches!(error, PartitionError::BehindRefusedBatch(_)) {
+            self.refusals.record(batch.header(), error.code(), self.log.env().now());
+        }
+        error
+    }
+
     fn is_replicated(&self) -> bool {
         matches!(&self.role, Role::Leader(view) if view.is_replicated())
     }
@@ -560,6 +617,13 @@ pub(crate) enum PartitionError {
     NotLeader,
     #[error("fewer replicas are in sync than min.insync.replicas requires")]
     NotEnoughReplicas,
+    #[error(
+        "fewer in-sync replicas have free disk space than min.insync.replicas requires; delete topics, lower their \
+         retention or enlarge the volumes"
+    )]
+    FollowersFull,
+    #[error("an earlier batch of this producer was rejected with {0}; send that batch again first")]
+    BehindRefusedBatch(ErrorCode),
     #[error(transparent)]
     Append(#[from] AppendError),
 }
@@ -569,7 +633,8 @@ impl PartitionError {
     pub(crate) fn code(&self) -> ErrorCode {
         match self {
             PartitionError::NotLeader => ErrorCode::NotLeaderOrFollower,
-            PartitionError::NotEnoughReplicas => ErrorCode::NotEnoughReplicas,
+            PartitionError::NotEnoughReplicas | PartitionError::FollowersFull => ErrorCode::NotEnoughReplicas,
+            PartitionError::BehindRefusedBatch(code) => *code,
             PartitionError::Append(error) => error.code(),
         }
     }

@@ -15,6 +15,9 @@ pub(crate) const EARLIEST: i64 = -2;
 /// The ListOffsets replica id that any replica responds to, not only the leader (Kafka's debugging replica id).
 pub(crate) const ANY_REPLICA: i32 = -2;
 
+/// The size limit for a partition with which a follower's fetch reports that its log directory is full.
+pub(super) const FULL_FOLLOWER_BYTES_MAX: i32 = 0;
+
 /// Connects to another broker's inter-broker listener.
 pub(super) async fn connect<E: Env>(
     node: &NodeContext<E>,

@@ -8,8 +8,9 @@ use model::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, Offset};
 use replication::EpochEnd;
 use storage::{AbortedTransaction, LogAccess, ReadError, ReadRequest};
 
+use super::fetcher::PARTITION_BYTES_MAX;
 use super::isr::may_join;
-use super::peers::others_in_sync;
+use super::peers::{FULL_FOLLOWER_BYTES_MAX, others_in_sync};
 use super::purgatory::FetchWaiter;
 use super::{Partition, PartitionFetch, ReplicaManager};
 use crate::metrics::Metrics;
@@ -250,16 +251,25 @@ async fn read_partition<E: Env>(
     if let Some(diverging) = diverging {
         return PartitionRead { diverging: Some(diverging), ..nothing() };
     }
+    let mut bytes_max = fetch.max_bytes;
     // A fetch offset outside this log gets an error below, and does not count as progress.
     if let Some(follower) = limits.follower
         && (log_start_offset..=upper_bound).contains(&Offset(fetch.fetch_offset))
     {
         let log = Offset(fetch.log_start_offset)..Offset(fetch.fetch_offset);
         let may_join = || may_join(&replicas.metadata.image(), follower.0, follower.1);
-        match partition.on_follower_fetch(follower, log, replicas.node.env.now(), may_join) {
+        let is_full = fetch.max_bytes == FULL_FOLLOWER_BYTES_MAX;
+        match partition.on_follower_fetch(follower, (log, is_full), replicas.node.env.now(), may_join) {
             Some(true) => replicas.isr.due.notify_one(),
             Some(false) => {}
             None => return PartitionRead::failed(ErrorCode::NotLeaderOrFollower),
+        }
+        if is_full {
+            // The follower only learns the offsets that its retention needs, unless the topic may use its reserve.
+            if !partition.with(|log| log.may_use_reserve()) {
+                return PartitionRead { ends_wait: false, ..nothing() };
+            }
+            bytes_max = PARTITION_BYTES_MAX;
         }
         let throttle = &replicas.leader_throttle;
         if throttle.throttled_until().is_some() && throttle.applies_to(partition, follower.0) {
@@ -268,7 +278,7 @@ async fn read_partition<E: Env>(
     }
     let request = ReadRequest {
         offset: Offset(fetch.fetch_offset),
-        bytes_max: bytes_left.min(fetch.max_bytes.max(0) as u64),
+        bytes_max: bytes_left.min(bytes_max.max(0) as u64),
         upper_bound,
         at_least_one,
     };

@@ -5,6 +5,7 @@ mod controller;
 mod crashes;
 mod damage;
 mod disks;
+mod full_disks;
 mod liveness;
 mod log_lines;
 mod mirror;

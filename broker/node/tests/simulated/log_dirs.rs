@@ -16,7 +16,7 @@ const OTHER: &str = "/other";
 const RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 
 fn with_both() -> NodeConfig {
-    let mut config = NodeConfig { log_dirs: vec![DIR.into(), OTHER.into()], ..config() };
+    let mut config = NodeConfig { log_dirs: vec![DIR.into(), OTHER.into()], ..config_without_reserve() };
     config.log_start_checkpoint_interval = Duration::from_secs(1);
     config.static_config.insert("log.dirs".to_owned(), format!("{DIR},{OTHER}"));
     config

@@ -15,7 +15,9 @@ use sim::{DiskFault, SimEnv, World};
 use storage::OffsetCheckpoint;
 use wire::{TransactionLogKey, TransactionLogValue, TransactionRecordKey};
 
-use super::{DIR, HOST, TOPIC, client_of, config, format, produce, produce_at, start};
+use super::{
+    DIR, HOST, TOPIC, client_of, config, config_without_reserve, format, produce, produce_at, start,
+};
 
 /// The partition count in tests with several partitions.
 const PARTITION_COUNT: i32 = 8;
@@ -170,7 +172,7 @@ fn a_topic_created_on_a_full_disk_works_once_space_is_freed() {
     let client = client_of(&world);
     world.block_on(async {
         format(&host).await;
-        let node = Node::start(host.boot(), config()).await.unwrap();
+        let node = Node::start(host.boot(), config_without_reserve()).await.unwrap();
         // The metadata log has preallocated space by now; the new log has none.
         host.set_disk_capacity(host.disk_used_bytes());
         create(&client, &[]).await;
@@ -275,7 +277,7 @@ fn logs_that_cannot_be_opened_on_a_full_disk_are_kept() {
         let client = client_of(&world);
         world.block_on(async {
             format(&host).await;
-            let _first = Node::start(host.boot(), config()).await.unwrap();
+            let _first = Node::start(host.boot(), config_without_reserve()).await.unwrap();
             create_partitions(&client, PARTITION_COUNT, &[]).await;
             for index in 0..PARTITION_COUNT {
                 for _ in 0..3 {
@@ -294,7 +296,7 @@ fn logs_that_cannot_be_opened_on_a_full_disk_are_kept() {
             let mut node = None;
             for free_bytes in (0..).map(|count| count * 4096) {
                 host.set_disk_capacity(host.disk_used_bytes() + free_bytes);
-                match Node::start(host.boot(), config()).await {
+                match Node::start(host.boot(), config_without_reserve()).await {
                     Ok(started) => {
                         node = Some(started);
                         break;

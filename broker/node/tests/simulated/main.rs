@@ -45,6 +45,11 @@ fn config() -> NodeConfig {
     }
 }
 
+/// For tests of writes that fail for lack of space, which a reserve would prevent.
+fn config_without_reserve() -> NodeConfig {
+    NodeConfig { log_dir_reserve_bytes: Some(0), ..config() }
+}
+
 async fn format(host: &Host) {
     format_dirs(host, &[DIR]).await;
 }

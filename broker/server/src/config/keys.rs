@@ -11,6 +11,7 @@ pub(super) const HTTP_LISTENER: &str = "ottla.http.listener";
 pub(super) const REPLICATION_ONLY: &str = "ottla.replication.by.inter.broker.listener.only";
 pub(super) const PEER_DOMAIN: &str = "ottla.peer.domain";
 pub(super) const LOG_CHECK_BYTES: &str = "ottla.log.check.max.bytes.per.second";
+pub(super) const LOG_DIR_RESERVE: &str = "ottla.log.dir.reserved.bytes";
 pub(super) const PRODUCE_VALIDATION: &str = "ottla.produce.validation";
 pub(super) const SUPER_USERS: &str = "super.users";
 pub(super) const ALLOW_WITHOUT_ACLS: &str = "allow.everyone.if.no.acl.found";
@@ -69,6 +70,14 @@ pub const OWN_KEYS: &[OwnKey] = &[
         doc: "If set, the node connects only to the configured controllers and to nodes whose host name is in \
               this DNS domain. A cluster that starts on a copy of another one's data then never connects to the \
               original, whose addresses are in the metadata log.",
+    },
+    OwnKey {
+        name: LOG_DIR_RESERVE,
+        is_per_listener: false,
+        default: "",
+        doc: "Free disk space of each log directory that records may not use, so that metadata, deletion, \
+              retention and a restart work when the directory is full. If empty, 5% of the volume, from 16 MiB \
+              to 256 MiB but at most a quarter of it; 0 disables the reserve and the handover of partitions.",
     },
     OwnKey {
         name: LOG_CHECK_BYTES,

@@ -107,6 +107,13 @@ fn view() -> NodeView {
             },
             PartitionView { is_leader: false, leader: NodeId(2), fetch_lag: 12, ..partition("orders", 2, 7) },
         ],
+        log_dirs: vec![node::LogDirView {
+            path: "/data".into(),
+            total_bytes: 200,
+            free_bytes: 15,
+            reserve_bytes: 16,
+            is_full: true,
+        }],
         topics: vec![("orders".into(), 3)],
         global_partition_count: 3,
         offline_partition_count: 1,
@@ -236,6 +243,16 @@ fn a_node_that_is_not_the_active_controller() {
     page.check("kafka_controller_kafkacontroller_activecontrollercount", 0.0);
     assert_eq!(page.count("kafka_controller_kafkacontroller_globaltopiccount"), 0);
     assert_eq!(page.count("kafka_brokers"), 0);
+}
+
+#[test]
+fn log_directory_metrics() {
+    let page = page(&view(), &Metrics::default());
+    for (name, value) in
+        [("total_bytes", 200.0), ("free_bytes", 15.0), ("reserved_bytes", 16.0), ("full", 1.0)]
+    {
+        page.check(&format!("ottla_log_dir_{name}{{dir=\"/data\"}}"), value);
+    }
 }
 
 #[test]

@@ -60,6 +60,7 @@ impl<E: Env> Log<E> {
                 has_rolled: false,
             });
         }
+        self.check_space(batch.bytes.len() as u64)?;
         let mut header = batch.header;
         header.base_offset = self.log_end_offset;
         header.leader_epoch = epoch;
@@ -84,6 +85,7 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<AppendInfo, AppendError> {
         self.check_writable()?;
+        self.check_space(records.len() as u64)?;
         let batches = self.validate_follower_batches(records)?;
         let first_offset = batches.first().map_or(self.log_end_offset, |batch| batch.header.base_offset);
         let mut has_rolled = false;

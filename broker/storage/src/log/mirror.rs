@@ -52,6 +52,7 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<AppendInfo, AppendError> {
         self.check_writable()?;
+        self.check_space(batches.bytes.len() as u64)?;
         let first_offset = self.log_end_offset;
         let mut batches = Batches::new(&batches.bytes).map_while(Result::ok).peekable();
         if let Some(first) = batches.peek().filter(|first| first.header.base_offset < first_offset) {

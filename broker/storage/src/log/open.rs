@@ -21,6 +21,7 @@ use super::scan::{ScanRange, rebuild_producers, scan_segment};
 use super::{FAILED_FSYNC_FILE_NAME, Log, LogState, SUPERSEDES_FILE_NAME, TRUNCATING_FILE_NAME, Unsynced};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
+use crate::disk_space::ReserveAccess;
 use crate::error::{OpenError, StorageError};
 use crate::file_cache::FileCache;
 use crate::flushed_offset;
@@ -94,6 +95,8 @@ impl<E: Env> OpenLog<E> {
             files: self.files,
             dir: self.dir,
             temporary_suffix: "",
+            space: Arc::default(),
+            reserve_access: ReserveAccess::None,
         };
         let mut log = Log {
             last_flush: self.env.wall_clock(),
@@ -197,7 +200,7 @@ impl Listing {
                     listing.corrupt_segments.insert(offset);
                     continue;
                 }
-                _ if suffix.ends_with(DELETED_SUFFIX) || suffix.ends_with(CLEANED_SUFFIX) => {
+                _ if is_leftover(&entry.name) => {
                     listing.leftovers.push(path());
                     continue;
                 }
@@ -256,6 +259,13 @@ impl Listing {
     fn has_empty_time_index(&self, base: Offset) -> bool {
         matches!(self.segments.get(&base), Some([Some(1..), _, Some(0), _]))
     }
+}
+
+/// Whether a file belongs to a deleted segment, or to a cleaned one that was not completed.
+pub(crate) fn is_leftover(name: &str) -> bool {
+    name.split_once('.').is_some_and(|(stem, suffix)| {
+        parse_offset(stem).is_some() && (suffix.ends_with(DELETED_SUFFIX) || suffix.ends_with(CLEANED_SUFFIX))
+    })
 }
 
 pub(crate) fn parse_offset(stem: &str) -> Option<Offset> {

@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use std::io::{ErrorKind, IoSlice};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use env::{Disk, Env, File, OpenMode};
 use model::{Offset, TopicPartition, Uuid};
@@ -23,6 +24,7 @@ use model::{Offset, TopicPartition, Uuid};
 use super::Log;
 use super::retention::{SUFFIXES, ignore_missing};
 use crate::access::LogAccess;
+use crate::disk_space::DiskSpace;
 use crate::error::{LogError, StorageError};
 use crate::file_cache::FileKind;
 use crate::leader_epochs::LeaderEpochs;
@@ -58,6 +60,8 @@ pub struct Relocation<E: Env> {
     future: PartitionDir,
     /// Where the copy is.
     dir: PathBuf,
+    /// The free space of the destination.
+    space: Arc<DiskSpace>,
     /// The number of bytes copied of each segment's files.
     copied: BTreeMap<Offset, BTreeMap<FileKind, u64>>,
 }
@@ -86,7 +90,7 @@ impl<E: Env> Relocation<E> {
         let unique = Uuid::from_random(|| env.random_u64());
         let future = PartitionDir::retired(at, PartitionDirState::Future, unique);
         let dir = to.path().join(&future.name);
-        Self { env, at: at.clone(), future, dir, copied: BTreeMap::new() }
+        Self { env, at: at.clone(), future, dir, space: Arc::clone(to.space()), copied: BTreeMap::new() }
     }
 
     /// Copies until little is left. After each chunk, `should_continue` is called with its size and the number of completed
@@ -106,7 +110,8 @@ impl<E: Env> Relocation<E> {
             .usage(&self.dir)
             .await
             .map_err(StorageError::of("get the disk usage of", &self.dir))?;
-        if usage.usable_bytes < log.with(|log| log.size_bytes()) {
+        if self.space.is_full() || self.space.usable_of(usage.usable_bytes) < log.with(|log| log.size_bytes())
+        {
             // Trying would fill the volume for the logs that are already on it.
             return Err(StorageError::new("copy a log to", &self.dir, ErrorKind::StorageFull.into()).into());
         }
@@ -206,6 +211,7 @@ impl<E: Env> Relocation<E> {
             // A new log id, so that readers of the old files do not cache them for this log.
             log.location =
                 LogLocation { log: log.location.files.register_log(), dir, ..log.location.clone() };
+            log.location.space = Arc::clone(to.space());
             log.future = None;
         });
         let retired = from.retire(&self.at, PartitionDirState::Deleted).await;

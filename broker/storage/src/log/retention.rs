@@ -62,7 +62,7 @@ fn deleted(path: &Path) -> PathBuf {
 }
 
 /// Treats a missing file as success.
-pub(super) fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
+pub(crate) fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
     match result {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         result => result,
@@ -140,7 +140,8 @@ impl<E: Env> Log<E> {
     }
 
     fn count_before_log_start(&self) -> usize {
-        (0..self.segments.len() - 1)
+        // The active segment is deleted too if disk space is needed.
+        (0..self.segments.len() - usize::from(!self.space().is_low()))
             .take_while(|index| self.is_removable(*index) && self.end_of(*index) <= self.log_start_offset)
             .count()
     }

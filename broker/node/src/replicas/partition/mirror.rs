@@ -33,9 +33,7 @@ impl<E: Env> Partition<E> {
         batches: &MirroredBatches,
     ) -> Result<(LeaderEpoch, AppendInfo), PartitionError> {
         let epoch = self.with(|log| self.appending_epoch(log))?;
-        if !self.state.lock().has_enough_in_sync() {
-            return Err(PartitionError::NotEnoughReplicas);
-        }
+        self.state.lock().check_replicas()?;
         create_files(env, self).await.map_err(AppendError::from)?;
         let admit = |log: &Log<E>| {
             let epoch = self.leader_epoch().filter(|now| *now == epoch).ok_or(AppendError::NotLeader)?;

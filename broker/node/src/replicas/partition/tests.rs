@@ -64,7 +64,7 @@ fn a_write_is_acknowledged_in_a_later_epoch_of_the_same_leader() {
         let written = partition.append_inline(&batch(&config), true).unwrap();
         partition.lead(NodeId(1), &registration(&[1, 2], 6), 1, env.now());
         partition
-            .on_follower_fetch((NodeId(2), BrokerEpoch(1)), Offset(0)..Offset(1), env.now(), || true)
+            .on_follower_fetch((NodeId(2), BrokerEpoch(1)), (Offset(0)..Offset(1), false), env.now(), || true)
             .unwrap();
         let committed = || partition.wait_for_commit(&env, written.epoch, Offset(1), env.now());
         assert_eq!(committed().await, Ok(()));
@@ -139,7 +139,7 @@ fn an_acks_all_write_fails_if_the_isr_shrinks_after_the_append() {
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 2, env.now());
         let written = partition.append_inline(&batch(&config), true).unwrap();
         partition
-            .on_follower_fetch((NodeId(2), BrokerEpoch(1)), Offset(0)..Offset(1), env.now(), || true)
+            .on_follower_fetch((NodeId(2), BrokerEpoch(1)), (Offset(0)..Offset(1), false), env.now(), || true)
             .unwrap();
         let shrunk =
             PartitionRegistration { isr: vec![NodeId(1)], partition_epoch: 6, ..registration(&[1, 2], 5) };

@@ -158,7 +158,11 @@ fn a_controller_with_a_full_disk_resigns() {
     for seed in 0..5 {
         let (world, hosts) = new_world(seed, 300);
         world.block_on(async {
-            let client = start_all(&world, &hosts).await;
+            for (host, node) in hosts.iter().zip(NODES) {
+                format(host, node).await;
+                start_with(host, NodeConfig { log_dir_reserve_bytes: Some(0), ..config(node) });
+            }
+            let client = client_of_all(&world, &NODES).await;
             let leader = client.describe_quorum().await.unwrap().leader;
             let host = &hosts[leader.0 as usize - 1];
             host.set_disk_capacity(host.disk_used_bytes());
