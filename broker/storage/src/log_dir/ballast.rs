@@ -8,6 +8,7 @@ use env::{Disk, Env, File, OpenMode};
 
 use super::{LogDir, PartitionDirState};
 use crate::error::StorageError;
+use crate::leader_epochs::LeaderEpochs;
 use crate::log::{ignore_missing, is_leftover};
 
 /// An empty file with preallocated blocks. Apache Kafka and earlier releases ignore it.
@@ -33,34 +34,34 @@ impl<E: Env> LogDir<E> {
     }
 
     /// Frees disk space without losing a record, before any log is opened: removes deleted partitions and segments and
-    /// unfinished compactions, and releases preallocated space. If that is too little for a start, it also removes indexes,
-    /// which are rebuilt when their logs are opened.
+    /// unfinished compactions, and releases preallocated space. If that is too little for a start, it also removes indexes
+    /// and empty leader epoch files, which are rebuilt when their logs are opened.
     pub async fn free_space_for_start(&self) -> Result<(), StorageError> {
-        let mut indexes = Vec::new();
+        let mut rebuildable = Vec::new();
         for partition in self.list().await?.partitions {
             match partition.state {
                 PartitionDirState::Deleted => self.remove(&partition).await?,
                 PartitionDirState::Current => {
-                    indexes.extend(self.trim(&self.path.join(&partition.name)).await?)
+                    rebuildable.extend(self.trim(&self.path.join(&partition.name)).await?)
                 }
                 _ => {}
             }
         }
-        indexes.sort_by_key(|(size_bytes, _)| Reverse(*size_bytes));
-        for (_, path) in indexes {
+        rebuildable.sort_by_key(|(size_bytes, _)| Reverse(*size_bytes));
+        for (_, path) in rebuildable {
             let usage = self.env.disk().usage(&self.path).await;
             let usage = usage.map_err(StorageError::of("get the disk usage of", &self.path))?;
             if usage.usable_bytes >= START_BYTES_MIN {
                 break;
             }
             tracing::warn!(file = %path.display(),
-                "no disk space is left to start the node; removing an index, which is rebuilt when its log is opened");
+                "no disk space is left to start the node; removing a file that is rebuilt when its log is opened");
             self.remove_file(&path).await?;
         }
         Ok(())
     }
 
-    /// Frees the unused space of one partition. Returns the sizes and paths of its offset and time indexes.
+    /// Frees the unused space of one partition. Returns the sizes and paths of the files that can be rebuilt.
     async fn trim(&self, dir: &Path) -> Result<Vec<(u64, PathBuf)>, StorageError> {
         let disk = self.env.disk();
         let entries = disk.list(dir).await.map_err(StorageError::of("list", dir))?;
@@ -76,9 +77,12 @@ impl<E: Env> LogDir<E> {
             let trimmed = disk.open(&path, OpenMode::Write).and_then(|file| file.set_size(active.size_bytes));
             trimmed.map_err(StorageError::of("trim", &path))?;
         }
-        let is_index = |name: &str| name.ends_with(".index") || name.ends_with(".timeindex");
-        let indexes = entries.iter().filter(|entry| is_index(&entry.name) && entry.size_bytes > 0);
-        Ok(indexes.map(|entry| (entry.size_bytes, dir.join(&entry.name))).collect())
+        let rebuildable = entries.iter().filter(|entry| match &*entry.name {
+            // The batches of a compacted log do not show where each epoch starts.
+            LeaderEpochs::FILE_NAME => entry.size_bytes == LeaderEpochs::default().to_file().len() as u64,
+            name => entry.size_bytes > 0 && (name.ends_with(".index") || name.ends_with(".timeindex")),
+        });
+        Ok(rebuildable.map(|entry| (entry.size_bytes, dir.join(&entry.name))).collect())
     }
 
     async fn remove_file(&self, path: &Path) -> Result<(), StorageError> {
