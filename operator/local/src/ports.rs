@@ -168,6 +168,13 @@ mod tests {
             tls: false,
             certificate: None,
             authentication: None,
+            advertised: None,
+            bootstrap: None,
+            service: None,
+            gateway: None,
+            ingress: None,
+            network_policy_peers: None,
+            brokers: Vec::new(),
         };
         ports.iter().enumerate().map(listener).collect()
     }

@@ -1,11 +1,19 @@
 //! The listeners of a `KafkaCluster`, and how they are exposed.
 
+mod addresses;
+mod exposure;
+mod network_policy;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::listener_rules as rules;
 use super::{ListenerAuthentication, ListenerCertificate};
 use crate::rule::validations;
+
+pub use addresses::{canonical_host, expand_placeholders};
+pub use exposure::*;
+pub use network_policy::*;
 
 /// A listener that clients connect to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -30,6 +38,31 @@ pub struct Listener {
     /// How clients authenticate. If not set, every client is the user `ANONYMOUS`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authentication: Option<ListenerAuthentication>,
+    /// The addresses that the brokers give to clients, if not those that follow from the type.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub advertised: Option<Advertised>,
+    /// The bootstrap address and its Service.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-kubernetes-validations" = validations(rules::ENDPOINT, &[])))]
+    pub bootstrap: Option<ListenerEndpoint>,
+    /// Settings of single brokers, which override `advertised` and `service`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 128))]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["nodeId"]))]
+    pub brokers: Vec<ListenerBroker>,
+    /// Settings of the listener's Services. Not for the type `internal`, whose listeners share theirs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub service: Option<ListenerService>,
+    /// For `gateway`: the routes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gateway: Option<ListenerGateway>,
+    /// For `ingress`: the Ingresses.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ingress: Option<ListenerIngress>,
+    /// The clients that the cluster's NetworkPolicy admits to this listener. If not set, it admits all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 32), extend("x-kubernetes-list-type" = "atomic"))]
+    pub network_policy_peers: Option<Vec<NetworkPolicyPeer>>,
 }
 
 /// How a listener is exposed.
@@ -38,22 +71,15 @@ pub struct Listener {
 pub enum ListenerType {
     /// Inside the Kubernetes cluster, through the DNS names of the pods.
     Internal,
-    /// Inside the Kubernetes cluster, through a ClusterIP Service per broker. Not implemented yet.
+    /// Inside the Kubernetes cluster, through a ClusterIP Service per broker.
     #[serde(rename = "cluster-ip")]
     ClusterIp,
     /// Outside the Kubernetes cluster, through NodePort Services.
     NodePort,
-    /// Outside the Kubernetes cluster, through LoadBalancer Services. Not implemented yet.
+    /// Outside the Kubernetes cluster, through LoadBalancer Services.
     LoadBalancer,
-    /// Outside the Kubernetes cluster, through the Gateway API. Not implemented yet.
+    /// Outside the Kubernetes cluster, through TLSRoutes or TCPRoutes of the Gateway API.
     Gateway,
-}
-
-/// Settings of the NetworkPolicy that the operator creates for a cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct NetworkPolicySettings {
-    /// Whether the operator creates the NetworkPolicy. Defaults to true.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub enabled: Option<bool>,
+    /// Outside the Kubernetes cluster, through Ingresses with TLS passthrough.
+    Ingress,
 }

@@ -1,4 +1,4 @@
-# refused: spec.listeners[1].type: listeners of this type are not supported in this version of Ottla: use internal or nodeport
+# refused: spec.listeners[1].advertised: the types gateway and ingress need the hosts of the brokers
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}
@@ -7,4 +7,4 @@ spec:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:
   - {name: internal, port: 9092, type: internal}
-  - {name: external, port: 9094, type: gateway}
+  - {name: external, port: 9094, type: ingress, tls: true, bootstrap: {host: k.example.com}}

@@ -1,0 +1,10 @@
+# refused: spec.listeners[1].type: nodePort, baseNodePort and externalTrafficPolicy apply only
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  - {name: external, port: 9094, type: cluster-ip, brokers: [{nodeId: 0, nodePort: 30000}]}

@@ -1,0 +1,10 @@
+# refused: spec.listeners[1].service.loadBalancerSourceRanges: use CIDR ranges
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  - {name: external, port: 9094, type: loadbalancer, service: {loadBalancerSourceRanges: [192.0.2.1]}}

@@ -1,0 +1,10 @@
+# refused: spec.listeners[1].brokers: brokers behind a shared load balancer have no Services of their own
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  - {name: external, port: 9094, type: loadbalancer, service: {shared: true}, brokers: [{nodeId: 0, port: 9100, loadBalancerIP: 192.0.2.1}]}
