@@ -1,5 +1,7 @@
 //! The DNS domain outside of which a node connects to no other node.
 
+use image::BrokerRegistration;
+
 /// `ottla.peer.domain`. The metadata log records the address of every node, so a copy of a cluster's volumes starts with
 /// those of the original.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -9,6 +11,12 @@ impl PeerDomain {
     /// The empty text allows every host.
     pub fn new(domain: &str) -> Self {
         Self(domain.trim_matches('.').to_ascii_lowercase())
+    }
+
+    /// Whether a broker has registered in this domain. Until it has, all its addresses are those of the original's broker,
+    /// and no client may be sent there.
+    pub(crate) fn has_broker(&self, broker: &BrokerRegistration) -> bool {
+        self.0.is_empty() || broker.listeners.iter().any(|endpoint| self.contains(&endpoint.host))
     }
 
     /// Whether `host` is one label followed by the domain, and perhaps by the DNS search domain that completes it.

@@ -60,12 +60,24 @@ pub(crate) async fn describe<E: Env>(
     };
     let (brokers, controller) = match role {
         ListenerRole::Broker => {
-            let wanted = image.cluster.brokers.values();
+            let wanted = image
+                .cluster
+                .brokers
+                .values()
+                .filter(|broker| call.node().config.peer_domain.has_broker(broker));
             let wanted = wanted.filter(|broker| !broker.fenced || request.include_fenced_brokers);
             let brokers = wanted.filter_map(|broker| {
                 Some(node(broker.id.0, broker.endpoint(listener)?, broker.rack.clone(), broker.fenced))
             });
-            (brokers.collect(), controller_id(&image, &call.peer.listener.name, call.node().env.random_u64()))
+            (
+                brokers.collect(),
+                controller_id(
+                    &image,
+                    &call.peer.listener.name,
+                    &call.node().config.peer_domain,
+                    call.node().env.random_u64(),
+                ),
+            )
         }
         ListenerRole::Controller => {
             let controllers = image.cluster.controllers.values().filter_map(|controller| {

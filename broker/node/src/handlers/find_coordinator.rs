@@ -84,6 +84,7 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
     let partition = model::group_partition(&key, topic.partitions.len() as i32);
     let leader =
         topic.partitions.get(&partition).and_then(|partition| image.cluster.brokers.get(&partition.leader));
+    let leader = leader.filter(|broker| call.node().config.peer_domain.has_broker(broker));
     let endpoint = leader.and_then(|broker| Some((broker.id, broker.endpoint(&call.peer.listener.name)?)));
     match endpoint {
         Some((node, endpoint)) => Coordinator {

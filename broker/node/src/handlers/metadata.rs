@@ -11,7 +11,7 @@ use wire::{MetadataRequest, MetadataResponse};
 
 use super::Call;
 use super::topics::create_implicitly;
-use crate::config::NodeConfig;
+use crate::config::{NodeConfig, PeerDomain};
 
 /// From this version on a null list asks for all topics; before, an empty one does.
 const NULL_IS_ALL_VERSION: i16 = 1;
@@ -59,9 +59,14 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: MetadataRequest) -> M
         false => NO_OPERATIONS,
     };
     MetadataResponse {
-        brokers: brokers(&image, &call.peer.listener.name),
+        brokers: brokers(&image, &call.peer.listener.name, &call.node().config.peer_domain),
         cluster_id: Some(call.node().cluster_id().to_owned()),
-        controller_id: controller_id(&image, &call.peer.listener.name, call.node().env.random_u64()),
+        controller_id: controller_id(
+            &image,
+            &call.peer.listener.name,
+            &call.node().config.peer_domain,
+            call.node().env.random_u64(),
+        ),
         topics,
         cluster_authorized_operations: cluster_operations,
         ..MetadataResponse::default()
@@ -157,6 +162,7 @@ fn known_topic<E: Env>(
     let listener = &call.peer.listener.name;
     let partitions = topic.partitions.iter().map(|(index, partition)| {
         let leader = image.cluster.brokers.get(&partition.leader).filter(|broker| !broker.fenced);
+        let leader = leader.filter(|broker| call.node().config.peer_domain.has_broker(broker));
         let error = match leader {
             None => ErrorCode::LeaderNotAvailable,
             Some(broker) if broker.endpoint(listener).is_none() && call.version() >= 6 => {
@@ -186,9 +192,10 @@ fn known_topic<E: Env>(
     }
 }
 
-/// The unfenced brokers that have the listener.
-fn brokers(image: &MetadataImage, listener: &str) -> Vec<MetadataResponseBroker> {
-    let unfenced = image.cluster.brokers.values().filter(|broker| !broker.fenced);
+/// The unfenced brokers of the domain that have the listener.
+fn brokers(image: &MetadataImage, listener: &str, domain: &PeerDomain) -> Vec<MetadataResponseBroker> {
+    let unfenced =
+        image.cluster.brokers.values().filter(|broker| !broker.fenced && domain.has_broker(broker));
     let reachable = unfenced.filter_map(|broker| {
         let endpoint = broker.endpoint(listener)?;
         Some(MetadataResponseBroker {
@@ -203,8 +210,8 @@ fn brokers(image: &MetadataImage, listener: &str) -> Vec<MetadataResponseBroker>
 
 /// The broker that clients use as the controller. Any reachable broker forwards their requests (KIP-500). It is chosen at
 /// random, so that a retry can reach another one.
-pub(super) fn controller_id(image: &MetadataImage, listener: &str, random: u64) -> i32 {
-    let brokers = brokers(image, listener);
+pub(super) fn controller_id(image: &MetadataImage, listener: &str, domain: &PeerDomain, random: u64) -> i32 {
+    let brokers = brokers(image, listener, domain);
     match brokers.len() as u64 {
         0 => NodeId::NONE.0,
         count => brokers[(random % count) as usize].node_id,

@@ -111,10 +111,7 @@ impl<E: Env> ActiveController<E> {
             Some(endpoint) => vec![endpoint.clone()],
             None => other.listeners.clone(),
         };
-        // A registration that was copied from another cluster has no address in this one's domain.
-        let is_peer =
-            other.listeners.iter().any(|endpoint| self.node.config.peer_domain.contains(&endpoint.host));
-        let endpoints = if is_peer { endpoints } else { Vec::new() };
+        let endpoints = if self.node.config.peer_domain.has_broker(other) { endpoints } else { Vec::new() };
         (other.epoch == epoch).then_some((endpoints, other.fenced))
     }
 
