@@ -33,6 +33,15 @@ pub struct Connect {
 }
 
 impl Connect {
+    /// For a command that parses these options itself.
+    pub fn new(
+        bootstrap_server: Vec<String>,
+        command_config: Option<PathBuf>,
+        request_timeout: Duration,
+    ) -> Self {
+        Self { bootstrap_server, command_config, request_timeout }
+    }
+
     /// Creates the client, which connects on first use.
     pub fn client(&self, env: Machine) -> Result<Client<Machine>, Failure> {
         self.client_with(env, |_| {})

@@ -135,8 +135,9 @@ pub fn print(failure: &Failure) {
         return;
     }
     let message = failure.message.replace('\n', " ");
+    let next = crate::invocation::with_own_name(&failure.next);
     // There is nowhere to report a failure to write to standard error.
-    let _ = writeln!(std::io::stderr(), "ottla: {message}; try: {}", failure.next);
+    let _ = writeln!(std::io::stderr(), "ottla: {message}; try: {next}");
 }
 
 /// Prints a hint or a progress line to standard error.

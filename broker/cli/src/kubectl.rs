@@ -16,13 +16,19 @@ pub struct Kubectl {
     pub namespace: Option<String>,
     /// The kubeconfig context; defaults to the current one
     #[arg(long, value_name = "NAME")]
-    context: Option<String>,
+    pub context: Option<String>,
     /// Timeout of each kubectl call
     #[arg(long, default_value = "60s", value_parser = parse_duration, value_name = "DURATION")]
-    request_timeout: Duration,
+    pub request_timeout: Duration,
 }
 
 impl Kubectl {
+    /// Whether `kubectl` is installed and has a cluster to talk to: its current context, or the one that it runs in.
+    pub async fn is_configured(&self) -> bool {
+        let is_in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
+        self.run(if is_in_pod { &["config", "view"] } else { &["config", "current-context"] }).await.is_ok()
+    }
+
     /// Runs `kubectl` and returns its standard output. If it fails, its standard error becomes the error message.
     pub async fn run(&self, arguments: &[&str]) -> Result<String, Failure> {
         self.run_with_stdin(arguments, std::process::Stdio::null()).await

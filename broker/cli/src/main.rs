@@ -14,6 +14,7 @@ mod example;
 mod export;
 mod failure;
 mod groups;
+mod invocation;
 mod kubectl;
 mod mirror;
 mod nodes;
@@ -28,6 +29,7 @@ mod reassign;
 mod reset_offsets;
 mod restart;
 mod size;
+mod status;
 mod storage_command;
 mod time;
 mod topics;
@@ -55,6 +57,7 @@ const WORKER_THREADS: usize = 2;
   ottla consume orders --from-beginning --exit-at-end
   ottla groups describe billing
   ottla nodes list
+  ottla status
 
 Environment: OTTLA_BOOTSTRAP sets the default --bootstrap-server, OTTLA_COMMAND_CONFIG the default --command-config.
 Exit codes: 0 success, 1 error, 2 usage, 3 different or unhealthy, 124 timeout.")]
@@ -93,6 +96,7 @@ enum Command {
     DumpLog(dump_log::DumpLog),
     Up(up::Up),
     Example(example::Example),
+    Status(status::Status),
     Plan(plan::Plan),
     Restart(restart::Restart),
     Completion(Completion),
@@ -116,7 +120,7 @@ fn main() -> ExitCode {
         report(info);
         std::process::abort();
     }));
-    let cli = match Cli::try_parse() {
+    let cli = match Cli::try_parse_from(invocation::arguments()) {
         Ok(cli) => cli,
         Err(error) => return usage(&error),
     };
@@ -151,6 +155,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
         Command::DumpLog(command) => dump_log::run(env, command).await,
         Command::Up(command) => up::run(env, command).await,
         Command::Example(command) => example::run(&command),
+        Command::Status(command) => status::run(env, command).await,
         Command::Plan(command) => plan::run(command).await,
         Command::Restart(command) => restart::run(command).await,
         Command::Completion(Completion { shell }) => {
@@ -165,7 +170,7 @@ async fn run(env: Machine, command: Command) -> Outcome {
 /// Prints help and version to standard output, and a usage error as one line.
 fn usage(error: &clap::Error) -> ExitCode {
     use clap::error::ErrorKind::{DisplayHelp, DisplayHelpOnMissingArgumentOrSubcommand, DisplayVersion};
-    let text = error.render().to_string();
+    let text = invocation::with_own_name(&error.render().to_string());
     match error.kind() {
         DisplayHelp | DisplayVersion => {
             // A closed pipe is not an error.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::failure::Failure;
 
 /// The `apiVersion` of JSON and YAML output, whose fields are a stable interface.
-const API_VERSION: &str = "cli.ottla.dev/v1alpha1";
+pub const API_VERSION: &str = "cli.ottla.dev/v1alpha1";
 
 /// An output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 45] = [
+const COMMANDS: [&str; 46] = [
     "",
     "topics",
     "topics create",
@@ -51,6 +51,7 @@ const COMMANDS: [&str; 45] = [
     "dump-log",
     "up",
     "example",
+    "status",
     "completion",
 ];
 

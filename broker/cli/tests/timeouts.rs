@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Child, Command, Stdio};
 
-const COMMANDS: [&str; 25] = [
+const COMMANDS: [&str; 26] = [
     "topics create a b",
     "topics list",
     "topics describe a",
@@ -30,6 +30,7 @@ const COMMANDS: [&str; 25] = [
     "reassign cancel --topic a",
     "quorum describe",
     "quorum add-controller 1",
+    "status",
 ];
 
 fn ottla(arguments: &str) -> Command {

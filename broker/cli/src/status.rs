@@ -1,0 +1,126 @@
+//! `ottla status`: a cluster's health, its plan and what blocks it, from Kubernetes or from the brokers.
+
+mod brokers;
+mod objects;
+mod screen;
+mod summary;
+#[cfg(test)]
+mod tests;
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
+use env::machine::Machine;
+use serde_json::{Value, json};
+
+use crate::connect::Connect;
+use crate::failure::{self, Failure, Outcome, note};
+use crate::kubectl::Kubectl;
+use crate::{invocation, output};
+
+/// Show a cluster's health, nodes and listeners, its plan and what blocks it, and its topics, users and links that are not
+/// ready.
+///
+/// Reads Kubernetes through kubectl. Without CLUSTER, it shows the namespace's only cluster, or one line for each.
+///
+/// Without Kubernetes, it asks the brokers for their nodes, quorum and partitions. It does so with --bootstrap-server, or
+/// if no argument names anything on Kubernetes and either OTTLA_BOOTSTRAP is set or kubectl has no current context.
+#[derive(Debug, Args)]
+#[command(after_help = "Exit code 3: a cluster, or one of its topics, users or links, is not ready.
+
+Examples:
+  ottla status
+  ottla status orders --namespace kafka -o json
+  ottla status --all-namespaces
+  ottla status -b 127.0.0.1:9092")]
+pub struct Status {
+    /// The KafkaCluster
+    cluster: Option<String>,
+    #[command(flatten)]
+    kubectl: Kubectl,
+    /// Show the clusters of all namespaces
+    #[arg(short = 'A', long, conflicts_with_all = ["cluster", "namespace"])]
+    all_namespaces: bool,
+    /// Ask these brokers instead of Kubernetes, as host:port, separated by commas
+    #[arg(short, long, value_delimiter = ',', value_name = "HOST:PORT")]
+    #[arg(conflicts_with_all = ["cluster", "namespace", "context", "all_namespaces"])]
+    bootstrap_server: Vec<String>,
+    /// A Kafka client's properties file with the TLS and SASL settings of the brokers [env: OTTLA_COMMAND_CONFIG]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["cluster", "namespace", "context", "all_namespaces"])]
+    command_config: Option<PathBuf>,
+    /// Output format
+    #[arg(short, long, value_enum, default_value_t)]
+    output: Format,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// One screen; long lists and messages are shortened
+    #[default]
+    Text,
+    /// Everything, for every cluster
+    Wide,
+    /// One JSON document
+    Json,
+}
+
+pub async fn run(env: Machine, args: Status) -> Outcome {
+    // An error may quote a resource or a broker.
+    let printable = |failure: Failure| Failure { message: screen::printable(&failure.message), ..failure };
+    let clusters = match args.brokers().await {
+        Some(connect) => vec![brokers::summary(&connect.client(env)?).await.map_err(printable)?],
+        None => {
+            let objects = objects::read(&args.kubectl, args.cluster.as_deref(), args.all_namespaces).await;
+            let objects = objects.map_err(printable)?;
+            objects.clusters.iter().map(|cluster| summary::of(cluster, &objects)).collect()
+        }
+    };
+    output::write(&match (args.output, clusters.as_slice()) {
+        (Format::Json, _) => screen::json(
+            &json!({"apiVersion": output::API_VERSION, "kind": "ClusterStatusList", "items": clusters}),
+        ),
+        (Format::Wide, _) => clusters.iter().map(screen::everything).collect::<Vec<_>>().join("\n"),
+        (Format::Text, [cluster]) => screen::one(cluster),
+        (Format::Text, _) => screen::list(&clusters),
+    })?;
+    if args.output == Format::Text && clusters.len() > 1 {
+        note(&format!("for details: {}", invocation::with_own_name("ottla status CLUSTER -n NAMESPACE")));
+    }
+    Ok(if clusters.iter().all(is_healthy) { 0 } else { failure::DIFFERENT })
+}
+
+fn is_healthy(cluster: &Value) -> bool {
+    cluster["healthy"] == true
+}
+
+/// A string of a JSON object; empty if it is absent.
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// A list of a JSON object; empty if it is absent.
+fn items(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+impl Status {
+    /// The brokers to ask, or `None` for Kubernetes.
+    async fn brokers(&self) -> Option<Connect> {
+        let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
+        let mut bootstrap = self.bootstrap_server.clone();
+        if bootstrap.is_empty() {
+            bootstrap.extend(variable("OTTLA_BOOTSTRAP"));
+        }
+        let config =
+            self.command_config.clone().or_else(|| variable("OTTLA_COMMAND_CONFIG").map(PathBuf::from));
+        let names_brokers = !self.bootstrap_server.is_empty() || self.command_config.is_some();
+        let names_kubernetes = self.cluster.is_some()
+            || self.all_namespaces
+            || self.kubectl.namespace.is_some()
+            || self.kubectl.context.is_some()
+            || invocation::is_plugin();
+        let asks_brokers = names_brokers
+            || (!names_kubernetes && (!bootstrap.is_empty() || !self.kubectl.is_configured().await));
+        asks_brokers.then(|| Connect::new(bootstrap, config, self.kubectl.request_timeout))
+    }
+}

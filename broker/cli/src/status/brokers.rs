@@ -1,0 +1,70 @@
+//! The summary of a cluster without Kubernetes, from its brokers.
+
+use client::Client;
+use env::machine::Machine;
+use model::{NodeId, TopicPartition};
+use serde_json::{Value, json};
+
+use crate::failure::Failure;
+use crate::output::counted;
+
+/// Asks for the brokers, the quorum and all partitions. What needs the controller is optional: it may be down.
+pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
+    let cluster = client.describe_cluster().await?;
+    let metadata = client.all_topics().await?;
+    let (quorum, reassignments) =
+        tokio::join!(client.describe_quorum(), client.list_partition_reassignments());
+    let (mut count, mut offline, mut under_replicated) = (0, Vec::new(), Vec::new());
+    for topic in metadata.topics.values() {
+        for partition in &topic.partitions {
+            let at = TopicPartition::new(&topic.name, partition.index);
+            let adding =
+                reassignments.as_ref().ok().and_then(|all| all.get(&at)).map_or(0, |one| one.adding.len());
+            count += 1;
+            if partition.leader == NodeId::NONE {
+                offline.push(at.to_string());
+            } else if partition.isr.len() + adding < partition.replicas.len() {
+                under_replicated.push(at.to_string());
+            }
+        }
+    }
+    let fenced = cluster.brokers.iter().filter(|(_, is_fenced)| *is_fenced).count();
+    let (health, reason, message) = match (&quorum, offline.len(), fenced, under_replicated.len()) {
+        (_, count @ 1.., ..) => (
+            "Unavailable",
+            "PartitionsWithoutLeader",
+            format!("{} without a leader", counted(count, "partition")),
+        ),
+        (Err(error), ..) => {
+            ("Unknown", "QuorumUnknown", format!("cannot describe the metadata quorum: {error}"))
+        }
+        (_, _, 1.., _) => ("Degraded", "BrokersFenced", counted(fenced, "fenced broker")),
+        (.., count @ 1..) => ("Degraded", "UnderReplicated", counted(count, "under-replicated partition")),
+        _ => (
+            "Ready",
+            "Ready",
+            format!("{}; all partitions are in sync", counted(cluster.brokers.len(), "active broker")),
+        ),
+    };
+    let brokers = cluster.brokers.iter().map(|(broker, is_fenced)| {
+        json!({"node": broker.id.0, "fenced": is_fenced, "endpoint": format!("{}:{}", broker.host, broker.port)})
+    });
+    let quorum = quorum.ok().map(|quorum| {
+        json!({"leader": quorum.leader.0, "voters": quorum.voters.iter().map(|voter| voter.id.0).collect::<Vec<_>>()})
+    });
+    Ok(json!({
+        "health": health,
+        "healthy": health == "Ready",
+        "reason": reason,
+        "message": message,
+        "clusterId": cluster.cluster_id,
+        "brokers": brokers.collect::<Vec<_>>(),
+        "quorum": quorum,
+        "partitions": {
+            "count": count,
+            "offline": offline,
+            "underReplicated": under_replicated,
+            "reassigning": reassignments.ok().map(|all| all.len()),
+        },
+    }))
+}

@@ -1,0 +1,83 @@
+//! Reads the Kubernetes objects that a status is made of. They stay JSON, so that any version of the operator will do.
+
+use serde_json::Value;
+
+use super::{items, text};
+use crate::failure::Failure;
+use crate::kubectl::Kubectl;
+
+/// A list, or why it cannot be read. A user who may read only the cluster still gets its status.
+pub type Listed = Result<Vec<Value>, String>;
+
+/// One or more clusters, and the objects that may belong to them.
+pub struct Objects {
+    pub clusters: Vec<Value>,
+    pub pods: Listed,
+    pub topics: Listed,
+    pub users: Listed,
+    pub links: Listed,
+    /// Whether resources in other namespaces are missing, because they cannot be listed.
+    pub lacks_other_namespaces: bool,
+}
+
+/// Reads the named cluster, or else all of them.
+pub async fn read(kubectl: &Kubectl, name: Option<&str>, all_namespaces: bool) -> Result<Objects, Failure> {
+    let clusters = match name {
+        Some(name) => vec![get(kubectl, &[&format!("kafkaclusters.ottla.dev/{name}")]).await?],
+        None => list(kubectl, &["kafkaclusters.ottla.dev"], all_namespaces).await?,
+    };
+    if clusters.is_empty() {
+        return Err(match all_namespaces {
+            true => Failure::new("there is no KafkaCluster", "ottla example quickstart | kubectl apply -f -"),
+            false => Failure::new("the namespace has no KafkaCluster", "ottla status --all-namespaces"),
+        });
+    }
+    let has_grants = |cluster: &Value| {
+        let fields = ["topicNamespaces", "userNamespaces", "mirrorNamespaces"];
+        fields.iter().any(|field| !items(&cluster["spec"][field]).is_empty())
+    };
+    let everywhere = all_namespaces || clusters.iter().any(has_grants);
+    let resources = async |kind: &str| match list(kubectl, &[kind], everywhere).await {
+        Err(_) if everywhere && !all_namespaces => (list(kubectl, &[kind], false).await, true),
+        listed => (listed, false),
+    };
+    let pods = ["pods", "--selector", "ottla.dev/pool"];
+    let (pods, topics, users, links) = tokio::join!(
+        list(kubectl, &pods, all_namespaces),
+        resources("kafkatopics.ottla.dev"),
+        resources("kafkausers.ottla.dev"),
+        resources("kafkamirrorlinks.ottla.dev"),
+    );
+    let listed = |result: Result<Vec<Value>, Failure>| result.map_err(|failure| failure.message);
+    Ok(Objects {
+        clusters,
+        lacks_other_namespaces: topics.1 || users.1 || links.1,
+        pods: listed(pods),
+        topics: listed(topics.0),
+        users: listed(users.0),
+        links: listed(links.0),
+    })
+}
+
+async fn list(kubectl: &Kubectl, what: &[&str], all_namespaces: bool) -> Result<Vec<Value>, Failure> {
+    let scope: &[&str] = if all_namespaces { &["--all-namespaces"] } else { &[] };
+    let mut list = get(kubectl, &[what, scope].concat()).await?;
+    let mut objects = match list.get_mut("items").map(Value::take) {
+        Some(Value::Array(objects)) => objects,
+        _ => Vec::new(),
+    };
+    // Pod 10 follows pod 9.
+    objects.sort_by_cached_key(|object| {
+        let name = text(&object["metadata"]["name"]);
+        let stem = name.trim_end_matches(|c: char| c.is_ascii_digit());
+        (text(&object["metadata"]["namespace"]).to_owned(), stem.to_owned(), name.len(), name.to_owned())
+    });
+    Ok(objects)
+}
+
+async fn get(kubectl: &Kubectl, what: &[&str]) -> Result<Value, Failure> {
+    let output = kubectl.run(&[&["get", "--output=json"], what].concat()).await?;
+    serde_json::from_str(&output).map_err(|error| {
+        Failure::new(format!("kubectl get {} did not print JSON: {error}", what.join(" ")), "kubectl version")
+    })
+}

@@ -1,0 +1,248 @@
+//! Prints summaries. Their text comes from resources that other users may write, so no control character gets through.
+
+use api::PlanStatus;
+use serde_json::Value;
+
+use super::{is_healthy, items, text};
+use crate::output::{self, Row, counted, join};
+
+/// The size of one screen.
+pub const LINES_MAX: usize = 40;
+pub const COLUMNS_MAX: usize = 120;
+/// The width of the column of labels.
+const INDENT: usize = 12;
+/// The most entries of a list, and lines of a message, if there is space.
+const ENTRIES_MAX: usize = 12;
+
+/// Whether a character can move the cursor, start an escape sequence or reorder text.
+fn is_unsafe(c: char) -> bool {
+    c.is_control()
+        || matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
+/// A text on one line, with spaces for its control characters.
+pub fn printable(text: &str) -> String {
+    text.replace(is_unsafe, " ")
+}
+
+/// Indented JSON. JSON itself escapes only the control characters below the space.
+pub fn json(value: &Value) -> String {
+    let mut json = String::new();
+    for c in format!("{value:#}\n").chars() {
+        match c != '\n' && is_unsafe(c) {
+            true => json += &format!("\\u{:04x}", u32::from(c)),
+            false => json.push(c),
+        }
+    }
+    json
+}
+
+/// One cluster on one screen. Lists and messages are shortened until it fits.
+pub fn one(cluster: &Value) -> String {
+    let mut screens = (1..=ENTRIES_MAX).rev().map(|limit| render(cluster, Some(limit)));
+    screens.find(|screen| screen.lines().count() <= LINES_MAX).unwrap_or_else(|| render(cluster, Some(1)))
+}
+
+/// One cluster, with nothing left out.
+pub fn everything(cluster: &Value) -> String {
+    render(cluster, None)
+}
+
+/// One line for each cluster, the unhealthy ones first.
+pub fn list(clusters: &[Value]) -> String {
+    let mut clusters: Vec<&Value> = clusters.iter().collect();
+    clusters.sort_by_key(|cluster| is_healthy(cluster));
+    let row = |cluster: &Value| {
+        let sum = |field: &str| {
+            items(&cluster["pools"]).iter().filter_map(|pool| pool[field].as_u64()).sum::<u64>()
+        };
+        let mut cells =
+            ["namespace", "name", "health", "reason"].map(|field| printable(text(&cluster[field]))).to_vec();
+        cells.push(format!("{}/{}", sum("ready"), sum("replicas")));
+        cells.extend(
+            ["topics", "users", "links"].map(|kind| ready_of(&cluster[kind]).unwrap_or_else(|| "?".into())),
+        );
+        Row { name: String::new(), cells, json: Value::Null }
+    };
+    let rows: Vec<Row> = clusters.into_iter().map(row).collect();
+    output::table(
+        &["NAMESPACE", "NAME", "HEALTH", "REASON", "NODES", "TOPICS", "USERS", "LINKS"],
+        &rows,
+        false,
+    )
+}
+
+/// `2/3` for the resources of a kind; `None` if they could not be listed.
+fn ready_of(kind: &Value) -> Option<String> {
+    let count = kind["count"].as_u64()?;
+    Some(format!("{}/{count}", count - items(&kind["notReady"]).len() as u64))
+}
+
+fn render(cluster: &Value, limit: Option<usize>) -> String {
+    let mut screen = Screen { text: String::new(), limit, is_shortened: false };
+    let name = cluster["name"].as_str().map(|name| format!("{}/{name}", text(&cluster["namespace"])));
+    let known = |label: &str, field: &str| Some(format!("{label} {}", cluster[field].as_str()?));
+    let identity: Vec<String> =
+        [name, known("id", "clusterId"), known("image", "image")].into_iter().flatten().collect();
+    screen.entry("Cluster", &identity.join("  "), 1);
+    let (health, reason, message) =
+        (text(&cluster["health"]), text(&cluster["reason"]), text(&cluster["message"]));
+    // The message ends with what to do, so it gets more lines than the others.
+    let lines = limit.unwrap_or(1).max(6);
+    let is_blocked = !cluster["plan"].is_null() && is_blocking(cluster);
+    match () {
+        () if is_blocked => screen.entry("Health", health, 1),
+        () if reason == health => screen.entry("Health", &format!("{health}: {message}"), lines),
+        () => screen.entry("Health", &format!("{health} ({reason}): {message}"), lines),
+    }
+    if cluster["brokers"].is_null() {
+        nodes_and_listeners(&mut screen, cluster);
+    } else {
+        brokers(&mut screen, cluster);
+    }
+    if let Ok(plan) = serde_json::from_value::<PlanStatus>(cluster["plan"].clone()) {
+        let steps = plan.lines().into_iter().map(|(label, detail)| format!("{label} {detail}"));
+        screen.entry("Plan", &format!("{}, with {}", plan.hash, counted(plan.restarts.len(), "restart")), 1);
+        screen.list("", steps, 1);
+    }
+    if is_blocked {
+        screen.entry("Blocked by", &format!("{reason}: {message}"), lines);
+    }
+    let condition = |one: &Value| {
+        let head = format!("{}={} ({})", text(&one["type"]), text(&one["status"]), text(&one["reason"]));
+        if message.contains(text(&one["message"])) {
+            head
+        } else {
+            format!("{head}: {}", text(&one["message"]))
+        }
+    };
+    screen.list("Attention", items(&cluster["conditions"]).iter().map(condition), 3);
+    for (label, kind) in [("Topics", "topics"), ("Users", "users"), ("Links", "links")] {
+        let Some(ready) = ready_of(&cluster[kind]) else { continue };
+        screen.entry(
+            label,
+            &if cluster[kind]["count"] == 0 { "none".into() } else { format!("{ready} ready") },
+            1,
+        );
+        let resource = |one: &Value| {
+            let is_elsewhere = one["namespace"] != cluster["namespace"];
+            let prefix = if is_elsewhere { format!("{}/", text(&one["namespace"])) } else { String::new() };
+            format!("{prefix}{} ({}): {}", text(&one["name"]), text(&one["reason"]), text(&one["message"]))
+        };
+        screen.list("", items(&cluster[kind]["notReady"]).iter().map(resource), 2);
+    }
+    screen.list("Not shown", items(&cluster["notShown"]).iter().map(|line| text(line).to_owned()), 1);
+    if screen.is_shortened {
+        screen.text += "Shortened; -o wide shows everything.\n";
+    }
+    screen.text
+}
+
+/// Whether the reason of a cluster's health keeps its plan from proceeding, and is not just the current step.
+fn is_blocking(cluster: &Value) -> bool {
+    use plan::Reason::{
+        FeaturesChange, QuorumChanges, Rebalancing, RenewingCertificates, Restarting, Starting,
+    };
+    let steps = [Starting, Restarting, Rebalancing, QuorumChanges, RenewingCertificates, FeaturesChange];
+    ["Reconciling", "Stalled"].contains(&text(&cluster["health"]))
+        && !steps.iter().any(|step| cluster["reason"] == step.as_str())
+}
+
+fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {
+    let pool = |pool: &Value| format!("{} {}/{} ready", text(&pool["name"]), pool["ready"], pool["replicas"]);
+    let pools: Vec<String> = items(&cluster["pools"]).iter().map(pool).collect();
+    screen.entry("Nodes", &if pools.is_empty() { "none".into() } else { pools.join(", ") }, 2);
+    let mut nodes: Vec<&Value> = items(&cluster["nodes"]).iter().collect();
+    nodes.sort_by_key(|node| (node["ready"] == true, node["restarts"] == 0));
+    let node = |node: &Value| {
+        let place = node["kubernetesNode"].as_str().map(|name| format!(" on {name}")).unwrap_or_default();
+        let restarts = node["restarts"].as_u64().filter(|count| *count > 0);
+        let restarts = restarts.map(|count| format!(", {}", counted(count as usize, "container restart")));
+        format!("{}  {}{place}{}", text(&node["pod"]), text(&node["state"]), restarts.unwrap_or_default())
+    };
+    screen.list("", nodes.into_iter().map(node), 1);
+    let listener = |listener: &Value| {
+        let fields = ["name", "bootstrap", "securityProtocol", "saslMechanism"];
+        let mut parts: Vec<String> =
+            fields.iter().filter_map(|key| Some(listener[key].as_str()?.to_owned())).collect();
+        parts
+            .extend(listener["certificateNotAfter"].as_str().map(|time| format!("certificate until {time}")));
+        if let names @ [_, ..] = items(&listener["missingNames"]) {
+            parts.push(format!("lacks the names {}", join(names.iter().map(text))));
+        }
+        parts.join("  ")
+    };
+    screen.list("Listeners", items(&cluster["listeners"]).iter().map(listener), 2);
+}
+
+fn brokers(screen: &mut Screen, cluster: &Value) {
+    let mut brokers: Vec<&Value> = items(&cluster["brokers"]).iter().collect();
+    brokers.sort_by_key(|broker| (broker["fenced"] != true, broker["node"].as_i64()));
+    let broker = |broker: &Value| {
+        let state = if broker["fenced"] == true { "fenced" } else { "active" };
+        format!("{}  {state}  {}", broker["node"], text(&broker["endpoint"]))
+    };
+    screen.list("Brokers", brokers.into_iter().map(broker), 1);
+    let (quorum, partitions) = (&cluster["quorum"], &cluster["partitions"]);
+    if !quorum.is_null() {
+        screen.entry(
+            "Quorum",
+            &format!("leader {}, voters {}", quorum["leader"], join(items(&quorum["voters"]))),
+            1,
+        );
+    }
+    let moving = partitions["reassigning"].as_u64().filter(|count| *count > 0);
+    let moving = moving.map(|count| format!(", {count} being reassigned")).unwrap_or_default();
+    screen.entry("Partitions", &format!("{}{moving}", partitions["count"]), 1);
+    for (what, field) in [("without a leader", "offline"), ("under-replicated", "underReplicated")] {
+        if let names @ [_, ..] = items(&partitions[field]) {
+            let list: Vec<&str> = names.iter().map(text).collect();
+            screen.entry("", &format!("{} {what}: {}", names.len(), list.join(" ")), 3);
+        }
+    }
+}
+
+/// Labelled lines.
+struct Screen {
+    text: String,
+    /// The most entries of a list. With `None`, nothing is shortened or wrapped.
+    limit: Option<usize>,
+    is_shortened: bool,
+}
+
+impl Screen {
+    /// Adds a text, wrapped at spaces into at most `lines` lines.
+    fn entry(&mut self, mut label: &str, text: &str, lines: usize) {
+        let text = printable(text);
+        let width = if self.limit.is_some() { COLUMNS_MAX - INDENT } else { usize::MAX };
+        let mut rest = text.trim();
+        for number in 1..=lines {
+            // One column is kept for the ellipsis.
+            let end = rest.char_indices().nth(width - 1).map_or(rest.len(), |(at, _)| at);
+            let end =
+                if end < rest.len() && number < lines { rest[..end].rfind(' ').unwrap_or(end) } else { end };
+            let line = &rest[..end];
+            rest = rest[end..].trim_start();
+            let is_cut = number == lines && !rest.is_empty();
+            self.is_shortened |= is_cut;
+            self.text += &format!("{label:INDENT$}{line}{}\n", if is_cut { "…" } else { "" });
+            label = "";
+            if rest.is_empty() {
+                break;
+            }
+        }
+    }
+
+    /// Adds the first entries of a list, each of at most `lines` lines, and the number of the others.
+    fn list(&mut self, mut label: &str, entries: impl ExactSizeIterator<Item = String>, lines: usize) {
+        let (count, limit) = (entries.len(), self.limit.unwrap_or(usize::MAX));
+        for entry in entries.take(limit) {
+            self.entry(label, &entry, lines.min(limit));
+            label = "";
+        }
+        if count > limit {
+            self.is_shortened = true;
+            self.entry("", &format!("and {} more", count - limit), 1);
+        }
+    }
+}
