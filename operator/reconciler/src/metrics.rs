@@ -1,5 +1,7 @@
 //! The operator's Prometheus metrics.
 
+mod clusters;
+
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
@@ -13,6 +15,7 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 
 use crate::catalog::Key;
+use clusters::ClusterSeries;
 
 /// The registry and its metrics.
 pub(crate) struct Metrics {
@@ -30,6 +33,7 @@ pub(crate) struct Metrics {
     user_drifts: Counter,
     blocked_since: Family<Labels, Gauge>,
     certificates_expire: Family<Labels, Gauge>,
+    cluster_series: ClusterSeries,
 }
 
 /// Labels that begin with those of a cluster.
@@ -110,6 +114,7 @@ impl Default for Metrics {
         registry.register("blocked_since_timestamp_seconds", help, blocked_since.clone());
         let help = "Unix time at which the node certificates of a cluster expire";
         registry.register("certificate_expiration_timestamp_seconds", help, certificates_expire.clone());
+        let cluster_series = ClusterSeries::register(&mut registry);
         let is_started = AtomicBool::new(false);
         Self {
             registry,
@@ -125,6 +130,7 @@ impl Default for Metrics {
             user_drifts,
             blocked_since,
             certificates_expire,
+            cluster_series,
         }
     }
 }
@@ -163,8 +169,14 @@ impl Metrics {
         self.blocked.get_or_create(&Condition { condition }).set(count);
     }
 
+    /// Sets the series that repeat a cluster's status.
+    pub(crate) fn cluster_status(&self, key: &Key, status: &api::KafkaClusterStatus) {
+        self.blocked_since(key, &status.conditions);
+        self.cluster_series.set(key, status);
+    }
+
     /// Sets since when each concern of a cluster has been blocked, from its conditions.
-    pub(crate) fn blocked_since(&self, key: &Key, conditions: &[api::Condition]) {
+    fn blocked_since(&self, key: &Key, conditions: &[api::Condition]) {
         for kind in Concern::ALL.map(Concern::condition) {
             let blocked = conditions.iter().find(|one| one.kind == kind && one.status != "True");
             let labels = [labels(key), vec![("condition", kind.to_owned())]].concat();
@@ -181,6 +193,7 @@ impl Metrics {
     pub(crate) fn forget(&self, key: &Key) {
         self.blocked_since(key, &[]);
         self.certificates_expire(key, None);
+        self.cluster_series.forget(key);
     }
 
     /// Sets how many topics are in a state.

@@ -107,7 +107,7 @@ async fn write_status<E: Env>(
     };
     let blocked = Concern::ALL.into_iter().filter(|concern| !is(status, concern.condition())).collect();
     worker.record_state(key, Some(State { health: state, blocked }));
-    worker.context.metrics.blocked_since(key, &status.conditions);
+    worker.context.metrics.cluster_status(key, status);
     let before = &resource.status;
     if status == before {
         return Ok(());

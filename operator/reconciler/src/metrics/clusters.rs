@@ -1,0 +1,127 @@
+//! The series that repeat each cluster's status, for alerts and dashboards.
+
+use std::collections::HashMap;
+
+use api::KafkaClusterStatus;
+use parking_lot::Mutex;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::registry::Registry;
+
+use super::{Labels, labels};
+use crate::catalog::Key;
+
+type Gauges = Family<Labels, Gauge>;
+
+/// The families, and the series that each cluster has in them.
+pub(super) struct ClusterSeries {
+    conditions: Gauges,
+    nodes: Gauges,
+    ready_nodes: Gauges,
+    restarts: Gauges,
+    reassignments: Gauges,
+    listener_certificates: Gauges,
+    exported: Mutex<HashMap<Key, Vec<(Gauges, Labels)>>>,
+}
+
+impl ClusterSeries {
+    pub(super) fn register(registry: &mut Registry) -> Self {
+        let mut gauges = |name: &str, help: &str| {
+            let family = Gauges::default();
+            registry.register(name, help, family.clone());
+            family
+        };
+        Self {
+            conditions: gauges("cluster_condition", "1 for each condition in the status of a cluster"),
+            nodes: gauges("cluster_nodes", "Nodes that a cluster should have"),
+            ready_nodes: gauges("cluster_ready_nodes", "Ready nodes of a cluster"),
+            restarts: gauges("cluster_pending_restarts", "Pods that the plan of a cluster restarts"),
+            reassignments: gauges(
+                "cluster_pending_reassignments",
+                "Partitions that the plan of a cluster reassigns",
+            ),
+            listener_certificates: gauges(
+                "listener_certificate_expiration_timestamp_seconds",
+                "Unix time at which the certificate of a listener expires",
+            ),
+            exported: Mutex::default(),
+        }
+    }
+
+    /// Replaces the series of a cluster.
+    pub(super) fn set(&self, key: &Key, status: &KafkaClusterStatus) {
+        self.forget(key);
+        let mut exported = Vec::new();
+        let mut export = |family: &Gauges, more: &[(&'static str, &str)], value: i64| {
+            let mut labels = labels(key);
+            labels.extend(more.iter().map(|(name, value)| (*name, (*value).to_owned())));
+            family.get_or_create(&labels).set(value);
+            exported.push((family.clone(), labels));
+        };
+        for one in &status.conditions {
+            let labels = [("condition", &*one.kind), ("status", &*one.status), ("reason", &*one.reason)];
+            export(&self.conditions, &labels, 1);
+        }
+        export(&self.nodes, &[], status.pools.iter().map(|pool| i64::from(pool.replicas)).sum());
+        export(&self.ready_nodes, &[], status.pools.iter().map(|pool| i64::from(pool.ready)).sum());
+        let plan = status.plan.as_ref();
+        let restarts = plan.map_or(0, |plan| plan.restarts.len());
+        export(&self.restarts, &[], restarts.try_into().unwrap_or(i64::MAX));
+        let moves = plan.and_then(|plan| plan.moves.as_ref()).map_or(0, |moves| moves.partitions);
+        export(&self.reassignments, &[], moves.try_into().unwrap_or(i64::MAX));
+        for listener in &status.listeners {
+            if let Some(Ok(time)) =
+                listener.certificate_not_after.as_deref().map(str::parse::<jiff::Timestamp>)
+            {
+                export(&self.listener_certificates, &[("listener", &listener.name)], time.as_second());
+            }
+        }
+        self.exported.lock().insert(key.clone(), exported);
+    }
+
+    /// Removes the series of a cluster.
+    pub(super) fn forget(&self, key: &Key) {
+        for (family, labels) in self.exported.lock().remove(key).unwrap_or_default() {
+            family.remove(&labels);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::metrics::Metrics;
+
+    fn status(reason: &str) -> KafkaClusterStatus {
+        let status = json!({
+            "conditions": [{"type": "Ready", "status": "False", "reason": reason, "message": "", "lastTransitionTime": ""}],
+            "pools": [{"name": "a", "replicas": 3, "ready": 2}, {"name": "b", "replicas": 1, "ready": 1}],
+            "plan": {"hash": "1", "restarts": [{"pod": "main-a-0", "reasons": []}]},
+            "listeners": [{"name": "apps", "bootstrap": "", "certificateNotAfter": "1970-01-02T00:00:00Z"}],
+        });
+        serde_json::from_value(status).unwrap()
+    }
+
+    #[test]
+    fn a_cluster_has_only_the_series_of_its_latest_status() {
+        let (metrics, key) = (Metrics::default(), Key { namespace: "shop".into(), name: "main".into() });
+        metrics.cluster_status(&key, &status("Starting"));
+        metrics.cluster_status(&key, &status("Restarting"));
+        let text = metrics.text().replace(r#"cluster_namespace="shop",cluster="main""#, "@");
+        for line in [
+            r#"cluster_condition{@,condition="Ready",status="False",reason="Restarting"} 1"#,
+            "cluster_nodes{@} 4",
+            "cluster_ready_nodes{@} 3",
+            "cluster_pending_restarts{@} 1",
+            "cluster_pending_reassignments{@} 0",
+            r#"listener_certificate_expiration_timestamp_seconds{@,listener="apps"} 86400"#,
+        ] {
+            assert!(text.contains(&format!("ottla_operator_{line}\n")), "{line} is not in\n{text}");
+        }
+        assert!(!text.contains("Starting"), "{text}");
+        metrics.forget(&key);
+        assert!(!metrics.text().contains("shop"));
+    }
+}
