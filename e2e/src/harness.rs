@@ -23,6 +23,7 @@ pub mod port;
 pub mod probe;
 pub mod process;
 pub mod programs;
+pub mod prometheus;
 pub mod require;
 pub mod simulator;
 pub mod steps;

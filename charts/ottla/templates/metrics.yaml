@@ -27,29 +27,47 @@ spec:
     matchLabels:
       {{- include "ottla.selector" . | nindent 6 }}
   podMetricsEndpoints:
-  - {port: http, interval: {{ .Values.metrics.podMonitor.interval }}}
+  - port: http
+    interval: {{ .Values.metrics.podMonitor.interval }}
+    relabelings:
+    - {action: replace, targetLabel: ottla_component, replacement: operator}
+{{- $node := dict "kafka_cluster" "ottla_dev_cluster" "pool" "ottla_dev_pool" }}
+{{- $mirror := dict "mirror_link" "ottla_dev_mirror_link" }}
+{{- range list
+  (dict "name" "kafka" "app" "ottla" "labels" $node "ports" (dict "broker" "ottla-metrics" "agent" "ottla-agent"))
+  (dict "name" "mirror" "app" "ottla-mirror" "labels" $mirror "ports" (dict "mirror" "ottla-metrics")) }}
+{{- $labels := .labels }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ include "ottla.fullname" . }}-mirror
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "ottla.fullname" $ }}-{{ .name }}
+  namespace: {{ $.Release.Namespace }}
   labels:
-    {{- include "ottla.labels" . | nindent 4 }}
-    {{- with .Values.metrics.podMonitor.labels }}
+    {{- include "ottla.labels" $ | nindent 4 }}
+    {{- with $.Values.metrics.podMonitor.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
   namespaceSelector:
-    {{- with .Values.watchNamespaces }}
+    {{- with $.Values.watchNamespaces }}
     matchNames: {{ toJson . }}
     {{- else }}
     any: true
     {{- end }}
   selector:
     matchLabels:
-      app.kubernetes.io/name: ottla-mirror
+      app.kubernetes.io/name: {{ .app }}
       app.kubernetes.io/managed-by: ottla-operator
   podMetricsEndpoints:
-  - {port: ottla-metrics, interval: {{ .Values.metrics.podMonitor.interval }}}
+  {{- range $component, $port := .ports }}
+  - port: {{ $port }}
+    interval: {{ $.Values.metrics.podMonitor.interval }}
+    relabelings:
+    - {action: replace, targetLabel: ottla_component, replacement: {{ $component }}}
+    {{- range $target, $source := $labels }}
+    - {action: replace, targetLabel: {{ $target }}, sourceLabels: [__meta_kubernetes_pod_label_{{ $source }}]}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- end }}

@@ -31,3 +31,14 @@ pub fn build(name: &str, module: &Path, sources: &[PathBuf], arguments: &[&str])
     })?;
     Ok(dir.join("program"))
 }
+
+/// Downloads a module, given as `path@version`, and returns its directory in Go's module cache.
+pub fn module(module: &str) -> Result<PathBuf> {
+    require::go()?;
+    let outside = tempfile::tempdir()?;
+    let mut go = Command::new("go");
+    go.current_dir(&outside).args(["mod", "download", "-json", module]);
+    let output = process::run("go", &mut go, Duration::from_secs(600))?.success("go mod download")?;
+    let downloaded: serde_json::Value = serde_json::from_str(&output.stdout)?;
+    Ok(downloaded["Dir"].as_str().with_context(|| format!("{module} has no directory"))?.into())
+}

@@ -20,6 +20,8 @@ pub enum Need {
     Git,
     /// To write PKCS#12 files.
     Openssl,
+    /// To test alerts and dashboards.
+    Prometheus,
     /// To link programs that run without a C library.
     StaticLibc,
     /// To give nodes network namespaces and disks of their own.
@@ -41,6 +43,7 @@ impl Need {
             Need::Cxx => "g++",
             Need::Git => "git",
             Need::Openssl => "openssl",
+            Need::Prometheus => "Prometheus",
             Need::StaticLibc => "libc.a",
             Need::Root => "root",
             Need::Kubernetes => "root, Go, containerd",
@@ -59,6 +62,7 @@ impl Need {
             Need::Cxx => vec![require::on_path("g++", "g++")],
             Need::Git => vec![require::on_path("git", "git")],
             Need::Openssl => vec![require::on_path("openssl", "openssl")],
+            Need::Prometheus => vec![require::prometheus()],
             Need::StaticLibc => vec![require::static_libc()],
             Need::Root => vec![require::root().and_then(|()| require::namespace_tools())],
             Need::Kubernetes => {

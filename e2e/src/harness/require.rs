@@ -108,6 +108,15 @@ pub fn container_runtime() -> Result<()> {
     namespace_tools()
 }
 
+/// Prometheus and promtool. If they are installed here, the package's service is disabled.
+pub fn prometheus() -> Result<()> {
+    if find("prometheus").is_some() && find("promtool").is_some() {
+        return Ok(());
+    }
+    debian_packages(&[("prometheus", "/usr/bin/promtool")])?;
+    version("update-rc.d", &["prometheus", "disable"], "init-system-helpers").map(drop)
+}
+
 /// The static C library, which some distributions package separately.
 pub fn static_libc() -> Result<()> {
     // The compiler prints the bare name when it does not find the file.
@@ -178,6 +187,8 @@ fn install(missing: &[&str]) -> Result<()> {
 
 fn apt(arguments: &[&str]) -> Result<()> {
     let mut command = Command::new("apt-get");
+    // Neither systemd nor SysV init starts the service of a package with these.
+    command.env("SYSTEMD_OFFLINE", "1").env("RUNLEVEL", "1");
     // Another run may be installing: wait for its lock.
     command
         .env("DEBIAN_FRONTEND", "noninteractive")

@@ -2,7 +2,7 @@
 
 use super::Stage;
 use crate::harness::need::Need::{
-    Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Openssl, Python, Root, Rustfmt, StaticLibc,
+    Clippy, Cmake, Cxx, Git, Go, Java, Kubernetes, Openssl, Prometheus, Python, Root, Rustfmt, StaticLibc,
 };
 
 // Name, typical seconds on two cores, description, needs, function.
@@ -59,8 +59,8 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("listeners", 300, "every type of listener with a client outside; changed addresses; network policies", &[Kubernetes], super::listeners::run),
     Stage::extra("gitops", 180, "repeated applies, the chart as a subchart and installed twice, the example fleet", &[Kubernetes], super::gitops::run),
     Stage::gate("health-checks", 2, "the Argo CD health checks against recorded statuses", &[], super::health_checks::run),
-    Stage::gate("alerts", 5, "the alert rules under promtool, and their runbook entries", &[], super::alerts::run),
-    Stage::extra("monitoring", 180, "dashboards and alerts against a Prometheus that scrapes a cluster; ottla status", &[Kubernetes], super::monitoring::run),
+    Stage::gate("alerts", 5, "the alert rules under promtool, and their runbook entries", &[Prometheus], super::alerts::run),
+    Stage::extra("monitoring", 180, "dashboards and alerts against a Prometheus that scrapes a cluster; ottla status", &[Kubernetes, Prometheus], super::monitoring::run),
     Stage::extra("incidents", 480, "the status and the runbooks when nodes, volumes or pods fail", &[Kubernetes], super::incidents::run),
     Stage::extra("restores", 360, "clusters restored from backups of their objects or volumes", &[Kubernetes], super::restores::run),
     Stage::extra("full-disks", 120, "brokers whose disks fill up, and their recovery", &[Root, Python], super::full_disks::run),

@@ -1,0 +1,314 @@
+# Ottla's alerts, as a Prometheus rules file. The chart turns it into a PrometheusRule. The rules need the target labels
+# that docs/monitoring.md lists. Each alert has an entry in docs/runbooks/alerts.md and cases in e2e/alerts/cases.yaml.
+groups:
+- name: ottla.brokers
+  rules:
+  - alert: OfflinePartitions
+    expr: max by (namespace, kafka_cluster) (kafka_controller_kafkacontroller_offlinepartitionscount{ottla_component="broker"}) > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: Partitions have no leader.
+      description: '{{ $value }} partitions of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} can be neither read nor written.'
+      runbook_url: docs/runbooks/alerts.md#offlinepartitions
+  - alert: UnderMinIsrPartitionCount
+    expr: sum by (namespace, kafka_cluster) (kafka_server_replicamanager_underminisrpartitioncount{ottla_component="broker"}) > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: Partitions have fewer in-sync replicas than min.insync.replicas.
+      description: '{{ $value }} partitions of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} reject writes with acks=all.'
+      runbook_url: docs/runbooks/alerts.md#underminisrpartitioncount
+  - alert: UnderReplicatedPartitions
+    expr: sum by (namespace, kafka_cluster) (kafka_server_replicamanager_underreplicatedpartitions{ottla_component="broker"}) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: Partitions are under-replicated.
+      description: '{{ $value }} partitions of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} have a replica outside the ISR.'
+      runbook_url: docs/runbooks/alerts.md#underreplicatedpartitions
+  - alert: AbnormalControllerState
+    expr: sum by (namespace, kafka_cluster) (kafka_controller_kafkacontroller_activecontrollercount{ottla_component="broker"}) != 1
+    for: 2m
+    labels: {severity: critical}
+    annotations:
+      summary: The cluster does not have exactly one active controller.
+      description: '{{ $labels.namespace }}/{{ $labels.kafka_cluster }} has {{ $value }} active controllers.'
+      runbook_url: docs/runbooks/alerts.md#abnormalcontrollerstate
+  - alert: KafkaQuorumLag
+    expr: |-
+      max by (namespace, kafka_cluster) (kafka_server_raftmetrics_high_watermark{ottla_component="broker"})
+      - on (namespace, kafka_cluster) group_right ()
+      max by (namespace, kafka_cluster, pod) (kafka_server_raftmetrics_log_end_offset{ottla_component="broker"}) > 1000
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: A node is behind the metadata log.
+      description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} lacks {{ $value }} metadata records.'
+      runbook_url: docs/runbooks/alerts.md#kafkaquorumlag
+  - alert: KafkaUncleanLeaderElection
+    expr: sum by (namespace, kafka_cluster) (increase(kafka_controller_controllerstats_uncleanleaderelections_total{ottla_component="broker"}[15m])) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: A replica outside the ISR became a leader.
+      description: '{{ $labels.namespace }}/{{ $labels.kafka_cluster }} may have lost committed records in an unclean leader election.'
+      runbook_url: docs/runbooks/alerts.md#kafkauncleanleaderelection
+  - alert: KafkaProduceErrorBudgetBurn
+    # 14.4 times the error budget of a 99.9% objective, over a long and a short window.
+    expr: |-
+      sum by (namespace, kafka_cluster) (rate(kafka_server_brokertopicmetrics_failedproducerequests_total{ottla_component="broker", topic=""}[5m]))
+      / sum by (namespace, kafka_cluster) (rate(kafka_server_brokertopicmetrics_totalproducerequests_total{ottla_component="broker", topic=""}[5m])) > 0.0144
+      and
+      sum by (namespace, kafka_cluster) (rate(kafka_server_brokertopicmetrics_failedproducerequests_total{ottla_component="broker", topic=""}[1h]))
+      / sum by (namespace, kafka_cluster) (rate(kafka_server_brokertopicmetrics_totalproducerequests_total{ottla_component="broker", topic=""}[1h])) > 0.0144
+    for: 6m
+    labels: {severity: critical}
+    annotations:
+      summary: Produce requests are failing.
+      description: '{{ $value | humanizePercentage }} of the writes to {{ $labels.namespace }}/{{ $labels.kafka_cluster }} fail.'
+      runbook_url: docs/runbooks/alerts.md#kafkaproduceerrorbudgetburn
+  - alert: ScrapeProblem
+    expr: max by (namespace, pod, ottla_component) (up{ottla_component!=""}) == 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: Prometheus cannot scrape a pod.
+      description: 'The {{ $labels.ottla_component }} in pod {{ $labels.namespace }}/{{ $labels.pod }} does not respond to scrapes.'
+      runbook_url: docs/runbooks/alerts.md#scrapeproblem
+  - alert: KafkaContainerRestarted
+    # A new pod has a new address, and so a new series. The start time moves a little when the clock is adjusted.
+    expr: |-
+      max by (namespace, kafka_cluster, pod) (
+        process_start_time_seconds{ottla_component="broker"} - min_over_time(process_start_time_seconds{ottla_component="broker"}[15m])
+      ) > 5
+    labels: {severity: warning}
+    annotations:
+      summary: A broker process restarted within its pod.
+      description: 'The broker in pod {{ $labels.namespace }}/{{ $labels.pod }} crashed or was killed in the last 15 minutes.'
+      runbook_url: docs/runbooks/alerts.md#kafkacontainerrestarted
+  - alert: KafkaMemoryNearLimit
+    expr: |-
+      max by (namespace, kafka_cluster, pod) (
+        ottla_process_resident_anonymous_memory_bytes{ottla_component="broker"} / ottla_memory_limit_bytes{ottla_component="broker"}
+      ) > 0.9
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: A broker is close to its memory limit.
+      description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} uses {{ $value | humanizePercentage }} of its limit, without the page cache.'
+      runbook_url: docs/runbooks/alerts.md#kafkamemorynearlimit
+  - alert: KafkaWorkersSaturated
+    expr: |-
+      max by (namespace, kafka_cluster, pod) (
+        rate(ottla_worker_busy_seconds_total{ottla_component="broker"}[5m]) / ottla_worker_threads{ottla_component="broker"}
+      ) > 0.9
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: The worker threads of a broker are saturated.
+      description: 'The threads of pod {{ $labels.namespace }}/{{ $labels.pod }} are busy {{ $value | humanizePercentage }} of the time.'
+      runbook_url: docs/runbooks/alerts.md#kafkaworkerssaturated
+
+- name: ottla.storage
+  rules:
+  - alert: KafkaRunningOutOfSpace
+    # The agent reports the volumes even while the broker is down.
+    expr: max by (namespace, kafka_cluster, pod, volume) (ottla_agent_volume_available_bytes / ottla_agent_volume_size_bytes) < 0.15
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: A volume has less than 15% free space.
+      description: 'PVC {{ $labels.namespace }}/{{ $labels.volume }}-{{ $labels.pod }} has {{ $value | humanizePercentage }} free space.'
+      runbook_url: docs/runbooks/alerts.md#kafkarunningoutofspace
+  - alert: KafkaVolumeFillingUp
+    expr: |-
+      max by (namespace, kafka_cluster, pod, volume) (
+        ottla_agent_volume_available_bytes / ottla_agent_volume_size_bytes < 0.4
+        and predict_linear(ottla_agent_volume_available_bytes[6h], 24 * 3600) < 0
+      )
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: A volume will be full within a day.
+      description: 'PVC {{ $labels.namespace }}/{{ $labels.volume }}-{{ $labels.pod }} has {{ $value | humanizePercentage }} free space, and is filling up.'
+      runbook_url: docs/runbooks/alerts.md#kafkavolumefillingup
+  - alert: KafkaLogDirectoryFull
+    expr: max by (namespace, kafka_cluster, pod, dir) (ottla_log_dir_full) == 1
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: A log directory is full.
+      description: '{{ $labels.dir }} of pod {{ $labels.namespace }}/{{ $labels.pod }} accepts no records.'
+      runbook_url: docs/runbooks/alerts.md#kafkalogdirectoryfull
+  - alert: OfflineLogDirectoryCount
+    expr: max by (namespace, kafka_cluster, pod) (kafka_log_logmanager_offlinelogdirectorycount{ottla_component="broker"}) > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: A log directory has failed.
+      description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value }} offline log directories.'
+      runbook_url: docs/runbooks/alerts.md#offlinelogdirectorycount
+  - alert: KafkaCorruptSegments
+    expr: max by (namespace, kafka_cluster, pod) (ottla_log_corrupt_segments) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: Corrupt segments have not been repaired.
+      description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value }} corrupt segments.'
+      runbook_url: docs/runbooks/alerts.md#kafkacorruptsegments
+
+- name: ottla.topics
+  rules:
+  # A partition's leader reports its end, and a group's coordinator the committed offset.
+  - record: ottla:consumergroup_lag:sum
+    expr: |-
+      sum by (namespace, kafka_cluster, consumergroup, topic) (clamp_min(
+        max by (namespace, kafka_cluster, topic, partition) (kafka_topic_partition_current_offset{ottla_component="broker"})
+        - on (namespace, kafka_cluster, topic, partition) group_right ()
+        max by (namespace, kafka_cluster, consumergroup, topic, partition) (kafka_consumergroup_current_offset{ottla_component="broker"}),
+      0))
+  - record: ottla:topic_messages:rate5m
+    expr: sum by (namespace, kafka_cluster, topic) (rate(kafka_server_brokertopicmetrics_messagesin_total{ottla_component="broker", topic!~"|__.*"}[5m]))
+  - alert: TooLargeConsumerGroupLag
+    expr: ottla:consumergroup_lag:sum > 10000 and delta(ottla:consumergroup_lag:sum[10m]) >= 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: A consumer group is behind, and is not catching up.
+      description: 'Group {{ $labels.consumergroup }} of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} is {{ $value }} records behind on {{ $labels.topic }}.'
+      runbook_url: docs/runbooks/alerts.md#toolargeconsumergrouplag
+  - alert: NoMessageForTooLong
+    # Only for topics that were written to for 80% of the last 6 hours.
+    expr: max_over_time(ottla:topic_messages:rate5m[10m]) == 0 and avg_over_time((ottla:topic_messages:rate5m > bool 0)[6h:5m]) > 0.8
+    labels: {severity: info}
+    annotations:
+      summary: A busy topic has stopped receiving records.
+      description: 'Topic {{ $labels.topic }} of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} has received no record for 15 minutes.'
+      runbook_url: docs/runbooks/alerts.md#nomessagefortoolong
+
+- name: ottla.mirror
+  rules:
+  - alert: KafkaMirrorLag
+    expr: |-
+      max by (namespace, link) (
+        ottla_mirror_lag_seconds unless on (namespace, link, topic) ottla_mirror_topic_state{state=~"Paused|Promoted|FailedOver"}
+      ) > 300
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: A mirror link is more than 5 minutes behind.
+      description: 'A failover of link {{ $labels.link }} would lose the records of the last {{ $value | humanizeDuration }}.'
+      runbook_url: docs/runbooks/alerts.md#kafkamirrorlag
+  - alert: KafkaMirrorProblem
+    expr: max by (namespace, link) (ottla_mirror_problems) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: A mirror link cannot copy or promote something.
+      description: 'Link {{ $labels.link }} has {{ $value }} problems.'
+      runbook_url: docs/runbooks/alerts.md#kafkamirrorproblem
+
+- name: ottla.operator
+  rules:
+  # The operator's series have its own `namespace`. These rules give them the cluster's, by which alerts are routed.
+  - record: ottla:cluster_condition
+    expr: |-
+      max by (namespace, kafka_cluster, condition, status, reason) (label_replace(label_replace(
+        ottla_operator_cluster_condition,
+      "namespace", "$1", "cluster_namespace", "(.*)"), "kafka_cluster", "$1", "cluster", "(.*)"))
+  - record: ottla:cluster_pending_restarts
+    expr: |-
+      max by (namespace, kafka_cluster) (label_replace(label_replace(
+        ottla_operator_cluster_pending_restarts,
+      "namespace", "$1", "cluster_namespace", "(.*)"), "kafka_cluster", "$1", "cluster", "(.*)"))
+  - alert: KafkaClusterUnavailable
+    expr: max by (namespace, kafka_cluster) (ottla:cluster_condition{condition="Available", status!="True", reason!="Stopped"})
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: A cluster is not available.
+      description: 'Clients may be unable to use {{ $labels.namespace }}/{{ $labels.kafka_cluster }}.'
+      runbook_url: docs/runbooks/alerts.md#kafkaclusterunavailable
+  - alert: KafkaClusterStalled
+    expr: max by (namespace, kafka_cluster) (ottla:cluster_condition{condition="Stalled", status="True"})
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: A cluster needs intervention.
+      description: 'The operator cannot make {{ $labels.namespace }}/{{ $labels.kafka_cluster }} match its spec.'
+      runbook_url: docs/runbooks/alerts.md#kafkaclusterstalled
+  - alert: KafkaClusterNotReady
+    expr: |-
+      max by (namespace, kafka_cluster) (ottla:cluster_condition{condition="Reconciling", status="True"})
+      unless on (namespace, kafka_cluster) ottla:cluster_condition{reason=~"WaitingForApproval|WaitingForWindow|Paused|Rebalancing"}
+      unless on (namespace, kafka_cluster) ottla:cluster_pending_restarts > 0
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: A cluster has not been ready for an hour.
+      description: '{{ $labels.namespace }}/{{ $labels.kafka_cluster }} does not match its spec, and no setting holds the change.'
+      runbook_url: docs/runbooks/alerts.md#kafkaclusternotready
+  - alert: KafkaRollingRestartStuck
+    expr: |-
+      ottla:cluster_pending_restarts > 0 and changes(ottla:cluster_pending_restarts[5m]) == 0
+      unless on (namespace, kafka_cluster) ottla:cluster_condition{reason=~"WaitingForApproval|WaitingForWindow|WaitingForUpgrade|Paused"}
+    for: 25m
+    labels: {severity: warning}
+    annotations:
+      summary: A rolling restart makes no progress.
+      description: '{{ $value }} pods of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} wait for a restart, and none has restarted for half an hour.'
+      runbook_url: docs/runbooks/alerts.md#kafkarollingrestartstuck
+  - alert: KafkaReplicasNotSpread
+    expr: max by (namespace, kafka_cluster) (ottla:cluster_condition{condition="ReplicasSpread", status="False"})
+    for: 1h
+    labels: {severity: info}
+    annotations:
+      summary: Replicas or voters share a Kubernetes node.
+      description: 'The loss of one Kubernetes node can make {{ $labels.namespace }}/{{ $labels.kafka_cluster }} unavailable.'
+      runbook_url: docs/runbooks/alerts.md#kafkareplicasnotspread
+  - alert: CertificateExpiration
+    expr: |-
+      min by (namespace, kafka_cluster, listener) (label_replace(label_replace(
+        ottla_operator_certificate_expiration_timestamp_seconds - time() < 90 * 86400
+        or ottla_operator_listener_certificate_expiration_timestamp_seconds - time() < 7 * 86400,
+      "namespace", "$1", "cluster_namespace", "(.*)"), "kafka_cluster", "$1", "cluster", "(.*)"))
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: A certificate was not renewed.
+      description: 'The certificate of {{ with $labels.listener }}listener {{ . }}{{ else }}the nodes{{ end }} of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} expires in {{ $value | humanizeDuration }}.'
+      runbook_url: docs/runbooks/alerts.md#certificateexpiration
+  - alert: KafkaResourcesNotReady
+    expr: |-
+      sum by (namespace, kind) (
+        label_replace(ottla_operator_topics{state!~"ready|inactive"}, "kind", "KafkaTopic", "", "")
+        or label_replace(ottla_operator_users{state!~"ready|inactive"}, "kind", "KafkaUser", "", "")
+        or label_replace(ottla_operator_mirror_links{state!~"ready|inactive"}, "kind", "KafkaMirrorLink", "", "")
+      ) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: Topics, users or mirror links are not ready.
+      description: '{{ $value }} {{ $labels.kind }} resources of the operator in {{ $labels.namespace }} are not ready.'
+      runbook_url: docs/runbooks/alerts.md#kafkaresourcesnotready
+  - alert: OttlaOperatorDown
+    # First the operators whose pods are known; if there are none, the absence of any leader.
+    expr: |-
+      (count by (namespace, job) (up{ottla_component="operator"}) unless on (namespace, job) ottla_operator_leading == 1)
+      or on () absent(ottla_operator_leading == 1)
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: The operator has no leader.
+      description: Clusters keep running, but no change is applied and no status is updated.
+      runbook_url: docs/runbooks/alerts.md#ottlaoperatordown
+  - alert: OttlaOperatorReconcileErrors
+    expr: |-
+      sum by (namespace, kind) (rate(ottla_operator_reconciles_total{result="error"}[10m]))
+      / sum by (namespace, kind) (rate(ottla_operator_reconciles_total[10m])) > 0.5
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: Most reconciliations fail.
+      description: '{{ $value | humanizePercentage }} of the {{ $labels.kind }} reconciliations of the operator in {{ $labels.namespace }} fail.'
+      runbook_url: docs/runbooks/alerts.md#ottlaoperatorreconcileerrors

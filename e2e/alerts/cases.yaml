@@ -1,0 +1,441 @@
+# The cases of the stage `alerts`, which turns them into tests for `promtool test rules`.
+#
+# `series` has a sample a minute, in promtool's notation. A case with `fires` lists the labels, without `severity`, of the
+# only alert that must fire at the time `at`. In a case without it, the alert must not fire at any time up to `at`.
+# The stage `monitoring` checks that a running cluster has these series with these labels.
+#
+# Quote a value such as 0x6, which YAML reads as a number. These words stand for labels:
+#   $cluster    namespace="shop", kafka_cluster="main"
+#   $pod0       $cluster, pod="main-nodes-0"; likewise $pod1
+#   $broker0    $pod0, ottla_component="broker"; likewise $broker1
+#   $link       namespace="shop", link="shop.dr"
+#   $operator   namespace="ottla", job="ottla/ottla"
+#   $resource   $operator, cluster_namespace="shop", cluster="main"
+
+OfflinePartitions:
+- name: partitions stay offline
+  at: 3m
+  fires: '$cluster'
+  series:
+    'kafka_controller_kafkacontroller_offlinepartitionscount{$broker0}': 2x3
+- name: a failover
+  at: 3m
+  series:
+    'kafka_controller_kafkacontroller_offlinepartitionscount{$broker0}': 0 2 0 0
+
+UnderMinIsrPartitionCount:
+- name: partitions stay under the minimum
+  at: 3m
+  fires: '$cluster'
+  series:
+    'kafka_server_replicamanager_underminisrpartitioncount{$broker0}': 1x3
+    'kafka_server_replicamanager_underminisrpartitioncount{$broker1}': '0x3'
+- name: a short dip
+  at: 3m
+  series:
+    'kafka_server_replicamanager_underminisrpartitioncount{$broker0}': 0 1 0 0
+- name: another operator's broker
+  at: 3m
+  series:
+    'kafka_server_replicamanager_underminisrpartitioncount{namespace="shop", pod="kafka-0"}': 1x3
+
+UnderReplicatedPartitions:
+- name: a replica stays out of the ISR
+  at: 16m
+  fires: '$cluster'
+  series:
+    'kafka_server_replicamanager_underreplicatedpartitions{$broker0}': 3x16
+- name: a restart
+  at: 16m
+  series:
+    'kafka_server_replicamanager_underreplicatedpartitions{$broker0}': 3x9 0x6
+
+AbnormalControllerState:
+- name: no controller is active
+  at: 3m
+  fires: '$cluster'
+  series:
+    'kafka_controller_kafkacontroller_activecontrollercount{$broker0}': '0x3'
+    'kafka_controller_kafkacontroller_activecontrollercount{$broker1}': '0x3'
+- name: two are active
+  at: 3m
+  fires: '$cluster'
+  series:
+    'kafka_controller_kafkacontroller_activecontrollercount{$broker0}': 1x3
+    'kafka_controller_kafkacontroller_activecontrollercount{$broker1}': 1x3
+- name: an election
+  at: 5m
+  series:
+    'kafka_controller_kafkacontroller_activecontrollercount{$broker0}': 1 0 0 0 0 0
+    'kafka_controller_kafkacontroller_activecontrollercount{$broker1}': 0 0 1 1 1 1
+
+KafkaQuorumLag:
+- name: a node stands still
+  at: 6m
+  fires: '$pod1'
+  series:
+    'kafka_server_raftmetrics_high_watermark{$broker0}': 5000+120x6
+    'kafka_server_raftmetrics_log_end_offset{$broker0}': 5000+120x6
+    'kafka_server_raftmetrics_log_end_offset{$broker1}': 100x6
+- name: scrapes at different times
+  at: 6m
+  series:
+    'kafka_server_raftmetrics_high_watermark{$broker0}': 5000+120x6
+    'kafka_server_raftmetrics_log_end_offset{$broker1}': 4900+120x6
+
+KafkaUncleanLeaderElection:
+- name: an election
+  at: 3m
+  fires: '$cluster'
+  series:
+    'kafka_controller_controllerstats_uncleanleaderelections_total{$broker0}': 0 0 1 1
+- name: an election long ago
+  at: 3m
+  series:
+    'kafka_controller_controllerstats_uncleanleaderelections_total{$broker0}': 1x3
+
+KafkaProduceErrorBudgetBurn:
+- name: 5% fail
+  at: 8m
+  fires: '$cluster'
+  series:
+    'kafka_server_brokertopicmetrics_failedproducerequests_total{$broker0}': 0+50x8
+    'kafka_server_brokertopicmetrics_totalproducerequests_total{$broker0}': 0+1000x8
+- name: one burst at a leader change
+  at: 15m
+  series:
+    'kafka_server_brokertopicmetrics_failedproducerequests_total{$broker0}': 0x2 900x12
+    'kafka_server_brokertopicmetrics_totalproducerequests_total{$broker0}': 0+1000x15
+- name: no traffic
+  at: 8m
+  series:
+    'kafka_server_brokertopicmetrics_failedproducerequests_total{$broker0}': '0x8'
+    'kafka_server_brokertopicmetrics_totalproducerequests_total{$broker0}': '0x8'
+
+ScrapeProblem:
+- name: a broker does not respond
+  at: 6m
+  fires: 'namespace="shop", pod="main-nodes-0", ottla_component="broker"'
+  series:
+    'up{$broker0}': '0x6'
+- name: a restart, and another program's target
+  at: 6m
+  series:
+    'up{$broker0}': 1 0 0 1x3
+    'up{$operator}': '0x6'
+
+KafkaContainerRestarted:
+- name: a crash
+  at: 3m
+  fires: '$pod0'
+  series:
+    'process_start_time_seconds{$broker0}': 1000 1000 stale 1150
+- name: the clock is adjusted
+  at: 3m
+  series:
+    'process_start_time_seconds{$broker0}': 1000 1001 1000 1001
+- name: a rolling restart
+  at: 3m
+  series:
+    'process_start_time_seconds{$broker0, instance="a"}': 1000 1000 stale
+    'process_start_time_seconds{$broker0, instance="b"}': _ _ _ 1150
+
+KafkaMemoryNearLimit:
+- name: 95% are used
+  at: 16m
+  fires: '$pod0'
+  series:
+    'ottla_process_resident_anonymous_memory_bytes{$broker0}': 95x16
+    'ottla_memory_limit_bytes{$broker0}': 100x16
+- name: half is used
+  at: 16m
+  series:
+    'ottla_process_resident_anonymous_memory_bytes{$broker0}': 50x16
+    'ottla_memory_limit_bytes{$broker0}': 100x16
+- name: no limit
+  at: 16m
+  series:
+    'ottla_process_resident_anonymous_memory_bytes{$broker0}': 95x16
+
+KafkaWorkersSaturated:
+- name: both threads are busy
+  at: 22m
+  fires: '$pod0'
+  series:
+    'ottla_worker_busy_seconds_total{$broker0}': 0+118x22
+    'ottla_worker_threads{$broker0}': 2x22
+- name: two of four threads are busy
+  at: 22m
+  series:
+    'ottla_worker_busy_seconds_total{$broker0}': 0+118x22
+    'ottla_worker_threads{$broker0}': 4x22
+
+KafkaRunningOutOfSpace:
+- name: 10% are free
+  at: 6m
+  fires: '$pod0, volume="data"'
+  series:
+    'ottla_agent_volume_available_bytes{$pod0, volume="data"}': 10x6
+    'ottla_agent_volume_size_bytes{$pod0, volume="data"}': 100x6
+- name: 20% are free
+  at: 6m
+  series:
+    'ottla_agent_volume_available_bytes{$pod0, volume="data"}': 20x6
+    'ottla_agent_volume_size_bytes{$pod0, volume="data"}': 100x6
+
+KafkaVolumeFillingUp:
+- name: full in 10 hours
+  at: 62m
+  fires: '$pod0, volume="data"'
+  series:
+    'ottla_agent_volume_available_bytes{$pod0, volume="data"}': 3000-5x62
+    'ottla_agent_volume_size_bytes{$pod0, volume="data"}': 10000x62
+- name: full in 50 hours
+  at: 62m
+  series:
+    'ottla_agent_volume_available_bytes{$pod0, volume="data"}': 3000-1x62
+    'ottla_agent_volume_size_bytes{$pod0, volume="data"}': 10000x62
+- name: a new volume fills up to its retention
+  at: 62m
+  series:
+    'ottla_agent_volume_available_bytes{$pod0, volume="data"}': 9000-50x62
+    'ottla_agent_volume_size_bytes{$pod0, volume="data"}': 10000x62
+
+KafkaLogDirectoryFull:
+- name: it stays full
+  at: 2m
+  fires: '$pod0, dir="/var/lib/ottla/log"'
+  series:
+    'ottla_log_dir_full{$pod0, dir="/var/lib/ottla/log"}': 1x2
+- name: retention frees space
+  at: 2m
+  series:
+    'ottla_log_dir_full{$pod0, dir="/var/lib/ottla/log"}': 0 1 0
+
+OfflineLogDirectoryCount:
+- name: a directory is offline
+  at: 2m
+  fires: '$pod0'
+  series:
+    'kafka_log_logmanager_offlinelogdirectorycount{$broker0}': 1x2
+- name: none is offline
+  at: 2m
+  series:
+    'kafka_log_logmanager_offlinelogdirectorycount{$broker0}': '0x2'
+
+KafkaCorruptSegments:
+- name: no replica has the records
+  at: 16m
+  fires: '$pod0'
+  series:
+    'ottla_log_corrupt_segments{$broker0}': 1x16
+- name: the segment is repaired
+  at: 16m
+  series:
+    'ottla_log_corrupt_segments{$broker0}': 1x3 0x12
+
+TooLargeConsumerGroupLag:
+- name: the group has stopped, and its coordinator is not the leader
+  at: 17m
+  fires: '$cluster, consumergroup="billing", topic="orders"'
+  series:
+    'kafka_topic_partition_current_offset{$broker0, topic="orders", partition="0"}': 20000+100x17
+    'kafka_consumergroup_current_offset{$broker1, consumergroup="billing", topic="orders", partition="0"}': '0x17'
+- name: the group catches up
+  at: 17m
+  series:
+    'kafka_topic_partition_current_offset{$broker0, topic="orders", partition="0"}': 90000+100x17
+    'kafka_consumergroup_current_offset{$broker1, consumergroup="billing", topic="orders", partition="0"}': 0+1000x17
+- name: the lag is small
+  at: 17m
+  series:
+    'kafka_topic_partition_current_offset{$broker0, topic="orders", partition="0"}': 500+100x17
+    'kafka_consumergroup_current_offset{$broker1, consumergroup="billing", topic="orders", partition="0"}': 0+100x17
+
+NoMessageForTooLong:
+- name: steady traffic stops
+  at: 137m
+  fires: '$cluster, topic="orders"'
+  series:
+    'kafka_server_brokertopicmetrics_messagesin_total{$broker0, topic="orders"}': 0+10x120 1200x17
+- name: an idle topic with one burst
+  at: 40m
+  series:
+    'kafka_server_brokertopicmetrics_messagesin_total{$broker0, topic="orders"}': 0x3 500x37
+
+KafkaMirrorLag:
+- name: the copy falls behind
+  at: 6m
+  fires: '$link'
+  series:
+    'ottla_mirror_lag_seconds{$link, topic="orders", partition="0"}': 400+60x6
+    'ottla_mirror_topic_state{$link, topic="orders", state="Mirroring"}': 1x6
+- name: the topic is paused
+  at: 6m
+  series:
+    'ottla_mirror_lag_seconds{$link, topic="orders", partition="0"}': 400+60x6
+    'ottla_mirror_topic_state{$link, topic="orders", state="Paused"}': 1x6
+- name: the copy keeps up
+  at: 6m
+  series:
+    'ottla_mirror_lag_seconds{$link, topic="orders", partition="0"}': 2x6
+    'ottla_mirror_topic_state{$link, topic="orders", state="Mirroring"}': 1x6
+
+KafkaMirrorProblem:
+- name: a problem stays
+  at: 11m
+  fires: '$link'
+  series:
+    'ottla_mirror_problems{$link}': 1x11
+- name: the source restarts
+  at: 11m
+  series:
+    'ottla_mirror_problems{$link}': 1x3 0x7
+
+KafkaClusterUnavailable:
+- name: the reason changes, and the cluster stays unavailable
+  at: 6m
+  fires: '$cluster'
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="Available", status="False", reason="PartitionsWithoutLeader"}': 1x2 stale
+    'ottla_operator_cluster_condition{$resource, condition="Available", status="Unknown", reason="NodesNotReady"}': _x3 1x3
+- name: the cluster is stopped
+  at: 6m
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="Available", status="False", reason="Stopped"}': 1x6
+
+KafkaClusterStalled:
+- name: it stays stalled
+  at: 11m
+  fires: '$cluster'
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="Stalled", status="True", reason="InvalidConfiguration"}': 1x11
+- name: the spec is corrected
+  at: 11m
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="Stalled", status="True", reason="InvalidConfiguration"}': 1x4 stale
+
+KafkaClusterNotReady:
+- name: a pod does not start
+  at: 61m
+  fires: '$cluster'
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="Reconciling", status="True", reason="Starting"}': 1x61
+    'ottla_operator_cluster_pending_restarts{$resource}': '0x61'
+- name: a change waits for approval
+  at: 61m
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="Reconciling", status="True", reason="WaitingForApproval"}': 1x61
+    'ottla_operator_cluster_pending_restarts{$resource}': '0x61'
+- name: a long rolling restart
+  at: 61m
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="Reconciling", status="True", reason="Restarting"}': 1x61
+    'ottla_operator_cluster_pending_restarts{$resource}': 70-1x61
+
+KafkaRollingRestartStuck:
+- name: no pod restarts
+  at: 32m
+  fires: '$cluster'
+  series:
+    'ottla_operator_cluster_pending_restarts{$resource}': 3 2x31
+    'ottla_operator_cluster_condition{$resource, condition="Ready", status="False", reason="WaitingForReplicas"}': 1x32
+- name: a pod restarts every 12 minutes
+  at: 35m
+  series:
+    'ottla_operator_cluster_pending_restarts{$resource}': 3x11 2x11 1x11
+- name: it waits for a window
+  at: 32m
+  series:
+    'ottla_operator_cluster_pending_restarts{$resource}': 3x32
+    'ottla_operator_cluster_condition{$resource, condition="SpecReady", status="False", reason="WaitingForWindow"}': 1x32
+
+KafkaReplicasNotSpread:
+- name: replicas share a node
+  at: 61m
+  fires: '$cluster'
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="ReplicasSpread", status="False", reason="SharedNode"}': 1x61
+- name: they are spread
+  at: 61m
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="ReplicasSpread", status="True", reason="AsWanted"}': 1x61
+
+CertificateExpiration:
+- name: the nodes have 30 days left
+  at: 16m
+  fires: '$cluster'
+  series:
+    'ottla_operator_certificate_expiration_timestamp_seconds{$resource}': 2592000x16
+    'ottla_operator_listener_certificate_expiration_timestamp_seconds{$resource, listener="apps"}': 2592000x16
+- name: a listener has 3 days left
+  at: 16m
+  fires: '$cluster, listener="apps"'
+  series:
+    'ottla_operator_certificate_expiration_timestamp_seconds{$resource}': 20000000x16
+    'ottla_operator_listener_certificate_expiration_timestamp_seconds{$resource, listener="apps"}': 259200x16
+- name: both were renewed in time
+  at: 16m
+  series:
+    'ottla_operator_certificate_expiration_timestamp_seconds{$resource}': 20000000x16
+    'ottla_operator_listener_certificate_expiration_timestamp_seconds{$resource, listener="apps"}': 2592000x16
+
+KafkaResourcesNotReady:
+- name: a topic is stalled
+  at: 16m
+  fires: 'namespace="ottla", kind="KafkaTopic"'
+  series:
+    'ottla_operator_topics{$operator, state="stalled"}': 1x16
+    'ottla_operator_topics{$operator, state="ready"}': 5x16
+- name: a user is new
+  at: 16m
+  fires: 'namespace="ottla", kind="KafkaUser"'
+  series:
+    'ottla_operator_users{$operator, state="new"}': 1x16
+    'ottla_operator_users{$operator, state="ready"}': 5x16
+- name: a link is reconciling
+  at: 16m
+  fires: 'namespace="ottla", kind="KafkaMirrorLink"'
+  series:
+    'ottla_operator_mirror_links{$operator, state="reconciling"}': 1x16
+    'ottla_operator_mirror_links{$operator, state="ready"}': 5x16
+- name: a link is paused
+  at: 16m
+  series:
+    'ottla_operator_mirror_links{$operator, state="inactive"}': 1x16
+    'ottla_operator_topics{$operator, state="stalled"}': '0x16'
+
+OttlaOperatorDown:
+- name: no pod is left
+  at: 7m
+  fires: ''
+  series:
+    'up{$operator, ottla_component="operator", pod="a"}': 1 stale
+    'ottla_operator_leading{$operator, pod="a"}': 1 stale
+- name: one of two installations has no leader
+  at: 6m
+  fires: '$operator'
+  series:
+    'up{$operator, ottla_component="operator", pod="a"}': 1x6
+    'ottla_operator_leading{$operator, pod="a"}': '0x6'
+    'ottla_operator_leading{namespace="other", job="other/ottla"}': 1x6
+- name: the standby takes over
+  at: 8m
+  series:
+    'up{$operator, ottla_component="operator", pod="a"}': 1 1 stale
+    'ottla_operator_leading{$operator, pod="a"}': 1 1 stale
+    'up{$operator, ottla_component="operator", pod="b"}': 1x8
+    'ottla_operator_leading{$operator, pod="b"}': 0 0 0 1x5
+
+OttlaOperatorReconcileErrors:
+- name: most fail
+  at: 17m
+  fires: 'namespace="ottla", kind="KafkaCluster"'
+  series:
+    'ottla_operator_reconciles_total{$operator, kind="KafkaCluster", result="error"}': 0+6x17
+    'ottla_operator_reconciles_total{$operator, kind="KafkaCluster", result="success"}': 0+1x17
+- name: a few fail
+  at: 17m
+  series:
+    'ottla_operator_reconciles_total{$operator, kind="KafkaCluster", result="error"}': 0+1x17
+    'ottla_operator_reconciles_total{$operator, kind="KafkaCluster", result="success"}': 0+6x17
