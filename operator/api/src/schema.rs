@@ -29,6 +29,16 @@ fn make_structural(schema: &mut Value) {
         let one = types.iter().find(|name| *name != "null").cloned();
         fields.extend(one.map(|one| ("type".to_owned(), one)));
     }
+    // An optional enum is `anyOf` the enum and null. The field's own description is kept.
+    if let Some([Value::Object(inner), null]) =
+        fields.get("anyOf").and_then(Value::as_array).map(Vec::as_slice)
+        && null["type"] == "null"
+    {
+        for (key, value) in inner.clone() {
+            fields.entry(key).or_insert(value);
+        }
+        fields.remove("anyOf");
+    }
     if let Some(Value::Array(variants)) = fields.remove("oneOf") {
         merge_variants(fields, &variants);
     }
