@@ -82,7 +82,9 @@ fn apply_twice(lab: &Lab, path: &str) -> Result<()> {
         let before = objects()?;
         kubectl(&["diff", mode])?;
         let applied = kubectl(&["apply", mode])?;
-        ensure!(!applied.contains(" configured"), "{mode}: {applied}");
+        // kubectl always sends a list whose items have got defaults, although that changes nothing.
+        let mut others = applied.lines().filter(|line| !line.starts_with("kafkacluster."));
+        ensure!(!others.any(|line| line.ends_with(" configured")), "{mode}: {applied}");
         for (before, after) in before.iter().zip(&objects()?) {
             let is_same = |field: &str| before["metadata"][field] == after["metadata"][field];
             ensure!(

@@ -221,8 +221,7 @@ pub fn upgraded(lab: &Lab) -> Result<()> {
     copy.success("cp")?;
     let template = older.join("templates/crd-kafkatopics.ottla.dev.yaml");
     let crd = fs::read_to_string(&template)?;
-    let column =
-        "    - jsonPath: .spec.cluster\n      name: Cluster\n      priority: 0\n      type: string\n";
+    let column = "    - jsonPath: .spec.cluster\n      name: Cluster\n      type: string\n";
     fs::write(&template, crd.replace(column, ""))?;
     lab.install_chart(&older.display().to_string(), &[])?;
     ensure!(columns(lab)? < all, "the older chart did not change the CRD");

@@ -133,7 +133,12 @@ fn resource<Spec: JsonSchema, Status: JsonSchema>(description: &str) -> Value {
 
 /// A column of `kubectl get`; those of priority 1 are for `-o wide`.
 fn column(name: &str, kind: &str, path: &str, priority: i32) -> Value {
-    json!({"name": name, "type": kind, "jsonPath": path, "priority": priority})
+    let mut column = json!({"name": name, "type": kind, "jsonPath": path});
+    // The API server drops a priority of 0, which GitOps tools would report as a difference forever.
+    if priority != 0 {
+        column["priority"] = priority.into();
+    }
+    column
 }
 
 /// A column that shows a field of the `Ready` condition.
