@@ -61,9 +61,9 @@ spec:
         - {name: OTTLA_RECONCILE_TIMEOUT_SECONDS, value: {{ . | quote }}}
         {{- end }}
         - name: POD_NAME
-          valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
         - name: POD_NAMESPACE
-          valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+          valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
         ports:
         - {name: http, containerPort: 8080}
         livenessProbe:
