@@ -14,6 +14,7 @@ pub mod http;
 pub mod kafka;
 pub mod kubernetes;
 pub mod listeners;
+pub mod memory_cgroup;
 pub mod mirror;
 pub mod need;
 pub mod oci;

@@ -37,7 +37,7 @@ const CLIENT_METRICS_SELECTORS: [&str; 6] = [
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Operation {
+pub(crate) enum Operation {
     Set,
     Delete,
     Append,
@@ -45,7 +45,7 @@ enum Operation {
 }
 
 impl Operation {
-    fn from_id(id: i8) -> Option<Operation> {
+    pub(crate) fn from_id(id: i8) -> Option<Operation> {
         match id {
             0 => Some(Operation::Set),
             1 => Some(Operation::Delete),
@@ -152,16 +152,13 @@ pub fn decide_alter_configs(
     Decision { records, response: AlterConfigsResponse { responses, ..Default::default() } }
 }
 
-/// The error code and message that broker `node` returns itself instead of forwarding a config change: for loggers, and
-/// for another broker's configs. `None` if the controller decides. `key` is the first key to be changed.
-pub fn local_alter_config_result(
-    node: NodeId,
-    resource_type: i8,
-    name: &str,
-    key: Option<&String>,
-) -> Option<(i16, Option<String>)> {
+/// The error code and message with which broker `node` rejects a change of another node's configs or loggers, instead of
+/// forwarding it.
+pub fn local_alter_config_result(node: NodeId, resource_type: i8, name: &str) -> Option<(i16, Option<String>)> {
     let outcome = match (ConfigResourceType::from_id(resource_type), name.parse::<i32>()) {
-        (ConfigResourceType::BrokerLogger, _) => check_broker_logger(node, name, key),
+        (ConfigResourceType::BrokerLogger, id) if id != Ok(node.0) => Err(invalid_request(format!(
+            "the loggers of node '{name}' must be changed through that node; this is node {node}"
+        ))),
         (ConfigResourceType::Broker, Ok(id)) if id != node.0 => Err(invalid_request(format!(
             "the configs of broker {id} must be changed through that broker; this is broker {node}"
         ))),
@@ -200,9 +197,6 @@ fn alter(
     changes: &BTreeMap<String, (Operation, String)>,
     replaces: bool,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
-    if resource.kind == ConfigResourceType::BrokerLogger {
-        return check_broker_logger(context.node, &resource.name, changes.keys().next()).map(|()| Vec::new());
-    }
     let is_mark = |name: &str| resource.kind == ConfigResourceType::Topic && wire::is_mirror_config(name);
     if let Some(name) = changes.keys().find(|name| is_mark(name)) {
         return Err(invalid_config(format!(
@@ -359,20 +353,6 @@ fn validate_broker(
         }
     }
     Ok(())
-}
-
-/// No logger's level can be changed at run time, so any logger name is rejected.
-fn check_broker_logger(node: NodeId, name: &str, logger: Option<&String>) -> Result<(), ApiError> {
-    if name.parse() != Ok(node.0) {
-        let message = format!(
-            "the loggers of broker '{name}' must be changed through that broker; this is broker {node}"
-        );
-        return Err(invalid_request(message));
-    }
-    match logger {
-        Some(logger) => Err(invalid_config(format!("logger {logger} does not exist"))),
-        None => Ok(()),
-    }
 }
 
 fn validate_client_metrics(name: &str, configs: &BTreeMap<String, String>) -> Result<(), ApiError> {

@@ -21,6 +21,7 @@ mod elections;
 mod eligible_leaders;
 mod features;
 mod heartbeats;
+mod loggers;
 mod mirror;
 mod partition_change;
 mod partitions;
@@ -53,6 +54,7 @@ pub use features::{
     supported_features,
 };
 pub use heartbeats::Heartbeats;
+pub use loggers::{LOG_LEVEL_KEY, LOGGERS, LogLevel, LogLevels, ROOT_LOGGER, TargetLevels};
 pub use mirror::{MIRROR_FEATURE, decide_alter_mirror_topics, describe_mirror_topics};
 pub use partitions::decide_create_partitions;
 pub use periodic_elections::PeriodicElections;

@@ -9,6 +9,7 @@
 mod disk;
 mod net;
 mod resolver;
+mod socket_buffers;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -22,6 +23,7 @@ use model::{Instant, TimestampMs};
 
 pub use disk::{MachineDisk, MachineFile, MachineLock};
 pub use net::{MachineConn, MachineListener, MachineNet, MachineReader, MachineWriter};
+pub use socket_buffers::limit_socket_buffers;
 pub use tls::{ClientAuth, Tls, TlsError, TlsIdentity, TlsPolicy};
 
 /// The maximum number of threads for blocking disk calls.

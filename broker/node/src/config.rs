@@ -1,5 +1,7 @@
 //! A node's static configuration, as plain values. `server` reads it from `server.properties`.
 
+mod logging;
+mod memory;
 mod peer_domain;
 mod security;
 
@@ -10,6 +12,8 @@ use std::time::Duration;
 use model::NodeId;
 pub use peer_domain::PeerDomain;
 
+pub use self::logging::Loggers;
+pub use self::memory::MemoryConfig;
 pub use self::security::{ListenerSecurity, QuotaWindows, SecurityConfig};
 
 /// The address of a controller listener.
@@ -222,6 +226,10 @@ pub struct NodeConfig {
     pub cluster: ClusterConfig,
     /// Authentication, authorization and quotas.
     pub security: SecurityConfig,
+    /// The limits that follow from the memory limit.
+    pub memory: MemoryConfig,
+    /// The log levels, which change at run time.
+    pub loggers: Loggers,
 }
 
 /// The request memory if `queued.max.request.bytes` is not set. Half is for small requests, and the other half fits one
@@ -286,6 +294,8 @@ impl NodeConfig {
             bootstrap_controllers: Vec::new(),
             cluster: ClusterConfig::default(),
             security: SecurityConfig::default(),
+            memory: MemoryConfig::default(),
+            loggers: Loggers::default(),
         }
     }
 

@@ -18,6 +18,7 @@ mod groups;
 mod init_producer_id;
 mod list_offsets;
 mod log_dirs;
+mod loggers;
 mod metadata;
 mod mirror_append;
 mod mirror_topics;

@@ -1,16 +1,17 @@
 //! A node's metrics, as plain atomics. `server` names and exports them.
 
+mod request_times;
+
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
-use std::time::Duration;
 
 use image::{LEADER_RECOVERING, MetadataImage, PartitionRegistration};
 use model::{NodeId, PartitionIndex};
 use wire::{ApiKey, MetadataRecord};
 
+pub use request_times::{Durations, Phase, RequestTimes};
+
 /// The number of versions counted separately per API. All of Kafka's versions are lower.
 const VERSION_COUNT_MAX: usize = 20;
-/// Buckets of a [`Durations`]: powers of two of microseconds, from 1 µs to over half an hour.
-const BUCKET_COUNT: usize = 32;
 
 /// A number that only grows.
 #[derive(Debug, Default)]
@@ -46,40 +47,6 @@ impl Gauge {
     /// The value now.
     pub fn get(&self) -> i64 {
         self.0.load(Ordering::Relaxed)
-    }
-}
-
-/// A histogram of durations, with power-of-two buckets in microseconds.
-#[derive(Debug, Default)]
-pub struct Durations {
-    buckets: [AtomicU64; BUCKET_COUNT],
-}
-
-impl Durations {
-    fn record(&self, duration: Duration) {
-        let micros = duration.as_micros() as u64;
-        let bucket = (u64::BITS - micros.leading_zeros()) as usize;
-        self.buckets[bucket.min(BUCKET_COUNT - 1)].fetch_add(1, Ordering::Relaxed);
-    }
-
-    /// How many were recorded.
-    pub fn count(&self) -> u64 {
-        self.buckets.iter().map(|bucket| bucket.load(Ordering::Relaxed)).sum()
-    }
-
-    /// The given quantile (0 to 1), accurate to a factor of two; zero if nothing was recorded.
-    pub fn quantile(&self, quantile: f64) -> Duration {
-        let counts: Vec<u64> = self.buckets.iter().map(|bucket| bucket.load(Ordering::Relaxed)).collect();
-        let total: u64 = counts.iter().sum();
-        let wanted = (total as f64 * quantile).ceil() as u64;
-        let mut seen = 0;
-        for (bucket, count) in counts.iter().enumerate() {
-            seen += count;
-            if *count > 0 && seen >= wanted {
-                return Duration::from_micros((1u64 << bucket) - 1);
-            }
-        }
-        Duration::ZERO
     }
 }
 
@@ -148,8 +115,8 @@ impl std::ops::AddAssign for TrafficCounts {
 pub struct ApiMetrics {
     /// Requests by version.
     pub requests: [Counter; VERSION_COUNT_MAX],
-    /// The time from receiving a whole request until its response is ready.
-    pub total_time: Durations,
+    /// The times of requests whose responses have been sent.
+    pub times: RequestTimes,
 }
 
 /// The metrics of a node.
@@ -249,29 +216,5 @@ impl Metrics {
 
     pub(crate) fn count_request(&self, key: ApiKey, version: i16) {
         self.api(key).requests[(version as usize).min(VERSION_COUNT_MAX - 1)].add(1);
-    }
-
-    /// Records how long a request took until its response was ready.
-    pub(crate) fn record_request_time(&self, key: ApiKey, time: Duration) {
-        self.api(key).total_time.record(time);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn quantiles_are_right_to_a_factor_of_two() {
-        let durations = Durations::default();
-        assert_eq!(durations.quantile(0.5), Duration::ZERO);
-        for micros in 1..=1000 {
-            durations.record(Duration::from_micros(micros));
-        }
-        assert_eq!(durations.count(), 1000);
-        let median = durations.quantile(0.5).as_micros();
-        assert!((500..1000).contains(&median), "{median}");
-        let p99 = durations.quantile(0.99).as_micros();
-        assert!((990..1980).contains(&p99), "{p99}");
     }
 }

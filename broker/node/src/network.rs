@@ -9,6 +9,7 @@ pub(crate) mod dispatch;
 mod frame_reader;
 mod listener;
 mod scram_credentials;
+mod timeline;
 
 use std::sync::Arc;
 

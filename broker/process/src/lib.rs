@@ -1,14 +1,16 @@
 //! Process plumbing shared by the long-running programs (`ottla-broker`, `ottla-operator`, `ottla-agent`,
-//! `ottla-mirror`): logging, the HTTP endpoint, metrics encoding and fatal errors.
+//! `ottla-mirror`): logging, the HTTP endpoint, metrics encoding, the memory limit and fatal errors.
 //!
 //! Invariant: knows neither Kafka nor Kubernetes.
 
+mod cgroup;
 mod failure;
 pub mod http;
 mod log;
 pub mod metrics;
 mod panic;
 
+pub use cgroup::memory_limit_bytes;
 pub use failure::Failure;
-pub use log::LogOptions;
+pub use log::{LogFilter, LogOptions};
 pub use panic::abort_on_panic;

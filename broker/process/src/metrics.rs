@@ -1,7 +1,7 @@
 //! An encoder for the Prometheus text format, version 0.0.4.
 //!
 //! No crate can write the series that Kafka dashboards expect. `prometheus-client` writes only OpenMetrics and has no
-//! summaries. `prometheus` adds a `_sum` to every summary, which the JMX exporter's summaries lack and we do not measure,
+//! summaries. `prometheus` adds a `_sum` to every summary, which is not measured for all of ours,
 //! and allocates two strings for each label of each sample, of which there are many per partition.
 
 use std::fmt::{Display, Write};
@@ -29,7 +29,7 @@ impl Text {
         self.family(name, help, "gauge")
     }
 
-    /// Starts a family of summaries: quantiles and a count, without a sum.
+    /// Starts a family of summaries: quantiles, a count, and optionally a sum.
     pub fn summary(&mut self, name: &str, help: &str) -> Family<'_> {
         self.family(name, help, "summary")
     }
@@ -59,6 +59,11 @@ impl Family<'_> {
     /// Adds the `_count` sample of a summary.
     pub fn count(&mut self, labels: &Labels<'_>, value: impl Display) -> &mut Self {
         self.line("_count", labels, &value)
+    }
+
+    /// Adds the `_sum` sample of a summary.
+    pub fn sum(&mut self, labels: &Labels<'_>, value: impl Display) -> &mut Self {
+        self.line("_sum", labels, &value)
     }
 
     fn line(&mut self, suffix: &str, labels: &Labels<'_>, value: &dyn Display) -> &mut Self {

@@ -1,5 +1,7 @@
 //! Builds a batch from records.
 
+mod streaming;
+
 use bytes::Bytes;
 use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
 
@@ -8,6 +10,8 @@ use crate::{
     BATCH_HEADER_SIZE_BYTES, BatchAttributes, BatchError, BatchHeader, Compression, ControlRecordType,
     Header, LOG_OVERHEAD_SIZE_BYTES, RecordView, TimestampType, varint,
 };
+
+pub use streaming::StreamingBuilder;
 
 /// Collects records and builds their batch. The defaults are: base offset 0, no leader epoch, no producer, no
 /// compression, `CreateTime`.
@@ -239,18 +243,17 @@ impl BatchBuilder {
     /// The batch, compressed and with its CRC. Panics without a record: only [`BatchHeader::without_records`] makes empty
     /// batches.
     pub fn build(self) -> Bytes {
+        match self.compression {
+            Compression::None => self.build_with_body(&self.records),
+            codec => self.build_with_body(&codec.compress(&self.records, self.compression_level)),
+        }
+    }
+
+    fn build_with_body(&self, body: &[u8]) -> Bytes {
         assert!(!self.is_empty(), "a batch has a record");
         let (timestamp_type, max_timestamp) = match self.log_append_time {
             Some(now) => (TimestampType::LogAppendTime, now),
             None => (TimestampType::CreateTime, self.max_timestamp),
-        };
-        let compressed;
-        let body = match self.compression {
-            Compression::None => &self.records,
-            codec => {
-                compressed = codec.compress(&self.records, self.compression_level);
-                &compressed
-            }
         };
         let batch_length = BATCH_HEADER_SIZE_BYTES - LOG_OVERHEAD_SIZE_BYTES + body.len();
         let header = BatchHeader {

@@ -4,13 +4,15 @@
 //! LZ4 frames with independent 64-KiB blocks and no checksum, zstd frames. Bare snappy blocks, as some clients send,
 //! are read too.
 
+mod encoder;
 mod lz4_frame;
 mod xerial;
 mod zstd_stream;
 
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 
 use crate::BatchError;
+pub(crate) use encoder::Encoder;
 
 const GZIP_LEVEL_DEFAULT: i32 = 6;
 const ZSTD_LEVEL_DEFAULT: i32 = 3;
@@ -75,34 +77,9 @@ impl Compression {
     /// `data` compressed. `level` is the codec's own scale (gzip 1 to 9, zstd up to 22, clamped); `None` is Kafka's
     /// default; snappy has none and LZ4 always compresses at its fastest.
     pub fn compress(self, data: &[u8], level: Option<i32>) -> Vec<u8> {
-        self.try_compress(data, level).expect("compressing into memory cannot fail")
-    }
-
-    fn try_compress(self, data: &[u8], level: Option<i32>) -> io::Result<Vec<u8>> {
-        match self {
-            Compression::None => Ok(data.to_vec()),
-            Compression::Gzip => {
-                let level = level.unwrap_or(GZIP_LEVEL_DEFAULT).clamp(1, 9);
-                let mut encoder =
-                    flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::new(level as u32));
-                encoder.write_all(data)?;
-                encoder.finish()
-            }
-            Compression::Snappy => xerial::compress(data),
-            Compression::Lz4 => {
-                let frame = lz4_flex::frame::FrameInfo::new()
-                    .block_size(LZ4_BLOCK_BYTES)
-                    .block_mode(lz4_flex::frame::BlockMode::Independent);
-                let mut encoder = lz4_flex::frame::FrameEncoder::with_frame_info(frame, Vec::new());
-                encoder.write_all(data)?;
-                encoder.finish().map_err(io::Error::other)
-            }
-            Compression::Zstd => {
-                let levels = zstd::compression_level_range();
-                let level = level.unwrap_or(ZSTD_LEVEL_DEFAULT).clamp(*levels.start(), *levels.end());
-                zstd::stream::encode_all(data, level)
-            }
-        }
+        let mut encoder = Encoder::new(self, level);
+        encoder.write(data);
+        encoder.finish()
     }
 
     /// Decompresses `data` to at most `limit_bytes`. Peak memory, for the growing output and the codec's window, is less
@@ -143,6 +120,15 @@ impl Compression {
                 Box::new(zstd_stream::Reader::new(data, window_bytes_max).map_err(corrupt)?)
             }
         })
+    }
+
+    /// Rejects, with `TooLarge`, snappy data with a block that decompresses to more than `limit_bytes`. The other codecs
+    /// do not need a whole block in memory, or limit its size themselves.
+    pub fn check_block_size(self, data: &[u8], limit_bytes: usize) -> Result<(), BatchError> {
+        match self == Compression::Snappy && xerial::largest_block_bytes(data) > limit_bytes {
+            true => Err(BatchError::TooLarge { codec: self, limit_bytes }),
+            false => Ok(()),
+        }
     }
 
     /// Rejects data that the decoders here would read but Kafka's Java client cannot.

@@ -14,11 +14,12 @@ mod error;
 mod header;
 mod produced;
 mod record;
+mod stream;
 mod varint;
 mod walk;
 
 pub use batches::{Batch, Batches};
-pub use builder::BatchBuilder;
+pub use builder::{BatchBuilder, StreamingBuilder};
 pub use compression::Compression;
 pub use control::{CONTROL_KEY_SIZE_BYTES, ControlRecordType, EndTxnMarker};
 pub use error::BatchError;
@@ -31,6 +32,7 @@ pub use produced::{
     check_produced, check_produced_records,
 };
 pub use record::{DECOMPRESSED_BYTES_MAX, Header, Headers, Record, RecordIter, RecordView, RecordViews};
+pub use stream::RecordStream;
 pub use walk::{PAUSE_BYTES, RecordMetadata, RecordWalk, pause};
 
 #[cfg(test)]

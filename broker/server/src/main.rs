@@ -12,9 +12,6 @@ use process::LogOptions;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// The cap on the default number of worker threads.
-const WORKER_THREADS_DEFAULT_MAX: usize = 16;
-
 /// A Kafka-compatible broker and controller.
 ///
 /// Runs until SIGTERM, SIGINT or SIGHUP. Exit codes: 0 clean shutdown; 2 invalid command line; 10 invalid configuration; 11
@@ -35,7 +32,8 @@ struct Arguments {
     stop_on_stdin_eof: bool,
     #[command(flatten)]
     log: LogOptions,
-    /// The number of threads that handle requests. Defaults to the number of CPUs, up to 16.
+    /// The number of threads that handle requests. Defaults to the number of CPUs, up to 16, and fewer under a low
+    /// memory limit.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     worker_threads: Option<u16>,
 }
@@ -62,22 +60,16 @@ fn main() -> ExitCode {
 }
 
 fn start(arguments: Arguments, started: Instant) -> Result<(), Failure> {
-    arguments
+    let log_filter = arguments
         .log
-        .start()
+        .start_adjustable()
         .map_err(|error| Failure::new(ottla_server::exit::ExitCode::Usage, format_args!("{error:#}")))?;
-    let worker_threads = arguments.worker_threads.map_or_else(
-        || {
-            std::thread::available_parallelism()
-                .map_or(1, |count| count.get().min(WORKER_THREADS_DEFAULT_MAX))
-        },
-        usize::from,
-    );
     run(Options {
         properties: arguments.properties,
         overrides: arguments.overrides,
         stop_on_stdin_eof: arguments.stop_on_stdin_eof,
-        worker_threads,
+        worker_threads: arguments.worker_threads.map(usize::from),
+        log_filter,
         started,
     })
 }

@@ -6,25 +6,24 @@
 //! the active controller, a group by its coordinator. All work is done at scrape time.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::Instant;
 
 use model::{NodeId, TopicPartition};
 use node::{Counter, Metrics, NodeConfig, NodeView, PartitionView, Traffic, TrafficCounts};
 use storage::OPEN_FILE_COUNT_MAX_DEFAULT;
 use wire::ApiKey;
 
-use ::process::metrics::{Labels, Text};
+use ::process::metrics::Text;
 
 mod log_dirs;
 mod process;
+mod request_times;
 #[cfg(test)]
 mod tests;
 mod workers;
 
-pub use workers::WorkerIdle;
-
-/// The quantiles that the JMX exporter prints of Kafka's histograms.
-const QUANTILES: [f64; 6] = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999];
+pub use request_times::RecentTimes;
+pub use workers::{WorkerIdle, WorkerLoad};
 
 /// Kafka's numbers for the state of a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +40,7 @@ pub enum BrokerState {
 /// The node's static limits, exported next to their usage.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
+    memory_bytes: Option<u64>,
     request_memory_bytes: usize,
     connection_count: usize,
     fetch_session_count: usize,
@@ -50,6 +50,7 @@ impl Limits {
     /// The limits that `config` sets.
     pub fn new(config: &NodeConfig) -> Self {
         Self {
+            memory_bytes: config.memory.limit_bytes,
             request_memory_bytes: config.request_memory_bytes.max(config.request_bytes_max),
             connection_count: config.connection_count_max,
             fetch_session_count: config.fetch_session_slots,
@@ -65,13 +66,15 @@ pub struct Sources<'a> {
     pub metrics: &'a Metrics,
     /// The node's limits.
     pub limits: &'a Limits,
-    /// The idle ratio of the worker threads, 0 to 1; `None` if it is not known yet.
-    pub idle: Option<f64>,
+    /// The load of the worker threads.
+    pub workers: WorkerLoad,
+    /// The request times of earlier scrapes.
+    pub recent: &'a RecentTimes,
 }
 
 /// All series of a running node and of its process.
 pub fn render(sources: &Sources<'_>) -> String {
-    let Sources { view, metrics, limits, idle } = *sources;
+    let Sources { view, metrics, limits, workers, recent } = *sources;
     let mut text = Text::default();
     broker_topics(&mut text, view, metrics);
     replica_manager(&mut text, view, metrics);
@@ -79,8 +82,8 @@ pub fn render(sources: &Sources<'_>) -> String {
     logs(&mut text, view, metrics);
     log_dirs::write(&mut text, view);
     controller(&mut text, view, metrics);
-    requests(&mut text, metrics);
-    network(&mut text, view, metrics, idle);
+    requests(&mut text, metrics, recent);
+    network(&mut text, view, metrics, workers);
     groups(&mut text, view);
     exporter(&mut text, view);
     consumer_lag(&mut text, view);
@@ -315,7 +318,7 @@ fn controller(text: &mut Text, view: &NodeView, metrics: &Metrics) {
 }
 
 /// MBean `RequestMetrics`, for the APIs that have received requests.
-fn requests(text: &mut Text, metrics: &Metrics) {
+fn requests(text: &mut Text, metrics: &Metrics, recent: &RecentTimes) {
     let used_apis: Vec<ApiKey> =
         ApiKey::ALL.iter().copied().filter(|key| request_count(metrics, *key) > 0).collect();
     let mut family =
@@ -327,32 +330,20 @@ fn requests(text: &mut Text, metrics: &Metrics) {
             }
         }
     }
-    let mut family = text.summary(
-        "kafka_network_requestmetrics_totaltimems",
-        "Milliseconds from receiving a request to its response, by API; accurate to a factor of two.",
-    );
-    for key in &used_apis {
-        let times = &metrics.api(*key).total_time;
-        for quantile in QUANTILES {
-            let labels: &Labels<'_> = &[("request", key), ("quantile", &quantile)];
-            family.sample(labels, millis(times.quantile(quantile)));
-        }
-        family.count(&[("request", key)], times.count());
-    }
-}
-
-fn millis(duration: Duration) -> f64 {
-    duration.as_micros() as f64 / 1000.0
+    recent.write(text, metrics, &used_apis, Instant::now());
 }
 
 /// MBeans `SocketServer`, `KafkaRequestHandlerPool`, `DelayedOperationPurgatory` and `FetchSessionCache`. The same
 /// threads read and handle requests, so the two idle ratios are equal.
-fn network(text: &mut Text, view: &NodeView, metrics: &Metrics, idle: Option<f64>) {
+fn network(text: &mut Text, view: &NodeView, metrics: &Metrics, workers: WorkerLoad) {
     text.gauge("kafka_server_socket_server_metrics_connection_count", "Open connections.")
         .sample(&[], metrics.connections.get());
     text.counter("kafka_server_socket_server_metrics_connection_creation_total", "Accepted connections.")
         .sample(&[], metrics.connections_accepted.get());
-    if let Some(idle) = idle {
+    text.gauge("ottla_worker_threads", "Threads that read and handle requests.").sample(&[], workers.thread_count);
+    text.counter("ottla_worker_busy_seconds_total", "Time that the worker threads have worked, summed over them.")
+        .sample(&[], workers.busy.as_secs_f64());
+    if let Some(idle) = workers.idle {
         for name in [
             "kafka_network_socketserver_networkprocessoravgidle_percent",
             "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
@@ -522,6 +513,10 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
         ("ottla_fetch_sessions_max", "The limit on fetch sessions.", limits.fetch_session_count),
     ] {
         text.gauge(name, help).sample(&[], value);
+    }
+    if let Some(bytes) = limits.memory_bytes {
+        text.gauge("ottla_memory_limit_bytes", "The memory limit that the pools are derived from; absent without one.")
+            .sample(&[], bytes);
     }
     text.counter("ottla_connections_refused_total", "Connections refused by a limit.")
         .sample(&[], metrics.connections_refused.get());

@@ -7,7 +7,7 @@ use node::{Node, NodeConfig};
 use parking_lot::RwLock;
 
 use crate::http::Observed;
-use crate::metrics::{self, BrokerState, Limits, Sources, WorkerIdle};
+use crate::metrics::{self, BrokerState, Limits, RecentTimes, Sources, WorkerIdle};
 
 /// Holds the node while it runs. The node is used only under the lock, so after [`Observer::stopping`] returns the
 /// endpoint has no reference to it.
@@ -15,6 +15,7 @@ pub struct Observer<E: Env> {
     state: RwLock<State<E>>,
     limits: Limits,
     idle: WorkerIdle,
+    recent: RecentTimes,
 }
 
 enum State<E: Env> {
@@ -27,7 +28,7 @@ enum State<E: Env> {
 impl<E: Env> Observer<E> {
     /// An observer of a node that is starting with `config`. Must be called on the runtime.
     pub fn new(config: &NodeConfig) -> Self {
-        Self { state: RwLock::new(State::Starting), limits: Limits::new(config), idle: WorkerIdle::new() }
+        Self { state: RwLock::new(State::Starting), limits: Limits::new(config), idle: WorkerIdle::new(), recent: RecentTimes::default() }
     }
 
     /// Records that the node is running.
@@ -48,7 +49,8 @@ impl<E: Env> Observed for Observer<E> {
                 view: &node.view(),
                 metrics: node.metrics(),
                 limits: &self.limits,
-                idle: self.idle.ratio(),
+                workers: self.idle.load(),
+                recent: &self.recent,
             }),
             State::Starting => metrics::render_process(BrokerState::Starting),
             State::Stopping(_) => metrics::render_process(BrokerState::ShuttingDown),

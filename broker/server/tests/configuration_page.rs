@@ -119,6 +119,10 @@ fn page() -> String {
         let default = if key.default.is_empty() { "empty" } else { key.default };
         writeln!(page, "| `{}` | {default} | {} |", key.name, key.doc).unwrap();
     }
+    for key in broker_keys().filter(|key| key.name.starts_with("ottla.")) {
+        let default = key.default_text().filter(|text| !text.is_empty()).unwrap_or("empty");
+        writeln!(page, "| `{}` | {default} | {} |", key.name, key.doc).unwrap();
+    }
     page.push_str("\n## Topic configs\n\n");
     page.push_str(
         "All topic configs can be changed at any time. A topic that does not set a key inherits the value \
@@ -164,6 +168,7 @@ fn values(key: &ConfigKey) -> String {
         Valid::NotEmpty => "not empty".to_owned(),
         Valid::GzipLevel => "1 to 9, -1".to_owned(),
         Valid::ThrottledReplicas => "`*`, or partition:broker pairs".to_owned(),
+        Valid::LogLevels => "levels and logger=level pairs".to_owned(),
         Valid::OffsetReset => "earliest, latest, by_duration:…".to_owned(),
     }
 }

@@ -22,6 +22,8 @@ use wire::produce_request::{PartitionProduceData, TopicProduceData};
 
 #[path = "start/formatted_by_kafka.rs"]
 mod formatted_by_kafka;
+#[path = "start/loggers.rs"]
+mod loggers;
 #[path = "start/tls.rs"]
 mod tls;
 

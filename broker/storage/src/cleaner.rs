@@ -3,7 +3,7 @@
 //! A pass works as in Apache Kafka:
 //!
 //! 1. The dirty part is flushed and read to build the offset map. If the map fills up, the pass covers the log only up to
-//!    there, and the next pass continues.
+//!    there, and the next pass continues, whatever the dirty ratio is by then.
 //! 2. All segments up to there are rewritten without superseded records (see [`batch_filter`]), and small ones are
 //!    merged. Older segments come first, so a tombstone is never removed before the records that it deletes.
 //! 3. Each new segment replaces the old ones atomically (see [`crate::log`]'s `replacement`).
@@ -23,9 +23,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use env::{Env, File};
 use model::{Instant, Offset};
-use records::{BatchHeader, PAUSE_BYTES, RecordViews};
+use records::{BatchError, BatchHeader, DECOMPRESSED_BYTES_MAX, PAUSE_BYTES, RecordStream};
 
-use self::batch_filter::{BatchFilter, Retained, ascending, decompressed};
+use self::batch_filter::{BatchFilter, Retained};
 use self::offset_map::OffsetMap;
 use self::transactions::CleanedTransactions;
 use crate::access::{LogAccess, attempt, flush};
@@ -60,7 +60,7 @@ impl Default for CleanerConfig {
 ///
 /// # Errors
 /// [`ReadError::Corrupt`] if a batch is corrupt, or decompresses to more than [`records::DECOMPRESSED_BYTES_MAX`]. After
-/// any error the log is unchanged, unless it has [failed](crate::Log::failure).
+/// any error, including [`ReadError::OutOfMemory`], the log is unchanged, unless it has [failed](crate::Log::failure).
 pub async fn clean<E: Env>(
     env: &E,
     log: &impl LogAccess<E>,
@@ -85,6 +85,7 @@ pub async fn clean<E: Env>(
         last_batches: &last_batches,
         now,
         delete_retention_ms: round.config.delete_retention_ms,
+        buffer_bytes_max: round.config.memory.buffer_bytes_max,
     };
     let count = round.segments.partition_point(|segment| segment.base < keys_end);
     let segments = std::mem::take(&mut round.segments);
@@ -94,7 +95,7 @@ pub async fn clean<E: Env>(
             None => return Ok(false),
         }
     }
-    log.with(|log| log.mark_cleaned(keys_end, round.generation));
+    log.with(|log| log.mark_cleaned(keys_end, round.end, round.generation));
     Ok(true)
 }
 
@@ -122,16 +123,20 @@ async fn build_offset_map<E: Env>(
             if transactions.on_data_batch(&batch) {
                 continue;
             }
-            let records = decompressed(&batch, &body).map_err(|error| batches.corrupt(error))?;
-            throttler.throttle(records.len() - body.len().min(records.len())).await;
-            for record in RecordViews::new(&batch, &records).map(ascending(&batch)) {
-                let record = record.map_err(|error| batches.corrupt(error))?;
-                if let Some(key) = record.key.filter(|_| record.offset >= round.first_dirty)
-                    && !keys.put(key, record.offset)
-                {
-                    return Ok(Some((keys, record.offset)));
-                }
+            let mut read_bytes = 0_usize;
+            let mapped = RecordStream::new(&batch, &body, round.config.memory.buffer_bytes_max).and_then(|records| {
+                records.visit(|record| {
+                    read_bytes += record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
+                    match record.key.filter(|_| record.offset >= round.first_dirty) {
+                        Some(key) if !keys.put(key, record.offset) => Err(record.offset),
+                        _ => Ok(()),
+                    }
+                })
+            });
+            if let Err(end) = mapped.map_err(|error| batches.unreadable(error))? {
+                return Ok(Some((keys, end)));
             }
+            throttler.throttle(read_bytes.saturating_sub(body.len())).await;
         }
     }
     Ok(Some((keys, round.end)))
@@ -221,7 +226,7 @@ async fn write_cleaned<E: Env>(
         while let Some((batch, body)) = batches.next(throttler).await? {
             let is_last = index + 1 == sources.len() && batches.is_at_end();
             let filtered = filter.filter(&batch, &body, is_last);
-            let (kept, aborted) = filtered.map_err(|error| batches.corrupt(error))?;
+            let (kept, aborted) = filtered.map_err(|error| batches.unreadable(error))?;
             match kept {
                 Retained::Nothing => {}
                 Retained::All => output.push(&batch, &[&batch.to_bytes(), &body]),
@@ -359,6 +364,16 @@ impl<'a, F: File> SourceBatches<'a, F> {
     /// Whether the last batch was the last one of the segment.
     fn is_at_end(&self) -> bool {
         self.last.1 == self.size_bytes
+    }
+
+    /// The error for the last batch, whose records cannot be read.
+    fn unreadable(&self, error: BatchError) -> ReadError {
+        match error {
+            BatchError::TooLarge { limit_bytes, .. } if limit_bytes < DECOMPRESSED_BYTES_MAX => {
+                ReadError::OutOfMemory { path: self.path.clone(), position: self.last.0, limit_bytes }
+            }
+            error => self.corrupt(error),
+        }
     }
 
     fn corrupt(&self, reason: impl ToString) -> ReadError {

@@ -2,6 +2,8 @@
 
 use records::{Compression, TimestampType};
 
+use crate::memory::LogMemory;
+
 /// `cleanup.policy`. With neither flag, records are kept forever.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CleanupPolicy {
@@ -79,6 +81,8 @@ pub struct LogConfig {
     pub producer_id_expiration_ms: i64,
     /// `ottla.produce.validation`.
     pub produce_validation: ProduceValidation,
+    /// The broker's limits on buffers.
+    pub memory: LogMemory,
     /// The only mirror link that may append as a client; producers are refused while it is set.
     pub mirror_link: Option<std::sync::Arc<str>>,
 }
@@ -125,6 +129,7 @@ impl Default for LogConfig {
             preallocate: false,
             producer_id_expiration_ms: DAY_MS,
             produce_validation: ProduceValidation::default(),
+            memory: LogMemory::default(),
             mirror_link: None,
         }
     }

@@ -250,6 +250,20 @@ pub enum ReadError {
         /// What is wrong.
         reason: String,
     },
+    /// An intact batch needs a larger buffer than [`crate::LogMemory`] allows.
+    #[error(
+        "the batch at byte {position} of {} needs a decompression buffer of more than {limit_bytes} bytes; raise the \
+         broker's memory limit",
+        path.display()
+    )]
+    OutOfMemory {
+        /// The segment's file.
+        path: PathBuf,
+        /// The position of the batch.
+        position: u64,
+        /// The size of the largest buffer.
+        limit_bytes: usize,
+    },
     /// The log was [retired](crate::retire), so this node is no longer its leader.
     #[error("this broker is no longer the leader of the partition")]
     NotLeader,
@@ -268,7 +282,7 @@ impl ReadError {
             ReadError::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,
             ReadError::Corrupt { .. } => ErrorCode::CorruptMessage,
             ReadError::NotLeader => ErrorCode::NotLeaderOrFollower,
-            ReadError::Storage(_) | ReadError::Missing(_) => ErrorCode::KafkaStorageError,
+            ReadError::Storage(_) | ReadError::Missing(_) | ReadError::OutOfMemory { .. } => ErrorCode::KafkaStorageError,
         }
     }
 }

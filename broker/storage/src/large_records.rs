@@ -28,7 +28,8 @@ pub async fn validate_large<E: Env>(
 ) -> Result<ProducedBatch, AppendError> {
     let lock = log.with(|log| log.large_record_lock());
     let _guard = lock.lock().await;
-    ProducedBatch::check(records, produce_version, config, now, LARGE_WINDOW_BYTES_MAX).await
+    let window_bytes_max = LARGE_WINDOW_BYTES_MAX.min(config.memory.buffer_bytes_max);
+    ProducedBatch::check(records, produce_version, config, now, window_bytes_max).await
 }
 
 /// The first record of a stored batch that matches `predicate`.
@@ -43,6 +44,7 @@ pub(crate) async fn first_record<E: Env>(
         position: batch.position,
         reason: error.to_string(),
     };
+    let _scan = log.with(|log| log.config().memory.clone()).begin_scan().await;
     let inline = {
         let bytes = read(batch).await?;
         first_of(&bytes, INLINE_WINDOW_BYTES_MAX, &predicate).now_or_never()

@@ -25,6 +25,7 @@ mod large_records;
 mod leader_epochs;
 mod log;
 mod log_dir;
+mod memory;
 mod meta_properties;
 mod mirrored_batches;
 mod pages;
@@ -67,6 +68,7 @@ pub use log_dir::{
     LogDir, LogDirContents, LogDirError, PartitionDir, PartitionDirState, RetireError,
     metadata_partition_dir, retire_superseded,
 };
+pub use memory::LogMemory;
 pub use meta_properties::MetaProperties;
 pub use mirrored_batches::MirroredBatches;
 pub use pages::{Missing, Pages};

@@ -75,6 +75,8 @@ pub struct Log<E: Env> {
     recovery_point: Offset,
     /// The offset up to which the log is cleaned.
     first_dirty_offset: Offset,
+    /// Where the last cleaning pass would have ended if all keys had fitted into its offset map.
+    cleaning_target: Offset,
     /// The base offset of the first segment whose complete indexes have not been flushed.
     unsynced_base: Offset,
     producers: ProducerState,

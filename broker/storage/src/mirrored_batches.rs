@@ -31,6 +31,7 @@ impl MirroredBatches {
     /// Validates `records` for a log. Batches that decompress to much take turns with other large batches.
     pub async fn validate<E: Env>(log: &impl LogAccess<E>, records: &Bytes) -> Result<Self, AppendError> {
         let reads_records = log.with(|log| log.config().produce_validation) == ProduceValidation::Records;
+        let buffer_bytes_max = log.with(|log| log.config().memory.buffer_bytes_max);
         let mut batches = Batches::new(records);
         let (mut next_offset, mut record_count, mut unpaused_bytes) = (Offset(0), 0, 0);
         for batch in &mut batches {
@@ -38,12 +39,13 @@ impl MirroredBatches {
             batch.verify_crc()?;
             check_header(&batch.header, next_offset)?;
             if reads_records {
+                batch.header.attributes.compression()?.check_block_size(batch.body(), buffer_bytes_max)?;
                 match check_records(batch, INLINE_WINDOW_BYTES_MAX).now_or_never() {
                     Some(verified) => verified?,
                     None => {
                         let lock = log.with(|log| log.large_record_lock());
                         let _guard = lock.lock().await;
-                        check_records(batch, LARGE_WINDOW_BYTES_MAX).await?;
+                        check_records(batch, LARGE_WINDOW_BYTES_MAX.min(buffer_bytes_max)).await?;
                     }
                 }
             }

@@ -67,6 +67,8 @@ impl ProducedBatch {
             return Err(AppendError::TransactionsUnsupported);
         }
         let codec = batch.header.attributes.compression()?;
+        let buffer_bytes_max = config.memory.buffer_bytes_max;
+        codec.check_block_size(batch.body(), buffer_bytes_max)?;
         let wanted = config.compression.filter(|wanted| wanted.codec != codec);
         let summary = match record_rules(&batch, wanted, config, now)? {
             None => None,
@@ -83,7 +85,7 @@ impl ProducedBatch {
             || BatchHeader { max_timestamp, ..batch.header }.has_unset_max_timestamp();
         let mut bytes = records.slice(..batch.bytes.len());
         if let Some(wanted) = wanted.or(is_rebuilt.then_some(BrokerCompression { codec, level: None })) {
-            bytes = rebuild(&bytes, wanted)?;
+            bytes = rebuild(&bytes, wanted, RECOMPRESSED_BYTES_MAX.min(buffer_bytes_max))?;
             check_size(bytes.len(), config)?;
         }
         let timestamp_type = config.message_timestamp_type;
@@ -145,8 +147,8 @@ fn record_rules(
 }
 
 /// The same records with consecutive offsets, compressed with `wanted`.
-fn rebuild(batch: &Bytes, wanted: BrokerCompression) -> Result<Bytes, InvalidProduce> {
-    let records = records::RecordIter::new(batch, RECOMPRESSED_BYTES_MAX)?;
+fn rebuild(batch: &Bytes, wanted: BrokerCompression, bytes_max: usize) -> Result<Bytes, InvalidProduce> {
+    let records = records::RecordIter::new(batch, bytes_max)?;
     let header = *records.header();
     let mut builder = BatchBuilder::new().compression(wanted.codec, wanted.level).producer(
         header.producer_id,

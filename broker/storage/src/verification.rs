@@ -109,6 +109,7 @@ impl<F: File> Unverified<F> {
         log: &impl LogAccess<E>,
         bytes_max: u64,
     ) -> Result<Option<u64>, ReadError> {
+        let _scan = log.with(|log| log.config().memory.clone()).begin_scan().await;
         let start = self.range.start;
         let end = self.range.end.min(start.saturating_add(bytes_max));
         let mut batches = IntactBatches::new(self).await?;

@@ -44,6 +44,11 @@ fn check_batch(batch: &Batch<'_>) {
             (view, record) => assert_eq!(view.is_err(), record.is_err()),
         }
     }
+    if let Ok(stream) = records::RecordStream::new(&batch.header, batch.body(), DECOMPRESSED_BYTES_MAX) {
+        let mut expected = views.iter().flatten();
+        let visited = stream.visit(|view| if expected.next() == Some(&view) { Ok(()) } else { Err(()) });
+        assert_ne!(visited, Ok(Err(())), "a streamed record differs");
+    }
     // As if the producer had computed the CRC over the damage.
     let mut sealed = batch.bytes.to_vec();
     let header = &batch.header;

@@ -175,7 +175,7 @@
 - {name: broker configurations, api: DescribeConfigs, versions: [1, 4], body: {resources: [{resourceType: 4, resourceName: "1"}], includeSynonyms: true}}
 - {name: configurations of all brokers, api: DescribeConfigs, versions: [1, 4], body: {resources: [{resourceType: 4, resourceName: ""}], includeSynonyms: true}}
 - {name: broker loggers, api: DescribeConfigs, body: {resources: [{resourceType: 8, resourceName: "1", configurationKeys: [nope]}]}}
-- {name: all broker loggers, api: DescribeConfigs, body: {resources: [{resourceType: 8, resourceName: "1"}]}, differs: there are no loggers whose level could be changed while the broker runs}
+- {name: all broker loggers, api: DescribeConfigs, body: {resources: [{resourceType: 8, resourceName: "1"}]}, differs: the loggers are Ottla's modules and not Java classes}
 - {name: broker loggers of another broker, api: DescribeConfigs, body: {resources: [{resourceType: 8, resourceName: "9"}, {resourceType: 8, resourceName: ""}, {resourceType: 8, resourceName: x}]}}
 - {name: group configurations, api: DescribeConfigs, body: {resources: [{resourceType: 32, resourceName: g1}], includeSynonyms: true}}
 - {name: client metrics configurations, api: DescribeConfigs, body: {resources: [{resourceType: 16, resourceName: m1}], includeSynonyms: true}}
@@ -238,6 +238,11 @@
 - {name: a logger's level, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 8, resourceName: "1", configs: [{name: org.apache.kafka, configOperation: 0, value: NOPE}]}]}}
 - {name: the level of an unknown logger, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 8, resourceName: "1", configs: [{name: some.logger, configOperation: 0, value: DEBUG}]}]}}
 - {name: the level of an unknown logger is deleted, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 8, resourceName: "1", configs: [{name: some.logger, configOperation: 1, value: null}]}]}}
+- {name: the root logger's level, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 8, resourceName: "1", configs: [{name: root, configOperation: 0, value: INFO}]}]}}
+- {name: the root logger, api: DescribeConfigs, versions: [1, 4], body: {resources: [{resourceType: 8, resourceName: "1", configurationKeys: [root]}], includeSynonyms: true}}
+- {name: an unknown level, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 8, resourceName: "1", configs: [{name: root, configOperation: 0, value: debug}]}]}}
+- {name: the root logger's level is deleted, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 8, resourceName: "1", configs: [{name: root, configOperation: 1, value: null}]}]}}
+- {name: a level is appended, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 8, resourceName: "1", configs: [{name: root, configOperation: 2, value: INFO}]}]}}
 - {name: a logger of another broker, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 8, resourceName: "9", configs: [{name: org.apache.kafka, configOperation: 0, value: DEBUG}]}, {resourceType: 8, resourceName: "", configs: [{name: org.apache.kafka, configOperation: 0, value: DEBUG}]}]}}
 - name: incremental changes of groups
   api: IncrementalAlterConfigs

@@ -30,14 +30,9 @@ use convert::Contents;
 pub(crate) use convert::fuzz;
 use start::Started;
 
-/// No fetch is sent while this much is buffered.
-const BUFFER_BYTES: usize = 12 << 20;
-/// A partition is not fetched while this much of it is buffered.
-const PARTITION_BUFFER_BYTES: usize = 3 << 20;
 /// A partition whose writes are not acknowledged for this long is paused, and its buffer counts against a second
-/// allowance of [`BUFFER_BYTES`], so that it does not hold up the others.
+/// allowance of [`crate::Buffers`], so that it does not hold up the others.
 const STALL: Duration = Duration::from_secs(2);
-const FETCH_BYTES: usize = 4 << 20;
 /// How long writes to a partition are retried before its buffer is dropped.
 const RETRY_LIMIT: Duration = Duration::from_secs(15);
 const RESTART_BACKOFF: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(5));
@@ -129,8 +124,9 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
     let (link, env) = (session.link, session.link.env());
     let limit = link.config.max_bytes_per_second.as_ref();
     let bytes_per_second = limit.map(|limit| (limit.bytes() / u64::from(session.rank.count)).max(1));
+    let (buffer_bytes, fetch_bytes) = (link.buffers.total_bytes, link.buffers.fetch_bytes());
     let fetch_bytes =
-        bytes_per_second.map_or(FETCH_BYTES, |rate| (rate / 4).clamp(1, FETCH_BYTES as u64) as usize);
+        bytes_per_second.map_or(fetch_bytes, |rate| (rate / 4).clamp(1, fetch_bytes as u64) as usize);
     let appends_as = link.keeps_offsets().then(|| link.id().to_owned());
     let mut copier = Copier {
         session,
@@ -151,7 +147,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
     loop {
         let (fetch_at, is_limited) = (copier.fetch_at, copier.fetch_at > env.now());
         let may_fetch =
-            copier.buffered_bytes < BUFFER_BYTES + copier.stalled_bytes.min(BUFFER_BYTES) && !is_limited;
+            copier.buffered_bytes < buffer_bytes + copier.stalled_bytes.min(buffer_bytes) && !is_limited;
         tokio::select! {
             biased;
             _ = &mut drained => break,

@@ -8,6 +8,7 @@
 //! Invariant: knows no Kubernetes, and reaches the clusters only through `Env`. All durable state is on the target.
 
 mod acls;
+mod buffers;
 mod configs;
 mod copier;
 mod filters;
@@ -26,12 +27,13 @@ mod switch;
 mod topics;
 mod worker;
 
+pub use buffers::Buffers;
 pub use filters::check_filters;
 pub use link::client_config;
 pub use monitor::{CheckpointStats, Monitor, PartitionStats, Summary};
 pub use store::{links, read_report};
 pub use switch::{fail_over, release, switched_topics};
-pub use worker::run;
+pub use worker::{run, run_with};
 
 /// Gives `data` to every parser of what a worker reads from a cluster; for fuzzing.
 pub fn fuzz(data: &[u8]) {

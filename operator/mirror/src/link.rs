@@ -43,6 +43,7 @@ pub(crate) struct Link<E: Env> {
     pub(crate) mm2: Option<MirrorMaker2Names>,
     pub(crate) monitor: Monitor,
     pub(crate) member: RankedMember<E>,
+    pub(crate) buffers: crate::Buffers,
 }
 
 impl<E: Env> Link<E> {

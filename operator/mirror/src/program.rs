@@ -86,7 +86,8 @@ pub async fn run(
             tokio::spawn(endpoint::serve(listener, Arc::clone(&status)));
         }
         let (stop, stopped) = oneshot::channel::<()>();
-        let mut worker = pin!(ottla_mirror::run(source, target, config, monitor, async {
+        let buffers = ottla_mirror::Buffers::within(process::memory_limit_bytes());
+        let mut worker = pin!(ottla_mirror::run_with(buffers, source, target, config, monitor, async {
             let _ = stopped.await;
         }));
         let follow_certificates = async {

@@ -12,6 +12,7 @@ use futures::future::{BoxFuture, join_all};
 use model::ErrorCode;
 use tokio::sync::watch;
 
+use crate::buffers::Buffers;
 use crate::filters::Filters;
 use crate::link::{Link, Session};
 use crate::monitor::{Monitor, State};
@@ -35,6 +36,18 @@ pub async fn run<E: Env>(
     monitor: Monitor,
     stop: impl Future<Output = ()>,
 ) {
+    run_with(Buffers::default(), source, target, config, monitor, stop).await;
+}
+
+/// [`run`] with buffers of another size.
+pub async fn run_with<E: Env>(
+    buffers: Buffers,
+    source: Client<E>,
+    target: Client<E>,
+    config: WorkerConfig,
+    monitor: Monitor,
+    stop: impl Future<Output = ()>,
+) {
     let env = target.env().clone();
     *monitor.lock() = State::default();
     monitor.lock().clock = Some(Box::new(move || env.wall_clock()));
@@ -49,7 +62,7 @@ pub async fn run<E: Env>(
     };
     let member =
         RankedMember::new(target.clone(), state_topic(&config.name), "ottla-mirror", SESSION_TIMEOUT);
-    let link = Link { source, target, mm2: config.mirror_maker2_names(), config, filters, monitor, member };
+    let link = Link { source, target, mm2: config.mirror_maker2_names(), config, filters, monitor, member, buffers };
     let (stopping, is_stopping) = watch::channel(false);
     let mut work = take_part(&link, is_stopping).boxed();
     tokio::select! {

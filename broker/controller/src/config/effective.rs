@@ -25,6 +25,8 @@ pub enum ConfigSource {
     StaticBroker = 4,
     /// The built-in default.
     Default = 5,
+    /// The level of one of this node's loggers.
+    DynamicBrokerLogger = 6,
     /// Set for the client metrics subscription.
     ClientMetrics = 7,
     /// Set for the group.

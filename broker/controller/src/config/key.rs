@@ -58,6 +58,8 @@ pub enum Valid {
     ThrottledReplicas,
     /// `earliest`, `latest`, or `by_duration:` and an ISO 8601 duration.
     OffsetReset,
+    /// A log level, or a list of levels and `logger=level` pairs.
+    LogLevels,
 }
 
 /// One configuration key.
@@ -221,6 +223,7 @@ impl ConfigKey {
                 _ if parts.iter().all(|part| is_partition_and_broker(part)) => Ok(()),
                 _ => Err("must be '*' or partition:broker pairs such as 0:101,1:102".into()),
             },
+            Valid::LogLevels => parts.iter().try_for_each(|text| crate::loggers::parse_levels(text).map(drop)),
             Valid::OffsetReset => match parts {
                 [text] if is_offset_reset(text) => Ok(()),
                 _ => Err("must be 'earliest', 'latest' or 'by_duration:' and a duration such as PT1H".into()),

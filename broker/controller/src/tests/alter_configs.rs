@@ -195,12 +195,12 @@ fn per_broker_configs_require_a_registered_broker() {
 #[test]
 fn a_broker_rejects_changes_for_other_brokers() {
     let local_result =
-        |kind, name| local_alter_config_result(NodeId(1), kind, name, None).map(|(error, _)| code(error));
+        |kind, name| local_alter_config_result(NodeId(1), kind, name).map(|(error, _)| code(error));
     assert_eq!(local_result(BROKER, "2"), Some(ErrorCode::InvalidRequest));
     for forwarded in ["1", "", "x"] {
         assert_eq!(local_result(BROKER, forwarded), None);
     }
-    assert_eq!(local_result(BROKER_LOGGER, "1"), Some(ErrorCode::None));
+    assert_eq!(local_result(BROKER_LOGGER, "1"), None);
     assert_eq!(local_result(BROKER_LOGGER, "2"), Some(ErrorCode::InvalidRequest));
     assert_eq!(local_result(TOPIC, "2"), None);
 }

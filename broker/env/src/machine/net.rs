@@ -19,6 +19,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::disk::MachineFile;
 use super::resolver::Resolver;
+use super::socket_buffers::{self, copy_bytes};
 use super::tls::{Tls, TlsReader, TlsWriter};
 use crate::{Conn, ConnReader, ConnWriter, File, Listener, Net, Part};
 
@@ -131,9 +132,10 @@ enum Stream {
     Tls((TlsReader, TlsWriter)),
 }
 
-/// Sets `TCP_NODELAY`, and returns the stream with its peer address.
+/// Sets `TCP_NODELAY` and the buffer sizes, and returns the stream with its peer address.
 fn configure_stream(stream: TcpStream) -> io::Result<(TcpStream, SocketAddr)> {
     stream.set_nodelay(true)?;
+    socket_buffers::apply(&stream)?;
     let peer_addr = canonical(stream.peer_addr()?);
     Ok((stream, peer_addr))
 }
@@ -232,7 +234,7 @@ impl ConnWriter<MachineFile> for MachineWriter {
                 Part::File { file, position, size_bytes } if size_bytes < SENDFILE_BYTES_MIN => {
                     gathered.push(read_range(&file, position, size_bytes as usize).await?);
                     gathered_from_files += size_bytes as usize;
-                    if gathered_from_files >= GATHERED_BYTES_MAX {
+                    if gathered_from_files >= copy_bytes(GATHERED_BYTES_MAX) {
                         self.send_bytes(&gathered, flags).await?;
                         gathered.clear();
                         gathered_from_files = 0;
@@ -286,7 +288,7 @@ impl MachineWriter {
             Writer::Plain(half) => OwnedWriteHalf::as_ref(half),
             Writer::Tls(writer) => {
                 while at < end {
-                    let size_bytes = (end - at).min(GATHERED_BYTES_MAX as u64);
+                    let size_bytes = (end - at).min(copy_bytes(GATHERED_BYTES_MAX) as u64);
                     let bytes = read_range(file, at, size_bytes as usize).await?;
                     writer.send(&mut [IoSlice::new(&bytes)], false).await?;
                     at += size_bytes;

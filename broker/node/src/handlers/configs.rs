@@ -1,6 +1,6 @@
 //! DescribeConfigs, AlterConfigs, IncrementalAlterConfigs, ListConfigResources.
 
-use controller::config::{ConfigEntry, NodeConfigs};
+use controller::config::{ConfigEntry, ConfigSource, NodeConfigs};
 use env::Env;
 use image::{ConfigResourceType, MetadataImage};
 use model::{ErrorCode, validate_topic_name};
@@ -16,7 +16,7 @@ use wire::{
 };
 use wire::{alter_configs_response, incremental_alter_configs_response};
 
-use super::Call;
+use super::{Call, loggers};
 use crate::config::ListenerRole;
 use crate::context::NodeContext;
 
@@ -83,7 +83,7 @@ fn entries<E: Env>(
         ConfigResourceType::Broker if name.is_empty() => Ok(configs.describe_cluster_default()),
         ConfigResourceType::Broker => {
             check_is_this_broker(node, name)?;
-            Ok(configs.describe_broker())
+            Ok(configs.describe_broker().into_iter().map(|entry| with_derived_default(node, entry)).collect())
         }
         ConfigResourceType::ClientMetrics => {
             if name.is_empty() {
@@ -97,13 +97,24 @@ fn entries<E: Env>(
             }
             Ok(configs.describe_group(name))
         }
-        // Log levels are set when the process starts.
         ConfigResourceType::BrokerLogger => {
             check_is_this_broker(node, name)?;
-            Ok(Vec::new())
+            Ok(loggers::describe(node))
         }
         other => Err(invalid(format!("resource type {} cannot be described", other.id()))),
     }
+}
+
+/// Replaces Kafka's default by the one that follows from the node's memory limit.
+fn with_derived_default<E: Env>(node: &NodeContext<E>, mut entry: ConfigEntry) -> ConfigEntry {
+    let Some(default) = node.config.memory.derived_defaults.get(entry.name.as_str()) else { return entry };
+    for synonym in entry.synonyms.iter_mut().filter(|synonym| synonym.source == ConfigSource::Default) {
+        synonym.value = Some(default.clone());
+    }
+    if entry.source == ConfigSource::Default {
+        entry.value = Some(default.clone());
+    }
+    entry
 }
 
 /// Whether resources of this type have a configuration.
@@ -174,8 +185,7 @@ pub(crate) async fn alter<E: Env>(call: Call<E>, request: AlterConfigsRequest) -
         }
     };
     let local_result = |resource: &Resource| {
-        let own = call.broker_result(resource.resource_type, &resource.resource_name, None)?;
-        (own.0 != ErrorCode::None.code()).then(|| result(resource, own))
+        Some(result(resource, call.broker_result(resource.resource_type, &resource.resource_name)?))
     };
     let validate_only = request.validate_only;
     let responses = collect_results(request.resources, local_result, async |resources| {
@@ -205,12 +215,18 @@ pub(crate) async fn alter_incrementally<E: Env>(
             resource_name: resource.resource_name.clone(),
         }
     };
+    let validate_only = request.validate_only;
+    let is_logger = |resource: &Resource| resource.resource_type == ConfigResourceType::BrokerLogger.id();
+    let own_id = call.node().config.node_id.0;
+    let is_own_logger = |resource: &&Resource| is_logger(resource) && resource.resource_name.parse() == Ok(own_id);
+    let is_repeated = request.resources.iter().filter(is_own_logger).count() > 1;
     let local_result = |resource: &Resource| {
-        let key = resource.configs.first().map(|config| &config.name);
-        let own = call.broker_result(resource.resource_type, &resource.resource_name, key)?;
+        let own = match is_logger(resource) {
+            true => loggers::alter(&call, resource, is_repeated, validate_only),
+            false => call.broker_result(resource.resource_type, &resource.resource_name)?,
+        };
         Some(result(resource, own))
     };
-    let validate_only = request.validate_only;
     let responses = collect_results(request.resources, local_result, async |resources| {
         let request = IncrementalAlterConfigsRequest { resources, validate_only };
         let decided =
@@ -235,11 +251,10 @@ impl<E: Env> Call<E> {
         &self,
         resource_type: i8,
         name: &str,
-        key: Option<&String>,
     ) -> Option<(i16, Option<String>)> {
         match self.peer.listener.role {
             ListenerRole::Broker => {
-                controller::local_alter_config_result(self.node().config.node_id, resource_type, name, key)
+                controller::local_alter_config_result(self.node().config.node_id, resource_type, name)
             }
             ListenerRole::Controller => None,
         }

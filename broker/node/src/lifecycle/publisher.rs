@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use controller::config::ConfigValue;
 use env::Env;
 use image::{MetadataDelta, MetadataImage, TopicChange};
 
@@ -69,6 +70,9 @@ impl<E: Env> Publisher<E> {
             self.access_control.iter().for_each(|control| control.update(&before, image));
             self.client_quotas.update(&before, image);
             self.credentials.update(image);
+        }
+        if let Some(ConfigValue::String(levels)) = self.node.configs(image).effective_broker(controller::LOG_LEVEL_KEY) {
+            self.node.config.loggers.configure(&levels);
         }
         self.metadata.set_image(Arc::clone(image));
     }

@@ -6,7 +6,7 @@ use controller::config::{ConfigValue, EffectiveConfig};
 use env::Env;
 use image::MetadataImage;
 use records::{Compression, TimestampType};
-use storage::{BrokerCompression, CleanupPolicy, LogConfig, ProduceValidation};
+use storage::{BrokerCompression, CleanupPolicy, LogConfig, LogMemory, ProduceValidation};
 
 use super::{LogManager, LogOwner};
 
@@ -20,7 +20,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             _ => LogConfig::default().producer_id_expiration_ms,
         };
         let (validation, link) = (self.node.config.produce_validation, image.mirror_mark(topic).link);
-        Arc::new(log_config(&configs.topic(topic), producer_id_expiration_ms, validation, link))
+        let memory = self.node.config.memory.logs.clone();
+        Arc::new(log_config(&configs.topic(topic), producer_id_expiration_ms, validation, memory, link))
     }
 }
 
@@ -28,6 +29,7 @@ fn log_config(
     topic: &EffectiveConfig,
     producer_id_expiration_ms: i64,
     produce_validation: ProduceValidation,
+    memory: LogMemory,
     mirror_link: &str,
 ) -> LogConfig {
     let policies = topic.list("cleanup.policy");
@@ -62,6 +64,7 @@ fn log_config(
         preallocate: topic.boolean("preallocate"),
         producer_id_expiration_ms,
         produce_validation,
+        memory,
         mirror_link: (!mirror_link.is_empty()).then(|| mirror_link.into()),
     }
 }

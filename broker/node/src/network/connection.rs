@@ -25,6 +25,7 @@ use tokio::sync::oneshot;
 
 use super::dispatch::{self, Outcome};
 use super::frame_reader::{Frame, FrameError, FrameReader, RequestMemoryShare};
+use super::timeline::Timeline;
 use super::{BoundListener, SocketServer};
 use session::{Admission, Session};
 pub(crate) use unauthenticated::Unauthenticated;
@@ -166,7 +167,7 @@ impl CloseReason {
             self,
             CloseReason::Malformed(_)
                 | CloseReason::NotReading { .. }
-                | CloseReason::Frame(FrameError::TooLarge { .. } | FrameError::TooSlow { .. })
+                | CloseReason::Frame(FrameError::TooLarge { .. } | FrameError::TooLargeToDecode { .. } | FrameError::TooSlow { .. })
         )
     }
 }
@@ -175,6 +176,7 @@ struct InFlightRequest<E: Env> {
     response: ResponseState<E>,
     /// Whether later requests must wait until this one has its response.
     blocks: bool,
+    timeline: Option<Timeline>,
 }
 
 impl<E: Env> InFlightRequest<E> {
@@ -231,6 +233,7 @@ impl<E: Env> Connection<E> {
                 reader,
                 server.request_memory.clone(),
                 frame_bytes_max,
+                &server.node.config.memory,
             ),
             writer,
             in_flight: VecDeque::new(),
@@ -268,8 +271,7 @@ impl<E: Env> Connection<E> {
                         self.accept(Ok(frame))?;
                         continue;
                     }
-                    self.send_ready().await?;
-                    last_active = env.now();
+                    last_active = self.send_ready().await?;
                     continue;
                 }
                 Some(ResponseState::Later { .. }) | None => {}
@@ -291,7 +293,7 @@ impl<E: Env> Connection<E> {
             };
             let Self { frames, in_flight, .. } = &mut *self;
             let front_ready = poll_fn(|cx| {
-                advance(in_flight, cx);
+                advance(&env, in_flight, cx);
                 match in_flight.front() {
                     None | Some(InFlightRequest { response: ResponseState::Later { .. }, .. }) => {
                         Poll::Pending
@@ -355,21 +357,20 @@ impl<E: Env> Connection<E> {
     /// are sent.
     fn accept(&mut self, frame: Result<Frame, FrameError>) -> Result<(), CloseReason> {
         let closes = |reason| (ResponseState::Close(reason), true);
+        let mut timeline = None;
         let (response, blocks) = match frame {
-            Ok(Frame { bytes, share }) => match self.session.admit(&self.server, bytes) {
-                Admission::Dispatch(bytes) => match dispatch::handle(
-                    &self.server,
-                    &self.peer,
-                    &self.session.requester,
-                    bytes,
-                    share.clone(),
-                ) {
+            Ok(Frame { bytes, share, received }) => match self.session.admit(&self.server, bytes) {
+                Admission::Dispatch(bytes) => {
+                    let frame = Frame { bytes, share: share.clone(), received };
+                    let outcome;
+                    (outcome, timeline) = dispatch::handle(&self.server, &self.peer, &self.session.requester, frame);
+                    match outcome {
                     Outcome::Ready(response) => (ResponseState::Ready(response), false),
                     Outcome::Later(response) => (ResponseState::Later { response, _memory: share }, false),
                     Outcome::Blocked(response) => (ResponseState::Later { response, _memory: share }, true),
                     Outcome::Close => closes(CloseReason::ByHandler),
                     Outcome::Malformed(reason) => closes(CloseReason::Malformed(reason)),
-                },
+                }}
                 Admission::Respond(response) => {
                     self.lift_limits_if_authenticated();
                     (ResponseState::Ready(response), false)
@@ -386,29 +387,44 @@ impl<E: Env> Connection<E> {
                         Some(response)
                     });
                     let response = ResponseState::Later { response, _memory: RequestMemoryShare::default() };
-                    self.in_flight.push_back(InFlightRequest { response, blocks: true });
+                    self.in_flight.push_back(InFlightRequest { response, blocks: true, timeline: None });
                     closes(close(reason))
                 }
                 Admission::Close(reason) => closes(CloseReason::Authentication(reason)),
             },
-            Err(error @ FrameError::TooLarge { .. }) => closes(error.into()),
+            Err(error @ (FrameError::TooLarge { .. } | FrameError::TooLargeToDecode { .. })) => closes(error.into()),
             Err(error) => return Err(error.into()),
         };
-        self.in_flight.push_back(InFlightRequest { response, blocks });
+        self.in_flight.push_back(InFlightRequest { response, blocks, timeline });
         Ok(())
     }
 
-    /// Sends the responses at the front of the queue that are ready.
-    async fn send_ready(&mut self) -> Result<(), CloseReason> {
+    /// Sends the responses at the front of the queue that are ready, and returns the time afterwards.
+    async fn send_ready(&mut self) -> Result<Instant, CloseReason> {
         let mut parts = Vec::new();
-        while let Some(InFlightRequest { response: ResponseState::Ready(_), .. }) = self.in_flight.front() {
-            if let Some(InFlightRequest { response: ResponseState::Ready(response), .. }) =
-                self.in_flight.pop_front()
-            {
-                if parts.is_empty() { parts = response } else { parts.extend(response) }
-            }
+        let mut timelines = [None; IN_FLIGHT_COUNT_MAX];
+        for slot in &mut timelines {
+            let Some(InFlightRequest { response: ResponseState::Ready(response), timeline, .. }) =
+                self.in_flight.front_mut()
+            else {
+                break;
+            };
+            let response = std::mem::take(response);
+            *slot = *timeline;
+            self.in_flight.pop_front();
+            if parts.is_empty() { parts = response } else { parts.extend(response) }
         }
         self.server.node.env.settle().await;
+        let sending = self.server.node.env.now();
+        self.write(parts).await?;
+        let (sent, muted_until) = (self.server.node.env.now(), *self.peer.muted_until.lock());
+        for timeline in timelines.iter().flatten() {
+            timeline.record(&self.server.node.metrics, sending, sent, muted_until);
+        }
+        Ok(sent)
+    }
+
+    async fn write(&mut self, parts: EncodedResponse<E>) -> Result<(), CloseReason> {
         if parts.is_empty() {
             return Ok(());
         }
@@ -419,7 +435,7 @@ impl<E: Env> Connection<E> {
         let mut sending = pin!(env::timeout(&server.node.env, limit, writer.write(parts)));
         let mut stalled = pin!(frames.stalled());
         let sent = poll_fn(|cx| {
-            advance(in_flight, cx);
+            advance(&server.node.env, in_flight, cx);
             match sending.as_mut().poll(cx) {
                 Poll::Ready(sent) => Poll::Ready(Ok(sent)),
                 Poll::Pending => stalled.as_mut().poll(cx).map(Err),
@@ -441,11 +457,14 @@ fn may_accept<E: Env>(in_flight: &VecDeque<InFlightRequest<E>>) -> bool {
 
 /// Polls every pending response, not only the first. A later one may be next in line for a resource that others,
 /// including the first, are waiting for.
-fn advance<E: Env>(in_flight: &mut VecDeque<InFlightRequest<E>>, cx: &mut Context<'_>) {
-    for InFlightRequest { response, blocks } in in_flight {
+fn advance<E: Env>(env: &E, in_flight: &mut VecDeque<InFlightRequest<E>>, cx: &mut Context<'_>) {
+    for InFlightRequest { response, blocks, timeline } in in_flight {
         if let ResponseState::Later { response: later, .. } = response
             && let Poll::Ready(ready) = later.as_mut().poll(cx)
         {
+            if let Some(timeline) = timeline {
+                timeline.ready = env.now();
+            }
             *blocks |= ready.is_none();
             *response = ready.map_or(ResponseState::Close(CloseReason::ByHandler), ResponseState::Ready);
         }
@@ -460,7 +479,7 @@ mod tests {
     use super::*;
 
     fn in_flight(response: ResponseState<SimEnv>, blocks: bool) -> InFlightRequest<SimEnv> {
-        InFlightRequest { response, blocks }
+        InFlightRequest { response, blocks, timeline: None }
     }
 
     fn waiting() -> InFlightRequest<SimEnv> {

@@ -7,18 +7,16 @@
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
-use bytes::Bytes;
 use env::{Env, FileOf, Part};
-use model::Instant;
 use security::Requester;
 use wire::frame::{self, API_VERSIONS_FALLBACK_VERSION, Listener, RequestHead};
 use wire::{ApiKey, Chunk, Decoder, Message, Request};
 
 use super::SocketServer;
 use super::connection::{EncodedResponse, Peer, PendingResponse};
-use super::frame_reader::RequestMemoryShare;
+use super::frame_reader::{Frame, RequestMemoryShare};
+use super::timeline::Timeline;
 use crate::config::ListenerRole;
-use crate::context::NodeContext;
 
 /// Handles a request whose header is decoded, and whose API and version are served.
 pub(crate) type RequestHandler<E> = Box<dyn Fn(RequestContext, Decoder) -> Outcome<E> + Send + Sync>;
@@ -149,69 +147,42 @@ pub(crate) fn is_served(role: ListenerRole, api_key: ApiKey) -> bool {
     SERVED.contains(&api_key) && frame::advertised(wire_listener(role), api_key).is_some()
 }
 
-/// Handles a frame until it has to wait.
-pub(crate) fn handle<E: Env>(
+/// Handles a frame until it has to wait. There is a timeline if a handler has run.
+pub(super) fn handle<E: Env>(
     server: &SocketServer<E>,
     peer: &Arc<Peer>,
     requester: &Arc<Requester>,
-    frame: Bytes,
-    memory: RequestMemoryShare,
-) -> Outcome<E> {
+    Frame { bytes, share: memory, received }: Frame,
+) -> (Outcome<E>, Option<Timeline>) {
     let started = server.node.env.now();
-    let (head, body) = match frame::decode_request(frame) {
+    let (head, body) = match frame::decode_request(bytes) {
         Ok(request) => request,
-        Err(error) => return Outcome::Malformed(error.to_string()),
+        Err(error) => return (Outcome::Malformed(error.to_string()), None),
     };
     let (key, version) = (head.api_key, head.api_version);
     let listener = wire_listener(peer.listener.role);
     if head.is_unsupported_api_versions(listener) {
         let response = frame::unsupported_api_versions(listener);
-        return finish::<wire::ApiVersionsRequest, E>(
+        let outcome = finish::<wire::ApiVersionsRequest, E>(
             API_VERSIONS_FALLBACK_VERSION,
             head.correlation_id,
             response,
         );
+        return (outcome, None);
     }
     let (peer, requester) = (Arc::clone(peer), Arc::clone(requester));
     let request = RequestContext { peer, head, requester, is_forwarded: false, memory };
     if !request.is_served() {
-        return Outcome::Malformed(format!("{key} version {version} is not served"));
+        return (Outcome::Malformed(format!("{key} version {version} is not served")), None);
     }
     let charged = server.client_quotas.is_active().then(|| request.clone());
     let outcome = (server.handler)(request, body);
+    let handled = server.node.env.now();
     if let Some(request) = charged {
-        server.client_quotas.charge_request_time(&request, server.node.env.now().saturating_since(started));
+        server.client_quotas.charge_request_time(&request, handled.saturating_since(started));
     }
     server.node.metrics.count_request(key, version);
-    record_time(&server.node, key, started, outcome)
-}
-
-/// Records a request's time when its response is ready, which may be later.
-fn record_time<E: Env>(
-    node: &Arc<NodeContext<E>>,
-    key: ApiKey,
-    started: Instant,
-    outcome: Outcome<E>,
-) -> Outcome<E> {
-    let record = move |node: &NodeContext<E>| {
-        node.metrics.record_request_time(key, node.env.now().saturating_since(started));
-    };
-    let timed = |response: PendingResponse<E>| -> PendingResponse<E> {
-        let node = Arc::clone(node);
-        Box::pin(async move {
-            let response = response.await;
-            record(&node);
-            response
-        })
-    };
-    match outcome {
-        Outcome::Later(response) => Outcome::Later(timed(response)),
-        Outcome::Blocked(response) => Outcome::Blocked(timed(response)),
-        outcome => {
-            record(node);
-            outcome
-        }
-    }
+    (outcome, Some(Timeline { key, received, started, handled, ready: handled }))
 }
 
 /// Polls a response once, so that one that is ready needs no further scheduling.

@@ -25,13 +25,12 @@ use env::{ConnReader, Env};
 use model::Instant;
 use wire::ApiKey;
 
+use crate::config::MemoryConfig;
 use memory::PendingShare;
 pub(crate) use memory::{RequestMemory, RequestMemoryShare};
 
 /// The first buffer of a connection: an idle one costs no more.
 const BUFFER_BYTES_MIN: usize = 1 << 10;
-/// How far the shared buffer of a busy connection grows, and the largest frame that is read into it.
-const BUFFER_BYTES_MAX: usize = 32 << 10;
 /// Frames up to this size are not counted. For Produce, the threshold is the size of the shared buffer.
 const UNCOUNTED_BYTES_MAX: usize = 4 << 10;
 /// The maximum size of a decoded request, as a multiple of its frame size. Records stay in the frame.
@@ -45,9 +44,9 @@ type Timer = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// The memory to reserve for a frame. A Produce request decodes to slices of its frame; others may decode to more than
 /// their frame size. Small frames are free, because a connection has few requests in flight.
-fn held_bytes(frame_size: usize, api_key: i16) -> usize {
+fn held_bytes(frame_size: usize, api_key: i16, buffer_bytes_max: usize) -> usize {
     let is_produce = [ApiKey::Produce.key(), ApiKey::MirrorAppend.key()].contains(&api_key);
-    let uncounted_bytes_max = if is_produce { BUFFER_BYTES_MAX } else { UNCOUNTED_BYTES_MAX };
+    let uncounted_bytes_max = if is_produce { buffer_bytes_max } else { UNCOUNTED_BYTES_MAX };
     let factor = if is_produce { 1 } else { 1 + DECODED_FACTOR };
     if frame_size <= uncounted_bytes_max { 0 } else { frame_size * factor }
 }
@@ -57,15 +56,21 @@ fn held_bytes(frame_size: usize, api_key: i16) -> usize {
 pub(crate) struct Frame {
     pub(crate) bytes: Bytes,
     pub(crate) share: RequestMemoryShare,
+    /// When it was complete, less the time for which it waited for memory before that.
+    pub(crate) received: Instant,
 }
 
 /// Why no more frames can be read.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FrameError {
     #[error(
-        "request size {announced} exceeds the limit of {max} bytes (socket.request.max.bytes, or sasl.server.max.receive.size before a login)"
+        "request size {announced} exceeds the limit of {max} bytes (socket.request.max.bytes, whose default depends on the memory limit, or sasl.server.max.receive.size before a login)"
     )]
     TooLarge { announced: i64, max: usize },
+    #[error(
+        "a request of {frame_size} bytes may need more than {max} bytes when decoded; split it, or raise the broker's memory limit or socket.request.max.bytes"
+    )]
+    TooLargeToDecode { frame_size: usize, max: usize },
     #[error(
         "only {arrived} of a request's {frame_size} bytes arrived in {within:?} while others wait for memory"
     )]
@@ -84,6 +89,8 @@ struct Partial {
     share: RequestMemoryShare,
     /// The time of the last rate check, and the bytes received until then.
     last_check: (Instant, usize),
+    /// How long it waited for its memory.
+    queued: Duration,
 }
 
 impl Partial {
@@ -121,11 +128,19 @@ pub(crate) struct FrameReader<E, R> {
     stall_check: Option<Timer>,
     memory: RequestMemory,
     frame_bytes_max: usize,
+    /// How far the shared buffer of a busy connection grows, and the largest frame that is read into it.
+    buffer_bytes_max: usize,
+    held_bytes_max: usize,
+    /// When the shared buffer last received bytes.
+    last_read: Instant,
 }
 
 impl<E: Env, R: ConnReader> FrameReader<E, R> {
-    pub(crate) fn new(env: E, reader: R, memory: RequestMemory, frame_bytes_max: usize) -> Self {
+    pub(crate) fn new(env: E, reader: R, memory: RequestMemory, frame_bytes_max: usize, config: &MemoryConfig) -> Self {
         Self {
+            last_read: env.now(),
+            buffer_bytes_max: config.connection_buffer_bytes,
+            held_bytes_max: config.decoded_request_bytes_max,
             env,
             reader,
             buffer: BytesMut::new(),
@@ -154,7 +169,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         let Some(share) = self.admit(frame_size) else { return Ok(None) };
         let mut bytes = self.buffer.split_to(4 + frame_size);
         let _length = bytes.split_to(4);
-        Ok(Some(Frame { bytes: bytes.freeze(), share }))
+        Ok(Some(Frame { bytes: bytes.freeze(), share, received: self.last_read }))
     }
 
     /// The next frame; `None` when the peer closed between frames. Cancel-safe.
@@ -172,8 +187,8 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             }
             let announced = self.announced_size()?.filter(|frame_size| 4 + frame_size > self.buffer_size);
             if let Some(frame_size) = announced {
-                self.buffer_size = (4 + frame_size).next_power_of_two().min(BUFFER_BYTES_MAX);
-                if self.buffer.len() >= BUFFER_BYTES_MAX {
+                self.buffer_size = (4 + frame_size).next_power_of_two().min(self.buffer_bytes_max);
+                if self.buffer.len() >= self.buffer_bytes_max {
                     if let Some(share) = self.admit(frame_size) {
                         self.start_large_frame(frame_size, share);
                     }
@@ -186,8 +201,9 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             if count == 0 {
                 return if had_bytes { Err(FrameError::Truncated) } else { Ok(None) };
             }
+            self.last_read = self.env.now();
             if self.buffer.len() == self.buffer.capacity() {
-                self.buffer_size = (self.buffer_size * 2).min(BUFFER_BYTES_MAX);
+                self.buffer_size = (self.buffer_size * 2).min(self.buffer_bytes_max);
             }
         }
     }
@@ -197,9 +213,20 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         let Some(length) = self.buffer.first_chunk::<4>() else { return Ok(None) };
         let announced = i32::from_be_bytes(*length);
         match usize::try_from(announced) {
-            Ok(size) if size <= self.frame_bytes_max => Ok(Some(size)),
+            Ok(frame_size) if frame_size <= self.frame_bytes_max => match self.held_bytes(frame_size) {
+                Some(held) if held > self.held_bytes_max => {
+                    Err(FrameError::TooLargeToDecode { frame_size, max: self.held_bytes_max })
+                }
+                _ => Ok(Some(frame_size)),
+            },
             _ => Err(FrameError::TooLarge { announced: announced.into(), max: self.frame_bytes_max }),
         }
+    }
+
+    /// The memory to reserve for the first frame in the buffer, once its API key is there.
+    fn held_bytes(&self, frame_size: usize) -> Option<usize> {
+        let api_key = i16::from_be_bytes(*self.buffer[4..].first_chunk()?);
+        Some(held_bytes(frame_size, api_key, self.buffer_bytes_max))
     }
 
     /// Reserves memory for the first frame in the buffer. If none is free, queues for it once and returns `None`.
@@ -208,8 +235,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             Admission::Granted(share) => return Some(share),
             Admission::Waiting(share) => self.admission = Admission::Waiting(share),
             Admission::NotRequested => {
-                let api_key = self.buffer[4..].first_chunk().map_or(-1, |key| i16::from_be_bytes(*key));
-                match self.memory.take(frame_size, held_bytes(frame_size, api_key)) {
+                match self.memory.take(frame_size, self.held_bytes(frame_size).unwrap_or(0)) {
                     Ok(share) => return Some(share),
                     Err(later) => self.admission = Admission::Waiting(later),
                 }
@@ -230,7 +256,8 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         let mut buffer = BytesMut::with_capacity(frame_size);
         buffer.extend_from_slice(&arrived);
         let last_check = (self.env.now(), buffer.len());
-        self.partial = Some(Partial { buffer, frame_size, share, last_check });
+        let queued = last_check.0.saturating_since(self.last_read);
+        self.partial = Some(Partial { buffer, frame_size, share, last_check, queued });
     }
 
     /// Runs while reading is paused, so that the next frame's memory does not keep others waiting. Returns only if the
@@ -278,13 +305,15 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
                 }
             }
         }
-        let Some(Partial { mut buffer, frame_size, share, .. }) = partial.take() else {
+        let Some(Partial { mut buffer, frame_size, share, queued, .. }) = partial.take() else {
             return Err(FrameError::Truncated);
         };
         // The allocator may have rounded the buffer up, and the next frame's start may lie in it.
         self.buffer.extend_from_slice(&buffer[frame_size..]);
         buffer.truncate(frame_size);
-        Ok(Frame { bytes: buffer.freeze(), share })
+        self.last_read = self.env.now();
+        let received = Instant::from_origin(self.last_read.since_origin().saturating_sub(queued));
+        Ok(Frame { bytes: buffer.freeze(), share, received })
     }
 }
 

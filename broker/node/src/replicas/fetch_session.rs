@@ -15,8 +15,6 @@ use parking_lot::Mutex;
 
 /// How long a session must have been idle before another client may take its slot.
 const EVICTION_IDLE: Duration = Duration::from_secs(120);
-/// The memory limit for all sessions together, about 200,000 partitions.
-const SIZE_BYTES_MAX: usize = 64 << 20;
 /// The approximate memory for one partition in a session, without its topic name.
 const PARTITION_BYTES: usize = 256;
 
@@ -120,6 +118,8 @@ pub(crate) struct SessionRequest {
 #[derive(Debug)]
 pub(crate) struct FetchSessions {
     slot_count_max: usize,
+    /// The memory limit for all sessions together.
+    size_bytes_max: usize,
     state: Mutex<State>,
 }
 
@@ -130,8 +130,8 @@ struct State {
 }
 
 impl FetchSessions {
-    pub(crate) fn new(slot_count_max: usize) -> Self {
-        Self { slot_count_max, state: Mutex::default() }
+    pub(crate) fn new(slot_count_max: usize, size_bytes_max: usize) -> Self {
+        Self { slot_count_max, size_bytes_max, state: Mutex::default() }
     }
 
     /// How many sessions there are.
@@ -177,7 +177,7 @@ impl FetchSessions {
         let partitions: Vec<_> = session.order.values().map(|(fetch, _)| fetch.clone()).collect();
         let size_now = session.size_bytes;
         state.size_bytes = state.size_bytes + size_now - size_before;
-        if partitions.is_empty() || state.size_bytes > SIZE_BYTES_MAX {
+        if partitions.is_empty() || state.size_bytes > self.size_bytes_max {
             state.remove(request.id);
             return Ok(FetchContext::Sessionless(partitions));
         }
@@ -202,7 +202,7 @@ impl FetchSessions {
                     session.put(partition.clone());
                     session.update_cached(&partition.key(), result);
                 }
-                let id = self.state.lock().open(session, self.slot_count_max, now, random_u64);
+                let id = self.state.lock().open(session, self.slot_count_max, self.size_bytes_max, now, random_u64);
                 (id, vec![true; partitions.len()])
             }
             FetchContext::Incremental { id, partitions } => {
@@ -305,10 +305,11 @@ impl State {
         &mut self,
         session: Session,
         slot_count_max: usize,
+        size_bytes_max: usize,
         now: Instant,
         mut random_u64: impl FnMut() -> u64,
     ) -> i32 {
-        if session.order.is_empty() || self.size_bytes + session.size_bytes > SIZE_BYTES_MAX {
+        if session.order.is_empty() || self.size_bytes + session.size_bytes > size_bytes_max {
             return 0;
         }
         if self.sessions.len() >= slot_count_max {
@@ -341,6 +342,8 @@ fn next_epoch(epoch: i32) -> i32 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const SIZE_BYTES_MAX: usize = 64 << 20;
 
     fn fetch(partition: i32, offset: i64) -> PartitionFetch {
         PartitionFetch {
@@ -377,7 +380,7 @@ mod tests {
 
     #[test]
     fn an_incremental_response_has_only_changes_and_rotates_partitions_with_records() {
-        let sessions = FetchSessions::new(10);
+        let sessions = FetchSessions::new(10, SIZE_BYTES_MAX);
         let now = Instant::default();
         let id = open(&sessions, 3, now, 7);
         assert_eq!(id, 7);
@@ -392,7 +395,7 @@ mod tests {
 
     #[test]
     fn wrong_epochs_and_unknown_sessions_are_refused() {
-        let sessions = FetchSessions::new(10);
+        let sessions = FetchSessions::new(10, SIZE_BYTES_MAX);
         let now = Instant::default();
         let id = open(&sessions, 1, now, 7);
         assert_eq!(
@@ -406,7 +409,7 @@ mod tests {
 
     #[test]
     fn forgetting_all_partitions_closes_the_session() {
-        let sessions = FetchSessions::new(10);
+        let sessions = FetchSessions::new(10, SIZE_BYTES_MAX);
         let now = Instant::default();
         let id = open(&sessions, 1, now, 7);
         let mut forget = request(id, 1, vec![]);
@@ -419,7 +422,7 @@ mod tests {
     /// Unknown topics with the longest possible names must not make sessions grow without bound.
     #[test]
     fn sessions_hold_a_bounded_count_of_bytes() {
-        let sessions = FetchSessions::new(1000);
+        let sessions = FetchSessions::new(1000, SIZE_BYTES_MAX);
         let now = Instant::default();
         let long = |index: usize| PartitionFetch {
             topic: TopicKey::Name(format!("{index:032767}").into()),
@@ -452,7 +455,7 @@ mod tests {
 
     #[test]
     fn a_full_cache_evicts_only_idle_sessions() {
-        let sessions = FetchSessions::new(2);
+        let sessions = FetchSessions::new(2, SIZE_BYTES_MAX);
         let now = Instant::default();
         assert_eq!(open(&sessions, 1, now, 1), 1);
         assert_eq!(open(&sessions, 1, now, 2), 2);
@@ -464,7 +467,7 @@ mod tests {
 
     #[test]
     fn an_error_and_the_recovery_from_it_are_both_sent() {
-        let sessions = FetchSessions::new(2);
+        let sessions = FetchSessions::new(2, SIZE_BYTES_MAX);
         let now = Instant::default();
         let id = open(&sessions, 1, now, 1);
         let mut epoch = 0;

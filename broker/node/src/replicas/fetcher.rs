@@ -44,9 +44,8 @@ const BACKOFF: Duration = Duration::from_secs(1);
 const BACKOFF_MIN: Duration = Duration::from_millis(20);
 /// How long the leader may wait for new records (`replica.fetch.wait.max.ms`).
 const WAIT_MAX: Duration = Duration::from_millis(500);
-/// The size limits for a partition and a response (`replica.fetch.max.bytes`, `replica.fetch.response.max.bytes`).
+/// The size limit for a partition (`replica.fetch.max.bytes`).
 pub(super) const PARTITION_BYTES_MAX: i32 = 1 << 20;
-const RESPONSE_BYTES_MAX: i32 = 10 << 20;
 
 /// The errors of a leader whose fetch session is lost or out of step. The next request is a full fetch.
 const SESSION_ERRORS: [ErrorCode; 2] =
@@ -249,6 +248,7 @@ impl<E: Env> ReplicaFetcher<E> {
             };
             (*key, fetch)
         });
+        let leader_count = manager.fetchers.lock().len();
         let request = FetchRequest {
             replica_state: ReplicaState {
                 replica_id: manager.node.config.node_id.0,
@@ -256,7 +256,7 @@ impl<E: Env> ReplicaFetcher<E> {
             },
             max_wait_ms: wait_max.as_millis() as i32,
             min_bytes: 1,
-            max_bytes: RESPONSE_BYTES_MAX,
+            max_bytes: manager.node.config.memory.replica_fetch_bytes(leader_count),
             ..FetchRequest::default()
         };
         let request = session.build_request(request, fetch, |key| requested.contains_key(key));

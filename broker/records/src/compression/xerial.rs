@@ -13,12 +13,15 @@ const BLOCK_BYTES: usize = 32 * 1024;
 /// No snappy block grows more than this: the densest element is 3 bytes for 64.
 const EXPANSION_MAX: usize = 22;
 
-pub(super) fn compress(data: &[u8]) -> io::Result<Vec<u8>> {
+/// The start of a stream.
+pub(super) fn header() -> Vec<u8> {
+    [&MAGIC[..], &VERSION.to_be_bytes(), &VERSION.to_be_bytes()].concat()
+}
+
+/// Compresses `data` to the end of a stream.
+pub(super) fn append_blocks(output: &mut Vec<u8>, data: &[u8]) -> io::Result<()> {
     let mut encoder = snap::raw::Encoder::new();
-    let mut output = Vec::with_capacity(HEADER_SIZE_BYTES + data.len() / 2);
-    output.extend_from_slice(&MAGIC);
-    output.extend_from_slice(&VERSION.to_be_bytes());
-    output.extend_from_slice(&VERSION.to_be_bytes());
+    output.reserve(data.len() / 2);
     for block in data.chunks(BLOCK_BYTES) {
         let length_position = output.len();
         let start = length_position + 4;
@@ -27,7 +30,12 @@ pub(super) fn compress(data: &[u8]) -> io::Result<Vec<u8>> {
         output.truncate(start + length);
         output[length_position..start].copy_from_slice(&(length as i32).to_be_bytes());
     }
-    Ok(output)
+    Ok(())
+}
+
+/// The decompressed size of the largest block. Corrupt blocks are left to the decoder.
+pub(super) fn largest_block_bytes(data: &[u8]) -> usize {
+    Blocks::new(data).flatten().filter_map(|block| decompressed_size(block).ok()).max().unwrap_or(0)
 }
 
 /// Reads framed data, or one bare block when the magic is missing.

@@ -21,7 +21,7 @@ pub(super) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Reading fails for a frame whose window is larger than `window_bytes_max`.
+    /// Reading fails with `OutOfMemory` for a frame whose window is larger than `window_bytes_max`.
     pub fn new(input: &'a [u8], window_bytes_max: usize) -> io::Result<Self> {
         let mut context = CACHED_CONTEXT.take().unwrap_or_else(DCtx::create);
         context.reset(ResetDirective::SessionOnly).map_err(error)?;
@@ -57,5 +57,7 @@ impl Drop for Reader<'_> {
 }
 
 fn error(code: usize) -> io::Error {
-    io::Error::other(zstd_safe::get_error_name(code))
+    let name = zstd_safe::get_error_name(code);
+    let is_window = name.contains("requires too much memory");
+    io::Error::new(if is_window { io::ErrorKind::OutOfMemory } else { io::ErrorKind::Other }, name)
 }

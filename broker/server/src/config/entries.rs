@@ -13,11 +13,13 @@ use crate::properties::Properties;
 /// another type, which is a bug in the caller.
 pub(super) struct Entries<'a> {
     pub(super) properties: &'a Properties,
+    /// Defaults that replace Kafka's.
+    pub(super) defaults: BTreeMap<&'static str, String>,
 }
 
 impl<'a> Entries<'a> {
     pub(super) fn new(properties: &'a Properties) -> Self {
-        Self { properties }
+        Self { properties, defaults: BTreeMap::new() }
     }
 
     pub(super) fn is_given(&self, key: &str) -> bool {
@@ -42,7 +44,7 @@ impl<'a> Entries<'a> {
         let key = broker_key(name).unwrap_or_else(|| panic!("{name} is in the table"));
         match self.properties.get(name) {
             Some(entry) => Some(key.parse(&entry.value).expect("values are checked")),
-            None => key.default_value(),
+            None => self.defaults.get(name).and_then(|text| key.parse(text).ok()).or_else(|| key.default_value()),
         }
     }
 

@@ -9,7 +9,7 @@ use node::{Metrics, NodeView, PartitionView, QuorumRole, QuorumState, Traffic, T
 use quorum::{QuorumDescription, ReplicaDescription, ReplicaKey};
 use wire::ApiKey;
 
-use super::{BrokerState, Limits, Sources, render, render_process};
+use super::{BrokerState, Limits, RecentTimes, Sources, WorkerLoad, render, render_process};
 use ::process::metrics::Text;
 
 /// A page: its families' types, and its samples by name and labels.
@@ -38,7 +38,7 @@ fn parse(text: &str) -> Page {
             let name = series.split_once('{').map_or(series, |(name, _)| name);
             let kind = page.kinds[&family].as_str();
             assert!(
-                name == family || (kind == "summary" && name == format!("{family}_count")),
+                name == family || (kind == "summary" && matches!(name.strip_prefix(&family), Some("_count" | "_sum"))),
                 "{name} does not belong to the family {family}"
             );
             assert_eq!(kind == "counter", name.ends_with("_total"), "{name} is a {kind}");
@@ -155,8 +155,9 @@ fn view() -> NodeView {
 }
 
 fn page(view: &NodeView, metrics: &Metrics) -> Page {
-    let limits = Limits { request_memory_bytes: 2000, connection_count: 10, fetch_session_count: 5 };
-    parse(&render(&Sources { view, metrics, limits: &limits, idle: Some(0.75) }))
+    let limits = Limits { memory_bytes: Some(8000), request_memory_bytes: 2000, connection_count: 10, fetch_session_count: 5 };
+    let workers = WorkerLoad { thread_count: 2, busy: std::time::Duration::from_millis(1500), idle: Some(0.75) };
+    parse(&render(&Sources { view, metrics, limits: &limits, workers, recent: &RecentTimes::default() }))
 }
 
 #[test]
@@ -206,6 +207,8 @@ fn a_busy_node() {
     page.check("kafka_server_metadataloader_currentmetadataversion", 29.0);
     page.check("kafka_server_kafkaserver_brokerstate", 3.0);
 
+    page.check("ottla_memory_limit_bytes", 8000.0);
+    page.check("ottla_worker_busy_seconds_total", 1.5);
     page.check("ottla_request_memory_free_bytes", 1000.0);
     page.check("ottla_request_memory_bytes_max", 2000.0);
 }

@@ -1,4 +1,4 @@
-//! The idle ratio of the worker threads.
+//! The utilisation of the worker threads.
 
 use std::time::{Duration, Instant};
 
@@ -7,6 +7,17 @@ use tokio::runtime::{Handle, RuntimeMetrics};
 
 /// Scrapes closer together than this get the previous value.
 const INTERVAL_MIN: Duration = Duration::from_secs(1);
+
+/// How busy the worker threads are.
+#[derive(Clone, Copy, Debug)]
+pub struct WorkerLoad {
+    /// The number of threads.
+    pub thread_count: usize,
+    /// The time for which they have worked, summed over all of them.
+    pub busy: Duration,
+    /// Their idle ratio since the previous scrape, 0 to 1; `None` within the first second.
+    pub idle: Option<f64>,
+}
 
 /// The share of time that the runtime's worker threads are idle between two scrapes.
 #[derive(Debug)]
@@ -30,8 +41,8 @@ impl WorkerIdle {
         Self { runtime, last: Mutex::new(last) }
     }
 
-    /// From 0 (all threads busy) to 1; `None` within the first second.
-    pub fn ratio(&self) -> Option<f64> {
+    /// The load now.
+    pub fn load(&self) -> WorkerLoad {
         let mut last = self.last.lock();
         let elapsed = last.at.elapsed();
         if elapsed >= INTERVAL_MIN {
@@ -40,7 +51,7 @@ impl WorkerIdle {
                 (busy - last.busy).as_secs_f64() / elapsed.as_secs_f64() / self.runtime.num_workers() as f64;
             *last = Sample { at: last.at + elapsed, busy, idle: Some((1.0 - share).clamp(0.0, 1.0)) };
         }
-        last.idle
+        WorkerLoad { thread_count: self.runtime.num_workers(), busy: busy(&self.runtime), idle: last.idle }
     }
 }
 

@@ -9,14 +9,12 @@
 //!
 //! Offsets never change.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 
 use bytes::Bytes;
 use model::{Offset, ProducerId, TimestampMs};
-use records::{
-    BatchBuilder, BatchError, BatchHeader, Compression, DECOMPRESSED_BYTES_MAX, RecordView, RecordViews,
-};
+use records::{BatchBuilder, BatchError, BatchHeader, RecordStream, StreamingBuilder};
 
 use super::offset_map::OffsetMap;
 use super::transactions::{CleanedTransactions, Marker};
@@ -42,6 +40,8 @@ pub(crate) struct BatchFilter<'a> {
     pub last_batches: &'a BTreeMap<ProducerId, LastBatch>,
     pub now: TimestampMs,
     pub delete_retention_ms: i64,
+    /// See [`RecordStream::new`].
+    pub buffer_bytes_max: usize,
 }
 
 impl BatchFilter<'_> {
@@ -88,11 +88,11 @@ impl BatchFilter<'_> {
         is_discardable_marker: bool,
         is_past_horizon: bool,
     ) -> Result<Option<Retained>, BatchError> {
-        let records = decompressed(batch, body)?;
-        let mut retained = Vec::new();
-        let mut has_tombstones = false;
-        for record in RecordViews::new(batch, &records).map(ascending(batch)) {
-            let record = record?;
+        let records = RecordStream::new(batch, body, self.buffer_bytes_max)?;
+        // One bit for each record.
+        let mut retained: Vec<u64> = Vec::new();
+        let (mut index, mut retained_count, mut has_tombstones) = (0_usize, 0, false);
+        let Ok(()) = records.visit(|record| {
             let is_retained = batch.attributes.is_control()
                 || record.offset >= self.keys_end
                 || record.key.is_some_and(|key| {
@@ -100,24 +100,35 @@ impl BatchFilter<'_> {
                     mistakes::inject!(CleanerDropsTheNewestRecord if self.keys.get(key) == Some(record.offset) => let is_newest = false);
                     is_newest && (record.value.is_some() || !is_past_horizon)
                 });
+            retained.resize(index / 64 + 1, 0);
             if is_retained {
                 has_tombstones |= record.value.is_none();
-                retained.push(record);
+                retained[index / 64] |= 1 << (index % 64);
+                retained_count += 1;
             }
-        }
-        if retained.is_empty() {
+            index += 1;
+            Ok::<(), Infallible>(())
+        })?;
+        if retained_count == 0 {
             return Ok(None);
         }
         let wants_horizon = (has_tombstones || is_discardable_marker) && batch.delete_horizon().is_none();
-        if retained.len() == batch.record_count as usize && !wants_horizon {
+        if retained_count == batch.record_count && !wants_horizon {
             return Ok(Some(Retained::All));
         }
         let horizon = match wants_horizon {
             true => Some(TimestampMs(self.now.0.saturating_add(self.delete_retention_ms))),
             false => batch.delete_horizon(),
         };
-        let mut builder = BatchBuilder::remainder_of(batch, horizon)?;
-        retained.iter().for_each(|record| builder.push_view(record));
+        let mut builder = StreamingBuilder::new(BatchBuilder::remainder_of(batch, horizon)?);
+        let mut index = 0_usize;
+        let Ok(()) = records.visit(|record| {
+            if retained[index / 64] & (1 << (index % 64)) != 0 {
+                builder.push_view(&record);
+            }
+            index += 1;
+            Ok::<(), Infallible>(())
+        })?;
         Ok(Some(Retained::Rewritten(builder.build())))
     }
 
@@ -128,29 +139,5 @@ impl BatchFilter<'_> {
             Some(last_offset) => batch.last_offset() == last_offset,
             None => batch.attributes.is_control() && batch.producer_epoch == last.epoch,
         })
-    }
-}
-
-/// Rejects records whose offsets do not increase within their batch's range. Producers may have sent such records before
-/// the log became compacted.
-pub(super) fn ascending<'a>(
-    batch: &BatchHeader,
-) -> impl FnMut(Result<RecordView<'a>, BatchError>) -> Result<RecordView<'a>, BatchError> {
-    let (mut next, last, mut index) = (batch.base_offset, batch.last_offset(), 0);
-    move |record| {
-        let record = record?;
-        if record.offset < next || record.offset > last {
-            return Err(BatchError::Record { index, problem: "its offset is out of order" });
-        }
-        (next, index) = (record.offset.plus(1), index + 1);
-        Ok(record)
-    }
-}
-
-/// The uncompressed records of a batch.
-pub(super) fn decompressed<'a>(batch: &BatchHeader, body: &'a [u8]) -> Result<Cow<'a, [u8]>, BatchError> {
-    match batch.attributes.compression()? {
-        Compression::None => Ok(Cow::Borrowed(body)),
-        codec => codec.decompress(body, DECOMPRESSED_BYTES_MAX).map(Cow::Owned),
     }
 }

@@ -84,6 +84,7 @@ impl<E: Env> Log<E> {
         }
         let ratio = dirty_bytes as f64 / all_bytes as f64;
         let is_due = ratio > self.config.cleanable_ratio_min
+            || dirty_bytes > 0 && first_dirty < self.cleaning_target
             || dirty_bytes > 0 && self.exceeds_compaction_lag(first..end, now, pages)?;
         Ok(Some(Dirtiness { ratio, is_due }))
     }
@@ -255,9 +256,14 @@ impl<E: Env> Log<E> {
     }
 
     /// Sets the first dirty offset, unless the log was truncated since the pass began.
-    pub(crate) fn mark_cleaned(&mut self, first_dirty: Offset, generation: u64) {
+    pub(crate) fn mark_cleaned(&mut self, first_dirty: Offset, target: Offset, generation: u64) {
         if self.generation == generation {
+            let was_complete = self.valid_first_dirty() >= self.cleaning_target;
             self.first_dirty_offset = first_dirty;
+            // The passes that follow a full offset map do not chase the records that arrive meanwhile.
+            if was_complete {
+                self.cleaning_target = target;
+            }
         }
     }
 }

@@ -109,6 +109,7 @@ impl<E: Env> OpenLog<E> {
             log_end_offset: self.log_start_offset,
             recovery_point: self.recovery_point,
             first_dirty_offset: self.first_dirty_offset,
+            cleaning_target: Offset(0),
             unsynced_base: self.log_start_offset,
             producers: ProducerState::default(),
             epochs: LeaderEpochs::default(),

@@ -202,3 +202,46 @@ fn an_interrupted_swap_is_completed_or_rolled_back() {
         }
     });
 }
+
+#[test]
+fn cleaning_stays_due_until_the_passes_have_covered_all_keys() {
+    simulate(|env| async move {
+        let log = open(&env, &compacted(), START, false).await;
+        for key in (0..20).chain([0]) {
+            log.put(&format!("k{key:02}"), Some("1"), 1_000).await;
+            log.log.lock().roll().unwrap();
+        }
+        // Four keys fit into this map.
+        let config = CleanerConfig { key_bytes_max: 0, ..CleanerConfig::default() };
+        let mut pass_count = 0;
+        while log.dirt(1_000).await.is_some_and(|dirt| dirt.is_due) {
+            assert!(ottla_storage::clean(&env, &log.log, &config).await.unwrap());
+            pass_count += 1;
+        }
+        assert_eq!((pass_count, log.keys().await.len()), (6, 20));
+        log.put("k00", Some("2"), 1_000).await;
+        log.log.lock().roll().unwrap();
+        assert!(!log.dirt(1_000).await.unwrap().is_due, "the dirty ratio applies again");
+    });
+}
+
+#[test]
+fn a_record_beyond_the_memory_limit_is_kept_and_is_not_corrupt() {
+    simulate(|env| async move {
+        let memory = ottla_storage::LogMemory::new(1 << 20, 1);
+        let log = open(&env, &LogConfig { memory, ..compacted() }, START, false).await;
+        let mut builder = BatchBuilder::new().compression(records::Compression::Lz4, None);
+        builder.push(TimestampMs(1_000), Some(b"a"), Some(&vec![0; 3 << 20]), &[]);
+        let batch = builder.build();
+        let batch = ottla_storage::validate_large(&log.log, &batch, 9, &log.config, TimestampMs(1_000)).await.unwrap();
+        ottla_storage::append_as_leader(&log.log, &batch, || Some(LeaderEpoch(4))).await.unwrap();
+        log.put("a", Some("2"), 1_000).await;
+        log.log.lock().roll().unwrap();
+        let error = log.clean().await.unwrap_err();
+        assert!(matches!(error, ReadError::OutOfMemory { position: 0, .. }), "{error}");
+        assert_eq!(log.keys().await, keys(&[(0, "a"), (1, "a")]));
+        log.log.lock().set_config(Arc::new(compacted()));
+        assert!(log.clean().await.unwrap());
+        assert_eq!(log.keys().await, keys(&[(1, "a")]));
+    });
+}

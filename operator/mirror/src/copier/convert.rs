@@ -6,7 +6,7 @@ use client::FetchedPartition;
 use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 use records::{
     Batch, BatchAttributes, BatchBuilder, BatchError, BatchHeader, Compression, DECOMPRESSED_BYTES_MAX,
-    RecordIter, RecordView, TimestampType,
+    RecordStream, RecordView, StreamingBuilder, TimestampType,
 };
 
 /// Produce takes one batch for each partition, so a backlog of small batches is merged: from this many in one fetch if
@@ -66,21 +66,10 @@ fn open(
     from: i64,
     mut visit: impl FnMut(&RecordView<'_>) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
-    let records =
-        RecordIter::new(bytes, DECOMPRESSED_BYTES_MAX).map_err(|error| Failure::Unreadable(from, error))?;
-    let (mut next, end) = (records.header().base_offset.0, records.header().next_offset().0);
-    for (index, record) in records.views().enumerate() {
-        let record = record.map_err(|error| Failure::Unreadable(from, error))?;
-        if !(next..end).contains(&record.offset.0) {
-            let problem = "its offset is out of order";
-            return Err(Failure::Unreadable(from, BatchError::Record { index: index as u32, problem }));
-        }
-        next = record.offset.0 + 1;
-        if record.offset.0 >= from {
-            visit(&record)?;
-        }
-    }
-    Ok(())
+    let unreadable = |error| Failure::Unreadable(from, error);
+    let batch = Batch::parse(bytes).map_err(unreadable)?;
+    let records = RecordStream::new(&batch.header, batch.body(), DECOMPRESSED_BYTES_MAX).map_err(unreadable)?;
+    records.visit(|record| if record.offset.0 >= from { visit(&record) } else { Ok(()) }).map_err(unreadable)?
 }
 
 /// Appends a batch without its transactional flag. Its CRC is stale.
@@ -118,7 +107,7 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
                 ..header
             };
             let builder = BatchBuilder::remainder_of(&rest, header.delete_horizon());
-            let mut builder = builder.map_err(|error| Failure::Unreadable(from, error))?;
+            let mut builder = StreamingBuilder::new(builder.map_err(|error| Failure::Unreadable(from, error))?);
             open(&batch, from, |record| {
                 builder.push_view(record);
                 Ok(())

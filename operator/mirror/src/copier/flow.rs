@@ -11,7 +11,7 @@ use records::Batches;
 
 use super::convert::{self, Contents};
 use super::problems::{conversion_problem, fetch_problem, write_problem};
-use super::{Copier, Done, PARTITION_BUFFER_BYTES, Phase, Slot, TICK, Tag, progress_record};
+use super::{Copier, Done, Phase, Slot, TICK, Tag, progress_record};
 use crate::partition::PartitionState;
 
 impl<E: Env> Copier<'_, E> {
@@ -146,7 +146,7 @@ impl<E: Env> Copier<'_, E> {
     pub(super) fn unbuffer(&mut self, at: &TopicPartition, size_bytes: usize) {
         // After a failure, one fetch shows whether the target takes writes again.
         let has_failed = self.slots.get(at).is_some_and(|slot| slot.failures > 0);
-        let limit = if has_failed { 1 } else { PARTITION_BUFFER_BYTES };
+        let limit = if has_failed { 1 } else { self.session.link.buffers.partition_bytes() };
         let Some(copying) = self.copying(at) else { return };
         copying.buffered_bytes -= size_bytes;
         let is_full = copying.buffered_bytes >= limit || copying.held.is_some();

@@ -151,6 +151,7 @@ pub(super) fn changes(facts: &Facts) -> Vec<ConfigChange> {
             defaults.insert(MIN_ISR.to_owned(), wanted.get(MIN_ISR).cloned().unwrap_or_else(by_count));
         }
     }
+    defaults.extend(super::log_level::wanted(facts, configs));
     let keys: BTreeSet<&String> = defaults.keys().chain(configs.defaults.keys()).collect();
     keys.into_iter()
         .filter(|key| defaults.get(*key) != configs.defaults.get(*key))

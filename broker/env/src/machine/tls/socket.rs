@@ -9,6 +9,8 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 
+use crate::machine::socket_buffers::copy_bytes;
+
 const READ_AHEAD_BYTES: usize = 64 << 10;
 
 /// Reads ahead while a large message arrives. A connection that waits holds no buffer.
@@ -34,7 +36,7 @@ impl Socket {
     }
 
     fn read_ahead(&mut self) -> io::Result<()> {
-        self.buffer.reserve(READ_AHEAD_BYTES);
+        self.buffer.reserve(copy_bytes(READ_AHEAD_BYTES));
         let read = self.stream.try_read_buf(&mut self.buffer);
         if self.buffer.is_empty() {
             (self.buffer, self.is_busy) = (BytesMut::new(), false);

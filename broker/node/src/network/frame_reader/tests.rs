@@ -8,6 +8,7 @@ use super::*;
 
 /// The request memory of these tests: half of it for small frames, half for large ones.
 const MEMORY_BYTES: usize = 8 << 20;
+const BUFFER_BYTES_MAX: usize = 32 << 10;
 const LARGE: usize = 3 << 20;
 const SMALL: usize = 64 << 10;
 const FRAME_BYTES_MAX: usize = 100 << 20;
@@ -38,7 +39,7 @@ impl Peer {
     fn new(env: &SimEnv, memory: &RequestMemory) -> Self {
         let (wire, source) = mpsc::unbounded_channel();
         let reader = Pieces { source, piece: Bytes::new() };
-        Self { wire, frames: FrameReader::new(env.clone(), reader, memory.clone(), FRAME_BYTES_MAX) }
+        Self { wire, frames: FrameReader::new(env.clone(), reader, memory.clone(), FRAME_BYTES_MAX, &MemoryConfig::default()) }
     }
 
     fn send(&self, bytes: &[u8]) {

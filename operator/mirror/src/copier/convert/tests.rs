@@ -1,6 +1,8 @@
 use model::TimestampMs;
 use records::Batches;
 
+use records::RecordIter;
+
 use super::*;
 
 /// A transactional batch whose records have their offset as their timestamp.

@@ -228,3 +228,31 @@ fn renews_certificates(reason: &str, hold: fn(&mut api::KafkaClusterSpec)) {
     assert_eq!(world.reconcile().problems[0].reason.as_str(), reason);
     assert_eq!(Certificates::stored(&world.facts), Some(renewed));
 }
+
+#[test]
+fn the_log_level_changes_without_a_restart_and_an_old_image_is_named() {
+    let mut world = World::new(demo());
+    world.reconcile();
+    world.start_pod("demo");
+    world.reconcile();
+    let key = api::LogLevel::KEY.to_owned();
+
+    world.facts.cluster.spec.log_level = Some(api::LogLevel::Debug);
+    assert_eq!(plan(&world.facts).configs, [ConfigChange { key: key.clone(), value: Some("DEBUG".to_owned()) }]);
+    assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
+    assert_eq!(world.health(), "True Ready -");
+    assert_eq!(plan(&world.facts).configs, []);
+
+    // An older broker reports the key without a type and without its value.
+    let configs = world.facts.configs.as_mut().unwrap();
+    configs.known_keys.insert(key.clone(), None);
+    configs.defaults.insert(key.clone(), String::new());
+    let old = plan(&world.facts);
+    assert_eq!(old.configs, []);
+    assert!(old.problems.iter().any(|problem| problem.reason == Reason::ImageTooOld), "{:?}", old.problems);
+
+    world.facts.cluster.spec.log_level = None;
+    let removed = plan(&world.facts);
+    assert_eq!(removed.configs, [ConfigChange { key, value: None }]);
+    assert!(removed.problems.is_empty(), "{:?}", removed.problems);
+}

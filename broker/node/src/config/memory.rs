@@ -1,0 +1,47 @@
+//! The memory limits of a node that have no config key of their own. `server` derives them from the cgroup's limit.
+
+use std::collections::BTreeMap;
+
+/// Limits on buffers and caches. The defaults are those of a node without a memory limit.
+#[derive(Clone, Debug)]
+pub struct MemoryConfig {
+    /// The memory limit of the process.
+    pub limit_bytes: Option<u64>,
+    /// The config keys whose default the limit has changed, with that default; for DescribeConfigs.
+    pub derived_defaults: BTreeMap<&'static str, String>,
+    /// How far the read buffer of a connection grows: a power of two of at least 8 KiB.
+    pub connection_buffer_bytes: usize,
+    /// The most memory that one request may need once it is decoded.
+    pub decoded_request_bytes_max: usize,
+    /// The memory of all fetch sessions.
+    pub fetch_session_bytes: usize,
+    /// `replica.fetch.response.max.bytes`.
+    pub replica_response_bytes_max: usize,
+    /// The size of the responses from all leaders together.
+    pub replica_responses_bytes_max: usize,
+    /// Decompression and verification of stored batches.
+    pub logs: storage::LogMemory,
+}
+
+impl Default for MemoryConfig {
+    fn default() -> Self {
+        Self {
+            limit_bytes: None,
+            derived_defaults: BTreeMap::new(),
+            connection_buffer_bytes: 32 << 10,
+            decoded_request_bytes_max: usize::MAX,
+            fetch_session_bytes: 64 << 20,
+            replica_response_bytes_max: 10 << 20,
+            replica_responses_bytes_max: usize::MAX,
+            logs: storage::LogMemory::default(),
+        }
+    }
+}
+
+impl MemoryConfig {
+    /// The size limit of a fetch from one of `leader_count` leaders. A leader sends one batch even if it is larger.
+    pub(crate) fn replica_fetch_bytes(&self, leader_count: usize) -> i32 {
+        let share = self.replica_responses_bytes_max / leader_count.max(1);
+        i32::try_from(share.min(self.replica_response_bytes_max).max(1)).unwrap_or(i32::MAX)
+    }
+}

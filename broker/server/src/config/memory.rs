@@ -1,0 +1,230 @@
+//! Divides the process's memory limit among the broker's pools. docs/memory.md has the table.
+//!
+//! Each pool gets a fixed share of the limit, and never more than it has without one. The shares add up to 27/32; the
+//! rest is for metadata, groups, stacks and the page cache. A key that is set keeps its value.
+
+use std::collections::BTreeMap;
+
+use node::{MemoryConfig, NodeConfig, REQUEST_MEMORY_BYTES_DEFAULT};
+use storage::LogMemory;
+
+use super::entries::Entries;
+use super::keys::MEMORY_LIMIT;
+use super::{ConfigError, Remark};
+
+pub(super) const REQUEST_POOL: &str = "queued.max.request.bytes";
+const REQUEST_SIZE: &str = "socket.request.max.bytes";
+const CONNECTIONS: &str = "max.connections";
+const OFFSET_MAP: &str = "log.cleaner.dedupe.buffer.size";
+const REPLICA_RESPONSE: &str = "replica.fetch.response.max.bytes";
+
+/// A lower limit is divided as if it were this one, which is the lowest that a `KafkaCluster` accepts.
+const LIMIT_BYTES_MIN: usize = 32 << 20;
+/// Below this limit, sockets and the allocator give up speed for memory.
+const LOW_LIMIT_BYTES: usize = 1 << 30;
+/// From this limit on, only file descriptors limit the connections.
+const AMPLE_LIMIT_BYTES: usize = 4 << 30;
+/// What a connection holds besides its read buffer.
+const CONNECTION_STATE_BYTES: usize = 8 << 10;
+/// What a Produce request needs besides one batch.
+const REQUEST_OVERHEAD_BYTES: usize = 1 << 20;
+/// The part of the limit that justifies one worker thread, which may hold codec contexts and a decompressed block.
+const BYTES_PER_WORKER: usize = 32 << 20;
+
+/// A memory limit, and the shares that follow from it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MemoryBudget {
+    limit_bytes: u64,
+}
+
+impl MemoryBudget {
+    /// The budget for `ottla.memory.limit.bytes`, or else for the cgroup's limit; `None` without a limit.
+    pub(super) fn read(entries: &Entries<'_>, cgroup_bytes: Option<u64>) -> Result<Option<Self>, ConfigError> {
+        let limit = match entries.own_text(MEMORY_LIMIT) {
+            "" => cgroup_bytes,
+            "-1" => None,
+            text => Some(text.parse().ok().filter(|bytes| *bytes >= LIMIT_BYTES_MIN as u64).ok_or_else(|| {
+                let message = format!(
+                    "{MEMORY_LIMIT} must be at least {LIMIT_BYTES_MIN}, -1 for no limit, or empty for the cgroup's limit"
+                );
+                entries.error(MEMORY_LIMIT, message)
+            })?),
+        };
+        Ok(limit.map(|limit_bytes| Self { limit_bytes }))
+    }
+
+    fn share(self, divisor: usize) -> usize {
+        usize::try_from(self.limit_bytes).unwrap_or(usize::MAX).max(LIMIT_BYTES_MIN) / divisor
+    }
+
+    /// Whether sockets and the allocator should hold as little as they can.
+    pub fn is_low(self) -> bool {
+        self.share(1) < LOW_LIMIT_BYTES
+    }
+
+    /// The most worker threads that start by default.
+    pub fn worker_threads_max(self) -> usize {
+        self.share(BYTES_PER_WORKER).max(2)
+    }
+
+    fn connection_buffer_bytes(self) -> usize {
+        1 << self.share(16 << 10).clamp(8 << 10, MemoryConfig::default().connection_buffer_bytes).ilog2()
+    }
+
+    fn connection_bytes(self) -> usize {
+        self.connection_buffer_bytes() + CONNECTION_STATE_BYTES
+    }
+
+    /// The largest decompression buffer.
+    pub fn decompression_bytes(self) -> usize {
+        self.share(16).min(LogMemory::BUFFER_BYTES_MAX)
+    }
+
+    /// How many reads may verify stored batches at a time.
+    pub fn scan_count(self) -> usize {
+        self.share(16) / LogMemory::SCAN_BYTES
+    }
+
+    /// The defaults that are lower than Kafka's under this limit.
+    pub(super) fn defaults(self, entries: &Entries<'_>) -> BTreeMap<&'static str, String> {
+        let positive = |key| usize::try_from(entries.long(key)).ok().filter(|number| *number > 0);
+        // A batch that the broker is configured to accept must fit into a request, and a request into its pool.
+        let batch_bytes = positive("message.max.bytes").unwrap_or(0) + REQUEST_OVERHEAD_BYTES;
+        let request_bytes = self.share(8).max(batch_bytes).min(positive(REQUEST_POOL).unwrap_or(usize::MAX));
+        let connection_count =
+            if self.share(1) < AMPLE_LIMIT_BYTES { self.share(4) / self.connection_bytes() } else { usize::MAX };
+        let kafkas = |key| {
+            let default = controller::config::broker_key(key).and_then(|key| key.default_text()?.parse().ok());
+            default.unwrap_or(REQUEST_MEMORY_BYTES_DEFAULT)
+        };
+        let shares = [
+            (REQUEST_POOL, self.share(4)),
+            (REQUEST_SIZE, request_bytes),
+            (CONNECTIONS, connection_count),
+            (OFFSET_MAP, self.share(8)),
+            (REPLICA_RESPONSE, self.share(64)),
+        ];
+        let lower = shares.into_iter().filter(|(key, share)| *share < kafkas(key));
+        lower.map(|(key, share)| (key, share.to_string())).collect()
+    }
+
+    /// A warning if the keys that are set make the pools larger than the limit.
+    pub(super) fn check(self, entries: &Entries<'_>, node: &NodeConfig) -> Option<Remark> {
+        if self.limit_bytes < LIMIT_BYTES_MIN as u64 {
+            return Some(Remark::Warning(format!(
+                "the memory limit of {} bytes is below the 32 MiB that a broker needs, so it may be killed; raise the limit",
+                self.limit_bytes
+            )));
+        }
+        let is_counted = entries.is_given(CONNECTIONS) || self.share(1) < AMPLE_LIMIT_BYTES;
+        let pools = [
+            // A request that is larger than its half of the pool takes what it needs.
+            node.request_memory_bytes.max(node.request_bytes_max + node.request_memory_bytes / 2),
+            if is_counted { node.connection_count_max.saturating_mul(self.connection_bytes()) } else { 0 },
+            node.cleaner.map_or(0, |cleaner| usize::try_from(cleaner.key_bytes_max).unwrap_or(usize::MAX)),
+            // The responses of two leaders, in buffers that grow by doubling.
+            node.memory.replica_response_bytes_max * 4,
+            node.memory.fetch_session_bytes,
+            self.decompression_bytes(),
+            self.scan_count() * LogMemory::SCAN_BYTES,
+        ];
+        let needed = pools.into_iter().fold(0, usize::saturating_add);
+        let keys = [REQUEST_POOL, REQUEST_SIZE, "message.max.bytes", CONNECTIONS, OFFSET_MAP, REPLICA_RESPONSE];
+        let is_cause = |key: &&str| match *key {
+            "message.max.bytes" => entries.long(key) as usize + REQUEST_OVERHEAD_BYTES > self.share(8),
+            _ => entries.is_given(key),
+        };
+        let given: Vec<&str> = keys.into_iter().filter(is_cause).collect();
+        (needed > self.share(1)).then(|| {
+            Remark::Warning(format!(
+                "with the configured {} the memory pools may take {} MiB, but the memory limit is {} MiB, so the broker \
+                 may be killed under load; lower or remove these keys, or raise the limit",
+                given.join(", "),
+                needed >> 20,
+                self.limit_bytes >> 20
+            ))
+        })
+    }
+}
+
+/// The limits that the node takes besides its config keys.
+pub(super) fn node_limits(entries: &Entries<'_>, budget: Option<MemoryBudget>) -> MemoryConfig {
+    let replica_response_bytes_max = entries.int(REPLICA_RESPONSE) as usize;
+    let unlimited = MemoryConfig { replica_response_bytes_max, ..MemoryConfig::default() };
+    let Some(budget) = budget else { return unlimited };
+    let unless_given = |key, bytes| if entries.is_given(key) { usize::MAX } else { bytes };
+    MemoryConfig {
+        limit_bytes: Some(budget.limit_bytes),
+        derived_defaults: entries.defaults.clone(),
+        connection_buffer_bytes: budget.connection_buffer_bytes(),
+        decoded_request_bytes_max: unless_given(
+            REQUEST_SIZE,
+            budget.share(4).max(entries.int(REQUEST_SIZE) as usize),
+        ),
+        fetch_session_bytes: budget.share(32).min(unlimited.fetch_session_bytes),
+        replica_response_bytes_max,
+        replica_responses_bytes_max: unless_given(REPLICA_RESPONSE, budget.share(32)),
+        logs: LogMemory::new(budget.decompression_bytes(), budget.scan_count()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::Settings;
+    use super::*;
+
+    const MIB: usize = 1 << 20;
+
+    fn read(limit_mib: Option<u64>, more: &str) -> Result<Settings, ConfigError> {
+        let text = format!(
+            "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2\n\
+             controller.listener.names=CONTROLLER\nlog.dirs=/data\n{more}"
+        );
+        Settings::under_limit(&crate::properties::read(text.as_bytes()).unwrap(), limit_mib.map(|mib| mib << 20))
+    }
+
+    /// The request pool, the largest request, the offset map and the connections.
+    fn pools(limit_mib: Option<u64>, more: &str) -> [usize; 4] {
+        let node = read(limit_mib, more).unwrap().node;
+        let map = node.cleaner.unwrap().key_bytes_max as usize;
+        [node.request_memory_bytes / MIB, node.request_bytes_max / MIB, map / MIB, node.connection_count_max]
+    }
+
+    #[test]
+    fn defaults_follow_the_limit_and_always_fit() {
+        let unlimited = [200, 100, 128, i32::MAX as usize];
+        assert_eq!(pools(None, ""), unlimited);
+        assert_eq!(pools(Some(64), ""), [16, 8, 8, 1024]);
+        assert_eq!(pools(Some(128), "queued.max.request.bytes=-1"), [32, 16, 16, 2048]);
+        assert_eq!(pools(Some(1024), ""), [200, 100, 128, 6553]);
+        assert_eq!(pools(Some(4096), ""), unlimited);
+        assert!(read(Some(4096), "").unwrap().node.memory.derived_defaults.is_empty());
+        for mib in (32..5000).step_by(7).chain([1 << 30]) {
+            assert_eq!(read(Some(mib), "").unwrap().remarks, [], "{mib} MiB");
+        }
+        assert!(matches!(&read(Some(16), "").unwrap().remarks[..], [Remark::Warning(_)]));
+    }
+
+    #[test]
+    fn keys_that_are_set_win_with_a_warning_if_they_cannot_fit() {
+        let fitting = "queued.max.request.bytes=4194304\nmax.connections=10";
+        assert_eq!(pools(Some(64), fitting), [4, 4, 8, 10]);
+        assert_eq!(read(Some(64), fitting).unwrap().remarks, []);
+        assert_eq!(pools(Some(128), "message.max.bytes=20971520")[1], 21);
+        for key in [REQUEST_POOL, REQUEST_SIZE, CONNECTIONS, OFFSET_MAP, REPLICA_RESPONSE, "message.max.bytes"] {
+            let remarks = read(Some(64), &format!("{key}=104857600")).unwrap().remarks;
+            assert!(matches!(&remarks[..], [Remark::Warning(text)] if text.contains(key)), "{remarks:?}");
+        }
+        assert_eq!(pools(Some(64), "log.cleaner.dedupe.buffer.size=104857600")[2], 100);
+    }
+
+    #[test]
+    fn the_key_replaces_the_limit_of_the_cgroup() {
+        assert_eq!(pools(Some(64), "ottla.memory.limit.bytes=-1"), pools(None, ""));
+        assert_eq!(pools(None, "ottla.memory.limit.bytes=67108864"), pools(Some(64), ""));
+        for invalid in ["64", "64Mi", "-2"] {
+            let error = read(None, &format!("{MEMORY_LIMIT}={invalid}")).unwrap_err();
+            assert!(error.to_string().starts_with("line 6: ottla.memory.limit.bytes must be"), "{error}");
+        }
+    }
+}
